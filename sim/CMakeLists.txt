@@ -124,6 +124,7 @@ add_library(stagger_sim STATIC
     devnet/app/genesis_dcl.c
     devnet/app/hash.c
     devnet/app/import.c
+    devnet/app/jail.c
     devnet/app/kira.c
     devnet/app/properties.c
     devnet/app/query.c
@@ -156,11 +157,13 @@ add_library(stagger_sim STATIC
     devnet/genesis_read.c
     devnet/hand.c
     devnet/home.c
+    devnet/jail.c
     devnet/keys.c
     devnet/lock.c
     devnet/make.c
     devnet/node/export.c
     devnet/node/fault.c
+    devnet/node/heights.c
     devnet/node/http.c
     devnet/node/ledger.c
     devnet/node/node.c

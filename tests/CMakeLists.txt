@@ -604,6 +604,11 @@ foreach(script IN ITEMS table shapes upgrade verify kill)
 endforeach()
 set_property(TEST devnet_verify APPEND PROPERTY ENVIRONMENT "FEED_TOOL=$<TARGET_FILE:feed_tool>")
 
+# --- nodes in trouble on a devnet, and the chaos test that needs them ---
+
+stagger_script(test_devnet_faults devnet 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/sim/test_devnet_faults.py")
+set_property(TEST test_devnet_faults APPEND PROPERTY ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/devnet")
+
 # --- fleets: a devnet whose nodes belong to agents, judged from its blocks ---
 
 # FLEET_SEED repeats what is killed, FLEET_LOOPBACK=1 does without namespaces. A signature that comes late is a missed

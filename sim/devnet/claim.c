@@ -1,4 +1,5 @@
-/* A validator that has no seat yet claims it, as `sekaid tx customstaking claim-validator-seat` does. */
+/* A validator that has no seat yet claims it, as `sekaid tx customstaking claim-validator-seat` does. The
+ * transaction is sent by devnet_send(), which jail.c uses too. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -34,8 +35,10 @@ static bool key_read(const struct devnet_dir *dir, uint32_t node, uint8_t key[AC
     return good;
 }
 
-static bool account_ask(const struct devnet_dir *dir, uint32_t node, struct query_account *account)
+static bool account_ask(const struct devnet_dir *dir, uint32_t node, uint32_t through,
+                        struct query_account *account)
 {
+    const struct query_chain *chain = dir->genesis.kind == CHAIN_KIRA ? &query_kira : &query_dcl;
     char address[BECH32_TEXT_MAX], data[HEX_TEXT(QUERY_REQUEST_MAX)], call[DEVNET_CALL_MAX];
     uint8_t value[4096];
     struct query query;
@@ -43,32 +46,33 @@ static bool account_ask(const struct devnet_dir *dir, uint32_t node, struct quer
     const char *text = NULL;
     size_t length = 0, size = 0;
     devnet_account_text(&dir->genesis, node, address);
-    query_account(&query_kira, address, &query);
+    query_account(chain, address, &query);
     hex_encode(query.request, query.size, data);
     (void)snprintf(call, sizeof call, "abci_query?path=%%22%s%%22&data=0x%s", query.path, data);
-    json_t *json = devnet_ask_json(dir, node, ASK_MS, call);
+    json_t *json = devnet_ask_json(dir, through, ASK_MS, call);
     bool good = json_unpack(json, "{s:{s:s%}}", "response", "value", &text, &length) == 0 &&
                 base64_decode(text, length, value, sizeof value, &size) &&
-                query_account_read(&query_kira, value, size, account, &unused);
+                query_account_read(chain, value, size, account, &unused);
     json_decref(json);
     return good;
 }
 
 /* NULL: it cannot be made. */
-static char *claim_make(const struct devnet_dir *dir, uint32_t node,
-                        const uint8_t key[ACCOUNT_KEY_SIZE], const struct query_account *account,
-                        struct fault *fault)
+static char *make_transaction(const struct devnet_dir *dir, uint32_t node, enum tx_action action,
+                              const uint8_t key[ACCOUNT_KEY_SIZE],
+                              const struct query_account *account, struct fault *fault)
 {
     const struct app_validator *validator = &dir->genesis.validators[node];
+    bool kira = dir->genesis.kind == CHAIN_KIRA;
     struct tx_request request = {
-        .chain = CHAIN_KIRA,
-        .action = TX_DO_CLAIM_SEAT,
+        .chain = kira ? CHAIN_KIRA : CHAIN_DCL,
+        .action = action,
         .prefix = dir->genesis.prefix,
         .chain_id = dir->genesis.chain_id,
         .account_number = account->number,
         .sequence = account->sequence,
-        .fee_denom = dir->genesis.denom,
-        .fee_amount = FEE,
+        .fee_denom = kira ? dir->genesis.denom : NULL,
+        .fee_amount = kira ? FEE : 0,
         .gas = GAS,
         .consensus_key = validator->consensus_key,
         .moniker = validator->moniker,
@@ -92,19 +96,23 @@ static char *claim_make(const struct devnet_dir *dir, uint32_t node,
 }
 
 /* A node that has just started refuses everything until its first new block. */
-static bool send(const struct devnet_dir *dir, uint32_t node, const char *tx, struct fault *fault)
+static bool send(const struct devnet_dir *dir, uint32_t node, uint32_t through, const char *tx,
+                 struct fault *fault)
 {
     char call[DEVNET_CALL_MAX];
-    int code = SDK_UNAUTHORIZED;
+    int code = -1;
+    bool too_fresh = true;
     (void)snprintf(call, sizeof call, "broadcast_tx_sync?tx=0x%s", tx);
-    for (int look = 0; code == SDK_UNAUTHORIZED && look < LOOKS_MAX; look++) {
-        const char *log = "the node does not answer";
+    for (int look = 0; too_fresh && look < LOOKS_MAX; look++) {
+        const char *log = "the node does not answer", *codespace = "";
         code = -1;
-        json_t *json = devnet_ask_json(dir, node, ASK_MS, call);
-        (void)json_unpack(json, "{s:i,s:s}", "code", &code, "log", &log);
+        json_t *json = devnet_ask_json(dir, through, ASK_MS, call);
+        (void)json_unpack(json, "{s:i,s:s,s:s}", "code", &code, "log", &log, "codespace",
+                          &codespace);
+        too_fresh = code == SDK_UNAUTHORIZED && strcmp(codespace, "sdk") == 0;
         (void)fault_set(fault, "validator %" PRIu32 ": %s", node, log);
         json_decref(json);
-        if (code == SDK_UNAUTHORIZED)
+        if (too_fresh)
             (void)poll(NULL, 0, LOOK_MS);
     }
     return code == 0;
@@ -116,21 +124,29 @@ static bool is_in_set(const struct devnet_dir *dir, uint32_t node)
     return devnet_ask(dir, node, ASK_MS, &state) && state.power > 0;
 }
 
-bool devnet_claim(const struct devnet_dir *dir, uint32_t node, struct fault *fault)
+bool devnet_send(const struct devnet_dir *dir, uint32_t node, uint32_t through,
+                 enum tx_action action, struct fault *fault)
 {
     uint8_t key[ACCOUNT_KEY_SIZE];
     struct query_account account;
+    if (!key_read(dir, node, key, fault))
+        return false;
+    char *tx = account_ask(dir, node, through, &account)
+                   ? make_transaction(dir, node, action, key, &account, fault)
+                   : NULL;
+    bool good = tx ? send(dir, node, through, tx, fault)
+                   : fault_set(fault, "node %" PRIu32 " does not answer; start it first", through);
+    OPENSSL_cleanse(key, sizeof key);
+    free(tx);
+    return good;
+}
+
+bool devnet_claim(const struct devnet_dir *dir, uint32_t node, struct fault *fault)
+{
     if (dir->genesis.kind != CHAIN_KIRA || !dir->genesis.validators[node].waits ||
         is_in_set(dir, node))
         return fault_set(fault, "validator %" PRIu32 " has its seat; see --seats", node);
-    if (!key_read(dir, node, key, fault))
-        return false;
-    char *tx =
-        account_ask(dir, node, &account) ? claim_make(dir, node, key, &account, fault) : NULL;
-    bool good = tx ? send(dir, node, tx, fault)
-                   : fault_set(fault, "node %" PRIu32 " does not answer; start it first", node);
-    OPENSSL_cleanse(key, sizeof key);
-    free(tx);
+    bool good = devnet_send(dir, node, node, TX_DO_CLAIM_SEAT, fault);
     for (int look = 0; good && !is_in_set(dir, node); look++) {
         if (look == LOOKS_MAX)
             return fault_set(fault,

@@ -1,4 +1,5 @@
 /* genesis.json of a devnet: in the shape that the chain itself writes, as far as anybody looks. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -105,12 +106,22 @@ static void dcl_add(json_t *app, const struct devnet_plan *plan, uint32_t index)
                   "jailed", 0, "jailedReason", ""));
 }
 
+static json_t *make_slashing(const struct devnet_plan *plan)
+{
+    if (plan->signed_blocks_window == 0)
+        return json_object();
+    return json_pack("{s:{s:o,s:s,s:o}}", "params", "signed_blocks_window",
+                     app_json_number(plan->signed_blocks_window), "min_signed_per_window",
+                     "0.500000000000000000", "downtime_jail_duration",
+                     json_sprintf("%" PRIu64 "s", plan->jail_s));
+}
+
 static void dcl_fill(json_t *app, const struct devnet_plan *plan)
 {
     for (uint32_t i = 0; i < plan->count; i++)
         dcl_add(app, plan, i);
     if (plan->driver->kind == CHAIN_OPEN)
-        (void)json_object_set_new(app, DEVNET_PLAIN, json_object());
+        (void)json_object_set_new(app, DEVNET_PLAIN, make_slashing(plan));
 }
 
 /* --- both --- */

@@ -114,6 +114,19 @@ static bool text_take(json_t *value, char *text, size_t size)
     return true;
 }
 
+/* A genesis without these parameters jails nobody. */
+static bool take_jail_rule(json_t *root, struct app_genesis *genesis)
+{
+    json_t *params = devnet_json_at(json_object_get(root, "app_state"), DEVNET_PLAIN, "params");
+    const char *duration = json_string_value(json_object_get(params, "downtime_jail_duration"));
+    if (!params)
+        return true;
+    genesis->jail_s = duration ? strtoll(duration, NULL, 10) : 0;
+    return genesis->jail_s > 0 && genesis->jail_s <= INT32_MAX &&
+           seconds_take(params, "signed_blocks_window", &genesis->signed_blocks_window) &&
+           genesis->signed_blocks_window <= APP_WINDOW_MAX;
+}
+
 static bool chain_take(json_t *root, struct app_genesis *genesis, const char **place)
 {
     json_t *governance = devnet_json_at(root, "app_state", "customgov");
@@ -125,7 +138,8 @@ static bool chain_take(json_t *root, struct app_genesis *genesis, const char **p
         return false;
     if (genesis->kind != CHAIN_KIRA) {
         strcpy(genesis->prefix, "cosmos");
-        return true;
+        *place = "signed_blocks_window or downtime_jail_duration";
+        return take_jail_rule(root, genesis);
     }
     *place = "bech32_prefix, default_denom, minimum_proposal_end_time or proposal_enactment_time";
     return text_take(json_object_get(governance, "bech32_prefix"), genesis->prefix,

@@ -141,6 +141,8 @@ int devnet_hand(const struct devnet_options *options, const struct devnet_dir *d
                          dir->genesis.count - 1);
     else if (options->action == DEVNET_CLAIM)
         good = devnet_claim(dir, options->process, &fault);
+    else if (options->action == DEVNET_JAIL || options->action == DEVNET_UNJAIL)
+        good = devnet_jail_set(dir, options->process, options->action == DEVNET_JAIL, &fault);
     else if (options->action == DEVNET_START)
         good = start(dir, options->process, &fault);
     else

@@ -47,6 +47,16 @@ MUST_CHECK bool devnet_state_reset(const char *path, struct fault *fault);
 /* The node's validator claims its seat; returns when it is in the set. */
 MUST_CHECK bool devnet_claim(const struct devnet_dir *dir, uint32_t node, struct fault *fault);
 
+/* Sends a transaction of the node's account through the node `through`; returns when that has accepted it. */
+MUST_CHECK bool devnet_send(const struct devnet_dir *dir, uint32_t node, uint32_t through,
+                            enum tx_action action, struct fault *fault);
+
+/* --- devnet/jail.c --- */
+
+/* Jails the node's validator, or returns it from jail; returns when the set has changed. */
+MUST_CHECK bool devnet_jail_set(const struct devnet_dir *dir, uint32_t node, bool jailed,
+                                struct fault *fault);
+
 /* --- devnet/program.c --- */
 
 /* Writes the chain's program of this version, a script; returns the exit status. NULL: the version that a node has without. */
@@ -70,8 +80,9 @@ struct devnet_plan { /* of a genesis */
     const char *chain_id;
     int64_t time_ms;
     uint64_t min_validators, proposal_s, enactment_s;
-    uint64_t poor_send;        /* 0: as usual */
-    const char *poor_messages; /* NULL: as usual */
+    uint64_t signed_blocks_window, jail_s; /* a plain chain; window 0: it jails nobody */
+    uint64_t poor_send;                    /* 0: as usual */
+    const char *poor_messages;             /* NULL: as usual */
     const struct devnet_seat *seats;
     uint32_t count, trustees;
     uint32_t waiting; /* KIRA: the last so many claim their seats later */

@@ -117,6 +117,8 @@ static bool genesis_write(const struct devnet_dir *dir, const struct devnet_opti
         .min_validators = options->number[OPTION_MIN_VALIDATORS],
         .proposal_s = options->number[OPTION_PROPOSAL_TIME] / 1000,
         .enactment_s = options->number[OPTION_ENACTMENT_TIME] / 1000,
+        .signed_blocks_window = options->number[OPTION_SIGNED_BLOCKS_WINDOW],
+        .jail_s = options->number[OPTION_JAIL_TIME] / 1000,
         .poor_send = options->number[OPTION_POOR_SEND],
         .poor_messages = options->text[OPTION_POOR_MESSAGES],
         .waiting = options->given[OPTION_SEATS]
@@ -189,12 +191,16 @@ static struct devnet_options options_of(const struct devnet_dir *dir)
 {
     const struct app_genesis *genesis = &dir->genesis;
     struct devnet_options has = {
-        .given = {[OPTION_GUARD] = genesis->properties.guard, [OPTION_SEED] = dir->seeded},
+        .given = {[OPTION_GUARD] = genesis->properties.guard,
+                  [OPTION_SIGNED_BLOCKS_WINDOW] = genesis->signed_blocks_window > 0,
+                  [OPTION_SEED] = dir->seeded},
         .number = {[OPTION_VALIDATORS] = genesis->count,
                    [OPTION_MIN_VALIDATORS] = dir->min_validators,
                    [OPTION_POOR_SEND] = genesis->properties.poor_send_max,
                    [OPTION_PROPOSAL_TIME] = (uint64_t)genesis->proposal_end_s * 1000,
                    [OPTION_ENACTMENT_TIME] = (uint64_t)genesis->proposal_enactment_s * 1000,
+                   [OPTION_SIGNED_BLOCKS_WINDOW] = (uint64_t)genesis->signed_blocks_window,
+                   [OPTION_JAIL_TIME] = (uint64_t)genesis->jail_s * 1000,
                    [OPTION_SEED] = dir->seed},
         .text = {[OPTION_CHAIN_ID] = genesis->chain_id,
                  [OPTION_POOR_MESSAGES] = genesis->properties.poor_messages},
@@ -210,12 +216,13 @@ static struct devnet_options options_of(const struct devnet_dir *dir)
 static const char *fixed_text(const struct devnet_options *options, enum devnet_option i,
                               char room[INPUT_DURATION_MAX])
 {
-    bool time = i == OPTION_PROPOSAL_TIME || i == OPTION_ENACTMENT_TIME;
+    bool time = i == OPTION_PROPOSAL_TIME || i == OPTION_ENACTMENT_TIME || i == OPTION_JAIL_TIME;
     if (i == OPTION_CHAIN) /* KIRA is kira */
         return chain_drivers[options->number[i]]->name;
     if (i == OPTION_CHAIN_ID || i == OPTION_POOR_MESSAGES)
         return options->text[i];
-    if ((i == OPTION_GUARD || i == OPTION_SEED) && !options->given[i])
+    if ((i == OPTION_GUARD || i == OPTION_SEED || i == OPTION_SIGNED_BLOCKS_WINDOW) &&
+        !options->given[i])
         return "";
     if (time && options->number[i] > 0)
         input_duration_text((int64_t)options->number[i], room);

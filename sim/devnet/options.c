@@ -43,6 +43,13 @@ static const struct flag_row rows[OPTION_COUNT] = {
     [OPTION_ENACTMENT_TIME] =
         {"enactment-time", "TIME", VALUE_SECONDS, 1000, DAY_MS, "2s",
          "KIRA: from the end of the vote to its effect; whole seconds; default 2s"},
+    [OPTION_SIGNED_BLOCKS_WINDOW] =
+        {"signed-blocks-window", "N", VALUE_WHOLE, 2, APP_WINDOW_MAX, NULL,
+         "cosmos: jail a validator that has missed more than half of the latest\n"
+         "N blocks; by default no one is jailed"},
+    [OPTION_JAIL_TIME] =
+        {"jail-time", "TIME", VALUE_SECONDS, 1000, DAY_MS, "10m",
+         "cosmos: from jail to the earliest `node unjail`; whole seconds;\ndefault 10m"},
     [OPTION_SEED] = {"seed", "S", VALUE_WHOLE, 0, UINT64_MAX, NULL,
                      "the same number gives the same keys; default random keys"},
     [OPTION_BASE_PORT] = {"base-port", "P", VALUE_WHOLE, 1024, 65535, NULL,
@@ -83,11 +90,9 @@ static bool action_read(const char *word, struct devnet_options *options, struct
     static const struct {
         const char *word;
         enum devnet_action action;
-    } actions[] = {{"start", DEVNET_START},
-                   {"stop", DEVNET_END},
-                   {"kill", DEVNET_KILL},
-                   {"run", DEVNET_RUN},
-                   {"claim", DEVNET_CLAIM}};
+    } actions[] = {{"start", DEVNET_START},  {"stop", DEVNET_END},    {"kill", DEVNET_KILL},
+                   {"run", DEVNET_RUN},      {"claim", DEVNET_CLAIM}, {"jail", DEVNET_JAIL},
+                   {"unjail", DEVNET_UNJAIL}};
     char quoted[INPUT_QUOTE_MAX];
     for (uint32_t i = 0; i < COUNT(actions); i++)
         if (strcmp(word, actions[i].word) == 0) {
@@ -135,7 +140,7 @@ static bool words_read(struct devnet_options *options, const char *const *words,
         }
     if (node && count == 3)
         return action_read(words[1], options, fault) && node_read(words[2], options, fault);
-    if (chain && count == 2 && strcmp(words[1], "claim") != 0)
+    if (chain && count == 2 && strcmp(words[1], "claim") != 0 && !strstr(words[1], "jail"))
         return action_read(words[1], options, fault);
     if (node || chain)
         return fault_set(fault, "expected `stagger devnet %s`",
@@ -165,6 +170,11 @@ static bool uses_check(const struct devnet_options *options, struct fault *fault
             return fault_set(fault, "--%s is for --chain kira; %s has nothing like it",
                              rows[i].name, kind == CHAIN_DCL ? "DCL" : "a plain chain");
     }
+    bool has_window = options->given[OPTION_SIGNED_BLOCKS_WINDOW];
+    if (has_window && kind != CHAIN_OPEN)
+        return fault_set(fault, "--signed-blocks-window is for --chain cosmos");
+    if (options->given[OPTION_JAIL_TIME] && !has_window)
+        return fault_set(fault, "--jail-time has no effect without --signed-blocks-window");
     return true;
 }
 
@@ -223,6 +233,7 @@ void devnet_usage(FILE *out)
         "       stagger devnet stop|status [--dir DIR]\n"
         "       stagger devnet node start|stop|kill N [--dir DIR]\n"
         "       stagger devnet node claim N [--dir DIR]\n"
+        "       stagger devnet node jail|unjail N [--dir DIR]\n"
         "       stagger devnet chain start|stop|kill [--dir DIR]\n"
         "       stagger devnet node run N [--dir DIR] [--software VERSION] [--home DIR]\n"
         "       stagger devnet program FILE [--dir DIR] [--software VERSION]\n\n"

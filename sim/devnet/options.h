@@ -12,10 +12,12 @@ enum devnet_action {
     DEVNET_UP,   /* make or continue a devnet, and stay with it */
     DEVNET_STOP, /* the whole */
     DEVNET_STATUS,
-    DEVNET_START,   /* one process */
-    DEVNET_END,     /* SIGTERM */
-    DEVNET_KILL,    /* SIGKILL */
-    DEVNET_CLAIM,   /* a node's validator takes its seat */
+    DEVNET_START, /* one process */
+    DEVNET_END,   /* SIGTERM */
+    DEVNET_KILL,  /* SIGKILL */
+    DEVNET_CLAIM, /* a node's validator takes its seat */
+    DEVNET_JAIL,  /* on a plain chain, on purpose */
+    DEVNET_UNJAIL,
     DEVNET_RUN,     /* be that process: what the supervisor calls */
     DEVNET_PROGRAM, /* write the chain's program */
     DEVNET_HELP,
@@ -32,6 +34,8 @@ enum devnet_option {
     OPTION_GUARD,
     OPTION_PROPOSAL_TIME,
     OPTION_ENACTMENT_TIME,
+    OPTION_SIGNED_BLOCKS_WINDOW,
+    OPTION_JAIL_TIME,
     OPTION_SEED,
     /* those above are the network's for good; those below may change from run to run */
     OPTION_BASE_PORT,

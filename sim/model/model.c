@@ -72,6 +72,13 @@ uint32_t model_begin(struct model *chain, struct height height, int64_t time_ms,
     return chain->change_count;
 }
 
+void model_remove(struct model *chain, uint32_t validator)
+{
+    assert(chain->in_block && chain->records[validator].status == STATUS_ACTIVE);
+    model_set_status(chain, validator, STATUS_PAUSED);
+    model_touch(chain, validator, QUEUE_LEAVE);
+}
+
 /* What the application tells CometBFT at the end of the block. */
 static uint32_t collect_updates(struct model *chain)
 {

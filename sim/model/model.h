@@ -240,6 +240,9 @@ uint32_t model_begin(struct model *chain, struct height height, int64_t time_ms,
                      const uint32_t *missing, uint32_t missing_count);
 struct model_result model_deliver(struct model *chain, const struct model_tx *tx);
 
+/* Takes an ACTIVE validator out of the set in the block that has begun, for a rule that the caller keeps: it is PAUSED. */
+void model_remove(struct model *chain, uint32_t validator);
+
 /* Ends the block and rotates the sets. Returns false when the block is stored but cannot be
  * applied: it stopped the chain for good, and model_dead() says why; or the chain halts by plan,
  * and model_dead() is NULL. model_height(), the sets and their changes are then those before it; what the block did to

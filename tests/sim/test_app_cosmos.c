@@ -122,6 +122,116 @@ static void test_upgrades_alone_are_taken(void **state)
     app_world_end(&w);
 }
 
+/* --- with a window --- */
+
+static void start_jailing_chain(struct app_world *w)
+{
+    app_world_start(w, CHAIN_OPEN, 4, 1);
+    app_destroy(&w->app);
+    w->genesis.signed_blocks_window = 10;
+    w->genesis.jail_s = 20;
+    app_world_begin(w);
+    w->step_ms = 1000;
+    app_world_run(w, 2);
+}
+
+static struct query_missed ask_signing_info(const struct app_world *w, uint32_t v)
+{
+    char address[BECH32_TEXT_MAX];
+    uint8_t consensus[ADDRESS_SIZE];
+    struct query_missed missed;
+    struct query query;
+    struct fault fault;
+    member_address(w->validators[v].consensus_key, consensus);
+    assert_true(bech32_encode("cosmosvalcons", consensus, ADDRESS_SIZE, address));
+    query_missed(address, &query);
+    struct app_result answer = asked(w, &query);
+    assert_true(query_missed_read(answer.data, answer.data_size, &missed, &fault));
+    app_result_clear(&answer);
+    return missed;
+}
+
+static bool staking_says_jailed(const struct app_world *w, uint32_t v)
+{
+    struct query query;
+    struct query_operators who;
+    struct fault fault;
+    uint8_t consensus[ADDRESS_SIZE];
+    member_address(w->validators[v].consensus_key, consensus);
+    query_operators(NULL, 0, &query);
+    struct app_result answer = asked(w, &query);
+    assert_true(
+        query_operators_read(answer.data, answer.data_size, consensus, NULL, NULL, &who, &fault));
+    app_result_clear(&answer);
+    assert_true(who.found);
+    return who.jailed;
+}
+
+static void miss_blocks(struct app_world *w, uint32_t v, uint32_t blocks)
+{
+    w->missing[0] = v;
+    w->missing_count = 1;
+    app_world_run(w, blocks);
+    w->missing_count = 0;
+}
+
+static void test_the_window_is_reported(void **state)
+{
+    struct app_world w;
+    struct query query;
+    struct query_slashing slashing;
+    struct fault fault;
+    (void)state;
+    start_jailing_chain(&w);
+    query_slashing(&query);
+    struct app_result answer = asked(&w, &query);
+    assert_true(query_slashing_read(answer.data, answer.data_size, &slashing, &fault));
+    app_result_clear(&answer);
+    assert_int_equal(slashing.window, 10);
+    assert_int_equal(slashing.must, 5);
+    app_world_end(&w);
+}
+
+static void test_more_than_half_of_the_window_jails(void **state)
+{
+    struct app_world w;
+    (void)state;
+    start_jailing_chain(&w);
+    miss_blocks(&w, 2, 5);
+    app_world_run(&w, 5);
+    miss_blocks(&w, 2, 5); /* as many leave the window as enter it */
+    assert_false(staking_says_jailed(&w, 2));
+    assert_int_equal(ask_signing_info(&w, 2).missed, 5);
+    miss_blocks(&w, 2, 1);
+    assert_true(staking_says_jailed(&w, 2));
+    assert_false(staking_says_jailed(&w, 1));
+    assert_int_equal(ask_signing_info(&w, 2).jailed_until_ms / 1000, w.time_ms / 1000 + 20);
+    miss_blocks(&w, 2, 2);
+    assert_int_equal(ask_signing_info(&w, 2).missed, 0);
+    assert_string_equal(w.sets[w.height], "013");
+    app_world_end(&w);
+}
+
+static void test_a_validator_returns_after_its_time(void **state)
+{
+    struct app_world w;
+    (void)state;
+    start_jailing_chain(&w);
+    world_check(&w, tx_unpause(&w, 1));
+    assert_refused(w.check, 5, "slashing", "validator not jailed; cannot be unjailed");
+    assert_int_equal(world_do(&w, tx_pause(&w, 1)), 0);
+    assert_true(staking_says_jailed(&w, 1));
+    app_world_run(&w, 19);
+    world_check(&w, tx_unpause(&w, 1));
+    assert_refused(w.check, 4, "slashing", "validator still jailed; cannot be unjailed");
+    app_world_run(&w, 1);
+    assert_int_equal(world_do(&w, tx_unpause(&w, 1)), 0);
+    app_world_run(&w, 2);
+    assert_false(staking_says_jailed(&w, 1));
+    assert_string_equal(w.sets[w.height], "0123");
+    app_world_end(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +239,9 @@ int main(void)
         cmocka_unit_test(test_it_tells_what_it_forgives),
         cmocka_unit_test(test_operators_are_found),
         cmocka_unit_test(test_upgrades_alone_are_taken),
+        cmocka_unit_test(test_the_window_is_reported),
+        cmocka_unit_test(test_more_than_half_of_the_window_jails),
+        cmocka_unit_test(test_a_validator_returns_after_its_time),
     };
     return cmocka_run_group_tests_name("app_cosmos", tests, NULL, NULL);
 }

@@ -67,10 +67,19 @@ static void empty_chain(void **state)
                  "min height 1 can't be greater than max height 0");
     assert_error(desk_call(d, "block", "{\"height\":\"1\"}"), -32603,
                  "height 1 must be less than or equal to the current blockchain height 0");
-    static const char *const all[] = {"abci_info",     "commit",   "consensus_params",
-                                      "header",        "health",   "consensus_state",
-                                      "header",        "genesis",  "num_unconfirmed_txs",
-                                      "block_by_hash", "net_info", "unconfirmed_txs"};
+    static const char *const all[] = {"abci_info",
+                                      "commit",
+                                      "consensus_params",
+                                      "header",
+                                      "health",
+                                      "consensus_state",
+                                      "header",
+                                      "genesis",
+                                      "num_unconfirmed_txs",
+                                      "block_by_hash",
+                                      "net_info",
+                                      "unconfirmed_txs",
+                                      "dump_consensus_state"};
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         json_decref(desk_call(d, all[i], "{}"));
     assert_int_equal(d->answers, 9 + sizeof all / sizeof *all);

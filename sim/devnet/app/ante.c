@@ -102,10 +102,12 @@ static bool is_by_trustee(enum tx_message_kind kind)
     return kind >= TX_MESSAGE_PROPOSE_UPGRADE && kind <= TX_MESSAGE_REJECT_DISABLE;
 }
 
-/* What trustees do is MSG_OTHER. A plain chain has nothing but their upgrades. */
+/* What trustees do is MSG_OTHER. A plain chain has nothing but their upgrades, and what app/jail.c needs. */
 static bool is_known(const struct app *app, enum tx_message_kind kind, enum msg_kind *to)
 {
     *to = (app->genesis.kind == CHAIN_KIRA ? kira_kinds : dcl_kinds)[kind];
+    if (app->genesis.signed_blocks_window > 0 && (*to == MSG_PAUSE || *to == MSG_UNPAUSE))
+        return true;
     if (app->genesis.kind == CHAIN_OPEN)
         return is_by_trustee(kind) && kind <= TX_MESSAGE_REJECT_UPGRADE;
     return *to != MSG_OTHER || (is_by_trustee(kind) && app->genesis.kind == CHAIN_DCL);
@@ -207,6 +209,9 @@ static bool message_check(const struct app_tx *tx, uint32_t i, struct app_result
     if (message->kind == TX_MESSAGE_CREATE_VALIDATOR && !message->name[0])
         return app_refuse(result, SDK_INVALID, "sdk",
                           "Moniker is a required field: invalid request");
+    if (message->has_signer && tx->messages[i].kind == MSG_UNPAUSE &&
+        tx->app->genesis.kind == CHAIN_OPEN)
+        return app_jail_check_return(tx->app, message->signer, result);
     if (message->has_signer)
         return message->kind != TX_MESSAGE_CLAIM_VALIDATOR || claim_check(tx, i, result);
     if (message->kind == TX_MESSAGE_VOTE)

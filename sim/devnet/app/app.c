@@ -353,6 +353,7 @@ bool app_end(struct app *app, struct member *updates, uint32_t *update_count)
     }
     if (app->genesis.kind == CHAIN_KIRA)
         app_kira_end(app);
+    app_jail_start_sentences(app);
     app_trust_clear(&app->trust_before);
     app->change_count = 0;
     *update_count = updates_write(app, updates);

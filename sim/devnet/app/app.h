@@ -52,6 +52,7 @@
 #define APP_PREFIX_MAX 16
 #define APP_DENOM_MAX 16
 #define APP_SKIPS_MAX 8
+#define APP_WINDOW_MAX 10000 /* also the window of a plain chain that jails nobody */
 
 struct app;
 
@@ -76,6 +77,8 @@ struct app_genesis {
     /* KIRA: voting time, and from its end to enactment */
     int64_t proposal_end_s, proposal_enactment_s;
     uint32_t trustees; /* DCL: the first so many validators' accounts are trustees as well */
+    /* A plain chain jails for jail_s whoever has missed more than half of so many blocks; 0: it jails nobody. */
+    int64_t signed_blocks_window, jail_s;
     struct app_validator *validators;
     uint32_t count;
 

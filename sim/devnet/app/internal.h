@@ -8,6 +8,7 @@
  *     app/kira.c      bank sends, proposals, votes, enactment
  *     app/properties.c  what proposals set
  *     app/dcl.c       trustees: upgrades and disabling of validators
+ *     app/jail.c      a plain chain: missed blocks, jail and the return from it
  *     app/query*.c    answers to abci_query
  *     app/hash.c      the state's canonical encoding
  *     app/export.c    the state as a genesis has it; app/import.c takes it from there
@@ -260,8 +261,21 @@ bool app_has_handler(const struct app *app, const char *upgrade); /* for this bl
 void app_dcl_export(const struct app *app, json_t *genesis);
 MUST_CHECK bool app_dcl_import(struct app *app, const json_t *state, struct fault *fault);
 
-/* app/query_cosmos.c */
+/* app/jail.c */
+struct app_missed {
+    uint8_t blocks[APP_WINDOW_MAX / 8]; /* one bit for each block of the window */
+    int64_t count;
+    int64_t jailed_until_ms; /* 0: it never was jailed */
+};
+bool app_is_jailed(const struct app *app, uint32_t validator);
+/* Counts the missed blocks when a block begins, and takes those out of the set that have missed too many. */
 void app_missed_count(struct app *app, const uint32_t *missing, uint32_t missing_count);
+/* Starts the sentence of those that the block has jailed, when it ends. */
+void app_jail_start_sentences(struct app *app);
+/* Refuses, in the words of x/slashing, a return from jail that is too early or not needed. */
+MUST_CHECK bool app_jail_check_return(const struct app *app,
+                                      const uint8_t account[ACCOUNT_ADDRESS_SIZE],
+                                      struct app_result *result);
 
 /* app/export.c, app/import.c */
 #define APP_OUTCOMES (OUTCOME_ENACTMENT + 1)

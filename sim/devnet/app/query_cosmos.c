@@ -1,53 +1,40 @@
-/* A plain chain of Cosmos SDK: who has missed how many of the latest blocks, and the queries for it. It jails nobody. Upgrades are
+/* The queries of a plain chain of Cosmos SDK: who has missed how many of the latest blocks, and who is jailed. Upgrades are
  * decided as on DCL, for want of its governance. */
 #include <inttypes.h>
 
 #include "sim/devnet/app/query.h"
 
-#define WINDOW 10000
-#define MUST_SHARE "50000000000000000" /* of them, times 10^18 */
+/* Of the window, times 10^18: on a chain that jails nobody, and on one that does. */
+#define MUST_SHARE "50000000000000000"
+#define MUST_HALF "500000000000000000"
+#define UNBONDING 2
 #define BONDED 3
 #define JAIL_S 600
-
-/* One bit for each block of the window. */
-struct app_missed {
-    uint8_t blocks[WINDOW / 8];
-    int64_t count;
-};
-
-void app_missed_count(struct app *app, const uint32_t *missing, uint32_t missing_count)
-{
-    size_t at = app->height.n % WINDOW;
-    uint8_t bit = (uint8_t)(1u << at % 8);
-    if (!app->missed)
-        app->missed = array_new(app->genesis.count, sizeof *app->missed);
-    for (uint32_t v = 0; v < app->genesis.count; v++) {
-        struct app_missed *missed = &app->missed[v];
-        missed->count -= (missed->blocks[at / 8] & bit) != 0;
-        missed->blocks[at / 8] &= (uint8_t)~bit;
-    }
-    for (uint32_t i = 0; i < missing_count; i++) {
-        app->missed[missing[i]].blocks[at / 8] |= bit;
-        app->missed[missing[i]].count++;
-    }
-}
 
 /* --- x/slashing --- */
 
 static void params(struct app_ask *ask)
 {
+    const struct app_genesis *genesis = &ask->app->genesis;
+    bool jails = genesis->signed_blocks_window > 0;
     ask->reply =
-        json_pack("{s:{s:i, s:s, s:{s:i}}}", "params", "signed_blocks_window", WINDOW,
-                  "min_signed_per_window", MUST_SHARE, "downtime_jail_duration", "seconds", JAIL_S);
+        json_pack("{s:{s:I, s:s, s:{s:I}}}", "params", "signed_blocks_window",
+                  (json_int_t)(jails ? genesis->signed_blocks_window : APP_WINDOW_MAX),
+                  "min_signed_per_window", jails ? MUST_HALF : MUST_SHARE, "downtime_jail_duration",
+                  "seconds", (json_int_t)(jails ? genesis->jail_s : JAIL_S));
 }
 
 static json_t *signing_make(const struct app_ask *ask, uint32_t v)
 {
     const struct app *app = ask->app;
-    return json_pack("{s:o, s:{}, s:I}", "address",
+    int64_t until_ms = app->missed ? app->missed[v].jailed_until_ms : 0;
+    return json_pack("{s:o, s:o, s:I}", "address",
                      app_json_address(app, "valcons", model_record(app->model, v)->address),
-                     "jailed_until", "missed_blocks_counter",
-                     (json_int_t)(app->missed ? app->missed[v].count : 0));
+                     "jailed_until",
+                     until_ms ? json_pack("{s:I, s:I}", "seconds", (json_int_t)(until_ms / 1000),
+                                          "nanos", (json_int_t)(until_ms % 1000 * 1000000))
+                              : json_object(),
+                     "missed_blocks_counter", (json_int_t)(app->missed ? app->missed[v].count : 0));
 }
 
 static void signing_info(struct app_ask *ask)
@@ -73,12 +60,14 @@ static void signing_infos(struct app_ask *ask)
 static json_t *validator_make(const struct app_ask *ask, uint32_t v)
 {
     const struct app *app = ask->app;
+    bool jailed = app_is_jailed(app, v); /* it keeps its stake */
+    int64_t stake = jailed ? model_record(app->model, v)->power : app_ask_power(app, v);
     return json_pack(
-        "{s:o, s:o, s:i, s:o, s:{s:o}}", "operator_address",
+        "{s:o, s:o, s:b, s:i, s:o, s:{s:o}}", "operator_address",
         app_json_address(app, "valoper", app->accounts[v]->address), "consensus_pubkey",
-        app_json_consensus(app->genesis.validators[v].consensus_key), "status", BONDED, "tokens",
-        json_sprintf("%" PRId64 "000000", app_ask_power(app, v)), "description", "moniker",
-        json_string_nocheck(model_record(app->model, v)->moniker));
+        app_json_consensus(app->genesis.validators[v].consensus_key), "jailed", jailed, "status",
+        jailed ? UNBONDING : BONDED, "tokens", json_sprintf("%" PRId64 "000000", stake),
+        "description", "moniker", json_string_nocheck(model_record(app->model, v)->moniker));
 }
 
 static void validators(struct app_ask *ask)

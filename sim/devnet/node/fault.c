@@ -12,6 +12,7 @@ static const struct {
     [FAULT_NO_BLOCKS] = {"-no-blocks", "this version signs nothing"},
     [FAULT_STOPS] = {STOPS, "this version executes no further block"},
     [FAULT_OTHER_HASH] = {"-other-hash", "wrong Block.Header.AppHash"},
+    [FAULT_SIGNS_A_THIRD] = {"-signs-a-third", "this version signs a third of the blocks"},
 };
 
 static int ends_with(const char *text, const char *end)
@@ -26,7 +27,7 @@ struct node_fault node_fault_of(const char *version)
     if (stops)
         return (struct node_fault){FAULT_STOPS, strtoll(stops + strlen(STOPS), NULL, 10),
                                    faults[FAULT_STOPS].words};
-    for (int kind = FAULT_NO_START; version && kind <= FAULT_OTHER_HASH; kind++)
+    for (int kind = FAULT_NO_START; version && kind <= FAULT_SIGNS_A_THIRD; kind++)
         if (ends_with(version, faults[kind].end))
             return (struct node_fault){(enum node_fault_kind)kind, 0, faults[kind].words};
     return (struct node_fault){FAULT_NONE, 0, NULL};

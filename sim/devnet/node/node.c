@@ -25,6 +25,7 @@
 #include "sim/devnet/file.h"
 #include "sim/devnet/home.h"
 #include "sim/devnet/node/fault.h"
+#include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/http.h"
 #include "sim/devnet/node/rpc.h"
 #include "sim/devnet/node/signer.h"
@@ -149,12 +150,24 @@ static bool takes_part(const struct node *node)
            node->ledger->head < last_block(node);
 }
 
+static bool skips_block(const struct node *node, int64_t height)
+{
+    return node->fault.kind == FAULT_SIGNS_A_THIRD && height % 3 != 0;
+}
+
+/* The height that its consensus works on. */
+static int64_t next_height(const struct node *node)
+{
+    return (int64_t)model_height(app_model(node->ledger->app)).n + 1;
+}
+
 static void send_hello(struct node *node)
 {
     struct devnet_frame frame = {.kind = FRAME_HELLO};
     frame.hello.node = node->start->number;
     frame.hello.height = node->ledger->head;
-    frame.hello.ready = !node->rpc.catching_up && takes_part(node);
+    frame.hello.ready =
+        !node->rpc.catching_up && takes_part(node) && !skips_block(node, next_height(node));
     frame.hello.signed_height = node->signer.height;
     memcpy(frame.hello.chain, node->dir->chain, HASH_SIZE);
     (void)send_frame(node, &frame);
@@ -180,6 +193,7 @@ static void note_data(struct node *node, int64_t height)
         node->data.upgraded = height;
     if (spoilt)
         node->data.spoilt = height;
+    node->rpc.other_hash = node->data.spoilt > 0 && height >= node->data.spoilt;
     if ((upgraded || spoilt) && !devnet_data_write(node->start->home, &node->data, &fault))
         say(node, "%s", fault.text);
 }
@@ -200,6 +214,9 @@ static void on_block(void *context, const struct stored_block *block)
     say(node, "block %" PRId64 ": %" PRIu32 " transactions, signed by %" PRIu32 " of %" PRIu32,
         block->header.height, block->tx_count, signed_by(&block->seen_commit),
         block->seen_commit.count);
+    devnet_height_publish(node->dir, node->start->number, next_height(node));
+    if (node->fault.kind == FAULT_SIGNS_A_THIRD) /* so that no block waits for its vote */
+        send_hello(node);
 }
 
 /* DCL's programs look for the handler of an upgrade of long ago, too. */
@@ -217,6 +234,7 @@ static void end_replay(struct node *node)
         devnet_pool_unfresh(node->pool);
     else
         say(node, "replayed blocks %" PRId64 " to %" PRId64, node->ledger->first, head);
+    devnet_height_publish(node->dir, node->start->number, next_height(node));
     (void)malloc_trim(0);
 }
 
@@ -269,6 +287,8 @@ static int follow(struct node *node)
     }
     if (stuck)
         say_stuck(node);
+    if (node->rpc.other_hash) /* a real one has left its block sync, and never returns to it */
+        node->rpc.catching_up = false;
     return ended ? answer(node) : 0;
 }
 
@@ -360,7 +380,7 @@ static int on_propose(struct node *node, const struct devnet_propose *propose)
 {
     if (node->ledger->head < propose->height - 1 && follow(node) != 0)
         return -1;
-    if (node->rpc.catching_up || !takes_part(node))
+    if (node->rpc.catching_up || !takes_part(node) || skips_block(node, propose->height))
         return 0;
     int64_t head = node->ledger->head;
     int64_t next = head ? head + 1 : (int64_t)node->dir->genesis.initial_height.n;

@@ -28,6 +28,7 @@ static const struct rpc_route routes[] = {
     {"commit", rpc_commit, {{"height", RPC_INT}}},
     {"consensus_params", rpc_consensus_params, {{"height", RPC_INT}}},
     {"consensus_state", rpc_consensus_state, {{0}}},
+    {"dump_consensus_state", rpc_dump_consensus_state, {{0}}},
     {"genesis", rpc_genesis, {{0}}},
     {"genesis_chunked", rpc_genesis_chunked, {{"chunk", RPC_INT}}},
     {"header", rpc_header, {{"height", RPC_INT}}},

@@ -106,7 +106,8 @@ bool rpc_page(struct rpc_call *call, const struct rpc_arg *page, int64_t per_pag
 /* --- methods --- */
 
 rpc_method rpc_health, rpc_status, rpc_net_info, rpc_genesis, rpc_genesis_chunked, rpc_validators,
-    rpc_consensus_params, rpc_consensus_state, rpc_abci_info, rpc_abci_query;
+    rpc_consensus_params, rpc_consensus_state, rpc_dump_consensus_state, rpc_abci_info,
+    rpc_abci_query;
 rpc_method rpc_block, rpc_block_by_hash, rpc_header, rpc_header_by_hash, rpc_commit,
     rpc_block_results, rpc_blockchain;
 rpc_method rpc_tx, rpc_check_tx, rpc_broadcast_async, rpc_broadcast_sync, rpc_broadcast_commit,

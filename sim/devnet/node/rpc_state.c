@@ -5,6 +5,7 @@
 
 #include "proto/base/encoding.h"
 #include "sim/devnet/block.h"
+#include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/rpc_internal.h"
 
 #define NODE_VERSION "0.37.2"
@@ -180,6 +181,8 @@ json_t *rpc_abci_info(struct rpc_call *call)
     json_t *info = json_pack("{s:s,s:s}", "data", driver->application, "version", software);
     if (info && call->rpc->ledger->head > 0) {
         app_hash(app, hash);
+        for (size_t i = 0; call->rpc->other_hash && i < HASH_SIZE; i++)
+            hash[i] ^= 0xff;
         json_object_set_new(info, "last_block_height", rpc_json_number(height));
         json_object_set_new(info, "last_block_app_hash", rpc_json_base64(hash, HASH_SIZE));
     }
@@ -302,4 +305,34 @@ json_t *rpc_consensus_state(struct rpc_call *call)
         "proposer", json_proposer(rpc, members, count));
     free(members);
     return state;
+}
+
+/* --- /dump_consensus_state: on which heights this node and its peers work --- */
+
+static json_t *json_round_state(int64_t height, int32_t round)
+{
+    return json_pack("{s:o,s:i,s:i}", "height", rpc_json_number(height), "round", (int)round,
+                     "step", 1);
+}
+
+static json_t *json_peer_state(const struct devnet_dir *dir, uint32_t node, pid_t process)
+{
+    return json_pack("{s:o,s:{s:o,s:{s:s,s:s}}}", "node_address",
+                     json_sprintf("%s@127.0.0.1:0", dir->node_ids[node]), "peer_state",
+                     "round_state", json_round_state(devnet_height_read(dir, node, process), 0),
+                     "stats", "votes", "0", "block_parts", "0");
+}
+
+json_t *rpc_dump_consensus_state(struct rpc_call *call)
+{
+    const struct devnet_rpc *rpc = call->rpc;
+    int64_t height = (int64_t)model_height(app_model(rpc->ledger->app)).n + 1;
+    json_t *peers = json_array();
+    for (uint32_t node = 0; node < rpc->dir->genesis.count && peers; node++) {
+        pid_t process = node == rpc->node ? 0 : devnet_lock_holder(rpc->dir, node);
+        if (process != 0)
+            json_array_append_new(peers, json_peer_state(rpc->dir, node, process));
+    }
+    return json_pack("{s:o,s:o}", "round_state", json_round_state(height, rpc->round), "peers",
+                     peers);
 }
