@@ -20,6 +20,7 @@ add_library(stagger_coord STATIC
     sentence.c
     settle.c
     silent.c
+    start.c
     turn.c
     turn_change.c
     upgrade.c
@@ -28,6 +29,7 @@ add_library(stagger_coord STATIC
     upgrade_rules.c
     upgrade_say.c
     upgrade_wait.c
+    verdict.c
     view.c
     wake.c
 )

@@ -222,6 +222,11 @@ struct coord_node {
     bool stalled;        /* it does not sign, and has made no progress for too long (change.h) */
     bool halted;         /* the chain makes no blocks: a restart costs nobody a signature */
     bool young; /* a version on trial has not followed the chain for long enough (change.h) */
+    bool
+        overdue; /* the turn has used up its budget (verdict.h): it is given up, even in the middle of a step */
+    bool
+        unproven; /* the installed version has not passed its trial, whatever turn or maintenance has come in between */
+    bool final;   /* it runs after an upgrade's height: the previous one cannot return */
 };
 
 struct coord_plan {

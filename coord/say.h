@@ -66,7 +66,8 @@
     X(SAY_EXITED, BROKEN, "the new version has exited during its trial ($1 of $2 times)")          \
     X(SAY_STALLED, BROKEN, "the new version runs, but its node makes no progress")                 \
     X(SAY_MUTE, BROKEN, "the new version is in sync, but the validator signs nothing with it")     \
-    X(SAY_REPLACED, INFO, "starting the new request at once: this node is not signing")
+    X(SAY_REPLACED, INFO, "starting the new request at once: this node is not signing")            \
+    X(SAY_OVERDUE, BROKEN, "the change has cost half of the blocks that the chain forgives")
 
 enum coord_line {
 #define LINE(name, level, text) name,

@@ -69,6 +69,26 @@ static void fail(struct step *s)
     change_back(s);
 }
 
+/* A maintenance, or a turn that was given back, has ended the trial here, and the host still has the previous version. */
+static void resume_trial(struct step *s)
+{
+    struct coord_memory *m = &s->c->memory;
+    bool returns = m->state >= COORD_SYNCING || m->state == COORD_IDLE;
+    if (m->trial || !s->c->node.known || !s->c->node.unproven || !returns ||
+        m->step == STEP_RESTORE)
+        return;
+    m->trial = true;
+    s->dirty = true;
+}
+
+static bool is_overdue(const struct coord *c)
+{
+    const struct coord_memory *m = &c->memory;
+    bool installs = m->state == COORD_OFFLINE && m->step == STEP_REINIT;
+    return c->node.known && c->node.overdue && !c->node.final &&
+           (installs || (m->trial && m->step == STEP_START));
+}
+
 /* In a maintenance a trial waits, until the operator gives the node back. */
 void change_look(struct step *s)
 {
@@ -76,11 +96,18 @@ void change_look(struct step *s)
     const struct coord_memory *m = &c->memory;
     bool in_step = turn_node_in_step(c, s->view);
     bool lasts = has_lasted(c);
+    resume_trial(s);
+    if (is_overdue(c)) {
+        if (m->step == STEP_REINIT)
+            c->memory.errand = ERRAND_NONE;
+        step_say(s, SAY_OVERDUE, 0, 0);
+        fail(s);
+    }
     if (!m->trial || coord_in_maintenance(m) || step_runtime_works(s))
         return;
     if (lasts && ((in_step && is_barred(s)) || (coord_between_turns(m->state) && has_signed(s)))) {
         prove(s);
-    } else if (c->node.known && c->node.stalled) {
+    } else if (c->node.known && c->node.stalled && !c->node.final) {
         bool mute = in_step || (c->node.reachable && !c->node.key_matches);
         step_say(s, mute ? SAY_MUTE : SAY_STALLED, 0, 0);
         fail(s);
@@ -91,7 +118,7 @@ void change_look(struct step *s)
 
 void change_disprove(struct step *s)
 {
-    if (!s->c->memory.trial || !turn_node_in_step(s->c, s->view))
+    if (!s->c->memory.trial || s->c->node.final || !turn_node_in_step(s->c, s->view))
         return;
     step_say(s, SAY_MUTE, 0, 0);
     fail(s);
@@ -112,7 +139,7 @@ static void exited(struct step *s)
     c->node.known = false; /* what it said was before */
     step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
     bool starts = m->step == STEP_START; /* that it is down may be heard first */
-    if (!m->trial || coord_in_maintenance(m) || (m->step != STEP_NONE && !starts))
+    if (!m->trial || c->node.final || coord_in_maintenance(m) || (m->step != STEP_NONE && !starts))
         return;
     enum change_next next = change_exited(&change, c->policy->attempts_max);
     m->attempts = change.attempts;
@@ -128,6 +155,8 @@ static void exited(struct step *s)
 static bool leads_back(const struct coord *c)
 {
     const struct coord_memory *m = &c->memory;
+    if (c->node.final && m->step == STEP_START)
+        return false;
     return c->policy->trial ? m->state == COORD_OFFLINE || m->trial : m->state < COORD_UNPAUSING;
 }
 

@@ -56,7 +56,12 @@ add_library(stagger_node STATIC
     stand/concern_list.c
     stand/concern_memory.c
     stand/concern_network.c
+    stand/concern_node.c
     stand/concern_ours.c
+    stand/advice.c
+    base/shell.c
+    agent/refusal.c
+    agent/signing.c
     stand/concern_upgrade.c
     agent/control.c
     stand/concern_down.c
@@ -75,8 +80,16 @@ add_library(stagger_node STATIC
     agent/runtime.c
     agent/send.c
     agent/settings_check.c
-    agent/signed.c
-    agent/trial.c
+    guard/budget.c
+    guard/cause.c
+    guard/guard.c
+    guard/progress.c
+    guard/signing.c
+    guard/start.c
+    guard/trial.c
+    guard/trial_file.c
+    runtime/signing_state.c
+    agent/shown.c
     agent/status.c
     agent/status_explain.c
     agent/status_open.c
@@ -92,6 +105,7 @@ add_library(stagger_node STATIC
     base/json_value.c
     base/launch.c
     base/lean.c
+    base/marked.c
     base/packages.c
     base/prompt.c
     base/readers.c
@@ -267,14 +281,17 @@ add_library(stagger_node STATIC
     runtime/ahead.c
     runtime/asked.c
     runtime/backup.c
+    runtime/backup_facts.c
     runtime/backup_folder.c
     runtime/backup_outside.c
     runtime/backup_run.c
+    runtime/backup_tidy.c
     runtime/beside.c
     runtime/bus.c
     runtime/bus_unit.c
     runtime/command.c
     runtime/compose.c
+    runtime/config_copy.c
     runtime/container.c
     runtime/copy.c
     runtime/cosmovisor.c
@@ -287,21 +304,30 @@ add_library(stagger_node STATIC
     runtime/hold.c
     runtime/kept.c
     runtime/mempool.c
+    runtime/node_log.c
+    runtime/node_output.c
     runtime/none.c
     runtime/orders.c
     runtime/places.c
-    runtime/pour.c
     runtime/preupgrade.c
     runtime/process.c
     runtime/program.c
     runtime/recreate.c
     runtime/remedy.c
-    runtime/rescue.c
+    runtime/restore.c
+    runtime/restore_folder.c
+    runtime/rollback.c
     runtime/room.c
+    runtime/run.c
     runtime/runtime.c
     runtime/services.c
+    runtime/start_gate.c
+    runtime/swap.c
+    runtime/swap_step.c
     runtime/systemd.c
     runtime/tree.c
+    runtime/tree_compare.c
+    runtime/version_copy.c
     runtime/works.c
     runtime/variables.c
     settings/file.c

@@ -43,6 +43,8 @@ static const struct row {
     {"unhold", "allow turns again", &command_unhold, NULL},
     {"unfreeze", "allow turns although other validators are overdue", &command_unfreeze, NULL},
     {"forget", "start from scratch, for a different chain or validator key", &command_forget, NULL},
+    {"signing-state", "choose the signing state, after a snapshot or a reset",
+     &command_signing_state, NULL},
     {"explain", "what the agent has decided, and why", &command_explain, NULL},
     {"wait", "wait until this validator is out, back, done or idle", &command_wait, NULL},
     {"notify", "show who gets which alerts; --test sends a test message", &command_notify, NULL},

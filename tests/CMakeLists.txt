@@ -521,7 +521,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     target_link_options(test_works PRIVATE -Wl,--wrap=zclock_mono)
     stagger_test(test_agent_store SOURCES node/test_agent_store.c node/journal_sim.c coord/member_world.c
         coord/member_chain.c LIBS stagger_node)
-    foreach(name IN ITEMS zclock_mono coord_step feed_view feed_pace feed_look feed_own feed_validator)
+    foreach(name IN ITEMS zclock_mono coord_step feed_head feed_view feed_pace feed_look feed_own feed_validator)
         target_link_options(test_agent_store PRIVATE "-Wl,--wrap=${name}")
     endforeach()
     # An agent in a world of its own: what is not made there is the product's.
@@ -531,7 +531,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
             feed_validator feed_view gossip_count gossip_double gossip_entry gossip_find gossip_record gossip_stats journal_has_gap
             journal_trouble onlooker_json page_create page_destroy page_show ready_digest ready_state ready_text runtime_health
             runtime_installed runtime_traits runtime_name runtime_sees_node runtime_target runtime_version services_trouble
-            web_answer web_header web_streams zclock_mono zclock_time)
+            chain_compare rpc_call runtime_has_backup runtime_leads_back runtime_previous web_answer web_header web_streams zclock_mono zclock_time)
         target_link_options(test_nights PRIVATE "-Wl,--wrap=${name}")
     endforeach()
 endif()

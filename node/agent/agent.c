@@ -19,6 +19,7 @@
 #include "node/surface/alerts.h"
 #include "node/surface/messages.h"
 #include "node/upgrade/upgrade.h"
+#include "node/guard/guard.h"
 
 #define BEAT_MS 1000
 
@@ -46,11 +47,18 @@ static void on_changed(struct agent *agent)
     agent->config.notify(agent->config.owner, status);
 }
 
-/* As an operator would by `stagger reboot --to`. */
+static bool is_reboot_queued(const struct coord_memory *m)
+{
+    return m->later_ms > 0 || (m->errand == ERRAND_REBOOT && m->state != COORD_OFFLINE);
+}
+
+/* As an operator would by `stagger reboot --to`, or by `stagger cancel` as long as the turn has not begun. */
 static bool order_reboot(struct agent *agent, const char *target, struct fault *fault)
 {
-    struct agent_request request = {.question = target ? ASK_REBOOT : ASK_UNPAUSE,
+    struct agent_request request = {.question = target ? ASK_REBOOT : ASK_CANCEL,
                                     .expected_ms = EXPECTED_UNSAID};
+    if (!target && !is_reboot_queued(&agent->core.memory))
+        return true;
     target = target ? target : "";
     if (strlen(target) >= sizeof request.target)
         return fault_set(fault, "%.100s... is longer than a target can be", target);
@@ -58,7 +66,7 @@ static bool order_reboot(struct agent *agent, const char *target, struct fault *
     json_t *answer = agent_order(agent, NULL, &request);
     (void)fault_set(fault, "%s", in_text(answer, "text"));
     json_decref(answer);
-    return answer == NULL || request.question == ASK_UNPAUSE;
+    return answer == NULL || request.question == ASK_CANCEL;
 }
 
 /* The others may have said before us what we wait for. */
@@ -81,6 +89,16 @@ static bool has_new_key(const struct agent *agent)
            agent->node.step == STEP_NONE;
 }
 
+/* The node has read a signing state that no longer counts, and signs nothing until it is started again. */
+static void restart_for_signing(struct agent *agent)
+{
+    struct fault ignored;
+    const struct coord_memory *m = &agent->core.memory;
+    if (agent->guard.signing.needs_restart && agent->turn.started && m->errand == ERRAND_NONE &&
+        m->step == STEP_NONE)
+        (void)order_reboot(agent, "", &ignored);
+}
+
 static void on_beat(void *owner)
 {
     struct agent *agent = owner;
@@ -91,6 +109,8 @@ static void on_beat(void *owner)
         return;
     }
     agent_sync_beat(agent);
+    guard_look(agent);
+    restart_for_signing(agent);
     agent_chain_beat(agent);
     agent_blocks_beat(agent);
     agent_blind_beat(agent);
@@ -201,6 +221,7 @@ static bool open_all(struct agent *agent, struct fault *fault)
         return false;
     agent_news_start(agent);
     agent_host_start(agent);
+    guard_open(agent);
     return upgrade_create(agent, fault) && agent_open_known(agent, fault);
 }
 
@@ -213,6 +234,7 @@ struct agent *agent_create(const struct agent_config *config, struct fault *faul
     agent->ways = (struct agent_ways){.step = agent_step,
                                       .changed = on_changed,
                                       .block = agent_page_block,
+                                      .accepts = agent_accepts,
                                       .node = agent_runtime_upgrade,
                                       .turn = order_reboot,
                                       .talk = agent_peers_start,
@@ -265,6 +287,7 @@ void agent_destroy(struct agent **a)
     agent_host_end(agent);
     view_destroy(&agent->follow.blind);
     runtime_destroy(&agent->runtime, !agent->life.anew);
+    guard_close(agent);
     services_destroy(&agent->node.services);
     chain_destroy(&agent->chain);
     rpc_destroy(&agent->rpc);

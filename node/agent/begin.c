@@ -7,6 +7,7 @@
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "proto/base/encoding.h"
+#include "node/guard/guard.h"
 
 #define CONNECT_RETRY_MS 1000
 #define OUTSIDE_RETRY_MS 5000
@@ -54,7 +55,7 @@ static bool open_the_rest(struct agent *agent, struct fault *fault)
     if (!agent->journal && !open_journal(agent, fault))
         return false;
     if (!agent->runtime && agent->found.kind == JOURNAL_KEPT) {
-        facts->trial = agent->found.memory.trial;
+        guard_adopt_trial(agent, &agent->found.memory);
         facts->attempt = agent->found.memory.attempts + 1;
     }
     if (is_blank && agent->node.kept[0] && agent->node.holder != HELD_BY_UPGRADE)
@@ -144,7 +145,7 @@ static bool adopt_node(struct agent *agent, struct fault *fault)
             "%s does not answer: nothing new is started until it has reported which validator it is",
             rpc_endpoint_url(agent->rpc, 0));
     memcpy(agent->self.account, facts->status.address, ADDRESS_SIZE); /* perhaps nobody's */
-    return chain_record_of(facts, agent->self.account) ||
+    return chain_record_of(facts, agent->self.account) || facts->patience.who.found ||
            fault_set(fault, "%s is not a validator of chain %s: it is not in the set",
                      rpc_endpoint_url(agent->rpc, 0), facts->status.chain_id);
 }
@@ -156,7 +157,13 @@ static bool recognise(struct agent *agent, struct fault *fault)
     if (chain_driver_of(agent->chain)->watches_only && !adopt_node(agent, fault))
         return false;
     const struct query_record *record = chain_record_of(facts, agent->self.account);
+    struct query_record outside = {.moniker = ""}; /* jailed, or with too little stake */
     char account[BECH32_TEXT_MAX];
+    if (!record && chain_driver_of(agent->chain)->watches_only) {
+        memcpy(outside.consensus, agent->self.account, ADDRESS_SIZE);
+        snprintf(outside.moniker, sizeof outside.moniker, "%s", facts->patience.who.moniker);
+        record = &outside;
+    }
     if (!record) {
         if (!bech32_encode(chain_prefix(agent->chain), agent->self.account, ACCOUNT_ADDRESS_SIZE,
                            account))
@@ -188,12 +195,11 @@ static bool begin(struct agent *agent, struct fault *fault)
 static void on_outside(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
-    char text[FAULT_MAX];
     if (agent->life.rests)
         return;
-    agent_outside_sentence(agent, text, sizeof text);
-    agent_wait_for(agent, "%s", trouble ? trouble->text : text);
-    agent_runtime_unheard(agent);
+    const struct advice outside = agent_outside_sentence(agent);
+    agent_wait_for(agent, "%s", trouble ? trouble->text : outside.text);
+    agent_blind_hurry(agent);
     wake_set(agent->follow.again, OUTSIDE_RETRY_MS);
 }
 
@@ -214,7 +220,7 @@ static void on_connected(void *owner, const struct fault *trouble)
         return;
     }
     agent_wait_for(agent, "%s", trouble ? trouble->text : fault.text);
-    agent_runtime_unheard(agent);
+    agent_blind_hurry(agent);
     wake_set(agent->follow.again, CONNECT_RETRY_MS);
 }
 

@@ -2,6 +2,7 @@
  * and ends what it began (coord/alone.c). All that it needs then is our own state, from any endpoint, and what our node
  * says of itself. When blocks can be read it begins anew, as after a crash. */
 #include "node/agent/internal.h"
+#include "node/guard/guard.h"
 
 #define BLIND_MS 15000 /* without a core that sees blocks */
 #define LOOK_MS 3000
@@ -21,6 +22,13 @@ static void begin(struct agent *agent)
               agent->follow.read_ms ? "still reading blocks" : "no blocks can be read");
     agent->asks.node_since = HEIGHT_NONE;
     agent_core_begin(agent, view_enrol(agent->follow.blind, agent->self.validator));
+}
+
+/* A turn or a maintenance has the node down, and it might be the only one that could answer. Only the core can decide to start it. */
+void agent_blind_hurry(struct agent *agent)
+{
+    if (agent->journal && !agent->turn.started && !agent_node_is_wanted(agent))
+        begin(agent);
 }
 
 void agent_blind_end(struct agent *agent)
@@ -43,6 +51,7 @@ void agent_suspend(struct agent *agent)
 void agent_rest(struct agent *agent)
 {
     agent_runtime_replaced(agent); /* it will be */
+    guard_drop_signing(agent);
     agent_blind_end(agent);
     agent_suspend(agent);
     agent_blocks_stop(agent);
@@ -56,7 +65,8 @@ static void on_compared(void *owner)
     if (!agent->follow.blind)
         return;
     struct coord_event event = {.kind = EVENT_NODE, .node = agent_node_shown(agent)};
-    agent_judge_upgrade(agent, &event.node);
+    if (!agent_judge_upgrade(agent, &event.node))
+        guard_judge_trial(agent, &event.node);
     agent_event(agent, &event);
 }
 

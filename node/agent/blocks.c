@@ -5,6 +5,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
 #include "node/agent/peers.h"
+#include "node/guard/guard.h"
 
 #define CLOCK_MAX_MS 300000 /* what our clock and the chain's may differ by */
 #define PROGRESS_BLOCKS 1000
@@ -120,6 +121,7 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
 {
     struct agent *agent = owner;
     agent->ways.block(agent);
+    guard_count_block(agent, feed_view(feed), height);
     if (!agent->turn.started || agent->follow.blind || !feed_is_level(feed))
         return;
     agent->node.facts.height = height.n;
@@ -154,6 +156,7 @@ static bool start_feed(struct agent *agent, const struct charter *charter, struc
         .charter = *charter,
         .records = facts->records,
         .record_count = facts->record_count,
+        .enrolled = settings_watches_only(agent->settings) ? agent->self.validator : NULL,
         .follow = true,
         .kept = kept,
         .kept_results_due = kept && journal_results_due(agent->journal),

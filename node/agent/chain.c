@@ -3,6 +3,7 @@
 
 #include "node/agent/internal.h"
 #include "node/upgrade/upgrade.h"
+#include "node/guard/guard.h"
 
 #define PLAN_MS 30000
 #define PLAN_HASTE_MS 5000
@@ -112,7 +113,8 @@ static bool same_node(const struct coord_node *a, const struct coord_node *b)
     return a->known == b->known && a->reachable == b->reachable &&
            a->catching_up == b->catching_up && a->key_matches == b->key_matches &&
            (a->lag <= 2) == (b->lag <= 2) && (a->new_blocks > 0) == (b->new_blocks > 0) &&
-           a->stalled == b->stalled && a->halted == b->halted && a->young == b->young;
+           a->stalled == b->stalled && a->halted == b->halted && a->young == b->young &&
+           a->overdue == b->overdue && a->unproven == b->unproven && a->final == b->final;
 }
 
 /* The validator cannot return by then. */
@@ -156,6 +158,7 @@ void agent_node_restarted(struct agent *agent)
     *agent->node.trouble = '\0'; /* not every driver tells that it is up */
     agent->asks.node_since = HEIGHT_NONE;
     agent->asks.node_started_ms = zclock_mono();
+    agent->node.answered = false;
     agent_ask_node(agent);
 }
 
@@ -194,12 +197,14 @@ void agent_ask_plan(struct agent *agent)
                                         agent->self.account, on_plan, agent);
 }
 
-/* One that is merely slow keeps its port open. Who works on the node by hand may stop it. */
+/* One that is merely slow keeps its port open. Who works on the node by hand may stop it, and so may a step: only a node that has answered
+ * since its latest start can have exited. */
 static void look_closed(struct agent *agent)
 {
     const struct feed_own *own = agent_own(agent);
-    bool answered = agent->node.answered;
-    agent->node.answered = own->answers;
+    bool answered = agent->node.answered && agent->node.step == STEP_NONE;
+    agent->node.answered =
+        own->answers && own->seen_ms > agent->asks.node_started_ms && agent->node.step == STEP_NONE;
     if (agent->runtime && agent->feed && answered && !own->answers &&
         !strstr(own->why, "timed out") && agent->core.memory.trial &&
         !coord_in_maintenance(&agent->core.memory))
@@ -211,7 +216,7 @@ static void tell_falls(struct agent *agent)
 {
     uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
     for (; agent->node.falls < falls; agent->node.falls++)
-        if (!agent_is_at_upgrade(agent))
+        if (!guard_is_at_upgrade(agent))
             agent_event(agent, &(struct coord_event){.kind = EVENT_RUNTIME});
 }
 

@@ -30,6 +30,8 @@ static json_t *answer(struct agent *agent, struct control_client *client,
         return agent_ask_forget(agent);
     case ASK_UPGRADE:
         return upgrade_command(agent, agent_upgrade_words[request->upgrade]);
+    case ASK_SIGNING_STATE:
+        return agent_choose_signing_state(agent, request->choice);
     default:
         agent_operator(agent, client, request);
         return NULL;

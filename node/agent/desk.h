@@ -6,7 +6,8 @@
  *                                                                                  at every change
  *
  * A command is rehearsed before it is given: coord_step() is a pure function, so a copy of the core tells whether it
- * would be refused and why; the real step then says the same. Nothing else outside agent/step.c calls it.
+ * would be refused and why; the real step then says the same. Nothing else outside agent/step.c calls it. A remedy
+ * passes the same check before it is shown (agent/refusal.c).
  *
  * An answer is {"ok":true,...} or {"ok":false,"status":S,"code":C,"text":T}, S being the exit status of the command that
  * asked (exit_status.h). News before it hold "more":true. The keys are promises: JSON.md.
@@ -34,6 +35,7 @@ enum agent_question {
     ASK_CANCEL,
     ASK_FORGET,
     ASK_UPGRADE,
+    ASK_SIGNING_STATE,
 };
 
 /* What somebody waits for. */
@@ -45,17 +47,21 @@ enum agent_goal {
     GOAL_IDLE, /* the same, whatever became of it */
 };
 
+enum signing_choice { CHOICE_NONE, CHOICE_RESTORE, CHOICE_RESET };
+
 #define EXPECTED_UNSAID (-1)
 
 struct agent_request {
     enum agent_question question;
     bool watch, wait, force, until_boot;
+    bool restore, end_maintenance, no_budget;
     int64_t epoch;       /* 0: the present one */
     int64_t expected_ms; /* EXPECTED_UNSAID: the settings' */
     char reason[200];    /* of a pause */
     char target[RUNTIME_TARGET_MAX];
     enum agent_goal goal; /* of who waits */
     unsigned upgrade;     /* in agent_upgrade_words, 0: none */
+    enum signing_choice choice;
 };
 
 extern const char *const agent_upgrade_words[]; /* for upgrade_command() */
@@ -63,6 +69,9 @@ extern const char *const agent_upgrade_words[]; /* for upgrade_command() */
 /* False with a fault that names the key, what was expected and what to do. */
 MUST_CHECK bool agent_request_read(const json_t *object, struct agent_request *request,
                                    struct fault *fault);
+/* Reads a command line of stagger's as its command would send it. Returns false if it sends nothing that the agent could refuse. */
+MUST_CHECK bool agent_request_from_words(const struct shell_line *command,
+                                         struct agent_request *request);
 enum coord_command agent_request_command(const struct agent_request *request);
 
 /* What a watcher has been told; it hears again when one of these has changed. */
@@ -97,6 +106,30 @@ struct agent_desk {
 MUST_CHECK bool agent_control_start(struct agent *agent, struct fault *fault);
 void agent_control_stop(struct agent *agent);
 
+/* --- refusal.c --- */
+
+/* Returns the answer that refuses a command before the core hears it, or NULL. Changes nothing. */
+json_t *agent_refusal(const struct agent *agent, const struct agent_request *request);
+bool agent_accepts(const struct agent *agent, const struct shell_line *command); /* ways.accepts */
+
+/* Returns why the core would refuse a command; REASON_NONE if it would not. */
+enum coord_reason agent_rehearse(const struct agent *agent, enum coord_command command);
+
+/* The core hears commands as soon as it runs, also while the chain is out of sight. */
+bool agent_hears_commands(const struct agent *agent);
+
+/* The request is a release for which the node has stopped. Where all have, nobody tells anything of the chain. */
+bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request);
+
+/* The request is a `cancel` that takes a turn of its own to bring the previous version back. */
+bool agent_cancels_version(const struct agent *agent, const struct agent_request *request);
+int64_t agent_expected_ms(const struct agent *agent, const struct agent_request *request);
+
+/* --- signing.c --- */
+
+json_t *agent_refuse_choice(const struct agent *agent, enum signing_choice choice);
+json_t *agent_choose_signing_state(struct agent *agent, enum signing_choice choice);
+
 /* --- operator.c --- */
 
 /* Answers the client, or keeps it as a waiter. */
@@ -110,6 +143,7 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
 
 /* --- forget.c --- */
 
+json_t *agent_refuse_forget(const struct agent *agent);
 json_t *agent_ask_forget(struct agent *agent);
 
 /* --- wait.c --- */

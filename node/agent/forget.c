@@ -26,7 +26,7 @@ void agent_forget_files(struct agent *agent)
 static bool is_contradicted(const struct agent *agent)
 {
     const struct feed_own *own = agent_own(agent);
-    const struct chain_facts *facts = chain_facts(agent->chain);
+    const struct chain_facts *facts = agent_facts(agent);
     if (!agent->self.known)
         return false;
     if (own->ours)
@@ -37,12 +37,20 @@ static bool is_contradicted(const struct agent *agent)
             !agent_is_ours(agent, facts->status.address));
 }
 
+json_t *agent_refuse_forget(const struct agent *agent)
+{
+    if (is_contradicted(agent))
+        return NULL;
+    return json_refusal(
+        COMMAND_REFUSED, "nothing",
+        "its node still has the chain and the key that this agent remembers: there is nothing to forget");
+}
+
 json_t *agent_ask_forget(struct agent *agent)
 {
-    if (!is_contradicted(agent))
-        return json_refusal(
-            COMMAND_REFUSED, "nothing",
-            "its node still has the chain and the key that this agent remembers: there is nothing to forget");
+    json_t *refusal = agent_refuse_forget(agent);
+    if (refusal)
+        return refusal;
     agent_forget(agent);
     return json_pack("{s:b, s:s}", "ok", 1, "state_sentence",
                      "the agent starts from scratch, as at its first start");

@@ -73,12 +73,12 @@ static bool is_out(const struct agent *agent)
     return is_paused(agent) && agent_is_away(agent);
 }
 
-/* A pause ends the trial of a version, and one that does not work would stay. Outside of the set a trial may last for long. After a good
+/* A pause interrupts the trial of a version, and one that does not work would stay for so long. Outside of the set a trial may last for long. After a good
  * first minute a boot need not wait for the rest. */
 static bool is_on_trial(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    int64_t well_ms = agent->node.trial.well_ms;
+    int64_t well_ms = agent->guard.trial.evidence.period.ms;
     bool young = m->attempts > 0 || well_ms == 0 || zclock_mono() - well_ms < TRIAL_YOUNG_MS;
     bool returns = m->state >= COORD_OFFLINE && m->state <= COORD_SETTLING;
     return agent->turn.started && m->trial && young &&

@@ -5,8 +5,8 @@
  *     blocks.c     its blocks read into view and journal; blind.c: what is done where none can be read
  *     step.c       our turns: events into the core and effects out, the one place that calls coord_step()
  *     send.c       the transactions that it wants sent
- *     runtime.c    our node's steps, and its word for the journal; signed.c: how long it stays away after its last signature
- *     chain.c      what the chain is asked now and then; trial.c: what that makes of our node
+ *     runtime.c    our node's steps, and its word for the journal
+ *     chain.c      what the chain is asked now and then; shown.c: what that makes of our node
  *
  * Others have a header of their own: desk.h (operators), peers.h (gossip), host.h (who wants to boot this host), page.h.
  */
@@ -36,9 +36,10 @@ void agent_blocks_beat(struct agent *agent);  /* each second */
 
 /* --- blind.c --- */
 
-void agent_suspend(struct agent *agent);    /* the core stops; it begins again as after a crash */
-void agent_blind_end(struct agent *agent);  /* there are blocks */
-void agent_blind_beat(struct agent *agent); /* each second */
+void agent_suspend(struct agent *agent);     /* the core stops; it begins again as after a crash */
+void agent_blind_hurry(struct agent *agent); /* no node answers */
+void agent_blind_end(struct agent *agent);   /* there are blocks */
+void agent_blind_beat(struct agent *agent);  /* each second */
 
 /* Turns and blocks wait until the agent begins again: our node is busy with an upgrade. */
 void agent_rest(struct agent *agent);
@@ -74,19 +75,11 @@ MUST_CHECK bool agent_runtime_start(struct agent *agent, struct fault *fault);
 void agent_runtime_step(struct agent *agent, enum coord_step_kind step);
 void agent_runtime_block(struct agent *agent);  /* the view has taken in one more */
 void agent_runtime_follow(struct agent *agent); /* up or by hand, as the core's state says */
-/* Nobody answers: our node is started if it is down. */
-void agent_runtime_unheard(struct agent *agent);
+
 MUST_CHECK bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step,
                                       struct fault *fault); /* ways.node */
 /* It installs another version: what a turn has failed with is past. */
 void agent_runtime_replaced(struct agent *agent);
-
-/* --- signed.c --- */
-
-/* double_sign_check_height of the node's configuration, 0: none that is known. */
-uint32_t agent_unsigned_blocks(const struct agent *agent);
-/* How many blocks the node has to stay away yet, and how long they should take; 0: it may start. */
-uint64_t agent_early_blocks(const struct agent *agent, int64_t *ms);
 
 /* --- chain.c --- */
 
@@ -100,14 +93,12 @@ void agent_ask_plan(struct agent *agent);
 void agent_tell_plan(struct agent *agent);  /* what was last read, if it is news */
 void agent_chain_beat(struct agent *agent); /* each second */
 
-/* --- trial.c --- */
+/* --- shown.c --- */
 
 /* What our node has proven by its latest answer. */
 struct coord_node agent_node_shown(struct agent *agent);
 /* What becomes of a version on trial, and of the chain. */
 void agent_judge_trial(struct agent *agent, struct coord_node *node);
-/* An upgrade has the node, or halts the chain: an exit then says nothing of a version on trial. */
-bool agent_is_at_upgrade(const struct agent *agent);
 
 /* --- news.c: what the operator is told without asking. Nothing where nobody is to be told --- */
 

@@ -136,14 +136,14 @@ static void write_power(struct metrics *metrics, const json_t *power)
 
 static void write_upgrade(struct metrics *metrics, const struct agent *agent)
 {
-    char text[FAULT_MAX];
+    struct advice vote;
     json_t *upgrade = upgrade_json(agent);
     const struct chain_facts *facts = agent_facts(agent);
     const struct query_plan *plan = facts->ballot_count > 0 ? &facts->ballots->plan : NULL;
     bool lacks = json_is_string(json_object_get(upgrade, "needs")) || in_bool(upgrade, "asks");
     metrics_gauge(metrics, "stagger_vote_missing",
                   "1: an upgrade comes, and this validator has not voted YES.",
-                  agent->turn.started && agent_vote_sentence(agent, text, sizeof text));
+                  agent->turn.started && agent_vote_sentence(agent, &vote));
     metrics_gauge(metrics, "stagger_upgrade_needs_operator",
                   "1: this node lacks something for the upgrade that comes.", lacks);
     if (plan && plan->height > 0)

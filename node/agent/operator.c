@@ -7,7 +7,7 @@
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/upgrade/target.h"
-#include "node/upgrade/upgrade.h"
+#include "node/guard/guard.h"
 
 static struct coord_event event_of(enum coord_command command, int64_t expected_ms)
 {
@@ -15,31 +15,6 @@ static struct coord_event event_of(enum coord_command command, int64_t expected_
     event.operator.command = command;
     event.operator.expected_ms = expected_ms;
     return event;
-}
-
-/* Why the core would refuse it; REASON_NONE: it would not. Refusals of a command are told apart from those of the turn that it
- * asks for: the state machine never gives these four reasons, and a force that is not refused is on its way at once. */
-static enum coord_reason rehearse(const struct agent *agent, enum coord_command command)
-{
-    struct coord core = agent->core;
-    struct coord_effects effects;
-    struct coord_event event = event_of(command, 0);
-    event.now = agent_clock(agent);
-    event.view = agent_view(agent);
-    coord_step(&core, &event, &effects);
-    enum coord_state state = core.memory.state;
-    bool begun =
-        state != agent->core.memory.state && (state == COORD_PAUSING || state == COORD_OFFLINE);
-    for (uint32_t i = 0; i < effects.count; i++) {
-        if (effects.list[i].kind != EFFECT_SAY)
-            continue;
-        enum coord_reason reason = effects.list[i].say.reason;
-        if (reason == REASON_BUSY || reason == REASON_NOT_PAUSED || reason == REASON_NOTHING ||
-            reason == REASON_AT_WORK ||
-            (command == COMMAND_FORCE && !begun && reason != REASON_NONE))
-            return reason;
-    }
-    return REASON_NONE;
 }
 
 /* --- saying it --- */
@@ -68,7 +43,7 @@ static void keep_boot(struct agent *agent, bool until_boot)
 static const char *note_of(const struct agent *agent, char text[FAULT_MAX])
 {
     bool reboot = agent->core.memory.errand == ERRAND_REBOOT;
-    uint32_t blocks = reboot ? agent_unsigned_blocks(agent) : 0;
+    uint32_t blocks = reboot ? guard_unsigned_blocks(agent) : 0;
     const char *target = reboot && agent->runtime ? runtime_target(agent->runtime) : "";
     if (agent->core.store_broken)
         return coord_reason_sentence(REASON_STORE);
@@ -115,15 +90,6 @@ static json_t *risks_json(const struct agent *agent)
     return vote || room ? json_pack("[s*, o*]", vote, room) : NULL;
 }
 
-static int64_t expected_of(const struct agent *agent, const struct agent_request *request)
-{
-    int64_t ms = request->expected_ms != EXPECTED_UNSAID
-                     ? request->expected_ms
-                     : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
-    bool starts = request->question == ASK_REBOOT && agent_is_ready(agent);
-    return starts ? ms + agent_unsigned_blocks(agent) * agent_block_ms(agent) : ms;
-}
-
 /* To the core; returns its answer. */
 static json_t *obey(struct agent *agent, const struct agent_request *request,
                     enum coord_reason refusal)
@@ -140,7 +106,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
         keep_boot(agent, request->until_boot);
     if (reasoned)
         agent_ask_plan(agent); /* an upgrade may have been proposed a moment ago */
-    struct coord_event event = event_of(command, expected_of(agent, request));
+    struct coord_event event = event_of(command, agent_expected_ms(agent, request));
     agent_event(agent, &event);
     const struct agent_stand stand = agent_stand(agent);
     json_t *object = obeyed ? json_pack("{s:b, s:s*}", "ok", 1, "note", note_of(agent, note))
@@ -172,23 +138,37 @@ static void answer(struct agent *agent, struct control_client *client,
 
 /* --- a reboot to something new: what, is looked at first --- */
 
-/* The core hears commands as soon as it runs, also while the chain is out of sight. */
-static bool is_heard(const struct agent *agent)
+/* The record has to know these before the core begins the turn. */
+static json_t *obey_reboot(struct agent *agent, const struct agent_request *request, bool is_return)
 {
-    return agent->turn.started && (agent->follow.ready || agent->follow.blind) && agent_view(agent);
+    struct trial_record *record = &agent->guard.trial.record;
+    if (record->is_waived != request->no_budget || record->wants_return != is_return) {
+        record->is_waived = request->no_budget;
+        record->wants_return = is_return;
+        guard_save_trial(agent);
+    }
+    return obey(agent, request, REASON_NONE);
 }
 
 /* A version is on trial. Its predecessor returns with its data: at once while the turn lasts, afterwards in one of its own. */
 static json_t *aim_instead(struct agent *agent, const struct agent_request *request)
 {
-    bool lasts = !coord_between_turns(agent->core.memory.state);
+    const struct coord_memory *m = &agent->core.memory;
+    bool lasts = m->trial && !coord_between_turns(m->state) && !coord_in_maintenance(m);
+    bool names_previous =
+        *request->target && strcmp(request->target, runtime_previous(agent->runtime)) == 0;
     struct agent_request back = *request;
     struct fault fault;
     back.question = ASK_CANCEL;
-    if (lasts && *request->target && strcmp(request->target, runtime_previous(agent->runtime)) == 0)
-        return obey(agent, &back, rehearse(agent, COMMAND_CANCEL));
+    if (m->step == STEP_RESTORE && (names_previous || !*request->target))
+        return json_pack("{s:b, s:s}", "ok", 1, "text",
+                         "the previous version is being restored, which restarts the node");
+    if (lasts && names_previous)
+        return obey(agent, &back, agent_rehearse(agent, COMMAND_CANCEL));
+    bool is_return = request->restore ||
+                     (names_previous && !runtime_is_installed(agent->runtime, request->target));
     return runtime_aim_instead(agent->runtime, request->target, &fault)
-               ? obey(agent, request, REASON_NONE)
+               ? obey_reboot(agent, request, is_return)
                : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
 }
 
@@ -200,14 +180,19 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
         return json_pack("{s:b, s:s}", "ok", 1, "note",
                          "the node has stopped for this: the new version is installed now, and "
                          "starts when halt-height is removed from its settings");
-    if (!is_heard(agent))
+    if (!agent_hears_commands(agent))
         return json_refusal(COMMAND_REFUSED, "not-ready",
                             "the agent has lost the connection to the chain; try again");
-    enum coord_reason refusal = rehearse(agent, COMMAND_REBOOT);
-    if (refusal == REASON_NONE && agent->core.memory.trial)
+    enum coord_reason refusal = agent_rehearse(agent, COMMAND_REBOOT);
+    if (refusal != REASON_NONE)
+        return obey(agent, request, refusal);
+    json_t *late = agent_refusal(agent, request); /* a maintenance might have begun since */
+    if (late)
+        return late;
+    if (agent->node.facts.trial)
         return aim_instead(agent, request);
-    return refusal != REASON_NONE || runtime_aim(agent->runtime, request->target, &fault)
-               ? obey(agent, request, refusal)
+    return runtime_aim(agent->runtime, request->target, &fault)
+               ? obey_reboot(agent, request, false)
                : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
 }
 
@@ -243,11 +228,6 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
                             const struct agent_request *request)
 {
     struct agent_desk *desk = agent->desk;
-    if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
-        return json_refusal(
-            COMMAND_REFUSED, "no-runtime",
-            "runtime.driver is none: this agent cannot stop and start the node; set a "
-            "driver, or use `stagger pause` and do it by hand");
     if (desk->check_open)
         return json_refusal(COMMAND_REFUSED, "busy",
                             "the target of a different restart is being checked; try again");
@@ -261,75 +241,40 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
 
 /* --- all of them --- */
 
-/* Who cannot be paused and is too heavy never gets a turn. A force is the operator's own risk. */
-static json_t *refused_for_good(const struct agent *agent, const struct agent_request *request)
+/* After its turn a version on trial is cancelled by another turn. That names the previous version where the driver has a name for it. */
+static json_t *order_return(struct agent *agent, struct control_client *client,
+                            const struct agent_request *request)
 {
-    bool begins = (request->question == ASK_REBOOT || request->question == ASK_PAUSE) &&
-                  !request->force && settings_watches_only(agent->settings) &&
-                  !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
-    bool signs = !agent->core.node.halted && !agent->node.halted && agent_is_ready(agent) &&
-                 view_live(agent_view(agent), agent->core.self);
-    struct agent_reason why = {.code = NULL};
-    if (begins && signs && agent_in_set(agent))
-        why = agent_permit(agent, expected_of(agent, request)).why;
-    return why.code && why.lasts && strcmp(why.code, "window") != 0
-               ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence)
-               : NULL;
+    const char *previous = runtime_previous(agent->runtime);
+    struct agent_request back = *request;
+    back.question = ASK_REBOOT;
+    back.restore = true;
+    snprintf(back.target, sizeof back.target, "%s",
+             runtime_is_installed(agent->runtime, previous) ? "" : previous);
+    return agent_order(agent, client, &back);
 }
 
-/* A release for which the node has stopped. Where all have, nobody tells anything of the chain. */
-static bool needs_no_chain(const struct agent *agent, const struct agent_request *request)
-{
-    return request->question == ASK_REBOOT && *request->target && agent->node.halted;
-}
-
-/* What stands against any command; NULL: nothing. */
-static json_t *refused(struct agent *agent, const struct agent_request *request)
-{
-    char boot[BOOT_ID_MAX], text[FAULT_MAX];
-    if (request->question == ASK_REBOOT && *request->target &&
-        target_is_past(agent, request->target, text, sizeof text))
-        return json_refusal(COMMAND_REFUSED, "past", "%s", text);
-    bool begins = request->question == ASK_REBOOT || request->question == ASK_PAUSE;
-    if (agent->life.rests)
-        return upgrade_command(agent, "turn");
-    if (!is_heard(agent) && !needs_no_chain(agent, request)) {
-        const struct agent_stand stand = agent_stand(agent);
-        return json_refusal(COMMAND_NO_NETWORK, "not-ready", "the agent is not ready: %s",
-                            stand.why.code ? stand.why.sentence : stand.sentence);
-    }
-    if (request->question == ASK_REBOOT && *request->target &&
-        target_is_early(agent, request->target, text, sizeof text))
-        return json_refusal(COMMAND_REFUSED, "scheduled", "%s", text);
-    boot_id_read(boot);
-    if (request->until_boot && !boot[0])
-        return json_refusal(COMMAND_REFUSED, "boot",
-                            "until_boot: /proc/sys/kernel/random/boot_id cannot be read, so a "
-                            "reboot would not be noticed; run `stagger unpause` after it");
-    json_t *halted = begins ? upgrade_command(agent, "turn") : NULL;
-    return halted ? halted : refused_for_good(agent, request);
-}
-
-/* After its turn a version on trial is cancelled by another turn. */
 json_t *agent_order(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
-    json_t *object = refused(agent, request);
+    json_t *object = agent_refusal(agent, request);
     if (object)
         return object;
-    enum coord_reason refusal = needs_no_chain(agent, request)
+    if (agent_cancels_version(agent, request))
+        return order_return(agent, client, request);
+    enum coord_reason refusal = agent_needs_no_chain(agent, request)
                                     ? REASON_NONE
-                                    : rehearse(agent, agent_request_command(request));
-    if (refusal == REASON_NOTHING && agent->core.memory.trial &&
-        runtime_leads_back(agent->runtime)) {
-        struct agent_request back = *request;
-        back.question = ASK_REBOOT;
-        snprintf(back.target, sizeof back.target, "%s", runtime_previous(agent->runtime));
-        return agent_order(agent, client, &back);
-    }
-    return request->question == ASK_REBOOT && refusal == REASON_NONE
-               ? check_reboot(agent, client, request)
-               : obey(agent, request, refusal);
+                                    : agent_rehearse(agent, agent_request_command(request));
+    if (request->question == ASK_REBOOT && refusal == REASON_NONE)
+        return check_reboot(agent, client, request);
+    object = obey(agent, request, refusal);
+    if (refusal == REASON_NOTHING && guard_has_previous(agent))
+        json_set(
+            object, "text",
+            json_string(
+                "there is nothing to cancel, since the turn is over; `stagger cancel --restore` "
+                "brings back the previous version, with its data from before the turn"));
+    return object;
 }
 
 void agent_operator(struct agent *agent, struct control_client *client,

@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "proto/base/input.h"
+#include "node/base/json_value.h"
 
 #define EXPECTED_MAX_MS (INT64_C(30) * 86400 * 1000)
 #define EPOCH_MAX INT64_C(999999999999999)
@@ -57,6 +58,7 @@ static bool take_target(const json_t *value, const struct key *key, void *out, s
 
 static const char *const goals[] = {
     [GOAL_OUT] = "out", [GOAL_BACK] = "back", [GOAL_DONE] = "done", [GOAL_IDLE] = "idle", NULL};
+static const char *const choices[] = {[CHOICE_RESTORE] = "restore", [CHOICE_RESET] = "reset", NULL};
 const char *const agent_upgrade_words[] = {NULL, "go", "give-up", "retry", "trust", NULL};
 
 /* Its number among the words, from 1. */
@@ -68,13 +70,31 @@ static bool take_word(const json_t *value, const struct key *key, void *out, str
             *(unsigned *)out = i;
             return true;
         }
+    if (!key->words[3])
+        return fault_set(fault, "%s: expected %s or %s", key->name, key->words[1], key->words[2]);
     return fault_set(fault, "%s: expected %s, %s, %s or %s", key->name, key->words[1],
                      key->words[2], key->words[3], key->words[4]);
 }
 
 /* --- what may be asked --- */
 
-enum { WATCH, WAIT, FORCE, UNTIL_BOOT, EPOCH, EXPECTED, REASON, TO, FOR, DO, KEY_COUNT };
+enum {
+    WATCH,
+    WAIT,
+    FORCE,
+    UNTIL_BOOT,
+    EPOCH,
+    EXPECTED,
+    REASON,
+    TO,
+    FOR,
+    DO,
+    RESTORE,
+    END_MAINTENANCE,
+    NO_BUDGET,
+    CHOICE,
+    KEY_COUNT
+};
 
 #define PLACE(member) offsetof(struct agent_request, member)
 #define AT(member) PLACE(member), 0, 0
@@ -90,6 +110,10 @@ static const struct key keys[KEY_COUNT] = {
     [TO] = {"to", take_target, TEXT_AT(target)},
     [FOR] = {"for", take_word, AT(goal), goals},
     [DO] = {"do", take_word, AT(upgrade), agent_upgrade_words},
+    [RESTORE] = {"restore", take_bool, AT(restore)},
+    [END_MAINTENANCE] = {"end_maintenance", take_bool, AT(end_maintenance)},
+    [NO_BUDGET] = {"no_budget", take_bool, AT(no_budget)},
+    [CHOICE] = {"choice", take_word, AT(choice), choices},
 };
 
 /* A command of an operator's tells the core something, and who waits behind it waits for the goal. */
@@ -111,10 +135,13 @@ static const struct {
     [ASK_HOLD] = {"hold", 0, COMMAND_HOLD, GOAL_DONE},
     [ASK_UNHOLD] = {"unhold", 0, COMMAND_UNHOLD, GOAL_DONE},
     [ASK_UNFREEZE] = {"unfreeze", 0, COMMAND_UNFREEZE, GOAL_DONE},
-    [ASK_REBOOT] = {"reboot", KEY(TO) | KEY(EXPECTED) | KEY(WAIT), COMMAND_REBOOT, GOAL_DONE},
-    [ASK_CANCEL] = {"cancel", 0, COMMAND_CANCEL, GOAL_DONE},
+    [ASK_REBOOT] = {"reboot",
+                    KEY(TO) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) | KEY(NO_BUDGET),
+                    COMMAND_REBOOT, GOAL_DONE},
+    [ASK_CANCEL] = {"cancel", KEY(RESTORE), COMMAND_CANCEL, GOAL_DONE},
     [ASK_FORGET] = {"forget", 0, COMMAND_COUNT, GOAL_DONE},
     [ASK_UPGRADE] = {"upgrade", KEY(DO), COMMAND_COUNT, GOAL_DONE},
+    [ASK_SIGNING_STATE] = {"signing-state", KEY(CHOICE), COMMAND_COUNT, GOAL_DONE},
 };
 
 enum coord_command agent_request_command(const struct agent_request *request)
@@ -162,7 +189,43 @@ bool agent_request_read(const json_t *object, struct agent_request *request, str
     }
     if (request->question == ASK_UPGRADE && !request->upgrade)
         return fault_set(fault, "do: it is missing; expected go, give-up, retry or trust");
+    if (request->question == ASK_SIGNING_STATE && !request->choice)
+        return fault_set(fault, "choice: it is missing; expected restore or reset");
     if (request->question == ASK_PAUSE && !request->reason[0])
         return fault_set(fault, "reason: it is missing; say why you take the node down");
     return true;
+}
+
+/* --- a remedy --- */
+
+/* Returns the key that an option sets: --until-boot sets until_boot. */
+static const struct key *find_key(const char *option)
+{
+    char name[32];
+    snprintf(name, sizeof name, "%s", option + strspn(option, "-"));
+    for (char *dash = name; (dash = strchr(dash, '-')) != NULL;)
+        *dash = '_';
+    for (size_t i = 0; *option == '-' && i < KEY_COUNT; i++)
+        if (strcmp(name, keys[i].name) == 0)
+            return &keys[i];
+    return NULL;
+}
+
+bool agent_request_from_words(const struct shell_line *command, struct agent_request *request)
+{
+    const char *name = shell_word_at(command, 1);
+    json_t *object = json_pack("{s:s}", "command", name);
+    uint32_t end = command->joint > 0 ? command->joint : command->count;
+    for (uint32_t i = 2; i < end; i++) {
+        const struct key *key = find_key(shell_word_at(command, i));
+        if (!key)
+            json_set(object, strcmp(name, "upgrade") == 0 ? "do" : "choice",
+                     json_text(shell_word_at(command, i)));
+        else
+            json_set(object, key->name,
+                     key->take == take_bool ? json_true() : json_text(shell_word_at(command, ++i)));
+    }
+    bool is_request = agent_request_read(object, request, NULL);
+    json_decref(object);
+    return is_request;
 }

@@ -7,10 +7,10 @@
 #include "node/runtime/services.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
+#include "node/guard/guard.h"
 
 #define LAST_SIGNATURE_MS 1000
-#define EARLY_STILL_MS 30000
-#define EARLY_AGAIN_MS 1000
+
 #define SILENT_MS 5000 /* in which a node that has ended answers nobody any more */
 #define SILENT_LOOK_MS 20
 #define BY_HAND_MS 8000 /* from a permit to the node's end, where its operator waits for it */
@@ -29,8 +29,12 @@ static bool is_for_disk(struct agent *agent, const char *text)
 
 static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const char *text)
 {
-    agent->node.step = STEP_NONE;
+    enum coord_step_kind carried = agent->node.carried_step;
+    agent->node.step = agent->node.carried_step = STEP_NONE;
     agent->node.percent = -1;
+    guard_end_step(agent, carried, ok);
+    agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
+    guard_look_at_signing(agent, true);
     agent_say(agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
     bool late = !ok && is_for_disk(agent, text);
     if (!ok && !late)
@@ -47,7 +51,7 @@ static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const
         return;
     if (upgrades && ok && step == STEP_REINIT)
         agent_runtime_replaced(agent);
-    bool runs = ok && (step == STEP_START || step == STEP_RESTORE);
+    bool runs = ok && (carried == STEP_START || carried == STEP_RESTORE);
     if (runs && agent->turn.started)
         agent_node_restarted(agent);
     if (upgrades || late) {
@@ -87,7 +91,7 @@ static void on_ended(void *owner, enum coord_step_kind step, bool ok, const char
     bool doubted = ok && step == STEP_STOP && agent->node.holder != HELD_BY_UPGRADE && !commands &&
                    agent_own(agent)->answers;
     if (!doubted) {
-        ended(agent, step, ok, text);
+        ended(agent, agent->node.step, ok, text);
         return;
     }
     text_fit(agent->node.text, sizeof agent->node.text, "%s", text);
@@ -118,8 +122,10 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
         agent->asks.node_since = HEIGHT_NONE; /* what it has shown was before */
     if (agent->feed && !expected)
         feed_look(agent->feed);
-    if (!up && !expected)
+    if (!up && !expected) {
+        guard_look_at_signing(agent, true);
         upgrade_ended(agent, STEP_NONE, false, false, text);
+    }
     agent_changed(agent);
 }
 
@@ -134,27 +140,6 @@ static bool on_keep(void *owner, const char *kept)
     return agent_sync(agent);
 }
 
-/* See signed.c. A chain that stands may need this very node: then it is started all the same. */
-static int64_t on_start(void *owner)
-{
-    struct agent *agent = owner;
-    int64_t now_ms = zclock_mono(), ms;
-    if (agent->life.rests)
-        return 0; /* it begins where nobody has signed */
-    uint64_t blocks = agent_early_blocks(agent, &ms), before = agent->node.early_blocks;
-    agent->node.early_blocks = blocks != before || now_ms < agent->node.early_end_ms ? blocks : 0;
-    if (agent->node.early_blocks == 0)
-        return 0;
-    if (before == 0)
-        agent_say(agent, LEVEL_INFO,
-                  "the node starts %" PRIu64 " blocks from now: it would exit before, because of "
-                  "its double_sign_check_height",
-                  blocks);
-    if (blocks != before)
-        agent->node.early_end_ms = now_ms + EARLY_STILL_MS + 2 * ms;
-    return EARLY_AGAIN_MS;
-}
-
 static int64_t on_stop(void *owner)
 {
     struct agent *agent = owner;
@@ -166,6 +151,11 @@ static void on_also(void *owner, const struct runtime_job *job, runtime_run_done
 {
     const struct agent *agent = owner;
     services_step(agent->node.services, job, done, driver);
+}
+
+static void on_note(void *owner, const char *text)
+{
+    agent_say(owner, LEVEL_UNUSUAL, "%s", text);
 }
 
 static void on_service(void *owner, bool well, const char *text)
@@ -200,7 +190,10 @@ bool agent_runtime_start(struct agent *agent, struct fault *fault)
         .changed = on_changed,
         .keep = on_keep,
         .also = on_also,
-        .early_ms = on_start,
+
+        .note = on_note,
+        .add_start_facts = guard_add_start_facts,
+        .take_start_answer = guard_take_start_answer,
         .stays_ms = on_stop,
     };
     if (!agent->node.wake && !wake_open(&agent->node.wake, agent->loop, on_wake, agent, fault))
@@ -215,6 +208,9 @@ bool agent_runtime_start(struct agent *agent, struct fault *fault)
 void agent_runtime_follow(struct agent *agent)
 {
     enum coord_step_kind waits = agent->node.waits;
+    if (agent->guard.answer == START_NOT_IN_MAINTENANCE && agent->node.step != STEP_NONE &&
+        agent_is_in_maintenance(agent))
+        runtime_hurry(agent->runtime); /* the start that waits is no longer wanted */
     if (!agent->runtime || agent->node.step != STEP_NONE || agent->node.holder == HELD_BY_UPGRADE)
         return;
     if (waits != STEP_NONE) {
@@ -222,21 +218,11 @@ void agent_runtime_follow(struct agent *agent)
         agent_runtime_step(agent, waits);
         return;
     }
-    if (agent->turn.started) /* before that, the facts are those of the journal */
-        agent->node.facts.trial = agent->core.memory.trial;
+
     if (agent_node_is_wanted(agent))
         runtime_supervise(agent->runtime);
     else
         runtime_rest(agent->runtime);
-}
-
-/* Nobody answers. Our node may be the only one that could: it is started, whatever a turn was about to do with it; out of
- * the set it harms nobody, and the core takes the step up again. */
-void agent_runtime_unheard(struct agent *agent)
-{
-    if (agent->runtime && !agent->turn.started && agent->node.step == STEP_NONE &&
-        agent->node.holder != HELD_BY_UPGRADE)
-        runtime_supervise(agent->runtime);
 }
 
 /* Block H+1 is the last that we sign, and a node shows it as soon as it is stored: our signature may not yet be on its way
@@ -252,7 +238,7 @@ static void step_now(struct agent *agent)
 {
     wake_stop(agent->node.wake);
     agent->node.held = false;
-    runtime_step(agent->runtime, agent->node.step);
+    runtime_step(agent->runtime, agent->node.carried_step);
 }
 
 static void on_wake(void *owner)
@@ -300,7 +286,7 @@ void agent_runtime_step(struct agent *agent, enum coord_step_kind step)
     agent->node.step = step;
     agent->node.step_ms = zclock_mono();
     agent->node.facts.plain = false;
-    agent->node.facts.trial = agent->core.memory.trial;
+    agent->node.carried_step = guard_begin_step(agent, step);
     agent->node.facts.attempt = agent->core.memory.attempts + 1;
     agent->node.held = step == STEP_STOP && is_signing(agent);
     if (step == STEP_STOP)
@@ -312,7 +298,7 @@ void agent_runtime_step(struct agent *agent, enum coord_step_kind step)
     if (agent->node.held)
         wake_set(agent->node.wake, LAST_SIGNATURE_MS);
     else
-        runtime_step(agent->runtime, step);
+        runtime_step(agent->runtime, agent->node.carried_step);
 }
 
 /* --- for an upgrade --- */
@@ -320,6 +306,7 @@ void agent_runtime_step(struct agent *agent, enum coord_step_kind step)
 void agent_runtime_replaced(struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
+    guard_drop_trial(agent);
     if ((m->failed || m->trial) && m->step == STEP_NONE)
         agent_event(agent, &(struct coord_event){.kind = EVENT_RUNTIME,
                                                  .runtime = {.step = STEP_REINIT, .ok = true}});
@@ -328,12 +315,16 @@ void agent_runtime_replaced(struct agent *agent)
 bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step, struct fault *fault)
 {
     assert(agent->runtime && agent->node.step == STEP_NONE);
+    guard_drop_trial(agent);
     bool whole = !agent->life.rests; /* else the data are the upgrade's own matter */
     if (whole && step->kind == STEP_REINIT && !runtime_aim(agent->runtime, step->version, fault))
         return false;
-    agent->node.step = step->kind;
+    agent->node.step = agent->node.carried_step = step->kind;
+    agent->node.facts.health = BACKUP_UNKNOWN;
+    if (step->kind == STEP_REINIT)
+        guard_forget_cause(agent);
     agent->node.facts.plain = step->plain;
-    agent->node.facts.trial = false;
+    agent->node.facts.at_height = true;
     if (whole)
         runtime_step(agent->runtime, step->kind);
     else

@@ -10,6 +10,7 @@
 #include "node/stand/concern.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
+#include "node/guard/guard.h"
 
 #define LISTED_MAX 100 /* entries of a list; how many there are is told beside it */
 
@@ -188,14 +189,51 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
 static json_t *node_json(const struct agent *agent)
 {
     const struct feed_own *own = agent_own(agent);
-    char text[FAULT_MAX];
-    bool down = agent_down_sentence(agent, true, text, sizeof text);
+    struct advice advice;
+    bool down = agent_down_sentence(agent, true, &advice);
     if (!agent->feed && !down)
         return NULL;
     return json_pack("{s:b, s:o?, s:b, s:b, s:o, s:o?}", "answers", own->answers, "head",
                      number_if(own->ours, own->latest.n), "catching_up",
                      own->ours && own->catching_up, "conflict", own->ours && own->conflict, "text",
-                     json_some(own->why), "down", down ? json_text(text) : NULL);
+                     json_some(own->why), "down", down ? json_text(advice.text) : NULL);
+}
+
+/* What the version on trial still has to show. */
+static void write_missing_proof(const struct agent *agent, char *text, size_t size)
+{
+    const struct verdict_evidence *evidence = &agent->guard.trial.evidence;
+    int64_t began_ms =
+        evidence->period.ms > evidence->counting.ms ? evidence->period.ms : evidence->counting.ms;
+    int64_t left_ms = VERDICT_PERIOD_MS - (evidence->period.ms ? zclock_mono() - began_ms : 0);
+    bool signs = !agent_is_ready(agent) || agent_in_set(agent);
+    char left[INPUT_DURATION_MAX];
+    concern_duration(left_ms > 0 ? left_ms : 0, left);
+    if (evidence->period.ms == 0)
+        snprintf(text, size, "its node has to follow a chain that makes blocks, for %s", left);
+    else if (left_ms > 0)
+        snprintf(text, size, "its node has to stay in sync%s for %s more", signs ? " and sign" : "",
+                 left);
+    else
+        snprintf(text, size, "the validator has to sign about as many blocks as before");
+}
+
+static json_t *trial_json(const struct agent *agent)
+{
+    const struct guarded_trial *trial = &agent->guard.trial;
+    const struct verdict_account *account = &trial->record.account;
+    char needs[FAULT_MAX];
+    if (!guard_has_previous(agent) || agent->core.memory.step == STEP_REINIT)
+        return json_null();
+    write_missing_proof(agent, needs, sizeof needs);
+    return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o?, s:I, s:I}", "version",
+                     json_some(trial->record.version), "previous",
+                     json_some(runtime_previous(agent->runtime)), "can_return",
+                     guard_can_return(agent), "needs", needs, "missed",
+                     json_number(account->missed + trial->unseen), "budget",
+                     number_if(account->budget != VERDICT_NO_BUDGET, account->budget), "signed",
+                     (json_int_t)trial->evidence.signatures, "blocks",
+                     (json_int_t)trial->evidence.signatures + trial->evidence.misses);
 }
 
 /* --- gossip --- */
@@ -315,6 +353,7 @@ json_t *agent_status(const struct agent *agent)
                                      upgrade_json(agent), "reboot", reboot_json(agent), "runtime",
                                      runtime_json(agent, stand.target), "node", node_json(agent),
                                      "gossip", gossip_json(agent), "journal", journal_json(agent)));
+    json_set(object, "trial", trial_json(agent));
     set_concerns(agent, &stand.why, object);
     return object;
 }

@@ -4,13 +4,26 @@
 
 #include "node/agent/internal.h"
 #include "node/agent/peers.h"
+#include "node/guard/guard.h"
+#include "coord/say.h"
 
 /* --- effects --- */
 
 static void say(struct agent *agent, const struct coord_say *what)
 {
     char text[300];
-    agent_say(agent, what->level, "%s", coord_sentence(what, text, sizeof text));
+    enum verdict verdict = agent->guard.trial.verdict;
+    if (what->reason == REASON_JAILED && settings_watches_only(agent->settings)) {
+        agent_say(agent, what->level, "%s", agent_jail_sentence(agent).text);
+        return;
+    }
+    bool gives_up = what->line == SAY_STALLED || what->line == SAY_MUTE;
+    if (gives_up && (verdict == VERDICT_WRONG_HASH || verdict == VERDICT_SIGNS_TOO_LITTLE ||
+                     verdict == VERDICT_OVER_BUDGET))
+        agent_say(agent, what->level, "the new version has failed its trial: %s",
+                  agent->node.failure);
+    else
+        agent_say(agent, what->level, "%s", coord_sentence(what, text, sizeof text));
 }
 
 static void perform(struct agent *agent, const struct coord_effect *effect)
@@ -49,7 +62,8 @@ static bool persist(struct agent *agent, const struct coord_effects *effects)
     if (effects->count == 0 || effects->list[0].kind != EFFECT_PERSIST)
         return true;
     journal_append_memory(agent->journal, coord_memory(&agent->core));
-    return agent_sync(agent);
+    return agent_sync(agent) || (agent->core.memory.step == STEP_RESTORE &&
+                                 guard_free_reserve(agent) && agent_sync(agent));
 }
 
 /* The core asks again for everything but a transaction, whose fate it waits for. */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include <inttypes.h>
 
 #include "proto/base/input.h"
 
@@ -129,4 +130,25 @@ void disk_line(const char *path, char *line, size_t room)
         return;
     snprintf(line, room, "%.*s", (int)strcspn(text, "\r\n"), text);
     free(text);
+}
+
+#define SPARE_BYTES ((uint64_t)16 << 20)
+#define SPARE_PART 100
+#define MB 1000000
+
+uint64_t disk_spare_bytes(const struct statvfs *disk)
+{
+    return SPARE_BYTES + (uint64_t)disk->f_blocks / SPARE_PART * disk->f_frsize;
+}
+
+bool disk_has_room(int fd, uint64_t bytes, struct fault *fault)
+{
+    struct statvfs disk;
+    if (fstatvfs(fd, &disk) != 0 || disk.f_blocks == 0)
+        return true;
+    uint64_t spare = disk_spare_bytes(&disk);
+    return (uint64_t)disk.f_bavail * disk.f_frsize >= bytes + spare ||
+           fault_set(fault,
+                     "no room: %" PRIu64 " MB of this disk stay free for the node; make room",
+                     spare / MB + 1);
 }

@@ -15,6 +15,8 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/types.h>
+#include <stdint.h>
+#include <sys/statvfs.h>
 
 #include "proto/base/fault.h"
 
@@ -49,6 +51,12 @@ bool disk_text(const char *path, char *text, size_t room);
 
 /* The first line of a small file; "" without one. */
 void disk_line(const char *path, char *line, size_t room);
+
+/* Returns how many bytes of a disk stay free for the node, whatever stagger writes there. */
+uint64_t disk_spare_bytes(const struct statvfs *disk);
+
+/* Checks that `bytes` more can be written to the disk of an open file, and leave the node its spare room. */
+MUST_CHECK bool disk_has_room(int fd, uint64_t bytes, struct fault *fault);
 
 /* The process that has locked a file, as /proc/locks shows it to every user; 0: none that can be seen. alone: only exclusive locks
  * count. */

@@ -154,7 +154,7 @@ static bool draft_name(int folder, const char *draft, const char *file)
 enum file_put file_put(int folder, const char *name, const char *text, size_t size, bool replace,
                        struct fault *fault)
 {
-    char draft[DRAFT_NAME_MAX] = ".draft-";
+    char draft[DRAFT_NAME_MAX] = FILE_DRAFT;
     uint8_t mark[DRAFT_MARK_SIZE];
     if (RAND_bytes(mark, sizeof mark) != 1) {
         (void)fault_set(fault, "the system gives no random numbers");
@@ -207,4 +207,10 @@ bool file_hash(int fd, uint8_t hash[HASH_SIZE], struct fault *fault)
     good = good && EVP_DigestFinal_ex(context, hash, NULL) == 1;
     EVP_MD_CTX_free(context);
     return good || fault_set(fault, "cannot be read: %s", strerror(errno));
+}
+
+bool file_remove(const char *folder, const char *name)
+{
+    int OPENED opened = disk_folder(folder, NULL);
+    return opened >= 0 && unlinkat(opened, name, 0) == 0 && fsync(opened) == 0;
 }

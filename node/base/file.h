@@ -14,6 +14,7 @@
 #include "proto/base/fault.h"
 
 #define FILE_PATH_MAX 4096
+#define FILE_DRAFT ".draft-"
 
 /* A descriptor of the folder, or -1 with a fault: it is not there (*missing, which is no fault in itself), others can
  * look into it, it belongs to another user. */
@@ -42,6 +43,9 @@ MUST_CHECK bool file_load(const char *folder, const char *name, char *text, size
                           size_t *size, bool *missing, struct fault *fault);
 MUST_CHECK bool file_save(const char *folder, const char *name, const char *text, size_t size,
                           struct fault *fault);
+
+/* Removes a file durably. Returns false if there is none, or it stays. */
+bool file_remove(const char *folder, const char *name);
 
 /* SHA-256 of all of an open file, from its beginning. */
 MUST_CHECK bool file_hash(int fd, uint8_t hash[HASH_SIZE], struct fault *fault);

@@ -12,12 +12,13 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <systemd/sd-daemon.h>
 
 #include "node/base/disk.h"
 #include "node/base/spawn.h"
 #include "proto/base/shown.h"
 
-#define POLL_MAX_MS 1000000
+#define POLL_MAX_MS 1000
 
 /* Takes what is there. False: it is more than there is room for. */
 static bool output_take(struct filter *filter, int output)
@@ -40,6 +41,8 @@ static bool run_attend(struct filter *filter, pid_t pid, int process, int output
     int64_t left_ms, deadline_ms = zclock_mono() + filter->timeout_ms;
     bool ended = false, fits = true;
     while (!ended && fits && (left_ms = deadline_ms - zclock_mono()) > 0) {
+        (void)sd_notify(0,
+                        "WATCHDOG=1"); /* the agent waits on purpose, and has a limit of its own */
         if (poll(watched, 2, left_ms < POLL_MAX_MS ? (int)left_ms : POLL_MAX_MS) < 0)
             continue; /* a signal: the time decides */
         ended = watched[0].revents != 0;

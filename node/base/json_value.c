@@ -11,6 +11,8 @@
 #include "proto/base/shown.h"
 #include "proto/base/encoding.h"
 
+#define LOADED_MAX 49152
+
 #define HEX_BYTES_MAX 64
 #define REFUSAL_MAX 800
 
@@ -101,4 +103,18 @@ void json_print(json_t *object)
     json_dumpf(object, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
     putchar('\n');
     json_decref(object);
+}
+
+json_t *json_load(const char *folder, const char *name)
+{
+    char text[LOADED_MAX];
+    size_t size;
+    bool missing;
+    json_t *value = file_load(folder, name, text, sizeof text, &size, &missing, NULL)
+                        ? json_loadb(text, size, 0, NULL)
+                        : NULL;
+    if (json_is_object(value))
+        return value;
+    json_decref(value);
+    return NULL;
 }

@@ -37,6 +37,9 @@ const char *in_list(const json_t *list, size_t index);
 MUST_CHECK bool json_save(const char *folder, const char *name, json_t *object,
                           struct fault *fault);
 
+/* Reads an object that json_save() has written. Returns NULL if it is missing or damaged. */
+json_t *json_load(const char *folder, const char *name);
+
 /* One line on standard output, in ASCII; takes the reference. */
 void json_print(json_t *object);
 

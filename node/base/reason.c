@@ -5,6 +5,9 @@
 
 #include "proto/base/shown.h"
 
+#define LINE_MAX_BYTES 2000
+#define QUOTED_BEFORE 120 /* bytes of a line, before the words that show a failure */
+
 static bool begins(const char *line, const char *words)
 {
     return strncmp(line, words, strlen(words)) == 0;
@@ -21,10 +24,57 @@ static bool is_use(const char *line)
     return *line == ' ' || begins(line, "Use \"") || line[strlen(line) - 1] == ':';
 }
 
-void reason_follow(char *reason, size_t room, const char *line)
+/* Copies a line without its colour codes. Where a line has been made harmless already, their escape has become '?'. */
+static const char *strip_colours(const char *line, char out[LINE_MAX_BYTES])
 {
+    size_t used = 0;
+    while (*line && used + 1 < LINE_MAX_BYTES) {
+        bool begins_code = (*line == '\033' || *line == '?') && line[1] == '[';
+        size_t numbers = begins_code ? strspn(line + 2, "0123456789;") : 0;
+        if (begins_code && (line[2 + numbers] == 'm' || line[2 + numbers] == 'K'))
+            line += numbers + 3;
+        else
+            out[used++] = *line++;
+    }
+    out[used] = '\0';
+    return out;
+}
+
+void reason_follow(char *reason, size_t room, const char *coloured)
+{
+    char line[LINE_MAX_BYTES];
+    if (!*strip_colours(coloured, line))
+        return;
     if (is_end(line) || !(is_end(reason) || (begins(reason, "Error: ") && is_use(line))))
         (void)text_shown(line, reason, room);
+}
+
+void failure_follow(struct failure_line *found, const char *coloured)
+{
+    static const struct {
+        const char *words;
+        enum failure_kind kind;
+    } signs[] = {{"no space left on device", FAILURE_DISK_FULL},
+                 {"No space left on device", FAILURE_DISK_FULL},
+                 {"disk quota exceeded", FAILURE_DISK_FULL},
+                 {"wrong Block.Header.AppHash", FAILURE_WRONG_HASH},
+                 {"wrong Block.Header.LastResultsHash", FAILURE_WRONG_HASH},
+                 {"AppHash does not match", FAILURE_WRONG_HASH},
+                 {" NEEDED at ", FAILURE_NEEDS_UPGRADE},
+                 {"CONSENSUS FAILURE", FAILURE_CONSENSUS}};
+    char line[LINE_MAX_BYTES];
+    (void)strip_colours(coloured, line);
+    for (size_t i = 0; i < sizeof signs / sizeof *signs && signs[i].kind > found->kind; i++) {
+        const char *at = strstr(line, signs[i].words);
+        if (!at)
+            continue;
+        char *stack = strstr(at, " stack=");
+        if (stack)
+            *stack = '\0';
+        found->kind = signs[i].kind;
+        (void)text_shown(at - line > QUOTED_BEFORE ? at - QUOTED_BEFORE : line, found->text,
+                         sizeof found->text);
+    }
 }
 
 void reason_find(char *reason, size_t room, char *text)

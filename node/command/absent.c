@@ -190,13 +190,13 @@ static void explain(const struct settings *settings, const char *command, int wh
 void absent_explain(const struct settings *settings, const char *command, int why,
                     struct fault *fault)
 {
-    char left[REMEDY_MAX] = "";
+    struct advice left = {.text = ""};
     explain(settings, command, why, fault);
     if (strcmp(command, "status") == 0 && (why == ENOENT || why == ECONNREFUSED))
-        remedy_left(settings, left);
-    if (*left && strlen(fault->text) + strlen(left) + 3 < sizeof fault->text)
+        left = remedy_left(settings);
+    if (*left.text && strlen(fault->text) + strlen(left.text) + 3 < sizeof fault->text)
         snprintf(fault->text + strlen(fault->text), sizeof fault->text - strlen(fault->text),
-                 "; %s", left);
+                 "; %.380s", left.text);
 }
 
 bool absent_may_run(const struct settings *settings, const char *command, struct fault *fault)

@@ -1,18 +1,30 @@
-/* `stagger backup list|make|restore|tidy`: the copies of a node's data that turns make. */
+/* `stagger backup list|make|restore|abandon|tidy`: the copies of a node's data that turns make. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include <fcntl.h>
 
 #include "node/command/commands.h"
 #include "node/runtime/backup.h"
 #include "node/runtime/hold.h"
+#include "node/runtime/backup_facts.h"
+#include "node/runtime/restore.h"
+#include "node/runtime/swap.h"
+#include "node/base/marked.h"
+#include "node/base/json_value.h"
+#include "node/runtime/backup_folder.h"
 
 #define PROGRESS_S 1
 #define MB ((uint64_t)1000000)
 #define LATEST "latest"
+
+struct wishes {
+    bool json, settings, force;
+    time_t told; /* when progress last was */
+};
 
 static bool on_progress(void *owner, uint64_t done, uint64_t all)
 {
@@ -34,21 +46,76 @@ static bool begin(struct command_call *call, struct backup *backup)
     bool within = getenv("STAGGER_TURN_STEP") != NULL; /* a hook of its agent */
     if (call->command->operand && !within && !hold_share(&hold))
         return fault_set(&call->fault, "%s: try again when that is done", hold.text);
-    *(time_t *)call->wishes = time(NULL);
+    struct wishes *wishes = call->wishes;
+    wishes->told = time(NULL);
     backup->progress = on_progress;
-    backup->owner = call->wishes;
+    backup->owner = &wishes->told;
     return true;
+}
+
+/* What is known of a backup. */
+struct listed {
+    struct backup_node node;
+    struct mark mark;
+};
+
+static struct listed describe_backup(const struct backup *backup, const char *name)
+{
+    struct listed listed = {.node = {0}};
+    char path[PATH_MAX];
+    if (backup_find(backup, name, path, NULL)) {
+        listed.node = backup_facts_read(path);
+        (void)marked_read(AT_FDCWD, path, &listed.mark);
+    }
+    return listed;
+}
+
+/* Scripts read the names from a pipe, so the rest goes to standard error there. */
+static void print_backup(const char *name, const struct listed *listed)
+{
+    char height[40] = "", facts[FAULT_MAX];
+    const char *health = backup_health_name(listed->node.health);
+    if (listed->node.height > 0)
+        snprintf(height, sizeof height, "  height %" PRIu64, listed->node.height);
+    snprintf(facts, sizeof facts, "%s%.200s%s%s%s", *listed->mark.label ? "  version " : "",
+             listed->mark.label, height, *health ? "  node " : "", health);
+    if (isatty(STDOUT_FILENO)) {
+        print_line(stdout, "%s%s", name, facts);
+        return;
+    }
+    puts(name);
+    (void)fflush(stdout);
+    if (*height || *health)
+        print_line(stderr, "%s", facts);
+}
+
+static json_t *backup_json(const char *name, const struct listed *listed)
+{
+    const char *health = backup_health_name(listed->node.health);
+    return json_pack("{s:o, s:o?, s:o?, s:s?}", "name", json_text(name), "version",
+                     *listed->mark.label ? json_text(listed->mark.label) : NULL, "height",
+                     listed->node.height ? json_integer((json_int_t)listed->node.height) : NULL,
+                     "node", *health ? health : NULL);
 }
 
 static int list(struct command_call *call)
 {
+    const struct wishes *wishes = call->wishes;
     struct backup backup;
     char(*names)[BACKUP_NAME_MAX];
     size_t count;
     if (!begin(call, &backup) || !backup_list(&backup, &names, &count, &call->fault))
         return COMMAND_USAGE;
-    for (size_t i = 0; i < count; i++)
-        puts(names[i]);
+    json_t *all = wishes->json ? json_array() : NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct listed listed = describe_backup(&backup, names[i]);
+        if (all)
+            json_array_append_new(all, backup_json(names[i], &listed));
+        else
+            print_backup(names[i], &listed);
+    }
+    if (all)
+        json_line(json_pack("{s:o}", "backups", all), stdout);
     free(names);
     return COMMAND_DONE;
 }
@@ -69,23 +136,54 @@ static int make(struct command_call *call)
     return COMMAND_DONE;
 }
 
-static bool latest(const struct backup *backup, char name[BACKUP_NAME_MAX], struct fault *fault)
+/* The data of a node that was stuck are only taken if there are no others. */
+static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
+                        struct fault *fault)
 {
     char(*names)[BACKUP_NAME_MAX];
     size_t count;
     if (!backup_list(backup, &names, &count, fault))
         return false;
+    size_t good = count;
+    while (good > 0 && describe_backup(backup, names[good - 1]).node.health == BACKUP_STUCK)
+        good--;
+    for (size_t i = good; good > 0 && i < count; i++)
+        printf("%s is skipped: the node was stuck when it was made\n", names[i]);
     if (count > 0)
-        memcpy(name, names[count - 1], BACKUP_NAME_MAX);
+        memcpy(name, names[(good > 0 ? good : count) - 1], BACKUP_NAME_MAX);
     free(names);
     return count > 0 || fault_set(fault, "there are no backups in %.250s", backup->folder);
 }
 
-/* Data and binary belong together. */
+static void print_restored(const struct backup *backup, const char *name,
+                           const struct restore_result *result)
+{
+    if (*result->version)
+        printf("current is %s, which ran with this data\n", result->version);
+    else if (backup->plain)
+        puts("install the version that ran with this data, unless it is installed already");
+    else
+        puts("the backup does not say which version ran with it: check that `current` is that "
+             "version");
+    if (*result->folder)
+        print_line(stdout, "%s", result->folder);
+    if (*result->settings)
+        print_line(stdout, "the backup's settings are back: %s", result->settings);
+    if (result->is_used_up)
+        puts("there was no room for a copy, so the backup itself has become the node's data");
+    printf("%s is restored, and the data that it replaced is in %s\n", name, result->replaced);
+    if (backup_is_full(backup->data))
+        printf("the disk is full: remove %s if you do not need it\n", result->replaced);
+}
+
 static int restore(struct command_call *call)
 {
+    const struct wishes *wishes = call->wishes;
     struct backup backup;
-    char name[BACKUP_NAME_MAX], replaced[BACKUP_NAME_MAX], version[RUNTIME_TARGET_MAX];
+    struct restore_result result;
+    char name[BACKUP_NAME_MAX];
+    const struct restore_request request = {
+        .name = name, .takes_backup_settings = wishes->settings, .takes_foreign = wishes->force};
     if (!begin(call, &backup))
         return COMMAND_USAGE;
     if (call->word_count == 0)
@@ -93,19 +191,25 @@ static int restore(struct command_call *call)
                             "name the backup: `stagger backup list` shows them, and `" LATEST
                             "` is the latest");
     snprintf(name, sizeof name, "%.63s", call->words[0]);
-    if ((strcmp(name, LATEST) == 0 && !latest(&backup, name, &call->fault)) ||
-        !backup_restore(&backup, name, replaced, version, &call->fault) ||
-        (*version && !cosmovisor_switch(&backup.tree, version, true, &call->fault)))
+    if ((strcmp(name, LATEST) == 0 && !find_latest(&backup, name, &call->fault)) ||
+        !restore_run(&backup, &request, &result, &call->fault))
         return COMMAND_USAGE;
-    if (*version)
-        printf("current is %s, which ran with this data\n", version);
-    else
-        puts(
-            backup.plain
-                ? "install the version that ran with this data, unless it is installed already"
-                : "the backup does not say which version ran with it: check that `current` is that "
-                  "version");
-    printf("%s is restored, and the data that it replaced is in %s\n", name, replaced);
+    print_restored(&backup, name, &result);
+    return COMMAND_DONE;
+}
+
+static int abandon(struct command_call *call)
+{
+    struct backup backup;
+    if (!backup_open_home(&backup, call->settings, &call->fault))
+        return COMMAND_USAGE;
+    if (!swap_is_pending(backup.tree.home)) {
+        puts("no restore is unfinished");
+        return COMMAND_DONE;
+    }
+    if (!restore_abandon(&backup, &call->fault))
+        return COMMAND_USAGE;
+    puts("the unfinished restore is given up: the node can start on its files as they are now");
     return COMMAND_DONE;
 }
 
@@ -131,15 +235,28 @@ static int tidy(struct command_call *call)
 
 /* --- the command line --- */
 
+enum { FOR_LIST = 1, FOR_RESTORE = 2 };
+
+static const struct command_option options[] = {
+    {"json", NULL, "print one line of JSON", .at = offsetof(struct wishes, json), .only = FOR_LIST},
+    {"settings", NULL,
+     "restore config/*.toml too, except for the signer, halt-height and mempool size",
+     .at = offsetof(struct wishes, settings), .only = FOR_RESTORE},
+    {"force", NULL, "restore even a backup of a different node",
+     .at = offsetof(struct wishes, force), .only = FOR_RESTORE},
+    {0}};
+
 static const struct command_input input = {
+    .options = options,
     .settings =
         (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME, SETTING_PROCESS_BACKUPS,
                                SETTING_PROCESS_BACKUP_DIR, SETTING_COUNT},
-    .wishes = sizeof(time_t)};
+    .wishes = sizeof(struct wishes)};
 
 static const struct command commands[] = {
-    {"backup list", "Prints the names of the backups of the node's data, the oldest first.", list,
-     .input = &input},
+    {"backup list",
+     "Prints the backups of the node's data, the oldest first, each with its version, its height, and\nwhether the validator was signing. In a pipe only the names are on standard output.",
+     list, .input = &input, .bit = FOR_LIST},
     {"backup make",
      "Makes a backup of the node's data, as a turn does before it installs a new version: "
      "without\npriv_validator_state.json. Refused while a node is running.",
@@ -148,22 +265,26 @@ static const struct command commands[] = {
      "Restores a backup into the node's data folder, and makes the version current that ran with "
      "it.\nRefused while a node is running. priv_validator_state.json stays as it is, so that "
      "nothing is\nsigned twice. The data that is replaced is moved to a different folder, not "
-     "deleted.",
-     .run = restore, .input = &input, .operand = "NAME|" LATEST, .most = 1},
+     "deleted.\n\nIf the chain has halted, wait: a restore also replaces the node's WAL, without which it cannot\nsign the rounds of that height again.",
+     .run = restore, .input = &input, .bit = FOR_RESTORE, .operand = "NAME|" LATEST, .most = 1},
     {"backup tidy",
      "Removes the backups that turns have made, and data that a backup has replaced, except for "
      "the\nlatest process.backups; with 0, none is removed.",
-     tidy, .input = &input}};
+     tidy, .input = &input},
+    {"backup abandon",
+     "Gives up a restore that was interrupted and cannot be finished. The node's files stay as they\nare, even if they are a mixture: use this after you have put whole data in place by hand.",
+     abandon, .input = &input}};
 
 static const struct command_family family = {
     .begin = "usage: stagger backup COMMAND [NAME] [OPTIONS]\n\nBackups of the node's data, made "
              "before a turn installs a new version.\n",
     .end = "\n`stagger backup COMMAND --help` lists the options of a command.",
     .columns = 8,
-    .expected = "expected one of list, make, restore and tidy",
-    .list = {{commands, "print the names of the backups, the oldest first"},
+    .expected = "expected one of list, make, restore, tidy and abandon",
+    .list = {{commands, "print the backups, the oldest first"},
              {commands + 1, "make a backup, while the node is stopped"},
              {commands + 2, "restore a backup, while the node is stopped"},
-             {commands + 3, "remove all backups but the latest"}}};
+             {commands + 3, "remove all backups but the latest"},
+             {commands + 4, "give up a restore that cannot be finished"}}};
 
 const struct command command_backup = {"backup", .family = &family};

@@ -21,6 +21,8 @@ struct wishes {
     const char *reason, *to, *what;
     int64_t expected_ms, timeout_ms; /* 0: not given */
     bool wait, force, until_boot, cancel, json;
+    bool restore, end_maintenance, no_budget;
+    const char *choice;
 };
 
 /* --- options; every command takes some of them --- */
@@ -46,7 +48,7 @@ static bool take_target(void *at, const char *value, struct fault *fault)
 
 static const char *const states[] = {"out", "back", "done", "idle", NULL};
 
-enum { PAUSE = 1, UNPAUSE = 2, REBOOT = 4, WAIT = 8, OTHER = 16 };
+enum { PAUSE = 1, UNPAUSE = 2, REBOOT = 4, WAIT = 8, OTHER = 16, CANCEL = 32 };
 
 static const struct command_option options[] = {
     {"reason", "TEXT", "why you take the node down; kept in the journal",
@@ -61,6 +63,15 @@ static const struct command_option options[] = {
      .rule = {VALUE_DURATION, 1, EXPECTED_MAX_MS, NULL}},
     {"cancel", NULL, "cancel the restart that is waiting for its turn",
      offsetof(struct wishes, cancel), .only = REBOOT},
+    {"end-maintenance", NULL,
+     "end a maintenance by this restart; without it the restart is refused then",
+     offsetof(struct wishes, end_maintenance), .only = REBOOT},
+    {"no-budget", NULL,
+     "keep the new version however many blocks it misses, for a migration that is known to be long; the chain might jail the validator",
+     offsetof(struct wishes, no_budget), .only = REBOOT},
+    {"restore", NULL,
+     "bring back the previous version and its data, even if the one on trial signs",
+     offsetof(struct wishes, restore), .only = CANCEL},
     {"until-boot", NULL,
      "return to the set by itself after this host has rebooted: `stagger pause --until-boot "
      "--reason TEXT --wait && reboot`",
@@ -152,21 +163,31 @@ static void on_interrupt(int number)
     (void)raise(number);
 }
 
+/* An agent of an earlier release refuses a key that it does not know, so a switch is sent only if it is given. */
+static json_t *json_if(bool is_given)
+{
+    return is_given ? json_true() : NULL;
+}
+
 static json_t *request_of(const char *command, const struct wishes *wishes)
 {
-    return json_pack("{s:s, s:s*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*}", "command",
-                     wishes->cancel ? "cancel" : command, "reason", wishes->reason, "to",
-                     wishes->to, "for", wishes->what, "expected_ms",
-                     wishes->expected_ms ? json_integer(wishes->expected_ms) : NULL, "wait",
-                     wishes->wait ? json_true() : NULL, "force", wishes->force ? json_true() : NULL,
-                     "until_boot", wishes->until_boot ? json_true() : NULL);
+    if (wishes->choice)
+        return json_pack("{s:s, s:s}", "command", "signing-state", "choice", wishes->choice);
+    return json_pack(
+        "{s:s, s:s*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "command",
+        wishes->cancel ? "cancel" : command, "reason", wishes->reason, "to", wishes->to, "for",
+        wishes->what, "expected_ms", wishes->expected_ms ? json_integer(wishes->expected_ms) : NULL,
+        "wait", json_if(wishes->wait), "force", json_if(wishes->force), "until_boot",
+        json_if(wishes->until_boot), "restore", json_if(wishes->restore), "end_maintenance",
+        json_if(wishes->end_maintenance), "no_budget", json_if(wishes->no_budget));
 }
 
 static const char *missing(uint32_t command, const struct wishes *wishes)
 {
     if (command == PAUSE && !wishes->reason)
         return "--reason is missing; say in a few words why you take the node down";
-    if (wishes->cancel && (wishes->to || wishes->wait || wishes->expected_ms))
+    if (wishes->cancel && (wishes->to || wishes->wait || wishes->expected_ms ||
+                           wishes->end_maintenance || wishes->no_budget))
         return "--cancel takes no other option: it cancels the restart that was requested before";
     if (wishes->timeout_ms && !wishes->wait && command != WAIT)
         return "--timeout needs --wait";
@@ -263,10 +284,38 @@ const struct command command_reboot = {
 
 const struct command command_cancel = {
     "cancel",
-    "Cancels a restart: one that is waiting for its turn, one in progress, or a new version that "
-    "is\nstill on trial. The previous version returns with its data. Otherwise cancels a pause "
-    "that is\nwaiting. Exit status 2: there is nothing to cancel.",
-    say, &input, .bit = OTHER};
+    "Cancels a restart: one that is waiting for its turn, one in progress, or a new version on trial\n"
+    "that does not sign. The previous version returns with its data. Otherwise cancels a pause that\n"
+    "is waiting. Exit status 2: there is nothing to cancel.",
+    say, &input, .bit = CANCEL};
+
+static int choose(struct command_call *call)
+{
+    ((struct wishes *)call->wishes)->choice = strchr(call->command->name, ' ') + 1;
+    return say(call);
+}
+
+static const struct command choices[] = {
+    {"signing-state restore",
+     "Replaces the node's priv_validator_state.json by the highest one that the agent has seen. Exit\n"
+     "status 2: the node is running, or its file is not lower.",
+     choose, &input, .bit = OTHER},
+    {"signing-state reset",
+     "Lets the node start on its lower priv_validator_state.json. The validator can then sign a height\n"
+     "twice: use this only if the network has restarted, or all validators have agreed on it.",
+     choose, &input, .bit = OTHER}};
+
+static const struct command_family choice_family = {
+    .begin =
+        "usage: stagger signing-state COMMAND [OPTIONS]\n\nThe agent starts no node whose signing state is lower "
+        "than one that it has seen. If it cannot\ntell which one is right, `stagger status` asks you to choose.\n",
+    .end = "\n`stagger signing-state COMMAND --help` lists the options of a command.",
+    .columns = 8,
+    .expected = "expected restore or reset",
+    .list = {{choices, "put back the highest one that the agent has seen"},
+             {choices + 1, "start the node on the lower one"}}};
+
+const struct command command_signing_state = {"signing-state", .family = &choice_family};
 
 const struct command command_wait = {
     "wait",

@@ -120,13 +120,15 @@ static void reload(struct run *run)
         on_say(run, LEVEL_UNUSUAL, "the settings are unchanged");
         return;
     }
-    if (agent_reload(run->agent, fresh, &fault)) {
-        run->settings[++run->version] = fresh;
+    struct settings *merged = settings_merge(run->settings[0], fresh, is_live, &fault);
+    if (merged && agent_reload(run->agent, merged, &fault)) {
+        run->settings[++run->version] = merged;
         say_the_rest(run, fresh);
-        return;
+    } else {
+        snprintf(line, sizeof line, "%s; the settings are unchanged", fault.text);
+        on_say(run, LEVEL_UNUSUAL, line);
+        settings_destroy(&merged);
     }
-    snprintf(line, sizeof line, "%s; the settings are unchanged", fault.text);
-    on_say(run, LEVEL_UNUSUAL, line);
     settings_destroy(&fresh);
 }
 
@@ -203,10 +205,9 @@ static bool is_set_up(const struct settings *settings, struct fault *fault)
 /* `systemctl stop` itself prints nothing; `systemctl status` shows the last lines. */
 static void say_what_is_left(struct run *run)
 {
-    char text[REMEDY_MAX];
-    remedy_left(run->settings[run->version], text);
-    if (*text)
-        on_say(run, LEVEL_INFO, text);
+    const struct advice left = remedy_left(run->settings[run->version]);
+    if (*left.text)
+        on_say(run, LEVEL_INFO, left.text);
 }
 
 static enum command_status serve(struct run *run, struct fault *fault)

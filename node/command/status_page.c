@@ -270,6 +270,22 @@ static void print_runtime(FILE *out, const json_t *r, const json_t *node)
     line_if(out, "rpc", node, "text");
 }
 
+static void print_trial(FILE *out, const json_t *trial)
+{
+    char budget[100] = "";
+    if (!json_is_object(trial))
+        return;
+    if (json_is_integer(json_object_get(trial, "budget")))
+        snprintf(budget, sizeof budget, "; %" PRId64 " blocks missed, of a budget of %" PRId64,
+                 in_number(trial, "missed"), in_number(trial, "budget"));
+    line(out, "trial", "%s is on trial: %s%s%s",
+         *in_text(trial, "version") ? in_text(trial, "version") : "the new version",
+         in_text(trial, "needs"), budget,
+         in_bool(trial, "can_return")
+             ? ""
+             : "; after an upgrade's height the previous one does not return");
+}
+
 static void say_validator(const json_t *v, char *text, size_t size)
 {
     char address[16];
@@ -305,6 +321,7 @@ void status_page(FILE *out, const json_t *status)
     print_upgrade(out, status);
     print_chain(out, status);
     print_runtime(out, json_object_get(status, "runtime"), json_object_get(status, "node"));
+    print_trial(out, json_object_get(status, "trial"));
     print_gossip(out, json_object_get(status, "gossip"));
 }
 

@@ -27,6 +27,7 @@
 #include "node/runtime/beside.h"
 #include "node/runtime/program.h"
 #include "proto/base/encoding.h"
+#include "node/base/shell.h"
 
 #define COMMAND "upgrade prepare"
 #define VERSION_MS 20000
@@ -325,9 +326,10 @@ static int prepare(struct command_call *call)
         return tell(call);
     if (!wishes->file && !strchr(fault->text, '`')) {
         const struct fault why = *fault;
+        char name[SHELL_TEXT_MAX];
         (void)fault_set(fault,
-                        "%.250s; `stagger upgrade prepare --name %.60s --file FILE` uses yours",
-                        why.text, fetch.name);
+                        "%.250s; `stagger upgrade prepare --name %.70s --file FILE` uses yours",
+                        why.text, shell_quote_word(fetch.name, name));
     }
     return COMMAND_FAILED;
 }

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <fcntl.h>
 
 #include "node/command/upgrade.h"
 #include "node/genesis/program.h"
@@ -15,8 +16,8 @@
 #include "node/base/disk.h"
 #include "node/runtime/cosmovisor.h"
 #include "node/runtime/places.h"
-#include "node/runtime/pour.h"
 #include "node/runtime/tree.h"
+#include "node/base/marked.h"
 
 #define STEP_MS (6 * 3600 * 1000)
 #define COPIES 5 /* of a database that is written to meanwhile */
@@ -65,7 +66,7 @@ static bool state_copy(const struct rehearsal *rehearsal, const char *home, stru
     char from[COSMOVISOR_PATH_MAX], to[COSMOVISOR_PATH_MAX];
     static const char *const without[] = {"blockstore.db", "cs.wal",   "evidence.db",
                                           "snapshots",     "state.db", "tx_index.db",
-                                          "lost+found",    POUR_STORE, NULL};
+                                          "lost+found",    TREE_STORE, NULL};
     snprintf(from, sizeof from, "%s/data", rehearsal->tree.home);
     snprintf(to, sizeof to, "%.4000s/data", home);
     int OPENED old = disk_folder(from, fault);
@@ -158,14 +159,17 @@ static int place_take(const char *path, struct fault *fault)
 }
 
 /* What one has left that was killed with all its processes goes. */
-static bool place_clear(int place, const char *path, struct fault *fault)
+static bool place_clear(int place, const char *path, const struct mark_owner *owner,
+                        struct fault *fault)
 {
     DIR *LISTED folder = opendir(path);
     bool good = true;
     if (!folder)
         return disk_fault(path, fault);
+    if (!marked_write(place, "rehearsal", owner->data, fault))
+        return fault_within(fault, path);
     for (const char *name; good && (name = disk_next(folder)) != NULL;)
-        good = *name == '.' || tree_remove(place, name, fault);
+        good = *name == '.' || marked_remove(AT_FDCWD, path, name, owner, fault);
     return good && setenv("TMPDIR", path, 1) == 0;
 }
 
@@ -176,11 +180,12 @@ static int work_beside(struct command_call *call, const char *home)
     int status = COMMAND_FAILED;
     if (!place_data(home, data, sizeof data, &call->fault))
         return status;
-    snprintf(path, sizeof path, "%s-rehearsal", data);
+    const struct mark_owner owner = {.data = data};
+    place_next_to_data(data, "-rehearsal", path, sizeof path);
     int OPENED place = place_take(path, &call->fault);
-    if (place >= 0 && place_clear(place, path, &call->fault)) {
+    if (place >= 0 && place_clear(place, path, &owner, &call->fault)) {
         status = command_scratch(call, rehearse, COMMAND_FAILED);
-        (void)rmdir(path);
+        (void)!marked_remove(AT_FDCWD, path, NULL, &owner, NULL);
     }
     return status;
 }

@@ -45,6 +45,8 @@ static bool read_state(const struct field *top, struct docker_container *out)
         !field_text(&state, "StartedAt", out->started_at, sizeof out->started_at) ||
         !read_health(&state, &out->health))
         return false;
+    if (field_has(&state, "Pid") && !field_int32(&state, "Pid", 0, &out->pid))
+        return false;
     out->running = running || out->paused || out->restarting;
     return true;
 }

@@ -65,6 +65,7 @@ struct docker_container {
     char said
         [300]; /* "; it said: ..." of why it ended; "" where nobody has asked, or it is not known */
     int32_t restarts; /* by the Engine */
+    int32_t pid;      /* of its first process on the Engine's host; 0: none */
     char id[DOCKER_ID_MAX], image[DOCKER_ID_MAX];
     char image_name[DOCKER_IMAGE_MAX]; /* as it was asked for */
     char started_at[40];               /* when it last was; year 1: never */

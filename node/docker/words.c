@@ -2,6 +2,8 @@
 
 #include <assert.h>
 #include <string.h>
+#include <inttypes.h>
+#include <stdio.h>
 
 #include "node/base/reason.h"
 
@@ -21,6 +23,8 @@ static void take(struct docker_words *words, char c)
     words->line[words->size] = '\0';
     if (words->size > 0)
         reason_follow(words->reason, sizeof words->reason, words->line);
+    if (words->size > 0 && words->line_read)
+        words->line_read(words->owner, words->line);
     words->size = 0;
 }
 
@@ -68,6 +72,9 @@ void docker_words(struct docker_words *words, const char *id, const char *text)
     words->plain = false;
     words->size = 0;
     words->reason[0] = '\0';
+    char since[32] = "";
+    if (words->since_s > 0)
+        (void)snprintf(since, sizeof since, "&since=%" PRId64, words->since_s);
     docker_send(words->docker, &words->call, &request,
-                "/containers/%.100s/logs?stdout=true&stderr=true&tail=" LINES, id);
+                "/containers/%.100s/logs?stdout=true&stderr=true&tail=" LINES "%s", id, since);
 }

@@ -14,6 +14,8 @@ struct docker_words {
     void *owner;
     /* ok: false. text: that of docker_words(), and what was said, if anything is known of it. */
     void (*done)(void *owner, bool ok, const char *text);
+    void (*line_read)(void *owner, const char *line); /* may be NULL */
+    int64_t since_s;                                  /* Unix time of the first line; 0: any */
 
     struct docker_call *call;
     struct fault text;

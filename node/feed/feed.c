@@ -100,6 +100,8 @@ static bool fill(struct feed *feed)
     if (config->kept)
         feed_kept_begin(feed);
     feed_map_refresh(feed, HEIGHT_NONE);
+    if (config->enrolled)
+        (void)view_enrol(feed->view, config->enrolled);
     return true;
 }
 

@@ -176,6 +176,8 @@ struct feed_config {
     struct charter charter; /* checked and sealed; chain_id is the one that headers must name */
     const struct query_record *records; /* as of now, in any order; copied */
     uint32_t record_count;
+    const uint8_t *
+        enrolled; /* a consensus address that the view knows even if no block has it; can be NULL */
 
     /* What is read. `everything`: from the first block that anybody has to the head. Otherwise what the draw of
      * `boundary` needs, up to the block behind it; HEIGHT_NONE: of the latest boundary. */

@@ -1,11 +1,10 @@
 #ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* nftw */
+#define _GNU_SOURCE /* mkdtemp */
 #endif
 
 #include "node/genesis/scratch.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,24 +13,18 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <fcntl.h>
 
 #include "node/base/disk.h"
 #include "node/base/thread.h"
 #include "proto/base/shown.h"
+#include "node/base/marked.h"
 
 #define ORPHANED SIGUSR1 /* what a worker gets when the called process is gone */
 #define ROUNDS 100       /* of programs that start others while they are killed */
 #define STACK ((size_t)256 << 10)
 
 /* --- cleaning --- */
-
-static int remove_one(const char *path, const struct stat *about, int kind, struct FTW *place)
-{
-    (void)about;
-    (void)place;
-    (void)(kind == FTW_DP ? rmdir(path) : unlink(path)); /* what stays is tried again */
-    return 0;
-}
 
 /* What loses its parent becomes our child, so in the end there is none left. */
 static void children_end(void)
@@ -51,7 +44,7 @@ static void children_end(void)
 static void clean(const char *folder)
 {
     children_end();
-    (void)nftw(folder, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+    (void)!marked_remove(AT_FDCWD, folder, NULL, &(struct mark_owner){.data = folder}, NULL);
 }
 
 /* --- the worker --- */
@@ -135,6 +128,11 @@ bool scratch_work(int (*work)(void *owner, const char *folder), void *owner, int
     if (!mkdtemp(folder))
         return fault_set(fault, "%s: %s; set TMPDIR to a folder for temporary files",
                          text_brief(folder).text, strerror(errno));
+    int OPENED made = disk_folder(folder, fault);
+    if (made < 0 || !marked_write(made, "scratch", folder, fault)) {
+        (void)rmdir(folder);
+        return fault_within(fault, text_brief(folder).text);
+    }
     (void)fflush(NULL);
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
     sigset_t held = signals_hold(&before);

@@ -4,6 +4,7 @@
  *     follow    blocks into the view and the journal    agent/blocks.c, agent/blind.c
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
  *     node      our node, and who has it                agent/runtime.c
+ * guard     what keeps the validator safe           guard/guard.h
  *     asks      what the chain is asked now and then    agent/chain.c
  *     peers     gossip                                  agent/peers.c
  *     upgrade   whatever a plan wants                   upgrade/upgrade.h
@@ -31,6 +32,8 @@
 #include "node/runtime/works.h"
 #include "proto/gossip/gossip.h"
 #include "proto/base/shown.h"
+#include "node/parts/guarded.h"
+#include "node/base/shell.h"
 
 #define AGENT_SAID_MAX 256 /* sentences kept for `explain` */
 #define AGENT_TX_MAX 4096  /* bytes; ours are a few hundred */
@@ -85,7 +88,8 @@ struct agent_follow {
 /* --- turns --- */
 
 struct agent_turn {
-    bool started;  /* EVENT_START has been given */
+    bool started; /* EVENT_START has been given */
+
     bool stepping; /* within coord_step() and its effects */
     bool hasty;    /* a block may matter at once */
     struct coord_policy policy;
@@ -132,16 +136,6 @@ enum node_holder {
     HELD_BY_UPGRADE,  /* an upgrade's steps are in progress */
 };
 
-/* A version on trial, as the core cannot see it. */
-struct agent_trial {
-    struct trial trial;
-    struct works works;
-    uint64_t shown;   /* its latest block */
-    uint64_t falls;   /* as many as were known, */
-    int64_t well_ms;  /* since when it has followed the chain without another one; 0: it does not */
-    int64_t sound_ms; /* since when it first did so after the latest one; 0: it has not yet */
-};
-
 struct agent_node {
     enum node_holder holder;
     struct runtime_facts facts;
@@ -150,14 +144,14 @@ struct agent_node {
     char cause[RUNTIME_TEXT_MAX];   /* likewise, for which the previous version is restored */
     char trouble[RUNTIME_TEXT_MAX]; /* why it is down, "" when it is not */
     int percent;
-    enum coord_step_kind step;  /* under way, */
-    int64_t step_ms;            /* zclock_mono() since when */
-    enum coord_step_kind waits; /* a turn's, until an upgrade is over */
-    uint64_t falls;             /* of runtime_falls(), that the core has heard of */
-    bool answered;              /* to the latest look */
-    struct agent_trial trial;
-    bool halted; /* its own settings have stopped it */
-    bool fails;  /* a program that it cannot do without, and which is tried again */
+    enum coord_step_kind step;         /* under way, */
+    int64_t step_ms;                   /* zclock_mono() since when */
+    enum coord_step_kind waits;        /* a turn's, until an upgrade is over */
+    uint64_t falls;                    /* of runtime_falls(), that the core has heard of */
+    bool answered;                     /* to the latest look */
+    enum coord_step_kind carried_step; /* what the runtime does for `step`: guard_begin_step() */
+    bool halted;                       /* its own settings have stopped it */
+    bool fails; /* a program that it cannot do without, and which is tried again */
     /* The version with which the others go on without it, "": none. */
     char missed[RUNTIME_TARGET_MAX];
     int64_t gone_ms; /* since when it is meant to answer and does not, 0: it does */
@@ -226,6 +220,9 @@ struct agent_ways {
     void (*changed)(struct agent *agent);                         /* agent_changed() */
     void (*block)(struct agent *agent);                           /* the feed's view has one more */
 
+    /* Whether this command of stagger's would be obeyed if it were typed now. */
+    bool (*accepts)(const struct agent *agent, const struct shell_line *command);
+
     /* for upgrades; upgrade_ended() tells how the node's step went */
     bool (*node)(struct agent *agent, const struct node_step *step, struct fault *fault);
     /* A reboot that installs this version; NULL: it is wanted no more. */
@@ -260,6 +257,7 @@ struct agent {
 
     struct runtime *runtime;
     struct agent_node node;
+    struct guarded guard;    /* guard/guard.h */
     struct upgrade *upgrade; /* upgrade/upgrade.h */
     struct gossip *gossip;   /* NULL: off, or not yet */
     struct agent_peers *peers;
@@ -327,8 +325,15 @@ bool agent_is_away(const struct agent *agent);
 bool agent_is_ours(const struct agent *agent, const uint8_t address[ADDRESS_SIZE]);
 /* It is meant to run, as far as anybody knows: a turn may have taken it down. */
 bool agent_node_is_wanted(const struct agent *agent);
-/* And nobody is at work with it. */
+/* It is stopped for work by hand, by the core or by the journal that the core will start from. */
+bool agent_is_in_maintenance(const struct agent *agent);
+/* A turn has failed to start it, and will try again. */
+bool agent_turn_cannot_start(const struct agent *agent);
+/* It is wanted, and nobody is at work with it. */
 bool agent_node_is_free(const struct agent *agent);
+
+/* How many blocks it may still miss before the chain jails it; INT64_MAX: any number, -1: nobody has told yet. */
+int64_t agent_misses_left(const struct agent *agent);
 
 /* The chain's time and its rhythm. */
 
@@ -342,10 +347,8 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms);
 /* From when on that is a halt. A validator that signs nothing proposes nothing either, so that a fast chain waits each time its turn
  * comes. */
 #define HALTED_MS 30000
-/* Whether a version that was just installed has stalled (coord/change.h). `known` has what its caller sees of the validator; the node makes
- * progress while its height, `shown`, rises, or its processes work (runtime/works.h). */
-bool agent_stalls(const struct agent *agent, struct agent_trial *trial, uint64_t shown,
-                  struct trial_facts known);
+/* The chain makes blocks only when there are transactions. */
+bool agent_may_idle(const struct agent *agent);
 
 /* --- self.c --- */
 

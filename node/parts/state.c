@@ -3,8 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/runtime/places.h"
-
 #define RESTING_MS 660000 /* a chain without empty blocks makes one every ten minutes */
 #define PATIENCE_MS 30000 /* in which a transaction makes a block anywhere */
 #define STILL_BLOCKS 5
@@ -61,19 +59,49 @@ bool agent_follows(const struct agent *agent)
     return agent_is_ready(agent) && !agent->follow.blind && !agent->voice.waiting_for[0];
 }
 
+/* Returns NULL if nothing is known of turns. */
+static const struct coord_memory *find_memory(const struct agent *agent)
+{
+    if (agent->turn.started)
+        return &agent->core.memory;
+    return agent->journal && agent->found.kind == JOURNAL_KEPT ? &agent->found.memory : NULL;
+}
+
 bool agent_node_is_wanted(const struct agent *agent)
 {
-    bool kept = agent->journal && agent->found.kind == JOURNAL_KEPT;
-    if (!agent->turn.started && !kept)
-        return true;
-    return (agent->turn.started ? &agent->core.memory : &agent->found.memory)->state !=
-           COORD_OFFLINE;
+    const struct coord_memory *memory = find_memory(agent);
+    return !memory || memory->state != COORD_OFFLINE;
+}
+
+bool agent_is_in_maintenance(const struct agent *agent)
+{
+    const struct coord_memory *memory = find_memory(agent);
+    return memory && coord_in_maintenance(memory);
+}
+
+bool agent_turn_cannot_start(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return agent->turn.started && (m->step == STEP_START || m->step == STEP_RESTORE) &&
+           m->attempts > 0;
 }
 
 bool agent_node_is_free(const struct agent *agent)
 {
     return agent->runtime && agent->node.step == STEP_NONE && agent->node.waits == STEP_NONE &&
-           !agent->life.rests && (!agent->turn.started || agent_node_is_wanted(agent));
+           !agent->life.rests && !agent_is_in_maintenance(agent) &&
+           (!agent->turn.started || agent_node_is_wanted(agent) || agent_turn_cannot_start(agent));
+}
+
+int64_t agent_misses_left(const struct agent *agent)
+{
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    if (!patience->known)
+        return -1;
+    if (patience->limit.window == 0)
+        return INT64_MAX;
+    uint64_t used = patience->limit.must + patience->own.missed;
+    return patience->limit.window > used ? (int64_t)(patience->limit.window - used) : 0;
 }
 
 /* --- the chain's time and its rhythm --- */
@@ -125,6 +153,40 @@ int64_t agent_pace_ms(const struct agent *agent)
     return ms > 0 ? ms : settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
 }
 
+/* Most applications change their state in every block, and then there is one whatever config.toml says. */
+static bool has_regular_blocks(const struct agent *agent, const struct view *view)
+{
+    struct height at = view_head(view);
+    int64_t most_ms = STILL_BLOCKS * agent_block_ms(agent);
+    for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT; i++, at.n--) {
+        const struct view_pulse *pulse = view_pulse(view, at),
+                                *before = view_pulse(view, height_before(at, 1));
+        if (!pulse || !before || instant_since(pulse->time, before->time) > most_ms)
+            return false;
+    }
+    return true;
+}
+
+bool agent_may_idle(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    int64_t idle_ms = agent->guard.progress.idle_ms;
+    if (!view)
+        return false;
+    return !view_empty_blocks(view) ||
+           (idle_ms > 0 && (idle_ms < INT64_MAX || !has_regular_blocks(agent, view)));
+}
+
+static int64_t longest_rest_ms(const struct agent *agent)
+{
+    int64_t idle_ms = agent->guard.progress.idle_ms;
+    if (agent->send.ticket != 0 && zclock_mono() - agent->send.sent_ms > PATIENCE_MS)
+        return PATIENCE_MS; /* one's own transactions make blocks */
+    return idle_ms > 0 && idle_ms < INT64_MAX && view_empty_blocks(agent_view(agent))
+               ? idle_ms + PATIENCE_MS
+               : RESTING_MS;
+}
+
 int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms)
 {
     const struct view *view = agent_view(agent);
@@ -134,22 +196,7 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms)
     int64_t silent_ms = agent->follow.block_seen_ms > 0
                             ? zclock_mono() - agent->follow.block_seen_ms
                             : instant_since(agent_now(), pulse->time);
-    int64_t usual_ms = STILL_BLOCKS * agent_block_ms(agent);
-    if (!view_empty_blocks(view)) /* one's own transactions make blocks */
-        usual_ms = agent->send.ticket != 0 && zclock_mono() - agent->send.sent_ms > PATIENCE_MS
-                       ? PATIENCE_MS
-                       : RESTING_MS;
+    int64_t usual_ms =
+        agent_may_idle(agent) ? longest_rest_ms(agent) : STILL_BLOCKS * agent_block_ms(agent);
     return silent_ms > usual_ms && silent_ms > least_ms ? silent_ms : 0;
-}
-
-bool agent_stalls(const struct agent *agent, struct agent_trial *trial, uint64_t shown,
-                  struct trial_facts known)
-{
-    int pid = agent->runtime ? runtime_pid(agent->runtime) : 0;
-    bool rises = shown > trial->shown;
-    trial->shown = shown;
-    known.now.ms = zclock_mono();
-    known.progresses = works_look(&trial->works, pid, place_home(agent->settings)) || rises;
-    known.limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL);
-    return trial_is_stalled(&trial->trial, &known);
 }

@@ -139,7 +139,9 @@ static size_t on_bytes(char *bytes, size_t size, size_t count, void *owner)
     transfer->size += (int64_t)size;
     if (transfer->size > transfer->max_bytes)
         return 0;
-    transfer->full = !secret_show(transfer->fd, bytes, size);
+    errno = ENOSPC;
+    transfer->full =
+        !disk_has_room(transfer->fd, size, NULL) || !secret_show(transfer->fd, bytes, size);
     if (transfer->full || (transfer->hash && EVP_DigestUpdate(transfer->hash, bytes, size) != 1))
         return 0;
     if (now >= transfer->told + TELL_S) {

@@ -17,6 +17,7 @@
 #include "node/program/internal.h"
 #include "node/runtime/program.h"
 #include "node/runtime/tree.h"
+#include "node/base/marked.h"
 
 #define DRAFT ".fetched.stagger" /* in HOME/cosmovisor, while it is being made */
 #define FILE_NAME ".download"
@@ -115,6 +116,12 @@ static bool note_write(const struct work *work, struct fault *fault)
 
 /* --- to its place --- */
 
+/* Removes the draft, or only its entry `within`. Its name marks it as stagger's. */
+static bool remove_draft(int tree, const char *within, struct fault *fault)
+{
+    return marked_remove(tree, DRAFT, within, &(struct mark_owner){.data = ""}, fault);
+}
+
 /* The folder of the version. What root makes, or has made there by hand, belongs to the node's user. */
 static void give(const struct work *work)
 {
@@ -174,7 +181,7 @@ static bool build(const struct work *work, struct fault *fault)
            ((renameat(AT_FDCWD, from, work->draft, to) == 0 &&
              fchmodat(work->draft, to, 0755, 0) == 0) ||
             disk_fault(from, fault)) &&
-           tree_remove(work->draft, BUILD, fault) && fits(fetch->tree, fault);
+           remove_draft(work->tree, BUILD, fault) && fits(fetch->tree, fault);
 }
 
 static bool get(const struct work *work, struct fault *fault)
@@ -206,7 +213,7 @@ static bool draft_open(struct work *work, struct fault *fault)
 {
     if (flock(work->tree, LOCK_EX | LOCK_NB) != 0)
         return fault_set(fault, "another `stagger upgrade prepare` is running here");
-    if (!tree_remove(work->tree, DRAFT, fault))
+    if (!remove_draft(work->tree, NULL, fault))
         return false;
     if (mkdirat(work->tree, DRAFT, 0755) == 0)
         work->draft = openat(work->tree, DRAFT, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -236,7 +243,7 @@ bool fetch_program(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX], st
     bool good = tree >= 0 && draft_open(&work, fault) && make(&work, fault);
     if (work.draft >= 0) {
         disk_close(&work.draft);
-        (void)!tree_remove(tree, DRAFT, &ignored);
+        (void)!remove_draft(tree, NULL, &ignored);
     }
     return good;
 }

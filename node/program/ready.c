@@ -12,6 +12,7 @@
 #include "node/program/info.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
+#include "node/base/shell.h"
 
 #define VERSION_MS 20000
 #define DIGEST_MS 600000                    /* a disk may be slow */
@@ -157,7 +158,7 @@ static void look_at_file(struct ready *ready)
 {
     struct stat now = {0};
     struct fault fault;
-    char version[] = "version";
+    char version[] = "version", name[SHELL_TEXT_MAX];
     char *argv[] = {ready->path, version, NULL};
     if (stat(ready->path, &now) != 0 || same_file(&now, &ready->looked))
         return;
@@ -169,8 +170,8 @@ static void look_at_file(struct ready *ready)
         ready->state = READY_LOOKING;
     else
         say(ready, READY_UNFIT,
-            "%.250s; `stagger upgrade prepare --name %.60s --file FILE` replaces it", fault.text,
-            ready->name);
+            "%.250s; `stagger upgrade prepare --name %.90s --file FILE` replaces it", fault.text,
+            shell_quote_word(ready->name, name));
 }
 
 /* --- one that is not --- */

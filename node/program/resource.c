@@ -8,6 +8,7 @@
 #include "node/runtime/runtime.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
+#include "node/base/shell.h"
 
 /* --- what each one is --- */
 
@@ -274,12 +275,13 @@ static bool take(const struct query_resource *from, const struct settings *setti
 bool resource_find(const struct query_plan *plan, const struct settings *settings,
                    struct resource *found, struct fault *fault)
 {
-    char unknown[FAULT_MAX], bring[120];
+    char unknown[FAULT_MAX], bring[160], name[SHELL_TEXT_MAX];
     bool named = false;
     snprintf(bring, sizeof bring,
-             runtime_driver(settings)->starts ? "`stagger upgrade prepare --name %.60s %s`"
+             runtime_driver(settings)->starts ? "`stagger upgrade prepare --name %.100s %s`"
                                               : "install %.60s by hand",
-             plan->name, runtime_driver(settings)->takes_image ? "--image IMAGE" : "--file FILE");
+             shell_quote_word(plan->name, name),
+             runtime_driver(settings)->takes_image ? "--image IMAGE" : "--file FILE");
     *found = (struct resource){.form = RESOURCE_NOWHERE};
     for (uint32_t i = 0; i < plan->resource_count; i++) {
         struct resource other;

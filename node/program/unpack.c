@@ -92,6 +92,8 @@ static bool pour(struct work *work, int fd, struct fault *fault)
         if (work->bytes > FETCH_BYTES_MAX)
             return fault_set(fault, "it holds more than %lld MB",
                              (long long)(FETCH_BYTES_MAX / 1000000));
+        if (!disk_has_room(fd, (uint64_t)size, fault))
+            return false;
         if (!secret_show(fd, piece, (size_t)size))
             return fault_set(fault, "%s", strerror(errno));
     }

@@ -7,18 +7,17 @@
  *     HOME/data-replaced-2026-12-18T160000Z         what stood in data/ before a backup was put back
  *
  * HOME is the folder that holds data/, or that data/ leads to when it is a link; process.backup_dir names another one. Where data/
- * cannot be renamed, all of them are in data/.stagger-backups, and its contents are exchanged instead (node/runtime/pour.h).
+ * cannot be renamed, all of them are in data/.stagger-backups, and its contents are exchanged instead (node/runtime/restore.h).
  * Parts of the state that lie outside of data/ are in node/runtime/backup_outside.h.
  *
- * A backup has a file ".stagger" more than data/, with the version that was current, and the path of the data: nodes that
- * have one folder for their backups leave each other's alone.
+ * A backup has a mark (node/base/marked.h) with the version that was current, and the path of the data: nodes that have one folder
+ * for their backups leave each other's alone.
  *
  * priv_validator_state.json says what the validator has signed last. Whoever runs with an old one signs twice, and is
  * punished for ever; so it is in no backup, the one in data/ stays whatever is put back, and what was replaced has none.
  *
  * All of it happens under the lock of the node (node/runtime/daemon.h) and, for nodes that others have started, while nobody holds
- * the LOCK of a database. Whatever dies in the middle leaves data/ as it was or as it shall be: the two are exchanged in
- * one step.
+ * the LOCK of a database. A restore is one change, which is finished or undone after a kill (node/runtime/swap.h).
  *
  * It takes as long as it takes: for a command, or a thread of its own (node/runtime/backup_run.h), not for a loop.
  */
@@ -26,6 +25,8 @@
 #define STAGGER_NODE_BACKUP_H
 
 #include "node/runtime/cosmovisor.h"
+
+#include <limits.h>
 
 #define BACKUP_NAME_MAX 64
 
@@ -35,8 +36,12 @@ struct backup {
     char folder[COSMOVISOR_PATH_MAX]; /* of the backups */
     /* data/ cannot be renamed: it is a mount point, a subvolume, or its parent is another user's */
     bool apart;
-    bool asked; /* by a person, who is left the latest one */
-    bool frees; /* a restore may remove the present data first, if there is no room for both */
+    bool asked;         /* by a person, who is left the latest one */
+    bool keeps_backups; /* on a full disk only the data of failed versions go */
+    const char *spared; /* a backup that a version on trial needs; may be NULL */
+    bool
+        precedes_patch; /* the agent makes it for a change: what ran is its copy of the version's folder, whatever is there now */
+    struct backup_node node;
     bool plain; /* another driver than process: no version of a tree belongs to the data */
     bool (*progress)(void *owner, uint64_t done, uint64_t all); /* as in node/runtime/tree.h */
     void *owner;
@@ -45,6 +50,10 @@ struct backup {
 /* False with a fault when a setting is wrong. Without HOME/data, `data` is "": there is nothing to back up. */
 MUST_CHECK bool backup_open(struct backup *backup, const struct settings *settings,
                             struct fault *fault);
+
+/* The same without process.backup_dir, for work in the home that must not depend on that disk. */
+MUST_CHECK bool backup_open_home(struct backup *backup, const struct settings *settings,
+                                 struct fault *fault);
 
 /* How many are kept; 0: none is made. */
 MUST_CHECK bool backup_count(const struct settings *settings, uint32_t *count, struct fault *fault);
@@ -55,8 +64,11 @@ int backup_lock(const struct backup *backup, struct fault *fault);
 /* The name of one that is made now; later than `last` ("": none), which may have been made in this second. */
 void backup_name(const char *last, char name[BACKUP_NAME_MAX]);
 
-/* Does what a restore left undone that was interrupted, before the node starts. */
-void backup_finish(const struct settings *settings);
+/* Whether a node holds the lock of one of the databases. */
+bool backup_is_in_use(const struct backup *backup);
+
+/* The same as a fault, for the end of a copy. */
+MUST_CHECK bool backup_is_still_down(const struct backup *backup, struct fault *fault);
 
 /* Whether one could be made now, for as far as it can be seen while the node runs: what lies in data/, and the room. */
 MUST_CHECK bool backup_look(const struct backup *backup, struct fault *fault);
@@ -68,11 +80,9 @@ MUST_CHECK bool backup_ahead(const struct backup *backup, const char *name, stru
 /* Makes it; when it is there already, nothing is left to do. */
 MUST_CHECK bool backup_make(const struct backup *backup, const char *name, struct fault *fault);
 
-/* Puts it back; what was in data/ goes to `replaced`, which is "" if it had to be removed. *version: what ran with it, "" when that is not known (a backup that
- * cosmovisor made). */
-MUST_CHECK bool backup_restore(const struct backup *backup, const char *name,
-                               char replaced[BACKUP_NAME_MAX], char version[RUNTIME_TARGET_MAX],
-                               struct fault *fault);
+/* Where the backup of this name is. False with a fault: there is none. */
+MUST_CHECK bool backup_find(const struct backup *backup, const char *name, char path[PATH_MAX],
+                            struct fault *fault);
 
 /* All that are whole, oldest first; one allocation (free). Those of cosmovisor are among them. */
 MUST_CHECK bool backup_list(const struct backup *backup, char (**names)[BACKUP_NAME_MAX],
@@ -81,9 +91,9 @@ MUST_CHECK bool backup_list(const struct backup *backup, char (**names)[BACKUP_N
 /* Whether the disk is so full that the node is about to stop. */
 bool backup_is_full(const char *folder);
 
-/* Removes our own ones but for the latest `count`, or none when that is 0; also while a node runs. What stood in data/ before one was
- * put back counts as one. When there is nothing of
- * that to remove, and the disk that they share with the data is full, the oldest one goes all the same. */
+/* Removes our own ones but for the latest `count` and the latest of a node that worked, or none when `count` is 0; also while a node runs.
+ * What stood in data/ before one was put back counts as one. When there is nothing of that to remove, and the disk that they share with
+ * the data is full, one goes all the same. */
 MUST_CHECK bool backup_tidy(const struct backup *backup, uint32_t count, struct fault *fault);
 
 #endif

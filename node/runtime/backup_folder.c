@@ -14,53 +14,49 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
-#include "node/base/file.h"
 #include "node/runtime/tree.h"
+#include "node/runtime/backup_outside.h"
+#include "node/runtime/places.h"
 
 #define NAMES_MAX 3600 /* seconds that a clock may have been set back between two names */
 
-/* --- notes --- */
+#define DAY_S 86400
 
-void backup_note_read(int folder, const char *name, struct backup_note *note)
+const char *const backup_left_out[] = {PLACE_STATE, PLACE_HELD, MARK_NAME, BACKUP_OUTSIDE, NULL};
+
+/* --- whose they are --- */
+
+void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_MAX])
 {
-    char path[BACKUP_NAME_MAX + sizeof BACKUP_PART + sizeof BACKUP_NOTE], text[sizeof *note];
-    struct fault fault;
-    size_t size = 0;
-    bool missing;
-    snprintf(path, sizeof path, "%s/" BACKUP_NOTE, name);
-    if (!file_get(folder, path, text, sizeof text - 1, &size, &missing, &fault))
-        size = 0;
-    text[size] = '\0';
-    size_t first = strcspn(text, "\n");
-    snprintf(note->version, sizeof note->version, "%.*s", (int)first, text);
-    snprintf(note->data, sizeof note->data, "%s", text + first + (text[first] == '\n'));
+    const char *slash = strrchr(backup->data, '/');
+    if (backup->apart)
+        snprintf(above, COSMOVISOR_PATH_MAX, "%.*s/" TREE_STORE,
+                 COSMOVISOR_PATH_MAX - (int)sizeof TREE_STORE - 1, backup->data);
+    else if (slash)
+        snprintf(above, COSMOVISOR_PATH_MAX, "%.*s",
+                 slash > backup->data ? (int)(slash - backup->data) : 1, backup->data);
+    else
+        snprintf(above, COSMOVISOR_PATH_MAX, "%s", backup->tree.home);
 }
 
-/* Several nodes, also of several users, may have one folder for their backups. What moved away with its home is nobody
- * else's. */
+struct mark_owner backup_owner(const struct backup *backup, const char *path)
+{
+    char home[COSMOVISOR_PATH_MAX];
+    bool is_in_home = realpath(backup->tree.home, home) && place_is_within(path, home);
+    return (struct mark_owner){.data = backup->data,
+                               .shares_place = !is_in_home && !place_is_within(path, backup->data)};
+}
+
+/* Several nodes, also of several users, can have one folder for their backups. What moved away with its home is nobody else's. */
 bool backup_is_anothers(const struct backup *backup, int folder, const char *name)
 {
-    struct backup_note note;
-    char path[BACKUP_NAME_MAX + sizeof BACKUP_PART + sizeof BACKUP_NOTE];
-    snprintf(path, sizeof path, "%s/" BACKUP_NOTE, name);
+    struct mark mark;
+    char path[PATH_MAX + sizeof MARK_NAME];
+    snprintf(path, sizeof path, "%s/" MARK_NAME, name);
     if (faccessat(folder, path, R_OK, AT_EACCESS) != 0 && errno == EACCES)
         return true;
-    backup_note_read(folder, name, &note);
-    return *note.data && strcmp(note.data, backup->data) != 0 && access(note.data, F_OK) == 0;
-}
-
-/* It belongs to whom the data belong. */
-bool backup_note_write(const struct backup *backup, int data, int folder, const char *version,
-                       struct fault *fault)
-{
-    char text[sizeof(struct backup_note) + 1];
-    struct stat about;
-    int length = snprintf(text, sizeof text, "%s\n%s", version, backup->data);
-    return file_put(folder, BACKUP_NOTE, text, (size_t)length, true, fault) == FILE_PUT &&
-           (geteuid() != 0 ||
-            (fstat(data, &about) == 0 &&
-             fchownat(folder, BACKUP_NOTE, about.st_uid, about.st_gid, AT_SYMLINK_NOFOLLOW) == 0) ||
-            fault_set(fault, BACKUP_NOTE ": cannot be given its owner: %s", strerror(errno)));
+    return marked_read(folder, name, &mark) && !disk_same(mark.data, backup->data) &&
+           (access(mark.data, F_OK) == 0 || errno == EACCES);
 }
 
 /* --- names --- */
@@ -116,11 +112,22 @@ bool backup_is_copy(const char *name)
     return backup_is_ours(name) || backup_is_replaced(name);
 }
 
-size_t backup_latest(char (*names)[BACKUP_NAME_MAX], size_t count)
+/* It is younger than the backup that takes its place, which can be dated ahead (backup_name()). Twice within a second they would have
+ * one name. */
+void backup_name_replaced(const struct backup *backup, const char *name,
+                          char replaced[BACKUP_NAME_MAX])
 {
-    while (count > 0 && !backup_is_ours(names[count - 1]))
-        count--;
-    return count;
+    char above[COSMOVISOR_PATH_MAX];
+    backup_find_above(backup, above);
+    int OPENED folder = disk_folder(above, NULL);
+    backup_stamp(BACKUP_REPLACED, time(NULL), replaced);
+    size_t length = strlen(replaced);
+    if (backup_is_ours(name) &&
+        strcmp(name + strlen(BACKUP_BEGIN), replaced + strlen(BACKUP_REPLACED)) > 0)
+        memcpy(replaced + strlen(BACKUP_REPLACED), name + strlen(BACKUP_BEGIN),
+               strlen(BACKUP_STAMP));
+    for (unsigned i = 2; faccessat(folder, replaced, F_OK, AT_SYMLINK_NOFOLLOW) == 0; i++)
+        snprintf(replaced + length, BACKUP_NAME_MAX - length, "-%u", i);
 }
 
 bool backup_name_check(const char *name, struct fault *fault)
@@ -136,10 +143,9 @@ bool backup_name_check(const char *name, struct fault *fault)
 }
 
 struct aged {
-    char name[BACKUP_NAME_MAX], stamp[BACKUP_NAME_MAX]; /* "": somebody else's */
+    char name[BACKUP_NAME_MAX], stamp[BACKUP_NAME_MAX]; /* "": its time is not known */
 };
 
-/* Ours by their time, behind those of others; cosmovisor writes 2026-9-30. */
 static int by_age(const void *a, const void *b)
 {
     const struct aged *one = a, *other = b;
@@ -147,17 +153,35 @@ static int by_age(const void *a, const void *b)
     return order ? order : strverscmp(one->name, other->name);
 }
 
-/* One that its operator has named tells by its note when it was made. */
+/* Returns when cosmovisor has made a backup, which it names after the day, such as 2026-9-30; 0 for any other name. The folder's own time
+ * tells the hour, unless it has changed on a different day. */
+static time_t find_cosmovisor_time(int folder, const char *name)
+{
+    struct tm day = {.tm_isdst = -1};
+    struct stat about;
+    const char *rest = strptime(name, BACKUP_BEGIN "%Y-%m-%d", &day);
+    if (!rest || *rest)
+        return 0;
+    time_t begin = mktime(&day);
+    bool tells_hour = fstatat(folder, name, &about, 0) == 0 && about.st_mtime >= begin &&
+                      about.st_mtime < begin + DAY_S;
+    return tells_hour ? about.st_mtime : begin;
+}
+
+/* One that its operator has named tells by its mark when it was made. */
 static void stamp_find(int folder, struct aged *aged)
 {
-    char path[BACKUP_NAME_MAX + sizeof BACKUP_NOTE];
+    char path[BACKUP_NAME_MAX + sizeof MARK_NAME];
     struct stat about;
-    snprintf(path, sizeof path, "%s/" BACKUP_NOTE, aged->name);
+    time_t made = find_cosmovisor_time(folder, aged->name);
+    snprintf(path, sizeof path, "%s/" MARK_NAME, aged->name);
     aged->stamp[0] = '\0';
     if (backup_is_copy(aged->name))
         snprintf(aged->stamp, sizeof aged->stamp, "%s", strpbrk(aged->name, "0123456789"));
     else if (fstatat(folder, path, &about, AT_SYMLINK_NOFOLLOW) == 0)
         backup_stamp("", about.st_mtime, aged->stamp);
+    else if (made > 0)
+        backup_stamp("", made, aged->stamp);
 }
 
 static void sort(int folder, char (*names)[BACKUP_NAME_MAX], size_t count)
@@ -220,14 +244,44 @@ static bool is_part(const char *name)
            ends_with(name, BACKUP_PART) && !backup_is_ahead(name);
 }
 
-bool backup_parts_remove(const struct backup *backup, const char *path, int folder,
-                         struct fault *fault)
+/* --- removal --- */
+
+/* Half of a copy must not look like a whole one, so it loses its name first. */
+bool backup_drop(const struct backup *backup, const char *path, const char *name,
+                 struct fault *fault)
 {
+    const struct mark_owner owner = backup_owner(backup, path);
+    char part[BACKUP_NAME_MAX + sizeof BACKUP_PART];
+    int OPENED folder = disk_folder(path, fault);
+    snprintf(part, sizeof part, "%s" BACKUP_PART, name);
+    if (folder < 0 || !marked_is_removable(folder, name, &owner))
+        return folder >= 0;
+    if (renameat(folder, name, folder, part) != 0 || fsync(folder) != 0)
+        return fault_set(fault, "%s: cannot be renamed: %s", name, strerror(errno));
+    return marked_remove(folder, part, NULL, &owner, fault);
+}
+
+/* What cannot be removed only takes room. */
+void backup_remove_parts(const struct backup *backup, const char *path)
+{
+    const struct mark_owner owner = backup_owner(backup, path);
+    int OPENED folder = disk_folder(path, NULL);
     char(*names)[BACKUP_NAME_MAX];
     size_t count;
-    bool good = backup_names_find(backup, path, is_part, &names, &count, fault);
+    (void)!backup_names_find(backup, path, is_part, &names, &count, NULL);
+    while (count-- > 0)
+        (void)!marked_remove(folder, names[count], NULL, &owner, NULL);
+    free(names);
+}
+
+bool backup_remove_aheads(const struct backup *backup, struct fault *fault)
+{
+    char(*names)[BACKUP_NAME_MAX] = NULL;
+    size_t count = 0;
+    bool good = access(backup->folder, F_OK) != 0 ||
+                backup_names_find(backup, backup->folder, backup_is_ahead, &names, &count, fault);
     while (good && count-- > 0)
-        good = tree_remove(folder, names[count], fault);
+        good = backup_drop(backup, backup->folder, names[count], fault);
     free(names);
     return good;
 }

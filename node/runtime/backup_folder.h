@@ -1,27 +1,31 @@
-/* What a folder of backups holds: names, and the notes that say whose they are. For node/runtime/backup.c. */
+/* What a folder of backups holds: the names of backups and of replaced data, their order, and whose they are. */
 #ifndef STAGGER_NODE_BACKUP_FOLDER_H
 #define STAGGER_NODE_BACKUP_FOLDER_H
 
 #include <time.h>
 
 #include "node/runtime/backup.h"
+#include "node/base/marked.h"
 
 #define BACKUP_BEGIN "data-backup-"
 #define BACKUP_REPLACED "data-replaced-"
 #define BACKUP_PART ".part"
 #define BACKUP_AHEAD_PART ".ahead" BACKUP_PART
 #define BACKUP_STAMP "2026-12-18T150402Z"
-#define BACKUP_NOTE                                                                                \
-    ".stagger" /* the version that was current, and in the next line whose data they are */
+/* The labels in the marks of replaced data: a rollback has replaced them, or a person. */
+#define BACKUP_GIVEN_UP "given up"
+#define BACKUP_BY_HAND "by hand"
 
-/* What a backup says of itself; "" where it does not. */
-struct backup_note {
-    char version[RUNTIME_TARGET_MAX], data[COSMOVISOR_PATH_MAX];
-};
+/* The names at the top of the data that are in no backup. */
+extern const char *const backup_left_out[];
 
-void backup_note_read(int folder, const char *name, struct backup_note *note);
-MUST_CHECK bool backup_note_write(const struct backup *backup, int data, int folder,
-                                  const char *version, struct fault *fault);
+/* Writes the folder that data/ is in, or that stands in for it. */
+void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_MAX]);
+
+/* Returns how this node's folders are recognised in the folder `path`. */
+struct mark_owner backup_owner(const struct backup *backup, const char *path);
+
+/* Returns whether a backup belongs to a different node that exists, or to a different user. */
 bool backup_is_anothers(const struct backup *backup, int folder, const char *name);
 
 /* NAME: its beginning, and the moment. */
@@ -29,18 +33,26 @@ void backup_stamp(const char *begin, time_t now, char name[BACKUP_NAME_MAX]);
 bool backup_is_ours(const char *name);     /* a backup that we have made */
 bool backup_is_replaced(const char *name); /* what stood in data/ */
 bool backup_is_copy(const char *name);     /* either of them */
-/* The place, from 1, of the latest backup itself; what one has replaced is no way back. 0: there is none. */
-size_t backup_latest(char (*names)[BACKUP_NAME_MAX], size_t count);
-bool backup_is_ahead(const char *name); /* copied ahead for an upgrade */
+bool backup_is_ahead(const char *name);    /* copied ahead for an upgrade */
 MUST_CHECK bool backup_name_check(const char *name, struct fault *fault);
 
-/* Ours by their time, behind those of others; one allocation (free), also when it fails. */
+/* Oldest first, and before them those whose time is not known; one allocation (free), also when it fails. */
 MUST_CHECK bool backup_names_find(const struct backup *backup, const char *path,
                                   bool (*wanted)(const char *name), char (**names)[BACKUP_NAME_MAX],
                                   size_t *count, struct fault *fault);
 
-/* What somebody who died has left. `folder` is the open `path`. */
-MUST_CHECK bool backup_parts_remove(const struct backup *backup, const char *path, int folder,
-                                    struct fault *fault);
+/* Names the folder for the data that the backup `name` replaces. */
+void backup_name_replaced(const struct backup *backup, const char *name,
+                          char replaced[BACKUP_NAME_MAX]);
+
+/* Removes one of this node's copies from the folder `path`. */
+MUST_CHECK bool backup_drop(const struct backup *backup, const char *path, const char *name,
+                            struct fault *fault);
+
+/* Removes what a killed process has left in the folder `path`. The caller has the node's lock. */
+void backup_remove_parts(const struct backup *backup, const char *path);
+
+/* Removes what was copied ahead for a backup. */
+MUST_CHECK bool backup_remove_aheads(const struct backup *backup, struct fault *fault);
 
 #endif

@@ -1,30 +1,27 @@
-/* The parts of a node's state that lie outside of HOME/data (node/runtime/places.h), in its backups: for node/runtime/backup.c.
+/* What a backup holds in addition to HOME/data, for backup.c:
  *
- *     data-backup-.../.stagger-outside/wasm, /db_dir, ...      a copy of each
- *     HOME/wasm/.stagger-backups/data-replaced-...             what was there before a backup was restored
- *
- * They may be mount points or hold other things too, so their contents are exchanged, never the folders (node/runtime/pour.h).
+ *     data-backup-.../.stagger-outside/wasm, /db_dir, ...      the parts of the node's state that lie elsewhere (places.h)
+ *                                     /settings                config_copy.h
+ *                                     /version                 version_copy.h
+ *                                     /facts.json              backup_facts.h
  */
-#ifndef STAGGER_NODE_BACKUP_OUTSIDE_H
-#define STAGGER_NODE_BACKUP_OUTSIDE_H
+#ifndef STAGGER_NODE_RUNTIME_BACKUP_OUTSIDE_H
+#define STAGGER_NODE_RUNTIME_BACKUP_OUTSIDE_H
 
 #include "node/runtime/backup.h"
 
 #define BACKUP_OUTSIDE ".stagger-outside"
+#define BACKUP_SETTINGS BACKUP_OUTSIDE "/settings"
+#define BACKUP_VERSION BACKUP_OUTSIDE "/version"
 
-/* Copies them into `to`, the open folder of a backup. */
-MUST_CHECK bool outside_copy(const struct backup *backup, int to, struct fault *fault);
+/* Copies the parts of the state and the files of `version` into `to`, the open folder of a backup. An earlier copy is brought up to date. */
+MUST_CHECK bool outside_copy(const struct backup *backup, const char *version, int to,
+                             struct fault *fault);
 
-/* Whether they could be copied and restored; `beside`: the folder of the backups. */
+/* Adds the settings and the facts, when the node is down and everything else is copied. */
+MUST_CHECK bool outside_complete(const struct backup *backup, int to, struct fault *fault);
+
+/* Checks that the parts can be copied and restored. `beside` is the folder of the backups. */
 MUST_CHECK bool outside_look(const struct backup *backup, int beside, struct fault *fault);
-
-/* First everything that takes time and room, as `replaced`; then the exchange. A backup may be without them: nothing is done then. */
-MUST_CHECK bool outside_bring(const struct backup *backup, int from, const char *replaced,
-                              struct fault *fault);
-MUST_CHECK bool outside_exchange(const struct backup *backup, const char *replaced,
-                                 struct fault *fault);
-
-/* Does what an exchange left undone that was interrupted. */
-MUST_CHECK bool outside_finish(const struct backup *backup, struct fault *fault);
 
 #endif

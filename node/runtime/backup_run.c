@@ -9,9 +9,18 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
+#include <fcntl.h>
+#include <stdio.h>
 
 #include "node/base/thread.h"
 #include "proto/base/shown.h"
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "node/base/marked.h"
+#include "node/runtime/backup_facts.h"
+#include "node/runtime/config_copy.h"
+#include "node/runtime/restore.h"
+#include "node/runtime/version_copy.h"
 
 #define STACK_BYTES ((size_t)512 << 10) /* what is not used takes no memory */
 #define MB ((uint64_t)1000000)
@@ -19,7 +28,11 @@
 
 struct backup_run {
     struct backup_run_config config;
-    struct backup_run **own; /* the owner's */
+    struct backup_run **own; /* the owner's; NULL when it was told to stop */
+    struct backup_run *next; /* of those */
+    struct backup backup;
+    uint32_t count; /* process.backups */
+    char saved_settings[PATH_MAX], version[RUNTIME_TARGET_MAX];
     enum backup_work work;
     char name[BACKUP_NAME_MAX];
     pthread_t thread;
@@ -31,6 +44,9 @@ struct backup_run {
     bool ok;
     char text[BACKUP_TEXT_MAX];
 };
+
+static struct backup_run *stopped; /* their threads have not ended yet */
+static pthread_mutex_t writing = PTHREAD_MUTEX_INITIALIZER;
 
 /* --- the thread --- */
 
@@ -46,46 +62,115 @@ static bool on_progress(void *owner, uint64_t done, uint64_t all)
     return !atomic_load(&run->stop);
 }
 
-static bool put_back(struct backup_run *run, const struct backup *backup, struct fault *fault)
+/* They get their name when all are copied. Those that are there are from the beginning of this change, and stay. */
+static bool save_settings(const struct backup_run *run, struct fault *fault)
 {
-    char replaced[BACKUP_NAME_MAX], version[RUNTIME_TARGET_MAX];
-    if (!backup_restore(backup, run->name, replaced, version, fault))
+    char part[PATH_MAX + 8];
+    snprintf(part, sizeof part, "%s.part", run->saved_settings);
+    if (!*run->saved_settings || access(run->saved_settings, F_OK) == 0)
+        return true;
+    if (!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, fault) || !folder_make(part, fault))
         return false;
-    snprintf(run->text, sizeof run->text, "%s is back, and what was in its place %s%s", run->name,
-             *replaced ? "is in " : "was removed to free space", replaced);
-    return true;
+    int OPENED folder = disk_folder(part, fault);
+    int OPENED above = folder < 0 ? -1 : disk_folder_at(folder, "..", fault);
+    return above >= 0 && config_save(run->backup.tree.home, folder, fault) &&
+           ((rename(part, run->saved_settings) == 0 && fsync(above) == 0) ||
+            disk_fault(part, fault));
+}
+
+/* Only the data are worth failing for: a version can return by its name, and most leave the settings alone. */
+static bool keep_previous(const struct backup_run *run, struct fault *fault)
+{
+    const struct backup *backup = &run->backup;
+    char version[RUNTIME_TARGET_MAX], path[COSMOVISOR_PATH_MAX];
+    bool is_first = *run->saved_settings && access(run->saved_settings, F_OK) != 0;
+    if (is_first && !backup->plain && cosmovisor_current(&backup->tree, version, NULL) &&
+        !version_copy_find(&backup->tree, version, path))
+        (void)!version_copy_make(backup, NULL);
+    (void)save_settings(run, NULL);
+    return !*run->name || backup_make(backup, run->name, fault);
+}
+
+static void say_restored(struct backup_run *run, const struct restore_request *request,
+                         const struct restore_result *result)
+{
+    char data[FAULT_MAX] = "";
+    if (request->name)
+        snprintf(data, sizeof data, "%s is back, and what was in its place %s%s", run->name,
+                 *result->replaced ? "is in " : "was removed to free space", result->replaced);
+    else
+        snprintf(data, sizeof data, "%.300s", run->text);
+    snprintf(run->text, sizeof run->text, "%s%s%s%s%s%s", data,
+             *data && *result->settings ? "; " : "",
+             *result->settings ? "the previous settings are back: " : "", result->settings,
+             *result->folder && (*data || *result->settings) ? "; " : "", result->folder);
+}
+
+/* Data that have not changed are only restored while that is cheap and safe. Without its backup the previous version is better than none. */
+static bool put_back(struct backup_run *run, struct fault *fault)
+{
+    struct backup *backup = &run->backup;
+    struct restore_request request = {.name = *run->name ? run->name : NULL,
+                                      .version = *run->version ? run->version : NULL,
+                                      .settings = *run->saved_settings ? run->saved_settings : NULL,
+                                      .is_rollback = true};
+    struct restore_result result;
+    char path[PATH_MAX];
+    if (!restore_settle(backup, false, fault))
+        return false;
+    if (request.name && !backup_find(backup, run->name, path, fault)) {
+        snprintf(run->text, sizeof run->text,
+                 "the data stay as the other version has left them: %s", fault->text);
+        request.name = NULL;
+    }
+    bool is_unchanged = request.name && backup_facts_are_current(backup, path);
+    if (is_unchanged && run->config.is_only_if_changed)
+        request.name = NULL;
+    request.may_discard = !is_unchanged;
+    bool good = restore_run(backup, &request, &result, fault);
+    if (!good && request.name && is_unchanged) {
+        snprintf(run->text, sizeof run->text, "the data are unchanged since %s, and stay",
+                 run->name);
+        request.name = NULL;
+        good = restore_run(backup, &request, &result, fault);
+    }
+    backup->keeps_backups = true;
+    if (good && request.name && backup_is_full(backup->data))
+        (void)!backup_tidy(backup, run->count, NULL); /* the node could not start otherwise */
+    if (good)
+        say_restored(run, &request, &result);
+    return good;
 }
 
 static bool work(struct backup_run *run, struct fault *fault)
 {
-    struct backup backup;
-    uint32_t count;
-    if (!backup_open(&backup, run->config.settings, fault) ||
-        !backup_count(run->config.settings, &count, fault))
-        return false;
-    backup.progress = on_progress;
-    backup.owner = run;
-    backup.frees = true;
     switch (run->work) {
     case BACKUP_LOOK:
-        return backup_look(&backup, fault);
+        return backup_look(&run->backup, fault);
     case BACKUP_AHEAD:
-        return backup_ahead(&backup, run->name, fault);
+        return backup_ahead(&run->backup, run->name, fault);
     case BACKUP_MAKE:
-        return backup_make(&backup, run->name, fault);
+        return keep_previous(run, fault);
     case BACKUP_RESTORE:
-        return put_back(run, &backup, fault);
+        return put_back(run, fault);
+    case BACKUP_COPY_VERSION:
+        return version_copy_make(&run->backup, fault);
     case BACKUP_TIDY:
         break;
     }
-    return backup_tidy(&backup, count, fault);
+    return backup_tidy(&run->backup, run->count, fault);
 }
 
 static void *thread(void *context)
 {
     struct backup_run *run = context;
     struct fault fault;
+    bool writes = run->work != BACKUP_LOOK && run->work != BACKUP_TIDY;
+    if (writes)
+        pthread_mutex_lock(&writing);
     run->ok = work(run, &fault);
+    if (writes)
+        pthread_mutex_unlock(&writing);
     if (!run->ok)
         text_fit(run->text, sizeof run->text, "%s", fault.text);
     atomic_store(&run->ended, true);
@@ -98,7 +183,10 @@ static void *thread(void *context)
 static void run_free(struct backup_run *run)
 {
     zmq_pollitem_t item = {.fd = run->news};
-    *run->own = NULL;
+    struct backup_run **at = run->own ? run->own : &stopped;
+    while (*at != run)
+        at = &(*at)->next;
+    *at = run->next;
     zloop_poller_end(run->config.loop, &item);
     (void)close(run->news);
     free(run);
@@ -135,6 +223,24 @@ static int on_news(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     return 0;
 }
 
+/* The thread gets its own copy, since the settings can be read again while it runs. Work that leaves the data alone needs no folder for
+ * backups. */
+static bool take_settings(struct backup_run *run, struct fault *fault)
+{
+    const struct settings *settings = run->config.settings;
+    bool spares_data = run->work == BACKUP_COPY_VERSION ||
+                       (!*run->name && (run->work == BACKUP_MAKE || run->work == BACKUP_RESTORE));
+    if (!(spares_data ? backup_open_home : backup_open)(&run->backup, settings, fault) ||
+        !backup_count(settings, &run->count, fault))
+        return false;
+    run->backup.progress = on_progress;
+    run->backup.owner = run;
+    run->backup.node = run->config.node;
+    run->backup.precedes_patch = run->config.precedes_patch;
+    run->backup.spared = run->name;
+    return true;
+}
+
 bool backup_run(struct backup_run **own, const struct backup_run_config *config,
                 enum backup_work what, const char *name, struct fault *fault)
 {
@@ -144,6 +250,14 @@ bool backup_run(struct backup_run **own, const struct backup_run_config *config,
     run->own = own;
     run->work = what;
     snprintf(run->name, sizeof run->name, "%s", name ? name : "");
+    snprintf(run->saved_settings, sizeof run->saved_settings, "%s",
+             config->saved_settings ? config->saved_settings : "");
+    snprintf(run->version, sizeof run->version, "%s", config->version ? config->version : "");
+    if (!take_settings(run, fault)) {
+        free(run);
+        *own = NULL;
+        return false;
+    }
     run->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     zmq_pollitem_t item = {.fd = run->news, .events = ZMQ_POLLIN};
     if (run->news >= 0 && zloop_poller(config->loop, &item, on_news, run) == 0 &&
@@ -153,11 +267,24 @@ bool backup_run(struct backup_run **own, const struct backup_run_config *config,
     return fault_set(fault, "no backup: no more file descriptors or threads are available");
 }
 
-void backup_run_stop(struct backup_run **run)
+void backup_run_stop(struct backup_run **own)
 {
-    if (!*run)
+    struct backup_run *run = *own;
+    if (!run)
         return;
-    atomic_store(&(*run)->stop, true);
-    pthread_join((*run)->thread, NULL);
-    run_free(*run);
+    atomic_store(&run->stop, true);
+    run->config.progress = NULL;
+    run->config.done = NULL;
+    run->own = NULL;
+    run->next = stopped;
+    stopped = run;
+    *own = NULL;
+}
+
+void backup_run_await_stopped(void)
+{
+    while (stopped) {
+        pthread_join(stopped->thread, NULL);
+        run_free(stopped);
+    }
 }

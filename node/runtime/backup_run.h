@@ -3,16 +3,23 @@
  *
  *     backup_run() --> thread: node/runtime/backup.h --> progress() ... done()       from the loop, never from within the call
  */
-#ifndef STAGGER_NODE_BACKUP_RUN_H
-#define STAGGER_NODE_BACKUP_RUN_H
+#ifndef STAGGER_NODE_RUNTIME_BACKUP_RUN_H
+#define STAGGER_NODE_RUNTIME_BACKUP_RUN_H
 
 #include <czmq.h>
 
 #include "node/runtime/backup.h"
 
-#define BACKUP_TEXT_MAX FAULT_MAX
+#define BACKUP_TEXT_MAX (3 * FAULT_MAX)
 
-enum backup_work { BACKUP_LOOK, BACKUP_AHEAD, BACKUP_MAKE, BACKUP_RESTORE, BACKUP_TIDY };
+enum backup_work {
+    BACKUP_LOOK,
+    BACKUP_AHEAD,
+    BACKUP_MAKE, /* keeps what a rollback needs: the data, the settings and the version's folder */
+    BACKUP_RESTORE, /* the rollback */
+    BACKUP_TIDY,
+    BACKUP_COPY_VERSION,
+};
 
 struct backup_run_config {
     zloop_t *loop; /* borrowed, as are the settings */
@@ -21,16 +28,27 @@ struct backup_run_config {
     void (*progress)(void *owner, int percent, const char *text); /* may be NULL */
     /* The run is no more. text: what was done, or what went wrong. May be NULL. */
     void (*done)(void *owner, bool ok, const char *text);
+    /* The rest is for BACKUP_MAKE and BACKUP_RESTORE, and is copied. */
+    const char
+        *saved_settings; /* the folder in which the node's settings are kept; NULL: they are not */
+    const char *version; /* of cosmovisor's tree, that returns; NULL: none */
+    struct backup_node node;
+    bool precedes_patch;     /* as in struct backup */
+    bool is_only_if_changed; /* the data are restored only if they have changed since the backup */
 };
 
 struct backup_run;
 
-/* `name`: of the backup; NULL for BACKUP_LOOK, and for BACKUP_TIDY, which keeps process.backups of them. *run is the run until its done(),
- * and NULL from there on. False with a fault when there is no thread to be had. */
+/* `name`: of the backup, "" for a BACKUP_MAKE or BACKUP_RESTORE without the data; for BACKUP_TIDY, which keeps process.backups of them, one that
+ * stays in any case; may be NULL. *run is the run until its done(), and NULL from there on. False with a fault when it cannot be begun. */
 MUST_CHECK bool backup_run(struct backup_run **run, const struct backup_run_config *config,
                            enum backup_work work, const char *name, struct fault *fault);
 
-/* Stops it, which takes a moment; done() is not called. What is unfinished is worth nothing, and is removed by the next. */
+/* Tells it to stop and does not wait, since it can be in a call that takes minutes; done() is not called. The next run that writes begins
+ * when it has ended. What is unfinished is worth nothing, and is removed by the next. */
 void backup_run_stop(struct backup_run **run);
+
+/* Waits for the runs that were told to stop. To be called before the loop is destroyed. */
+void backup_run_await_stopped(void);
 
 #endif

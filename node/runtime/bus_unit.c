@@ -103,9 +103,10 @@ static int on_processes(sd_bus_message *answer, void *argument, sd_bus_error *un
         return 0;
     if (sd_bus_message_get_error(answer) == NULL &&
         sd_bus_message_enter_container(answer, 'a', "(sus)") > 0)
-        while (sd_bus_message_read(answer, "(sus)", &group, &process, &line) > 0)
-            found = found || launch_is_node(line);
+        while (!found && sd_bus_message_read(answer, "(sus)", &group, &process, &line) > 0)
+            found = launch_is_node(line);
     unit->state.has_node = found;
+    unit->state.node_pid = found ? process : 0;
     end_look(unit, true, "");
     return 0;
 }

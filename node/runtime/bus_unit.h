@@ -31,6 +31,7 @@ struct bus_unit_state {
     bool has_job;                    /* something is under way */
     bool needs_reload;               /* its file has changed */
     bool has_node;                   /* one of its processes is a node (node/base/launch.h) */
+    uint32_t node_pid;               /* of that process; 0: none */
 };
 
 /* Names of units. */

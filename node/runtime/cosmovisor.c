@@ -144,6 +144,12 @@ bool cosmovisor_folder(const struct cosmovisor *tree, const char *version, char 
     return folder_find(tree, version, false, out);
 }
 
+bool cosmovisor_folder_as_named(const struct cosmovisor *tree, const char *version,
+                                char out[FOLDER_MAX])
+{
+    return folder_find(tree, version, true, out);
+}
+
 static bool refuse_version(const char *version, struct fault *fault)
 {
     return fault_set(
@@ -457,6 +463,27 @@ bool cosmovisor_is_ours(const struct cosmovisor *tree, struct fault *fault)
                      path, strerror(errno), (unsigned)geteuid(), path);
 }
 
+/* A link that is relative stays so. */
+static bool link_text(const struct cosmovisor *tree, const char *folder,
+                      char text[COSMOVISOR_PATH_MAX], struct fault *fault)
+{
+    if (!link_read(tree, text, fault))
+        return false;
+    if (*text && *text != '/')
+        snprintf(text, COSMOVISOR_PATH_MAX, "%s", folder);
+    else
+        path_of(tree, folder, text);
+    return true;
+}
+
+bool cosmovisor_link_text(const struct cosmovisor *tree, const char *version,
+                          char text[COSMOVISOR_PATH_MAX], struct fault *fault)
+{
+    char folder[FOLDER_MAX];
+    return folder_find(tree, version, true, folder) ? link_text(tree, folder, text, fault)
+                                                    : refuse_version(version, fault);
+}
+
 bool cosmovisor_switch(const struct cosmovisor *tree, const char *version, bool back,
                        struct fault *fault)
 {
@@ -464,12 +491,10 @@ bool cosmovisor_switch(const struct cosmovisor *tree, const char *version, bool 
     if (!folder_find(tree, version, back, folder))
         return refuse_version(version, fault);
     if (!binary_at(tree, folder, path, fault) || !executable_make(path, fault) ||
-        !link_read(tree, link, fault))
+        !link_text(tree, folder, link, fault))
         return false;
-    bool relative = *link && *link != '/';
     if (!back && strcmp(version, COSMOVISOR_GENESIS) !=
                      0) /* only for cosmovisor, if it is ever used again */
         (void)!info_write(tree, folder, NULL);
-    path_of(tree, folder, path);
-    return link_replace(tree, relative ? folder : path, fault);
+    return link_replace(tree, link, fault);
 }

@@ -48,6 +48,14 @@ MUST_CHECK bool cosmovisor_find(struct cosmovisor *tree, const struct settings *
 MUST_CHECK bool cosmovisor_folder(const struct cosmovisor *tree, const char *version,
                                   char out[COSMOVISOR_FOLDER_MAX]);
 
+/* The same for a name that cosmovisor_current() has given: its own spelling comes first. */
+MUST_CHECK bool cosmovisor_folder_as_named(const struct cosmovisor *tree, const char *version,
+                                           char out[COSMOVISOR_FOLDER_MAX]);
+
+/* What the link `current` has to hold for a version of such a name. */
+MUST_CHECK bool cosmovisor_link_text(const struct cosmovisor *tree, const char *version,
+                                     char text[COSMOVISOR_PATH_MAX], struct fault *fault);
+
 /* The version that is current. */
 MUST_CHECK bool cosmovisor_current(const struct cosmovisor *tree, char version[RUNTIME_TARGET_MAX],
                                    struct fault *fault);

@@ -1,5 +1,5 @@
 #ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* fallocate, pidfd_send_signal */
+#define _GNU_SOURCE /* pidfd_send_signal */
 #endif
 
 #include "node/runtime/daemon.h"
@@ -19,32 +19,24 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
-#include "node/base/reason.h"
 #include "node/base/spawn.h"
-#include "node/base/stderr.h"
 #include "node/base/wake.h"
+#include "node/runtime/node_output.h"
 
 #define PATH_ROOM 4096
-#define LOG_START_MAX ((int64_t)16 << 20) /* at a start a longer one is moved to LOG.1 */
-#define LOG_MAX ((int64_t)128 << 20) /* while it runs the beginning of a longer one is dropped, */
-#define LOG_KEPT ((int64_t)64 << 20) /* down to this much */
-#define LOG_BLOCK ((int64_t)1 << 20)
-#define LOOK_MS 60000
-#define TAIL_MAX 65536 /* bytes that are looked through for why it ended */
-#define UNSEEN_MS 500  /* the lock is held by somebody whom we cannot see */
+#define UNSEEN_MS 500 /* the lock is held by somebody whom we cannot see */
 #define KILLED_MS 5000
 
 struct daemon {
     struct daemon_config config;
-    char lock_path[PATH_ROOM], log_path[PATH_ROOM];
+    char lock_path[PATH_ROOM];
     bool runs;
     struct identity identity; /* of the one that is watched; pid 0: not seen */
     int process;              /* its pidfd, or -1 */
     bool leftover;            /* the process itself is gone, this is a child of its */
     bool stopping, killed;
-    struct wake *due;  /* SIGKILL, or another look for who holds the lock */
-    struct wake *trim; /* of the log */
-    off_t log_from;    /* where the output of the present process begins */
+    struct wake *due; /* SIGKILL, or another look for who holds the lock */
+    struct node_output *output;
     char text[DAEMON_TEXT_MAX];
 };
 
@@ -194,41 +186,12 @@ static void on_due(void *owner)
 
 /* --- the log --- */
 
-/* Drops the beginning of a file that is being appended to; where the file system cannot do that it frees the room. */
-static void on_trim(void *owner)
-{
-    struct daemon *daemon = owner;
-    struct stat about;
-    int OPENED fd = open(daemon->log_path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd >= 0 && fstat(fd, &about) == 0 && about.st_blocks * 512 > LOG_MAX) {
-        int64_t drop = (about.st_size - LOG_KEPT) / LOG_BLOCK * LOG_BLOCK;
-        if (drop > 0 && fallocate(fd, FALLOC_FL_COLLAPSE_RANGE, 0, drop) != 0)
-            (void)fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, drop);
-    }
-    wake_set(daemon->trim, LOOK_MS);
-}
-
-static int log_open(const struct daemon *daemon, struct fault *fault)
-{
-    if (stderr_is_journal())
-        return fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-    return spawn_output(daemon->log_path, LOG_START_MAX, fault);
-}
-
 void daemon_last_words(const struct daemon *daemon, const char *ended, char out[DAEMON_TEXT_MAX])
 {
-    char *text = calloc(1, TAIL_MAX + 1), line[DAEMON_TEXT_MAX - 20];
-    int OPENED fd = stderr_is_journal() || strstr(ended, "signal")
-                        ? -1
-                        : open(daemon->log_path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
-    off_t from = size - TAIL_MAX;
-    assert(text);
-    if (fd >= 0 && pread(fd, text, TAIL_MAX, from > daemon->log_from ? from : daemon->log_from) < 0)
-        *text = '\0';
-    reason_find(line, sizeof line, text);
-    snprintf(out, DAEMON_TEXT_MAX, "%s%s", *line ? "; its last line: " : "", line);
-    free(text);
+    char line[DAEMON_TEXT_MAX - 20];
+    node_output_find_reason(daemon->output, line, sizeof line);
+    bool tells = *line && !strstr(ended, "signal");
+    snprintf(out, DAEMON_TEXT_MAX, "%s%s", tells ? "; its last line: " : "", tells ? line : "");
 }
 
 /* --- life --- */
@@ -259,19 +222,15 @@ struct daemon *daemon_create(const struct daemon_config *config, struct fault *f
     assert(daemon);
     daemon->config = *config;
     daemon->process = -1;
-    bool fits =
-        snprintf(daemon->lock_path, PATH_ROOM, "%s/stagger.pid", config->home) < PATH_ROOM &&
-        snprintf(daemon->log_path, PATH_ROOM, "%s/node.log", config->dir) < PATH_ROOM;
+    bool fits = snprintf(daemon->lock_path, PATH_ROOM, "%s/stagger.pid", config->home) < PATH_ROOM;
     daemon->due = wake_create(config->loop, on_due, daemon);
-    daemon->trim = wake_create(config->loop, on_trim, daemon);
+    daemon->output = node_output_create(config->loop, config->dir);
     if (!fits)
         (void)fault_set(fault, "the path of the node's home is too long");
-    else if (!daemon->due || !daemon->trim)
+    else if (!daemon->due || !daemon->output)
         (void)fault_set(fault, "the node cannot be watched: no more descriptors");
-    if (!fits || !daemon->due || !daemon->trim || !adopt(daemon, fault))
+    if (!fits || !daemon->due || !daemon->output || !adopt(daemon, fault))
         daemon_destroy(&daemon);
-    else
-        wake_set(daemon->trim, LOOK_MS);
     return daemon;
 }
 
@@ -281,7 +240,7 @@ void daemon_destroy(struct daemon **daemon)
         return;
     unwatch(*daemon);
     wake_destroy(&(*daemon)->due);
-    wake_destroy(&(*daemon)->trim);
+    node_output_destroy(&(*daemon)->output);
     free(*daemon);
     *daemon = NULL;
 }
@@ -307,10 +266,10 @@ static bool start_locked(struct daemon *daemon, char *const *argv, char *const *
                          struct fault *fault)
 {
     struct identity identity;
-    int OPENED output = log_open(daemon, fault);
+    int OPENED output = node_output_open(daemon->output, fault);
     if (output < 0)
         return false;
-    daemon->log_from = lseek(output, 0, SEEK_END);
+
     char **environment = spawn_environment(extra);
     struct spawn spawn = {.argv = argv,
                           .environment = environment,
@@ -372,4 +331,14 @@ void daemon_stop_waiting(struct daemon *daemon)
         return;
     signal_send(daemon, SIGKILL);
     (void)wait_for(daemon->process, KILLED_MS);
+}
+
+int daemon_find(const char *home)
+{
+    struct identity identity;
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/stagger.pid", home ? home : "");
+    int OPENED fd = home ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
+    int OPENED process = fd >= 0 && identity_read(&identity, fd) ? identity_open(&identity) : -1;
+    return process < 0 ? 0 : (int)identity.pid;
 }

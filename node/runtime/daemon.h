@@ -2,7 +2,7 @@
  *
  *     LOCK           a file that says who it is (node/base/identity.h), written before it is executed; locked (flock) for as
  *                    long as it or a child of its runs: the lock belongs to a descriptor that they inherit, number 3
- *     LOG            what it prints, unless our own standard error is the journal of systemd, which it then shares
+ *     LOG            what it prints (node/runtime/node_output.h)
  *
  * The lock is the proof: without it nobody is started here, so there are never two, whenever we die. Who holds it is
  * told by the file; should its text be damaged, or that process be gone and a child of its be left, the holder is looked
@@ -58,5 +58,8 @@ void daemon_stop_waiting(struct daemon *daemon);
 /* "; its last line: ...", or the line before that says why it ended (node/base/reason.h). "" when that is not known, and for who was
  * killed: `ended` is the text of that event. */
 void daemon_last_words(const struct daemon *daemon, const char *ended, char out[DAEMON_TEXT_MAX]);
+
+/* Returns the process of the node that an agent has started in this home, which can be NULL; 0 if none runs. */
+int daemon_find(const char *home);
 
 #endif

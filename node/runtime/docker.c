@@ -549,6 +549,13 @@ static bool sees_node(void *driver)
     return docker_inside_runs(&((struct driver *)driver)->inside);
 }
 
+static int pid(void *driver)
+{
+    const struct driver *d = driver;
+    int64_t inside = docker_inside_pid(&d->inside);
+    return (int)(inside > 0 ? inside : d->node.seen.pid);
+}
+
 static const char *installed(void *driver)
 {
     return ((const struct driver *)driver)->node.installed;
@@ -652,10 +659,12 @@ const struct runtime_driver runtime_docker = {
                  {FOUND_ENGINE, SETTING_DOCKER_SOCKET, NULL, NULL},
                  {FOUND_HOME, SETTING_PROCESS_HOME, NULL, NULL},
                  {FOUND_LOG, SETTING_PROCESS_LOG, NULL, NULL}},
-    .to_start = {"`docker restart ", "`, and start the node if the container only waits",
-                 SETTING_DOCKER_CONTAINER},
-    .to_log = {"`docker logs --tail 50 ", "`", SETTING_DOCKER_CONTAINER},
-    .to_stop = {"`docker stop ", "`", SETTING_DOCKER_CONTAINER},
+    .to_start = {true,
+                 {"docker", "restart"},
+                 SETTING_DOCKER_CONTAINER,
+                 ", and start the node if the container only waits"},
+    .to_log = {true, {"docker", "logs", "--tail", "50"}, SETTING_DOCKER_CONTAINER, NULL},
+    .to_stop = {true, {"docker", "stop"}, SETTING_DOCKER_CONTAINER, NULL},
     .settings_good = settings_good,
     .create = create,
     .destroy = destroy,
@@ -664,6 +673,7 @@ const struct runtime_driver runtime_docker = {
     .step = step,
     .health = health,
     .sees_node = sees_node,
+    .pid = pid,
     .installed = installed,
     .version = version,
     .beside = beside,

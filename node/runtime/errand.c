@@ -38,7 +38,8 @@ struct errand {
     int process, output, news; /* news: inotify, -1 without */
     bool waiting;              /* for the errand that was left behind */
     bool late;
-    int spared; /* how often its end was put off */
+    bool cancelled; /* it is late by errand_end(), not by its time */
+    int spared;     /* how often its end was put off */
     off_t read_to;
     char line[ERRAND_LINE_MAX];
     size_t line_length;
@@ -171,7 +172,7 @@ static void finish_late(struct errand *errand)
     char text[ERRAND_TEXT_MAX], time[INPUT_DURATION_MAX];
     input_duration_text(errand->config.timeout_ms, time);
     snprintf(text, sizeof text, "took longer than %s", time);
-    finish(errand, false, text);
+    finish(errand, false, errand->cancelled ? "was cancelled" : text);
 }
 
 /* As long as it is not reaped its number is nobody else's, and neither is that of its group. */
@@ -333,6 +334,7 @@ struct errand *errand_run(const struct errand_config *config, struct fault *faul
 
 void errand_end(struct errand *errand)
 {
+    errand->cancelled = !errand->late;
     on_deadline(errand);
 }
 

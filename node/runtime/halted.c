@@ -13,9 +13,11 @@
 #include "node/runtime/places.h"
 #include "node/runtime/runtime.h"
 #include "proto/base/input.h"
+#include "node/runtime/cosmovisor.h"
+#include "node/runtime/asked.h"
 
 #define SKIP "--unsafe-skip-upgrades"
-#define NAME_ROOM 80
+
 #define PATH_ROOM 4096
 
 /* 0: nothing says it. args: NULL for a node that others start. */
@@ -29,24 +31,32 @@ static uint64_t setting(const char *home, const char *program, char *const *args
     return given && input_whole(value, &number) ? number : 0;
 }
 
-/* The latest program that was put into cosmovisor's tree and has never been current; "" for none. */
-static void find_new(const char *home, const char *program, char name[NAME_ROOM])
+/* Returns when a version's binary was put in its place, in seconds; 0 if it has none. */
+static time_t find_arrival(const struct cosmovisor *tree, const char *version)
 {
-    char path[PATH_ROOM];
+    char path[COSMOVISOR_PATH_MAX];
     struct stat about;
-    int64_t latest = 0;
-    snprintf(path, sizeof path, "%s/cosmovisor/upgrades", home);
+    return cosmovisor_binary(tree, version, path, NULL) && stat(path, &about) == 0 ? about.st_ctime
+                                                                                   : 0;
+}
+
+void halted_list_unused(const struct settings *settings, uint64_t height,
+                        void (*take)(void *owner, const char *name), void *owner)
+{
+    struct cosmovisor tree;
+    char path[PATH_ROOM];
+    if (!cosmovisor_find(&tree, settings, NULL) ||
+        (asked_installed(&tree).height > 0 && asked_installed(&tree).height + 1 >= height))
+        return;
+    time_t current = find_arrival(&tree, NULL);
+    snprintf(path, sizeof path, "%s/cosmovisor/upgrades", tree.home);
     DIR *LISTED list = opendir(path);
-    name[0] = '\0';
     for (const char *one; (one = disk_next(list)) != NULL;) {
-        snprintf(path, sizeof path, "%s/cosmovisor/upgrades/%s/upgrade-info.json", home, one);
-        if (*one == '.' || strchr(one, '%') || access(path, F_OK) == 0)
-            continue;
-        snprintf(path, sizeof path, "%s/cosmovisor/upgrades/%s/bin/%s", home, one, program);
-        if (stat(path, &about) == 0 && S_ISREG(about.st_mode) && about.st_mtime >= latest) {
-            latest = about.st_mtime;
-            snprintf(name, NAME_ROOM, "%.*s", NAME_ROOM - 1, one);
-        }
+        snprintf(path, sizeof path, "%s/cosmovisor/upgrades/%s/upgrade-info.json", tree.home, one);
+        if (*one != '.' && !strchr(one, '%') && access(path, F_OK) != 0 &&
+            !cosmovisor_is_current(&tree, one) &&
+            find_arrival(&tree, one) >= (current > 0 ? current : 1))
+            take(owner, one);
     }
 }
 
@@ -58,16 +68,12 @@ static bool look(const char *home, const char *program, char *const *args, uint6
     bool high = height > 0 && last >= height, late = moment > 0 && now >= moment;
     if (!high && !late)
         return false;
-    char name[NAME_ROOM];
-    find_new(home, program, name);
-    int length =
-        snprintf(text, size,
-                 "%s %" PRIu64 " has stopped the node, as it was told to: take that out of "
-                 "%.100s/config/app.toml (or process.args), and it continues",
-                 high ? "halt-height" : "halt-time", high ? height : moment, home);
-    if (*name && length > 0 && (size_t)length < size)
-        snprintf(text + length, size - (size_t)length,
-                 "; for the new program first `stagger reboot --to %s`", name);
+    snprintf(text, size,
+             "%s %" PRIu64
+             " has stopped the node, as it was told to. Install the new version first, if "
+             "there is one; then take that out of %.100s/config/app.toml (or process.args), and "
+             "whatever is installed starts at once",
+             high ? "halt-height" : "halt-time", high ? height : moment, home);
     return true;
 }
 
@@ -78,12 +84,6 @@ static uint64_t last_of(const char *home, uint64_t shown)
     return signed_to > shown ? signed_to : shown;
 }
 
-bool halted_by_settings(const char *home, const char *program, char *const *args, uint64_t shown,
-                        char *text, size_t size)
-{
-    return look(home, program, args, last_of(home, shown), text, size);
-}
-
 /* process.args; NULL: the driver starts no node by them. */
 static char **args_of(const struct settings *settings)
 {
@@ -92,16 +92,43 @@ static char **args_of(const struct settings *settings)
                : NULL;
 }
 
+static const char *program_of(const struct settings *settings)
+{
+    const char *name = settings_text(settings, SETTING_PROCESS_NAME);
+    if (!name)
+        name = getenv("DAEMON_NAME");
+    return name ? name : "";
+}
+
+static bool look_by_settings(const struct settings *settings, uint64_t shown, uint64_t ahead,
+                             char *text, size_t size)
+{
+    const char *home = place_home(settings);
+    char **words = args_of(settings);
+    bool halted =
+        home && look(home, program_of(settings), words, last_of(home, shown) + ahead, text, size);
+    free(words);
+    return halted;
+}
+
+uint64_t halted_height(const struct settings *settings)
+{
+    const char *home = place_home(settings);
+    char **words = args_of(settings);
+    uint64_t height = home ? setting(home, program_of(settings), words, "halt-height") : 0;
+    free(words);
+    return height;
+}
+
+bool halted_at_start(const struct settings *settings, uint64_t shown, struct fault *why)
+{
+    return look_by_settings(settings, shown, 0, why->text, sizeof why->text);
+}
+
 /* It refuses the block at which it was told to stop. */
 bool halted_now(const struct settings *settings, uint64_t shown, char *text, size_t size)
 {
-    const char *home = place_home(settings), *name = settings_text(settings, SETTING_PROCESS_NAME);
-    const char *usual = getenv("DAEMON_NAME");
-    char **words = args_of(settings);
-    const char *program = name ? name : usual ? usual : "";
-    bool halted = home && look(home, program, words, last_of(home, shown) + 1, text, size);
-    free(words);
-    return halted;
+    return look_by_settings(settings, shown, 1, text, size);
 }
 
 /* "100,200" */

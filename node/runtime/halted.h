@@ -9,11 +9,18 @@
 #include "node/settings/settings.h"
 
 /* Whether it has come to where it was told to stop, by what its key has signed and by the latest block that it has shown (0: not known);
- * says where, and what makes it go on. `program`: the name of its binary. */
-bool halted_by_settings(const char *home, const char *program, char *const *args, uint64_t shown,
-                        char *text, size_t size);
+ * says where, and what makes it go on. */
+bool halted_at_start(const struct settings *settings, uint64_t shown, struct fault *why);
 
-/* The same by the agent's settings, whatever runs the node. Of one that has not moved for a while: the file may have been written since it
+/* Returns the height at which the node's settings will stop it; 0 for none. */
+uint64_t halted_height(const struct settings *settings);
+
+/* Calls take() for each version in cosmovisor's tree that could be the release for a halt at this height: it has never been installed for an
+ * upgrade, and its binary came after the current one. There is none if the current version was installed for that halt. */
+void halted_list_unused(const struct settings *settings, uint64_t height,
+                        void (*take)(void *owner, const char *name), void *owner);
+
+/* The same of a node that answers and has not moved for a while: the file may have been written since it
  * was started. */
 bool halted_now(const struct settings *settings, uint64_t shown, char *text, size_t size);
 

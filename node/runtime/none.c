@@ -29,8 +29,6 @@ static void step(void *driver, const struct runtime_job *job)
 
 const struct runtime_driver runtime_none = {
     .name = "none",
-    .to_start = {"start it", "", SETTING_COUNT},
-    .to_log = {"see its log", "", SETTING_COUNT},
     .check = check,
     .step = step,
 };

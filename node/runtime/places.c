@@ -11,13 +11,16 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <fcntl.h>
+#include <mntent.h>
 
 #include "node/base/said.h"
 #include "node/runtime/tree.h"
 #include "proto/base/input.h"
 #include "proto/base/json_file.h"
+#include "node/base/marked.h"
+#include "node/base/disk.h"
 
-#define STATE "priv_validator_state.json"
 #define STATE_BYTES_MAX 65536
 bool place_is_within(const char *path, const char *folder)
 {
@@ -46,6 +49,18 @@ bool place_data(const char *home, char *data, size_t room, struct fault *fault)
            fault_set(fault, "%.200s is too long", path);
 }
 
+void place_next_to_data(const char *data, const char *ending, char *path, size_t room)
+{
+    const struct mark_owner owner = {.data = data};
+    const char *name = strrchr(data, '/') ? strrchr(data, '/') + 1 : data;
+    char hidden[PLACE_MAX];
+    snprintf(hidden, sizeof hidden, "%.*s" MARK_NAME "-%s%s", (int)(name - data), data, name,
+             ending);
+    snprintf(path, room, "%s%s", data, ending);
+    if (access(hidden, F_OK) == 0 || !marked_is_removable(AT_FDCWD, path, &owner))
+        snprintf(path, room, "%s", hidden);
+}
+
 /* As CometBFT finds it: from the home on. False when there is nothing. */
 static bool resolve(const char *home, const char *path, char out[PATH_MAX])
 {
@@ -62,6 +77,8 @@ static const char databases[] = "*.db";
 const char *const place_links[] = {"application.db", "blockstore.db", "state.db",  "tx_index.db",
                                    "cs.wal",         "wasm",          "snapshots", NULL};
 #define FOLDERS (sizeof folders / sizeof *folders)
+#define DB_DIR FOLDERS
+#define WAL_FILE (FOLDERS + 1)
 static const char *const linked[] = {"data-application.db", "data-blockstore.db", "data-state.db",
                                      "data-tx_index.db",    "data-cs.wal",        "data-wasm"};
 #define LINKS (sizeof linked / sizeof *linked)
@@ -71,7 +88,7 @@ static_assert(FOLDERS + 2 + LINKS == PLACES_OUTSIDE, "and db_dir, and wal_file")
 static bool link_take(const char *home, const char *data, struct place_outside *out)
 {
     char path[PLACE_MAX + 32], known[PATH_MAX];
-    out->name = linked[out->index - FOLDERS - 2];
+
     snprintf(path, sizeof path, "%.*s/%s", PLACE_MAX, data, out->name + strlen("data-"));
     return realpath(path, out->path) && !place_is_within(out->path, data) &&
            !(resolve(home, "wasm", known) && strcmp(out->path, known) == 0);
@@ -86,31 +103,45 @@ static void wal_take(struct place_outside *out, const char *file)
     out->only[1] = out->wal[1];
 }
 
+const char *place_name(unsigned index)
+{
+    if (index < FOLDERS)
+        return folders[index];
+    if (index == DB_DIR)
+        return "db_dir";
+    return index == WAL_FILE ? "wal_file" : linked[index - WAL_FILE - 1];
+}
+
+void place_set_path(struct place_outside *place, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    snprintf(place->path, sizeof place->path, "%s", path);
+    if (place->index == DB_DIR)
+        place->only[0] = databases;
+    if (place->index != WAL_FILE)
+        return;
+    wal_take(place, slash ? slash + 1 : path);
+    if (!slash)
+        snprintf(place->path, sizeof place->path, ".");
+    else
+        place->path[slash == path ? 1 : slash - path] = '\0';
+}
+
 bool place_outside(const char *home, const char *data, unsigned index, struct place_outside *out)
 {
-    char path[PLACE_MAX], *file = NULL;
+    char path[PLACE_MAX];
     *out = (struct place_outside){.index = index,
-                                  .name = index < FOLDERS    ? folders[index]
-                                          : index == FOLDERS ? "db_dir"
-                                                             : "wal_file"};
-    if (index >= FOLDERS + 2)
+                                  .name = place_name(index),
+                                  .is_setting = index == DB_DIR || index == WAL_FILE};
+    if (index > WAL_FILE)
         return link_take(home, data, out);
-    if (index < FOLDERS)
+    if (!out->is_setting)
         snprintf(path, sizeof path, "%s", out->name);
     else if (!said_value(home, out->name, path))
         return false;
-    if (index > FOLDERS && (file = strrchr(path, '/')) != NULL)
-        *file++ = '\0';
-    if (index == FOLDERS)
-        out->only[0] = databases;
-    if (index > FOLDERS)
-        wal_take(out, file ? file : path);
-    return resolve(home,
-                   index > FOLDERS && !file ? "."
-                   : *path                  ? path
-                                            : "/",
-                   out->path) &&
-           !place_is_within(out->path, data);
+    place_set_path(out, path);
+    memcpy(path, out->path, sizeof path);
+    return resolve(home, path, out->path) && !place_is_within(out->path, data);
 }
 
 /* What a setting names and is not there yet will be made in the home, or is a disk that is not mounted. */
@@ -130,20 +161,56 @@ static bool is_reachable(const char *home, const char *path)
 
 /* --- what was signed last --- */
 
-void place_signed(const char *home, char path[PLACE_MAX])
+bool place_signs_remotely(const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX];
-    bool named = said_value(home, "priv_validator_state_file", value);
-    const char *file = named ? value : "data/" STATE;
+    return said_value(home, "priv_validator_laddr", value);
+}
+
+/* Finds the file that a setting of the node names, as the node does. */
+static void find_named_file(const char *home, const char *key, const char *usual,
+                            char path[PLACE_MAX])
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    const char *file = said_value(home, key, value) ? value : usual;
     while (strncmp(file, "./", 2) == 0)
         file += 2;
     snprintf(path, PLACE_MAX, "%s%s%s", *file == '/' ? "" : home, *file == '/' ? "" : "/", file);
+}
+
+void place_signed(const char *home, char path[PLACE_MAX])
+{
+    find_named_file(home, "priv_validator_state_file", "data/" PLACE_STATE, path);
+}
+
+void place_key(const char *home, char path[PLACE_MAX])
+{
+    find_named_file(home, "priv_validator_key_file", "config/priv_validator_key.json", path);
+}
+
+void place_genesis(const char *home, char path[PLACE_MAX])
+{
+    find_named_file(home, "genesis_file", "config/genesis.json", path);
+}
+
+bool place_follow(char path[PLACE_MAX])
+{
+    char text[PATH_MAX], folder[PATH_MAX], next[PLACE_MAX];
+    const char *slash = strrchr(path, '/');
+    if (!slash || !disk_link(AT_FDCWD, path, text, sizeof text))
+        return false;
+    snprintf(folder, sizeof folder, "%.*s", *text == '/' ? 0 : (int)(slash + 1 - path), path);
+    snprintf(next, sizeof next, "%s%s", folder, text);
+    memcpy(path, next, sizeof next);
+    return true;
 }
 
 uint64_t place_signed_height(const char *home)
 {
     char path[PLACE_MAX], error[INPUT_ERROR_MAX];
     uint64_t height = 0;
+    if (place_signs_remotely(home))
+        return 0;
     place_signed(home, path);
     json_t *state = json_file_read(path, STATE_BYTES_MAX, error);
     const char *text = json_string_value(json_object_get(state, "height"));
@@ -158,7 +225,7 @@ static bool is_usual(const char *home)
     char path[PLACE_MAX], usual[PLACE_MAX], folder[PATH_MAX], data[PATH_MAX];
     place_signed(home, path);
     char *name = strrchr(path, '/');
-    if (!name || strcmp(name + 1, STATE) != 0)
+    if (!name || strcmp(name + 1, PLACE_STATE) != 0)
         return false;
     *name = '\0';
     snprintf(usual, sizeof usual, "%s/data", home);
@@ -174,7 +241,7 @@ bool place_signed_check(const char *home, struct fault *fault)
     place_signed(home, path);
     return fault_set(fault,
                      "config.toml has priv_validator_state_file at %.150s, which an upgrade would "
-                     "not take along: stop the node, move that file to data/" STATE
+                     "not take along: stop the node, move that file to data/" PLACE_STATE
                      ", and name it so",
                      path);
 }
@@ -194,7 +261,7 @@ static bool is_in_backups(const char *home, const char *data)
     return within;
 }
 
-bool places_check(const char *home, const char *data, struct fault *fault)
+bool places_are_reachable(const char *home, struct fault *fault)
 {
     static const char *const named[] = {"db_dir", "wal_file"};
     char path[PLACE_MAX];
@@ -204,11 +271,19 @@ bool places_check(const char *home, const char *data, struct fault *fault)
                              "%s is %.100s, which is not there: mount that disk, or correct "
                              "%.100s/config/config.toml",
                              named[i], path, home);
+    return true;
+}
+
+bool places_check(const char *home, const char *data, struct fault *fault)
+{
+    char path[PLACE_MAX];
+    if (!places_are_reachable(home, fault))
+        return false;
     place_signed(home, path);
     return !is_in_backups(home, data) ||
            fault_set(fault,
                      "priv_validator_state_file is \"%.60s\"; an old one must never be restored: "
-                     "expected data/" STATE ", or a folder that no backup holds",
+                     "expected data/" PLACE_STATE ", or a folder that no backup holds",
                      path);
 }
 
@@ -221,14 +296,35 @@ static bool may_write(const struct stat *above, const struct stat *folder)
     return folder->st_uid == 0 || (above->st_mode & bit) != 0;
 }
 
+bool place_is_same_mount(const char *path, const char *other_path)
+{
+    struct stat one, other;
+    return stat(path, &one) == 0 && stat(other_path, &other) == 0 && one.st_dev == other.st_dev &&
+           tree_mount(path) == tree_mount(other_path);
+}
+
+FILE *place_open_mounts(void)
+{
+    return fopen("/proc/self/mounts", "re");
+}
+
+bool place_next_mount(FILE *mounts, char path[PATH_MAX])
+{
+    char text[2 * PATH_MAX];
+    struct mntent mount;
+    if (!mounts || !getmntent_r(mounts, &mount, text, sizeof text))
+        return false;
+    snprintf(path, PATH_MAX, "%s", mount.mnt_dir);
+    return true;
+}
+
 bool place_is_apart(const char *folder)
 {
     char above[PLACE_MAX];
     struct stat one, other;
     snprintf(above, sizeof above, "%s/..", folder);
     return stat(folder, &one) == 0 && stat(above, &other) == 0 &&
-           (one.st_dev != other.st_dev || tree_mount(folder) != tree_mount(above) ||
-            !may_write(&other, &one));
+           (!place_is_same_mount(folder, above) || !may_write(&other, &one));
 }
 
 bool places_together(const char *home, const char *data, struct fault *fault)

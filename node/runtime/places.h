@@ -13,11 +13,13 @@
 #include <limits.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "node/settings/settings.h"
 #include "proto/base/fault.h"
 
 #define PLACE_MAX 8192
+#define PLACE_STATE "priv_validator_state.json"
 #define PLACE_HELD                                                                                 \
     ".stagger-signed" /* what was signed last, in HOME/data, while an upgrade lets nobody sign */
 
@@ -28,6 +30,7 @@ const char *place_home(const struct settings *settings);
 struct place_outside {
     unsigned index;
     const char *name;     /* "wasm", "db_dir", ... */
+    bool is_setting;      /* config.toml says where it is */
     char path[PLACE_MAX]; /* of its folder, without links */
     char wal[2][NAME_MAX + 8];
     const char *only[3]; /* patterns of what belongs to it there; only[0] NULL: everything */
@@ -36,6 +39,22 @@ struct place_outside {
 
 /* What people put on another disk, with a link to it in HOME/data: parts of the state too, and snapshots, which are none. */
 extern const char *const place_links[];
+
+/* Returns the name of the part `index`. */
+const char *place_name(unsigned index);
+
+/* Sets where a part is, as its setting would say it: a folder, or the file of the WAL. */
+void place_set_path(struct place_outside *place, const char *path);
+
+/* Checks that the folders which the node's settings name exist, or can be made in the home. */
+MUST_CHECK bool places_are_reachable(const char *home, struct fault *fault);
+
+/* Returns whether an entry can be renamed from one of these folders to the other. */
+bool place_is_same_mount(const char *path, const char *other_path);
+
+/* Opens the list of mount points, and reads the next one. `mounts` can be NULL, and has none then. */
+FILE *place_open_mounts(void);
+bool place_next_mount(FILE *mounts, char path[PATH_MAX]);
 
 /* Whether there is a part `index`, from 0 to PLACES_OUTSIDE - 1, outside of `data`, which is without links. */
 bool place_outside(const char *home, const char *data, unsigned index, struct place_outside *out);
@@ -46,6 +65,19 @@ MUST_CHECK bool places_check(const char *home, const char *data, struct fault *f
 
 /* HOME/data without links, also while nothing is there. */
 MUST_CHECK bool place_data(const char *home, char *data, size_t room, struct fault *fault);
+
+/* Names a folder for stagger's work next to the data: DATA with this ending, or a hidden one if that name is someone else's. */
+void place_next_to_data(const char *data, const char *ending, char *path, size_t room);
+
+/* Returns whether another program signs for the node (priv_validator_laddr). Its signing state file then means nothing. */
+bool place_signs_remotely(const char *home);
+
+/* Find the file with the validator's key, and the genesis, as the node does. */
+void place_key(const char *home, char path[PLACE_MAX]);
+void place_genesis(const char *home, char path[PLACE_MAX]);
+
+/* Replaces the path of a symbolic link by that of its target, which need not exist. Returns false if it is not a link. */
+bool place_follow(char path[PLACE_MAX]);
 
 /* The file with what the validator signed last, as the node finds it. */
 void place_signed(const char *home, char path[PLACE_MAX]);

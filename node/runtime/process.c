@@ -10,11 +10,11 @@
 #include "node/runtime/beside.h"
 #include "node/runtime/cosmovisor.h"
 #include "node/runtime/daemon.h"
-#include "node/runtime/halted.h"
 #include "node/runtime/preupgrade.h"
 #include "node/runtime/program.h"
 #include "node/runtime/runtime.h"
 #include "proto/base/input.h"
+#include "node/runtime/start_gate.h"
 
 #define STAY_MS 1000       /* what ends sooner after its start has not started */
 #define DOUBTS 5           /* of these, and `pre-upgrade` may be a node that was started */
@@ -142,32 +142,32 @@ static void end(struct process *process, bool ok, const char *text)
     runtime_ended(process->runtime, ok, "%s", text);
 }
 
-/* It is looked at again until its settings let it go on; whoever has asked for its start has done what there is to do. */
-static bool is_halted(struct process *process)
+/* Says why the node stays down, and asks again later. Whoever has asked for the start of one that its settings have stopped has done what
+ * there is to do. */
+static bool is_refused(struct process *process)
 {
-    char why[FAULT_MAX];
-    if (!halted_by_settings(process->tree.home, process->tree.name, process->args,
-                            process->facts->shown, why, sizeof why))
+    struct fault why;
+    enum start_answer answer = runtime_may_start(process->runtime, &why);
+    bool is_halted = answer == START_NOT_AT_HALT_HEIGHT;
+    process->due_to_start = !start_is_allowed(answer);
+    if (!process->due_to_start)
         return false;
-    process->due_to_start = true;
-    wake_set(process->wake, process->pause_first_ms);
-    if (process->job)
-        end(process, true, why); /* and it is told at the next look */
-    else
-        runtime_changed(process->runtime, "%s", why);
+    wake_set(process->wake, is_halted ? process->pause_first_ms : START_GATE_AGAIN_MS);
+    if (process->job && is_halted)
+        end(process, true, why.text); /* and it is told at the next look */
+    else if (process->job)
+        end(process, false, why.text);
+    else if (answer != START_NOT_WHILE_HELD && answer != START_NOT_YET)
+        runtime_changed(process->runtime, "%s%s", is_halted ? "" : RUNTIME_NOT_STARTED, why.text);
     return true;
 }
 
 static void start_now(struct process *process)
 {
     struct fault fault;
-    int64_t early_ms = runtime_early_ms(process->runtime);
-    process->due_to_start = early_ms > 0;
-    if (early_ms > 0)
-        wake_set(process->wake, early_ms);
-    else if (is_halted(process))
+    if (is_refused(process))
         return;
-    else if (launch(process, &fault))
+    if (launch(process, &fault))
         say_runs(process);
     else
         start_later(process, fault.text);
@@ -201,7 +201,7 @@ static void start_step(struct process *process)
     struct fault fault;
     process->wanted = true;
     process->doing = DOING_START;
-    if (process->due_to_start || (!daemon_runs(process->daemon) && is_halted(process)))
+    if (process->due_to_start || (!daemon_runs(process->daemon) && is_refused(process)))
         return; /* it ends again and again: the pause is kept, and the step with it */
     if (!daemon_runs(process->daemon) && !launch(process, &fault)) {
         fail(process, &fault);
@@ -496,8 +496,7 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
         process->daemon = take_over(process, fault);
     if (process->daemon) {
         preupgrade_settle(&process->tree);
-        if (!daemon_runs(process->daemon))
-            backup_finish(config->settings);
+
         return process;
     }
     destroy(process, false);
@@ -516,9 +515,6 @@ const struct runtime_driver runtime_process = {
                  {FOUND_NAME, SETTING_PROCESS_NAME,
                   "the file name of the node's binary (DAEMON_NAME)", "DAEMON_NAME"},
                  {FOUND_ARGS, SETTING_PROCESS_ARGS, NULL, NULL}},
-    .to_start = {"`tail ", "/node.log` shows why, and the agent starts it again",
-                 SETTING_AGENT_DIR},
-    .to_log = {"`tail ", "/node.log`", SETTING_AGENT_DIR},
     .settings_good = settings_good,
     .create = create,
     .destroy = destroy,

@@ -1,88 +1,99 @@
 #include "node/runtime/remedy.h"
 
-#include <fcntl.h>
+#include <stdlib.h>
 
-#include "node/base/disk.h"
-#include "node/base/identity.h"
 #include "node/base/stderr.h"
+#include "node/runtime/daemon.h"
 #include "node/runtime/places.h"
 #include "node/runtime/runtime.h"
 
-static const char docker[] = "`docker"; /* which a host with podman may not have */
-
-static void write_line(const struct settings *settings, const struct runtime_line *line,
-                       char text[REMEDY_MAX])
+struct advice remedy_advise(struct shell_line remedy, const char *effect)
 {
-    const char *value =
-        line->setting == SETTING_COUNT ? NULL : settings_text(settings, line->setting);
-    const char *socket = settings_text(settings, SETTING_DOCKER_SOCKET), *before = line->before;
-    bool podman =
-        strncmp(before, docker, strlen(docker)) == 0 && socket && strstr(socket, "podman");
-    snprintf(text, REMEDY_MAX, "%s%s%.150s%s", podman ? "`podman" : "",
-             podman ? before + strlen(docker) : before, value ? value : "", line->behind);
+    struct advice advice = {.remedy = remedy};
+    char line[SHELL_TEXT_MAX];
+    snprintf(advice.text, sizeof advice.text, "`%s`%.250s", shell_write_line(&remedy, line),
+             effect);
+    return advice;
 }
 
-/* What its setting names; a node that prints where the agent does may be in the journal. */
-static bool log_known(const struct settings *settings, char line[REMEDY_MAX])
+/* Adds the words of a setting that holds a command. */
+static void add_command(struct shell_line *words, const char *command)
 {
-    char unit[STDERR_UNIT_MAX];
-    const char *file = settings_text(settings, SETTING_PROCESS_LOG);
-    bool ours = runtime_driver(settings)->is_parent;
-    if (file && !ours) {
-        snprintf(line, REMEDY_MAX, "`tail -n 50 %.150s`", file);
-        return true;
+    char **list = command ? settings_words(command, NULL) : NULL;
+    words->is_spoiled |= !list;
+    for (size_t i = 0; list && list[i]; i++)
+        shell_add_word(words, list[i]);
+    free(list);
+}
+
+/* A host with podman might not have the command `docker`. */
+static struct advice advise_line(const struct settings *settings, const struct runtime_line *line,
+                                 const char *otherwise)
+{
+    const char *socket = settings_text(settings, SETTING_DOCKER_SOCKET);
+    const char *value = line->exists ? settings_text(settings, line->setting) : NULL;
+    struct advice plain = {.text = ""};
+    struct shell_line words = {.count = 0};
+    for (size_t i = 0; line->words[i]; i++) {
+        bool is_podman =
+            i == 0 && strcmp(line->words[i], "docker") == 0 && socket && strstr(socket, "podman");
+        shell_add_word(&words, is_podman ? "podman" : line->words[i]);
     }
-    if (!ours || !stderr_is_journal())
-        return false;
-    stderr_unit(unit);
-    snprintf(line, REMEDY_MAX, "`journalctl -n 50 -u %.150s`", unit);
-    return true;
+    if (!line->words[0])
+        add_command(&words, value);
+    else if (value)
+        shell_add_word(&words, value);
+    snprintf(plain.text, sizeof plain.text, "%s", otherwise);
+    return value && shell_has_command(&words)
+               ? remedy_advise(words, line->effect ? line->effect : "")
+               : plain;
 }
 
-void remedy_start(const struct settings *settings, char text[REMEDY_MAX])
-{
-    if (runtime_driver(settings)->is_parent && log_known(settings, text))
-        snprintf(text + strlen(text), REMEDY_MAX - strlen(text),
-                 " shows why, and the agent starts it again");
-    else
-        write_line(settings, &runtime_driver(settings)->to_start, text);
-}
-
-const char *remedy_restart(const struct settings *settings)
-{
-    return runtime_driver(settings)->starts ? "`stagger reboot` restarts it" : "restart it";
-}
-
-void remedy_log(const struct settings *settings, char text[REMEDY_MAX])
-{
-    if (!log_known(settings, text))
-        write_line(settings, &runtime_driver(settings)->to_log, text);
-}
-
-/* The node that an agent has left behind; 0: none. */
-static int left_pid(const struct settings *settings)
-{
-    struct identity identity;
-    char path[PLACE_MAX];
-    const char *home = place_home(settings);
-    snprintf(path, sizeof path, "%.8000s/stagger.pid", home ? home : "");
-    int OPENED fd = home ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
-    int OPENED process = fd >= 0 && identity_read(&identity, fd) ? identity_open(&identity) : -1;
-    return process < 0 ? 0 : (int)identity.pid;
-}
-
-void remedy_left(const struct settings *settings, char text[REMEDY_MAX])
+struct advice remedy_log(const struct settings *settings)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
-    char line[REMEDY_MAX] = "";
-    int pid = driver->is_parent ? left_pid(settings) : 0;
-    if (pid > 0)
-        snprintf(line, sizeof line, "`kill %d`", pid);
-    else if (driver->to_stop.before)
-        write_line(settings, &driver->to_stop, line);
-    text[0] = '\0';
-    if (*line)
-        snprintf(text, REMEDY_MAX,
-                 "the node %s: before its key is used on a different host, %.160s",
-                 pid > 0 ? "still runs, and signs" : "does not stop with its agent", line);
+    const char *file = settings_text(settings, SETTING_PROCESS_LOG);
+    char unit[STDERR_UNIT_MAX], path[PLACE_MAX];
+    if (!driver->is_parent)
+        return file ? remedy_advise(SHELL_LINE("tail", "-n", "50", file), "")
+                    : advise_line(settings, &driver->to_log, "see its log");
+    if (stderr_is_journal()) {
+        stderr_unit(unit);
+        return remedy_advise(SHELL_LINE("journalctl", "-n", "50", "-u", unit), "");
+    }
+    snprintf(path, sizeof path, "%s/node.log", settings_text(settings, SETTING_AGENT_DIR));
+    return remedy_advise(SHELL_LINE("tail", path), "");
+}
+
+struct advice remedy_start(const struct settings *settings)
+{
+    if (runtime_driver(settings)->is_parent)
+        return remedy_advise(remedy_log(settings).remedy,
+                             " shows why, and the agent starts it again");
+    return advise_line(settings, &runtime_driver(settings)->to_start, "start it");
+}
+
+struct shell_line remedy_boot(const struct settings *settings)
+{
+    struct shell_line words =
+        SHELL_LINE("stagger", "pause", "--until-boot", "--reason", "upgrade", "--wait");
+    shell_add_joint(&words);
+    add_command(&words, settings_text(settings, SETTING_AGENT_REBOOT_COMMAND));
+    return words;
+}
+
+struct advice remedy_left(const struct settings *settings)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    int pid = driver->is_parent ? daemon_find(place_home(settings)) : 0;
+    char number[16];
+    snprintf(number, sizeof number, "%d", pid);
+    const struct advice stop = pid > 0 ? remedy_advise(SHELL_LINE("kill", number), "")
+                                       : advise_line(settings, &driver->to_stop, "");
+    struct advice left = {.remedy = stop.remedy};
+    if (*stop.text)
+        snprintf(left.text, sizeof left.text,
+                 "the node %s: before its key is used on a different host, %.610s",
+                 pid > 0 ? "still runs, and signs" : "does not stop with its agent", stop.text);
+    return left;
 }

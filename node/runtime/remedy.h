@@ -2,21 +2,31 @@
 #ifndef STAGGER_NODE_REMEDY_H
 #define STAGGER_NODE_REMEDY_H
 
+#include "node/base/shell.h"
 #include "node/settings/settings.h"
 
-#define REMEDY_MAX 250
+#define ADVICE_MAX 900
 
-/* What starts the node, or says why it does not start: part of a sentence. */
-void remedy_start(const struct settings *settings, char text[REMEDY_MAX]);
+/* A sentence or a part of one, and apart from it the command that it names. */
+struct advice {
+    char text[ADVICE_MAX];
+    struct shell_line remedy;
+};
 
-/* What restarts a node that runs and does not work. The agent does it at once, since nothing of the node signs. */
-const char *remedy_restart(const struct settings *settings);
+/* Returns the command between backquotes, followed by `effect`. */
+struct advice remedy_advise(struct shell_line remedy, const char *effect);
+
+/* What reboots the host in a turn. */
+struct shell_line remedy_boot(const struct settings *settings);
+
+/* What starts the node, or shows why it does not start. */
+struct advice remedy_start(const struct settings *settings);
 
 /* What shows the node's own log. */
-void remedy_log(const struct settings *settings, char text[REMEDY_MAX]);
+struct advice remedy_log(const struct settings *settings);
 
 /* The agent has ended, and its node has not: a sentence that says so, with the line that stops it. Whoever moves a validator to another
- * host has to know. "": no node is left, as far as this can be seen. */
-void remedy_left(const struct settings *settings, char text[REMEDY_MAX]);
+ * host has to know. Its text is "" if no node is left, as far as this can be seen. */
+struct advice remedy_left(const struct settings *settings);
 
 #endif

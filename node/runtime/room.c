@@ -34,4 +34,5 @@ void room_look(struct room *room, zloop_t *loop, const struct settings *settings
 void room_end(struct room *room)
 {
     backup_run_stop(&room->run);
+    backup_run_await_stopped();
 }

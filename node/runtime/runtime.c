@@ -7,81 +7,17 @@
 #include <string.h>
 
 #include "node/base/wake.h"
-#include "node/runtime/errand.h"
-#include "node/runtime/hold.h"
 #include "node/runtime/kept.h"
 #include "node/runtime/orders.h"
 #include "node/runtime/places.h"
-#include "node/runtime/rescue.h"
-#include "node/runtime/variables.h"
+#include "node/runtime/rollback.h"
 #include "proto/base/shown.h"
+#include "node/runtime/cosmovisor.h"
+#include "node/runtime/start_gate.h"
+#include "node/runtime/internal.h"
 
-enum phase {
-    PHASE_IDLE,
-    PHASE_EARLY,
-    PHASE_PRE,
-    PHASE_STAYS, /* the node does, for a moment */
-    PHASE_DRIVER,
-    PHASE_ALSO,
-    PHASE_POST,
-    PHASE_ENDED
-};
-/* One command at a time for the step, one for health. */
-struct run {
-    struct runtime *runtime;
-    struct errand *errand;
-    enum setting setting;
-    runtime_run_done *done;
-    void *driver;
-    bool due, ok;               /* ended already, to be told in the next round */
-    char line[ERRAND_LINE_MAX]; /* the last one that it printed, which says best why it failed */
-    char text[RUNTIME_TEXT_MAX];
-};
-
-struct runtime {
-    struct runtime_config config;
-    char *dir;
-    const struct runtime_driver *driver;
-    void *state;
-    struct wake *wake;
-    struct rescue *rescue; /* NULL: no node is started */
-    struct hold hold;      /* from a step, or work by hand, until it is meant to run again */
-    /* A version on trial is only restarted: the one before it stays the previous one, even if a turn comes first. */
-    bool renews;
-    char target[RUNTIME_TARGET_MAX], previous[RUNTIME_TARGET_MAX], word[RUNTIME_WORD_MAX];
-    char version[RUNTIME_TARGET_MAX]; /* of an upgrade's step */
-
-    enum phase phase;
-    struct runtime_job job;
-    bool begun; /* a step has started the node, and none has touched it since; */
-    bool again; /* the present one is to start it once more */
-    bool ended_ok;
-    char ended_text[RUNTIME_TEXT_MAX];
-
-    void (*checked)(void *owner, bool ok, const char *text);
-    bool checked_due, checked_ok;
-    char checked_text[RUNTIME_TEXT_MAX];
-
-    struct run runs[2]; /* of the step, of health */
-    enum runtime_health told;
-    char told_text[RUNTIME_TEXT_MAX];
-    uint64_t falls;
-};
-
-struct hooks {
-    const char *name;
-    enum setting pre, post;
-};
-
-static const struct hooks steps[] = {
-    [STEP_NONE] = {"health", SETTING_COUNT, SETTING_COUNT},
-    [STEP_STOP] = {"stop", SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_STOP},
-    [STEP_REINIT] = {"reinit", SETTING_HOOKS_PRE_REINIT, SETTING_HOOKS_POST_REINIT},
-    [STEP_START] = {"start", SETTING_HOOKS_PRE_START, SETTING_HOOKS_POST_START},
-    [STEP_RESTORE] = {"restore", SETTING_COUNT, SETTING_COUNT},
-};
-static const struct hooks exporting = {"export", SETTING_HOOKS_PRE_EXPORT,
-                                       SETTING_HOOKS_POST_EXPORT};
+#define LEAVING_MS                                                                                 \
+    10000 /* in which the processes of a node that was stopped let go of its databases */
 
 /* --- what is kept --- */
 
@@ -113,7 +49,6 @@ static void kept_read(struct runtime *runtime, const char *line)
         return;
     line = kept_word(line, runtime->previous, sizeof runtime->previous);
     (void)kept_word(line, runtime->word, sizeof runtime->word);
-    runtime->renews = *runtime->target && strcmp(runtime->target, runtime->previous) == 0;
 }
 
 static bool aim(struct runtime *runtime, const char *target, const char *previous, const char *word,
@@ -130,23 +65,18 @@ static bool aim(struct runtime *runtime, const char *target, const char *previou
 
 bool runtime_aim(struct runtime *runtime, const char *target, struct fault *fault)
 {
-    runtime->renews = false;
+
     if (!aim(runtime, target, "", "", fault))
         return false;
-    if (runtime->rescue)
-        rescue_forget(runtime->rescue);
+    if (runtime->rollback)
+        rollback_forget(runtime->rollback);
     return true;
 }
 
 bool runtime_aim_instead(struct runtime *runtime, const char *target, struct fault *fault)
 {
-    runtime->renews = !*target || strcmp(target, runtime->previous) == 0;
-    return aim(runtime, target, runtime->previous, runtime->word, fault);
-}
 
-bool runtime_renews(const struct runtime *runtime)
-{
-    return runtime->renews;
+    return aim(runtime, target, runtime->previous, runtime->word, fault);
 }
 
 const char *runtime_previous(const struct runtime *runtime)
@@ -170,94 +100,6 @@ bool runtime_keep(struct runtime *runtime, const char *word)
 const char *runtime_kept(const struct runtime *runtime)
 {
     return runtime->word;
-}
-
-/* --- commands --- */
-
-static void on_run_line(void *owner, const char *text)
-{
-    struct run *run = owner;
-    const struct setting_row *row = setting_row(run->setting);
-    if (*text)
-        text_fit(run->line, sizeof run->line, "%s", text);
-    runtime_progress(run->runtime, -1, "%s.%s: %s", row->section, row->key, text);
-}
-
-static void run_end(struct run *run, bool ok, const char *text)
-{
-    const struct setting_row *row = setting_row(run->setting);
-    run->errand = NULL;
-    run->ok = ok;
-    bool why = !ok && run->line[0];
-    snprintf(run->text, sizeof run->text, "%s.%s: %s%s%s", row->section, row->key, text,
-             why ? ": " : "", why ? run->line : "");
-}
-
-/* done() may begin the next one in the same place. */
-static void run_tell(struct run *run)
-{
-    char text[RUNTIME_TEXT_MAX];
-    runtime_run_done *done = run->done;
-    memcpy(text, run->text, sizeof text);
-    run->due = false;
-    run->done = NULL;
-    done(run->driver, run->ok, text);
-}
-
-static void on_run_done(void *owner, bool ok, const char *text)
-{
-    run_end(owner, ok, text);
-    run_tell(owner);
-}
-
-static void run_variables(const struct runtime *runtime, const struct run *run,
-                          const struct runtime_job *job, struct variables *variables)
-{
-    bool exports = run->setting == exporting.pre || run->setting == exporting.post;
-    const struct hooks *step = exports ? &exporting : &steps[job ? job->step : STEP_NONE];
-    const char *hook = run->setting == step->pre ? "pre" : run->setting == step->post ? "post" : "";
-    bool back = job && job->back && job->step == STEP_REINIT && !*hook;
-    variables_turn(variables, runtime->config.facts, back ? steps[STEP_RESTORE].name : step->name,
-                   hook, job ? job->target : runtime->target, runtime->previous);
-}
-
-static struct errand *run_begin(struct run *run, char **words, const struct runtime_job *job,
-                                struct fault *fault)
-{
-    const struct runtime *runtime = run->runtime;
-    struct variables variables = {.count = 0};
-    run_variables(runtime, run, job, &variables);
-    const struct errand_config config = {
-        .loop = runtime->config.loop,
-        .argv = words,
-        .environment = variables.list,
-        .timeout_ms = settings_ms(runtime->config.settings, SETTING_HOOKS_TIMEOUT),
-        .dir = runtime->dir,
-        .output = "commands.log",
-        .mark = job ? "command.pid" : NULL,
-        .owner = run,
-        .line = job ? on_run_line : NULL,
-        .done = on_run_done,
-    };
-    return errand_run(&config, fault);
-}
-
-void runtime_run(struct runtime *runtime, enum setting setting, const struct runtime_job *job,
-                 runtime_run_done *done, void *driver)
-{
-    struct run *run = &runtime->runs[job ? 0 : 1];
-    struct fault fault = {""};
-    const char *text = settings_text(runtime->config.settings, setting);
-    assert(!run->done);
-    *run = (struct run){.runtime = runtime, .setting = setting, .done = done, .driver = driver};
-    char **words = text ? settings_words(text, &fault) : NULL;
-    run->errand = words ? run_begin(run, words, job, &fault) : NULL;
-    free(words);
-    if (run->errand)
-        return;
-    run_end(run, !text, text ? fault.text : "nothing to do");
-    run->due = true;
-    wake_set(runtime->wake, 0);
 }
 
 /* --- steps --- */
@@ -288,7 +130,7 @@ static bool has_hook(const struct runtime *runtime, enum setting setting)
 static void on_also(void *owner, bool ok, const char *text)
 {
     struct runtime *runtime = owner;
-    enum setting post = steps[runtime->job.step].post;
+    enum setting post = runtime_step_hooks[runtime->job.step].post;
     assert(runtime->phase == PHASE_ALSO);
     if (!ok || !has_hook(runtime, post)) {
         step_end(runtime, ok, ok ? runtime->ended_text : text);
@@ -306,7 +148,7 @@ void runtime_ended(struct runtime *runtime, bool ok, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    if (runtime->rescue && rescue_ended(runtime->rescue, ok, text, sizeof text))
+    if (runtime->rollback && rollback_ended(runtime->rollback, ok, text, sizeof text))
         return;
     if (!ok) {
         step_end(runtime, false, text);
@@ -323,12 +165,10 @@ void runtime_ended(struct runtime *runtime, bool ok, const char *format, ...)
 /* Before anything is touched, by a hook or the driver, it is noted what there is. */
 static bool step_note(struct runtime *runtime)
 {
-    if (runtime->job.step == STEP_STOP && !runtime->config.facts->trial && !runtime->renews &&
+    if (runtime->job.step == STEP_STOP && !runtime->config.facts->trial &&
         (*runtime->previous || *runtime->word))
         return keep(runtime, runtime->target, "", "");
     const char *installed = runtime_installed(runtime);
-    runtime->renews =
-        runtime->renews && (runtime->job.step == STEP_STOP || runtime->job.step == STEP_START);
     if (runtime->job.step == STEP_REINIT && !*runtime->previous && *installed)
         return keep(runtime, runtime->target, installed, runtime->word);
     return true;
@@ -341,10 +181,10 @@ static void step_drive(struct runtime *runtime)
     runtime->phase = stays_ms > 0 ? PHASE_STAYS : PHASE_DRIVER;
     if (stays_ms > 0)
         wake_set(runtime->wake, stays_ms);
-    else if (runtime->rescue)
-        rescue_step(runtime->rescue, runtime->state, &runtime->job);
+    else if (runtime->rollback)
+        rollback_step(runtime->rollback, runtime->state, &runtime->job);
     else
-        runtime->driver->step(runtime->state, &runtime->job);
+        runtime_drive(runtime);
 }
 
 static void on_pre(void *owner, bool ok, const char *text)
@@ -359,7 +199,7 @@ static void on_pre(void *owner, bool ok, const char *text)
 
 static void step_begin(struct runtime *runtime)
 {
-    enum setting pre = steps[runtime->job.step].pre;
+    enum setting pre = runtime_step_hooks[runtime->job.step].pre;
     if (!has_hook(runtime, pre)) {
         step_drive(runtime);
         return;
@@ -373,24 +213,49 @@ static bool starts(enum coord_step_kind step)
     return step == STEP_START || step == STEP_RESTORE;
 }
 
-int64_t runtime_early_ms(const struct runtime *runtime)
+enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
 {
-    if (!hold_is_free(&runtime->hold))
-        return HOLD_AGAIN_MS;
-    return runtime->config.early_ms ? runtime->config.early_ms(runtime->config.owner) : 0;
+    const struct start_facts known = {.is_held_by_other = !hold_is_free(&runtime->hold)};
+    return start_gate_ask(runtime, &runtime->config, known, why);
 }
 
+/* False: the step waits in this phase, or has failed. While it waits for people, they can work on the node's data. */
+static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
+{
+    struct fault why;
+    enum start_answer answer = hold_take(&runtime->hold) ? START_NOW : START_NOT_WHILE_HELD;
+    if (answer != START_NOW)
+        (void)fault_set(&why, "%s", runtime->hold.text);
+    else if (asks && !runtime_sees_node(runtime))
+        answer = runtime_may_start(runtime, &why);
+    if (start_is_allowed(answer) || answer == START_NOT_AT_HALT_HEIGHT) /* the driver says that */
+        return true;
+    if (answer != START_NOT_ON_DATA_IN_USE || runtime->refused_ms == 0)
+        runtime->refused_ms = answer == START_NOT_ON_DATA_IN_USE ? zclock_mono() : 0;
+    if (answer != START_NOT_YET)
+        hold_end(&runtime->hold);
+    runtime->phase = waiting;
+    wake_set(runtime->wake, START_GATE_AGAIN_MS);
+    if (runtime->refused_ms > 0 && zclock_mono() - runtime->refused_ms >= LEAVING_MS)
+        step_end(runtime, false, why.text);
+    else if (answer != START_NOT_YET)
+        runtime_progress(runtime, -1, "%s%s",
+                         answer == START_NOT_WHILE_HELD ? "" : RUNTIME_NOT_STARTED, why.text);
+    return false;
+}
+
+void runtime_drive(struct runtime *runtime)
+{
+    if (starts(runtime->job.step) && !may_go_on(runtime, PHASE_GATE, true))
+        return;
+    runtime->phase = PHASE_DRIVER;
+    runtime->driver->step(runtime->state, &runtime->job);
+}
+
+/* The hook before a start runs when the node may start; after it the question is asked again. */
 static void step_when_due(struct runtime *runtime)
 {
-    bool ours = hold_take(&runtime->hold);
-    bool due = starts(runtime->job.step) && runtime_health(runtime) != RUNTIME_UP;
-    int64_t early_ms = !ours ? HOLD_AGAIN_MS : due ? runtime_early_ms(runtime) : 0;
-    if (!ours)
-        runtime_progress(runtime, -1, "%s", runtime->hold.text);
-    runtime->phase = PHASE_EARLY;
-    if (early_ms > 0)
-        wake_set(runtime->wake, early_ms);
-    else
+    if (may_go_on(runtime, PHASE_EARLY, runtime->job.step == STEP_START))
         step_begin(runtime);
 }
 
@@ -403,6 +268,7 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
     runtime->again =
         runtime->begun && step == STEP_START && (health == RUNTIME_UP || health == RUNTIME_UNKNOWN);
     runtime->begun = false;
+    runtime->refused_ms = 0;
     if (step_note(runtime))
         step_when_due(runtime);
     else
@@ -434,7 +300,8 @@ void runtime_export_hook(struct runtime *runtime, bool post, const char *version
     snprintf(runtime->version, sizeof runtime->version, "%s", version);
     runtime->job =
         (struct runtime_job){STEP_NONE, runtime->version, runtime->previous, true, false};
-    runtime_run(runtime, post ? exporting.post : exporting.pre, &runtime->job, done, owner);
+    runtime_run(runtime, post ? runtime_export_hooks.post : runtime_export_hooks.pre, &runtime->job,
+                done, owner);
 }
 
 /* --- checks --- */
@@ -449,16 +316,16 @@ void runtime_check(struct runtime *runtime, const char *target,
         runtime_checked(runtime, false, "\"%.40s\" is not a target", target);
     else if (!orders_good(runtime->config.settings, &fault))
         runtime_checked(runtime, false, "%s", fault.text);
-    else if (runtime->rescue)
-        rescue_check(runtime->rescue, runtime->state, target);
+    else if (runtime->rollback)
+        rollback_check(runtime->rollback, runtime->state, target);
     else
         runtime->driver->check(runtime->state, target);
 }
 
 void runtime_ahead(struct runtime *runtime, const char *target)
 {
-    if (runtime->rescue && runtime->phase == PHASE_IDLE)
-        rescue_ahead(runtime->rescue, target);
+    if (runtime->rollback && runtime->phase == PHASE_IDLE)
+        rollback_ahead(runtime->rollback, target);
 }
 
 void runtime_checked(struct runtime *runtime, bool ok, const char *format, ...)
@@ -483,6 +350,16 @@ void runtime_progress(struct runtime *runtime, int percent, const char *format, 
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     runtime->config.progress(runtime->config.owner, percent, text);
+}
+
+void runtime_note(struct runtime *runtime, const char *format, ...)
+{
+    va_list arguments;
+    char text[RUNTIME_TEXT_MAX];
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    runtime->config.note(runtime->config.owner, text);
 }
 
 static void tell_changed(struct runtime *runtime, enum runtime_health health, const char *text)
@@ -556,13 +433,17 @@ static void on_wake(void *owner)
     bool ended = runtime->phase == PHASE_ENDED, checked = runtime->checked_due;
     for (size_t i = 0; i < 2; i++)
         if (runtime->runs[i].due)
-            run_tell(&runtime->runs[i]);
+            runtime_tell_run(&runtime->runs[i]);
     if (checked)
         tell_checked(runtime);
     if (ended)
         tell_ended(runtime);
-    else if (runtime->phase == PHASE_EARLY || runtime->phase == PHASE_STAYS)
-        (runtime->phase == PHASE_EARLY ? step_when_due : step_drive)(runtime);
+    else if (runtime->phase == PHASE_EARLY)
+        step_when_due(runtime);
+    else if (runtime->phase == PHASE_STAYS)
+        step_drive(runtime);
+    else if (runtime->phase == PHASE_GATE)
+        runtime_drive(runtime);
 }
 
 /* --- life --- */
@@ -589,7 +470,7 @@ struct runtime *runtime_create(const struct runtime_config *config, struct fault
     assert(runtime->dir);
     runtime->config.dir = runtime->dir;
     kept_read(runtime, config->kept);
-    runtime->rescue = rescue_create(runtime, driver, &runtime->config);
+    runtime->rollback = rollback_create(runtime, driver, &runtime->config);
     if (!runtime->wake)
         (void)fault_set(fault, "the runtime cannot be begun: no more descriptors");
     else
@@ -607,7 +488,7 @@ void runtime_destroy(struct runtime **pointer, bool stop_node)
         return;
     if (runtime->state && runtime->driver->destroy)
         runtime->driver->destroy(runtime->state, stop_node);
-    rescue_destroy(&runtime->rescue);
+    rollback_destroy(&runtime->rollback);
     errand_leave(&runtime->runs[0].errand);
     errand_cancel(&runtime->runs[1].errand);
     wake_destroy(&runtime->wake);
@@ -631,8 +512,8 @@ void runtime_supervise(struct runtime *runtime)
 {
     if (!hold_pass(&runtime->hold))
         return;
-    if (runtime->rescue)
-        rescue_idle(runtime->rescue, true);
+    if (runtime->rollback)
+        rollback_idle(runtime->rollback, true);
     if (runtime->driver->supervise)
         runtime->driver->supervise(runtime->state);
 }
@@ -640,8 +521,8 @@ void runtime_supervise(struct runtime *runtime)
 void runtime_rest(struct runtime *runtime)
 {
     (void)hold_share(&runtime->hold);
-    if (runtime->rescue)
-        rescue_idle(runtime->rescue, false);
+    if (runtime->rollback)
+        rollback_idle(runtime->rollback, false);
     if (runtime->driver->rest)
         runtime->driver->rest(runtime->state);
 }
@@ -654,6 +535,10 @@ void runtime_closed(struct runtime *runtime, const char *why)
 
 void runtime_hurry(struct runtime *runtime)
 {
+    if (runtime->phase == PHASE_EARLY || runtime->phase == PHASE_GATE)
+        step_end(runtime, false, "the step was cancelled while it was waiting");
+    if (runtime->rollback)
+        rollback_hurry(runtime->rollback);
     if (runtime->runs[0].errand)
         errand_end(runtime->runs[0].errand);
     if (runtime->driver->hurry)
@@ -679,6 +564,33 @@ int runtime_pid(const struct runtime *runtime)
 const char *runtime_installed(const struct runtime *runtime)
 {
     return runtime->driver->installed ? runtime->driver->installed(runtime->state) : "";
+}
+
+bool runtime_is_installed(const struct runtime *runtime, const char *target)
+{
+    struct cosmovisor tree;
+    return !*target || strcmp(target, runtime_installed(runtime)) == 0 ||
+           (runtime->driver->keeps_tree && cosmovisor_find(&tree, runtime->config.settings, NULL) &&
+            cosmovisor_is_current(&tree, target));
+}
+
+bool runtime_leads_back(const struct runtime *runtime)
+{
+    return *runtime->previous && (strcmp(runtime->previous, runtime_installed(runtime)) != 0 ||
+                                  (runtime->rollback && rollback_is_patched(runtime->rollback)));
+}
+
+bool runtime_goes_back(const struct runtime *runtime, const struct runtime_job *job)
+{
+    bool names_previous = job->step == STEP_REINIT && *job->previous &&
+                          strcmp(job->target, job->previous) == 0 &&
+                          !runtime_is_installed(runtime, job->target);
+    return !job->upgrade && (job->step == STEP_RESTORE || names_previous);
+}
+
+bool runtime_has_backup(const struct runtime *runtime)
+{
+    return runtime->rollback && rollback_has_backup(runtime->rollback);
 }
 
 const char *runtime_version(const struct runtime *runtime)

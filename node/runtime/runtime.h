@@ -33,6 +33,7 @@
  *   U3 nothing here waits: children, sockets and timers belong to the zloop; backups have a thread (node/runtime/backup_run.h).
  *   U4 two nodes of one validator never run at once by this agent, however often it dies.
  *   U5 nothing is done to a node on which another agent of this host works (node/runtime/hold.h).
+ *   U6 no node is started unless start_decide() allows it (coord/start.h).
  *
  * Hooks and commands run without a shell, in a process group of their own, with our environment and these:
  *
@@ -62,10 +63,12 @@
 
 #include "coord/coord.h"
 #include "node/settings/settings.h"
+#include "coord/start.h"
+#include "node/runtime/backup_node.h"
 
 #define RUNTIME_TARGET_MAX 200 /* with its terminator, and where blanks and '%' take three bytes */
 #define RUNTIME_KEPT_MAX 500   /* with its terminator; fits JOURNAL_NOTE_MAX */
-#define RUNTIME_TEXT_MAX 600   /* of a line */
+#define RUNTIME_TEXT_MAX 900   /* of a line */
 #define RUNTIME_WORD_MAX 80
 #define RUNTIME_COMMAND_MAX 12000 /* a few paths */
 
@@ -85,6 +88,9 @@ struct runtime_facts {
     uint32_t attempt; /* from 1: failures so far and one, with a version on trial its exits */
     bool plain; /* the program that is installed next is known to have no command `pre-upgrade` */
     bool trial; /* a version is on trial: a STOP does not forget the one before it */
+    bool is_given_up; /* and it has failed: a further one does not get its data */
+    bool at_height;   /* the steps are an upgrade's, from which nothing returns by itself */
+    enum backup_health health; /* of the node, before it was stopped */
 };
 
 struct runtime_job;
@@ -114,9 +120,14 @@ struct runtime_config {
     /* What else belongs to a step that the driver has done well, before its post hook (node/runtime/services.h). done() once, maybe
      * from within the call. NULL: nothing. */
     void (*also)(void *owner, const struct runtime_job *job, runtime_run_done *done, void *driver);
-    /* A node is about to be started. 0: it may be; else when to ask again. NULL: always. */
-    int64_t (*early_ms)(void *owner);
-    /* The same of one that a turn is about to stop; asked behind the pre hook, which may take its time. */
+    /* Something that says nothing of the node's state. */
+    void (*note)(void *owner, const char *text);
+    /* A node is about to be started: the owner adds what it knows, and is told the answer, which it carries out as far as the signing state
+     * is concerned. It returns the answer, or a refusal with `why` if that has failed. Both may be NULL. */
+    void (*add_start_facts)(void *owner, struct start_facts *facts);
+    enum start_answer (*take_start_answer)(void *owner, enum start_answer answer,
+                                           struct fault *why);
+    /* A turn is about to stop the node. 0: it may; else when to ask again. Asked behind the pre hook, which may take its time. */
     int64_t (*stays_ms)(void *owner);
 };
 
@@ -159,11 +170,10 @@ void runtime_ahead(struct runtime *runtime, const char *target);
 /* From now on REINIT installs this; kept. False with a fault when it is no target or cannot be kept. Once for each
  * errand, and not after a crash in the middle of it: what stood there before the turn is forgotten. */
 MUST_CHECK bool runtime_aim(struct runtime *runtime, const char *target, struct fault *fault);
-/* The same while a version is on trial: the one before it stays the previous version, until a STOP without facts->trial, and
- * after that as well if the target is "", a plain restart, or that very version. */
+/* The same while a version is on trial: the one before it stays the previous version, until a STOP without facts->trial. */
 MUST_CHECK bool runtime_aim_instead(struct runtime *runtime, const char *target,
                                     struct fault *fault);
-bool runtime_renews(const struct runtime *runtime); /* the latter is the case */
+
 const char *runtime_target(const struct runtime *runtime);
 const char *runtime_previous(const struct runtime *runtime); /* "" for none */
 bool runtime_target_is_valid(const char *target);
@@ -175,7 +185,7 @@ void runtime_step(struct runtime *runtime, enum coord_step_kind step);
 void runtime_upgrade(struct runtime *runtime, enum coord_step_kind step, const char *version,
                      bool back);
 
-/* Something else is wanted of the node: a hook or command under way is ended, a START that waits for the node to show itself ends soon. */
+/* Something else is wanted of the node: a hook, command or backup under way is ended, a START that waits ends soon. */
 void runtime_hurry(struct runtime *runtime);
 
 /* Runs hooks.pre_export, or hooks.post_export, of an upgrade's own step: the data of the halt become those of an attempt. Between
@@ -214,12 +224,14 @@ int runtime_pid(const struct runtime *runtime);
 /* What is installed: "v2", "sha256:...", "" when the driver cannot know. Borrowed. */
 const char *runtime_installed(const struct runtime *runtime);
 
-/* The previous version is another one than that. */
-static inline bool runtime_leads_back(const struct runtime *runtime)
-{
-    return *runtime_previous(runtime) &&
-           strcmp(runtime_previous(runtime), runtime_installed(runtime)) != 0;
-}
+/* Whether installing this target leaves the version's name as it is. */
+bool runtime_is_installed(const struct runtime *runtime, const char *target);
+
+/* The previous version is another one than that, by its name or by what is in its folder. */
+bool runtime_leads_back(const struct runtime *runtime);
+
+/* There is a backup of the previous version's data. */
+bool runtime_has_backup(const struct runtime *runtime);
 
 /* --- for drivers --- */
 
@@ -230,12 +242,7 @@ struct runtime_job {
 };
 
 /* The previous version returns, and its data with it: its successor may have changed them. */
-static inline bool runtime_goes_back(const struct runtime_job *job)
-{
-    return !job->upgrade && *job->previous &&
-           (job->step == STEP_RESTORE ||
-            (job->step == STEP_REINIT && strcmp(job->target, job->previous) == 0));
-}
+bool runtime_goes_back(const struct runtime *runtime, const struct runtime_job *job);
 
 /* Who keeps a node alive that `stagger setup` has found. */
 enum runtime_keeper {
@@ -270,10 +277,12 @@ struct runtime_setting {
     const char *variable; /* of the environment, that can stand in for it; may be NULL */
 };
 
-/* A line for people to type, around the value of a setting; SETTING_COUNT: none. */
+/* A command for people to type: these words, and the value of a setting. Without words that value is the whole command. */
 struct runtime_line {
-    const char *before, *behind;
+    bool exists;
+    const char *words[5];
     enum setting setting;
+    const char *effect; /* what a sentence adds to it; can be NULL */
 };
 
 /* A trait that is not named is false. */
@@ -352,8 +361,16 @@ __attribute__((format(printf, 2, 3))) void runtime_changed(struct runtime *runti
 __attribute__((format(printf, 2, 3))) void runtime_fell(struct runtime *runtime, const char *format,
                                                         ...);
 
-/* config.early_ms(), for whoever starts the node outside of a step. */
-int64_t runtime_early_ms(const struct runtime *runtime);
+/* config.note() */
+__attribute__((format(printf, 2, 3))) void runtime_note(struct runtime *runtime, const char *format,
+                                                        ...);
+
+/* The question before each start (node/runtime/start_gate.h), for whoever starts the node outside of a step or late in one. */
+#define RUNTIME_NOT_STARTED "it is not started: "
+enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why);
+
+/* The driver's part of the step follows; if that starts the node, as soon as it may. */
+void runtime_drive(struct runtime *runtime);
 
 /* Runs the command that a setting holds, as described above; nothing to do when it is not given. Lines are progress.
  * done() once, never from within the call; text is a sentence that names the setting: "hooks.pre_stop: ended with

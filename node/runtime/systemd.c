@@ -496,6 +496,11 @@ static bool sees_node(void *driver)
     return ((const struct driver *)driver)->unit.state.has_node;
 }
 
+static int pid(void *driver)
+{
+    return (int)((const struct driver *)driver)->unit.state.node_pid;
+}
+
 static void destroy(void *driver, bool stop_node)
 {
     struct driver *d = driver;
@@ -574,9 +579,9 @@ const struct runtime_driver runtime_systemd = {
                  {FOUND_NAME, SETTING_PROCESS_NAME, NULL, NULL},
                  {FOUND_LOG, SETTING_PROCESS_LOG, NULL, NULL}},
     .commands = {SETTING_SYSTEMD_REINIT, SETTING_SYSTEMD_REINIT},
-    .to_start = {"`systemctl restart ", "`", SETTING_SYSTEMD_UNIT},
-    .to_log = {"`journalctl -n 50 -u ", "`", SETTING_SYSTEMD_UNIT},
-    .to_stop = {"`systemctl disable --now ", "`", SETTING_SYSTEMD_UNIT},
+    .to_start = {true, {"systemctl", "restart"}, SETTING_SYSTEMD_UNIT, NULL},
+    .to_log = {true, {"journalctl", "-n", "50", "-u"}, SETTING_SYSTEMD_UNIT, NULL},
+    .to_stop = {true, {"systemctl", "disable", "--now"}, SETTING_SYSTEMD_UNIT, NULL},
     .settings_good = settings_good,
     .create = create,
     .destroy = destroy,
@@ -585,6 +590,7 @@ const struct runtime_driver runtime_systemd = {
     .step = step,
     .health = health,
     .sees_node = sees_node,
+    .pid = pid,
     .version = version,
     .beside = beside,
 };

@@ -19,9 +19,10 @@
 
 #include "node/base/disk.h"
 #include "node/runtime/copy.h"
+#include "node/base/marked.h"
+#include "node/base/file.h"
 
-#define SPARE ((uint64_t)16 << 20) /* room for folders, and for the node to go on: */
-#define SPARE_PART 100             /* this much, and a hundredth of the disk */
+#define SNAPSHOTS "snapshots"
 #define DEPTH_MAX 32
 #define HASH_DIGITS 64
 #define MB ((uint64_t)1000000)
@@ -30,7 +31,9 @@ struct copying {
     const struct tree_copy *copy;
     struct fault *fault;
     bool linkable; /* one file can be in both */
+    dev_t device;  /* of the copy; a disk that is mounted within the source has another one */
     bool probed;
+    bool in_snapshots; /* below the folder of state sync */
     struct copy files;
     uint64_t done, all; /* bytes to be copied one by one */
     uint32_t depth;
@@ -59,13 +62,15 @@ static bool is_put_away(const char *name)
 static bool is_hash(const char *name)
 {
     return strspn(name, "0123456789abcdef") == HASH_DIGITS &&
-           (!name[HASH_DIGITS] || strcmp(name + HASH_DIGITS, ".module") == 0);
+           (!name[HASH_DIGITS] || strcmp(name + HASH_DIGITS, ".module") == 0 ||
+            strcmp(name + HASH_DIGITS, ".wasm") == 0);
 }
 
-static bool is_never_changed(const char *name, uint64_t newest_log)
+static bool is_never_changed(const struct copying *c, const char *name, uint64_t newest_log)
 {
     uint64_t number;
-    return is_put_away(name) || is_hash(name) ||
+    return c->copy->shares_all || is_put_away(name) || is_hash(name) ||
+           (c->in_snapshots && numbered(name, "", &number)) ||
            ((numbered(name, ".ldb", &number) || numbered(name, ".sst", &number)) &&
             number < newest_log);
 }
@@ -85,9 +90,15 @@ bool tree_takes(const char *const *without, const char *const *only, const char 
     return takes;
 }
 
+bool tree_is_foreign(const char *name)
+{
+    return strcmp(name, TREE_STORE) == 0 || strcmp(name, "lost+found") == 0;
+}
+
 static bool is_left_out(const struct copying *c, const char *name)
 {
-    return c->depth == 0 && !tree_takes(c->copy->without, c->copy->only, name);
+    return tree_is_foreign(name) ||
+           (c->depth == 0 && !tree_takes(c->copy->without, c->copy->only, name));
 }
 
 /* --- folders --- */
@@ -105,6 +116,17 @@ static uint64_t newest_log(int folder)
 static int folder_at(int folder, const char *name)
 {
     return openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+int tree_open_store(int folder, struct fault *fault)
+{
+    bool made = mkdirat(folder, TREE_STORE, S_IRWXU) == 0;
+    int store = made || errno == EEXIST ? folder_at(folder, TREE_STORE) : -1;
+    if (store < 0)
+        (void)fault_set(fault, TREE_STORE ": cannot be made: %s", strerror(errno));
+    if (made && store >= 0)
+        (void)file_give(store, folder);
+    return store;
 }
 
 typedef bool visit_entry(void *owner, int from, int to, const char *name, uint64_t newest_log);
@@ -149,7 +171,7 @@ static bool is_copied(const struct copying *c, int folder, const char *name, cha
     while (links && *links && strcmp(*links, name) != 0)
         links++;
     return disk_link(folder, name, text, PATH_MAX) &&
-           ((links && *links) || (!strchr(text, '/') && !is_dots(text)));
+           (c->copy->is_exact || (links && *links) || (!strchr(text, '/') && !is_dots(text)));
 }
 
 static bool link_copy(struct copying *c, int from, int to, const char *name)
@@ -198,10 +220,11 @@ static bool look_into(struct copying *c, int from, const char *name)
     int OPENED folder = folder_at(from, name);
     if (folder < 0)
         return errno == ENOENT || fault_set(c->fault, "cannot be opened: %s", strerror(errno));
-    c->depth++;
+    if (c->depth++ == 0)
+        c->in_snapshots = strcmp(name, SNAPSHOTS) == 0;
     bool good = c->depth <= DEPTH_MAX ? each_entry(c, folder, -1, look, c->fault)
                                       : fault_set(c->fault, "lies too deep");
-    c->depth--;
+    c->in_snapshots &= --c->depth > 0;
     return good;
 }
 
@@ -226,7 +249,8 @@ static bool look(void *owner, int from, int to, const char *name, uint64_t newes
                          "cannot be read by this agent; give it to the node's user, or remove it");
     if (S_ISREG(about.st_mode) && !c->probed && about.st_size > 0)
         clones_probe(c, from, name);
-    if (S_ISREG(about.st_mode) && !(c->linkable && is_never_changed(name, newest)))
+    if (S_ISREG(about.st_mode) &&
+        !(c->linkable && about.st_dev == c->device && is_never_changed(c, name, newest)))
         c->all += (uint64_t)about.st_blocks * 512;
     return true;
 }
@@ -237,7 +261,7 @@ static bool room_check(const struct copying *c)
     if (c->files.clones || fstatvfs(c->copy->to, &about) != 0)
         return true;
     uint64_t free_bytes = (uint64_t)about.f_bavail * about.f_frsize;
-    uint64_t needed = c->all + SPARE + (uint64_t)about.f_blocks / SPARE_PART * about.f_frsize;
+    uint64_t needed = c->all + (c->copy->is_tight ? TREE_TIGHT_BYTES : disk_spare_bytes(&about));
     return free_bytes >= needed ||
            fault_set(c->fault, "no room: %" PRIu64 " MB are needed and %" PRIu64 " MB are free",
                      needed / MB + 1, free_bytes / MB);
@@ -261,7 +285,7 @@ static bool folder_fill(struct copying *c, int in, int out, bool earlier)
     c->files.made = !earlier;
     c->depth++;
     bool good = entries_copy(c, in, out, earlier);
-    c->depth--;
+    c->in_snapshots &= --c->depth > 0;
     if (good && (fstat(in, &about) != 0 || !copy_rights(out, &about, &changed)))
         good = fault_set(c->fault, "cannot be given its mode and owner: %s", strerror(errno));
     good = good && (!(c->files.made || changed) || copy_folder(&c->files, out, c->fault));
@@ -274,6 +298,8 @@ static bool folder_copy(struct copying *c, int from, int to, const char *name)
     int OPENED in = folder_at(from, name);
     bool made = mkdirat(to, name, S_IRWXU) == 0, earlier = !made && errno == EEXIST;
     int OPENED out = made || earlier ? folder_at(to, name) : -1;
+    if (c->depth == 0)
+        c->in_snapshots = strcmp(name, SNAPSHOTS) == 0;
     return in >= 0 && out >= 0 ? folder_fill(c, in, out, earlier)
                                : fault_set(c->fault, "cannot be made: %s", strerror(errno));
 }
@@ -292,10 +318,13 @@ static bool entry_copy(void *owner, int from, int to, const char *name, uint64_t
         return folder_copy(c, from, to, name);
     if (S_ISLNK(about.st_mode))
         return link_copy(c, from, to, name);
-    if (!S_ISREG(about.st_mode) || (!c->files.clones && is_never_changed(name, newest) &&
+    if (!S_ISREG(about.st_mode) || (!c->files.clones && is_never_changed(c, name, newest) &&
                                     file_share(c, from, to, name, &about)))
         return true;
-    return copy_file(&c->files, from, to, name, c->fault);
+    const struct timespec times[] = {about.st_atim, about.st_mtim};
+    return copy_file(&c->files, from, to, name, c->fault) &&
+           (!c->copy->is_exact || utimensat(to, name, times, AT_SYMLINK_NOFOLLOW) == 0 ||
+            fault_set(c->fault, "cannot be given its time: %s", strerror(errno)));
 }
 
 static bool entry_gone(void *owner, int from, int to, const char *name, uint64_t newest)
@@ -308,7 +337,7 @@ static bool entry_gone(void *owner, int from, int to, const char *name, uint64_t
     if (errno != ENOENT)
         return fault_set(c->fault, "cannot be looked at: %s", strerror(errno));
     c->files.made = true;
-    return tree_remove(from, name, c->fault);
+    return marked_remove(from, name, NULL, &marked_duplicate, c->fault);
 }
 
 /* Thousands of clones are synced together faster than one by one; a few copies are not to wait for what others write. */
@@ -341,6 +370,7 @@ static bool begin(struct copying *c, const struct tree_copy *copy, struct stat *
     *c = (struct copying){.copy = copy, .fault = fault, .files = {.more = on_more, .owner = c}};
     if (fstat(copy->from, from) != 0 || fstat(copy->to, &to) != 0)
         return fault_set(fault, "cannot be looked at: %s", strerror(errno));
+    c->device = to.st_dev;
     c->linkable = from->st_dev == to.st_dev && mount_of(copy->from, "") == mount_of(copy->to, "");
     return each_entry(c, copy->from, -1, look, fault);
 }
@@ -352,12 +382,13 @@ bool tree_look(const struct tree_copy *copy, struct fault *fault)
     return begin(&c, copy, &from, fault) && room_check(&c);
 }
 
-bool tree_is_short(const struct tree_copy *copy)
+bool tree_count(const struct tree_copy *copy, uint64_t *bytes, struct fault *fault)
 {
     struct copying c;
     struct stat from;
-    struct fault unused;
-    return begin(&c, copy, &from, &unused) && !room_check(&c);
+    bool good = begin(&c, copy, &from, fault);
+    *bytes = c.all;
+    return good;
 }
 
 bool tree_copy(const struct tree_copy *copy, struct fault *fault)
@@ -372,27 +403,6 @@ bool tree_copy(const struct tree_copy *copy, struct fault *fault)
         all_sync(&c);
     copy_close(&c.files);
     return good;
-}
-
-/* --- removal --- */
-
-static bool entry_remove(void *owner, int from, int to, const char *name, uint64_t newest)
-{
-    struct fault *fault = owner;
-    (void)to, (void)newest;
-    if (unlinkat(from, name, 0) == 0 || errno == ENOENT)
-        return true;
-    int OPENED folder = errno == EISDIR || errno == EPERM ? folder_at(from, name) : -1;
-    if (folder < 0)
-        return errno == ENOENT || fault_set(fault, "cannot be removed: %s", strerror(errno));
-    return each_entry(fault, folder, -1, entry_remove, fault) &&
-           (unlinkat(from, name, AT_REMOVEDIR) == 0 || errno == ENOENT ||
-            fault_set(fault, "cannot be removed: %s", strerror(errno)));
-}
-
-bool tree_remove(int folder, const char *name, struct fault *fault)
-{
-    return entry_remove(fault, folder, -1, name, 0) || fault_within(fault, name);
 }
 
 /* --- owners --- */

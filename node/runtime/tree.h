@@ -7,7 +7,8 @@
  *
  *     000123.ldb, 000123.sst    tables of goleveldb, LevelDB, RocksDB and Pebble, below the newest NNNNNN.log beside them
  *     wal.000                   what CometBFT's log of consensus has put away; its head, `wal`, is written to
- *     0a1b..., 0a1b....module   CosmWasm's contracts, named after the hash of their code
+ *     0a1b....wasm, .module     CosmWasm's contracts, named after the hash of their code
+ *     snapshots/9000/3/0        chunks of the snapshots for state sync
  *
  * Why the newest log matters: tables and logs are numbered by one counter, and a table that was begun before a crash and is
  * named nowhere has a number that is given once more, to a file that is then truncated and written, in both folders.
@@ -24,6 +25,9 @@
 
 #include "proto/base/fault.h"
 
+#define TREE_STORE ".stagger-backups" /* stagger's own folder within one of the node */
+#define TREE_TIGHT_BYTES ((uint64_t)1 << 20)
+
 struct tree_copy {
     int from, to;               /* open folders; `to` is empty, or holds an earlier copy */
     const char *const *without; /* names at the top that are left out; ends with NULL */
@@ -34,7 +38,17 @@ struct tree_copy {
         *only; /* patterns (fnmatch) of the names at the top that are copied; NULL: all */
     const char *const *
         links; /* names at the top that may be links to anywhere, which are copied as links; may be NULL */
+    bool is_exact;   /* files keep their times, and every link is copied as a link */
+    bool shares_all; /* nothing is ever changed in place, so every file can be a hard link */
+    bool
+        is_tight; /* only TREE_TIGHT_BYTES have to stay free: the node cannot run without this copy */
 };
+
+/* Opens TREE_STORE in a folder, and creates it for the folder's owner if it is missing. Returns -1 with a fault. */
+int tree_open_store(int folder, struct fault *fault);
+
+/* Returns whether a name belongs to stagger or to the file system, at any depth. Such entries are never copied. */
+bool tree_is_foreign(const char *name);
 
 /* Whether a name at the top is copied. */
 bool tree_takes(const char *const *without, const char *const *only, const char *name);
@@ -51,8 +65,8 @@ MUST_CHECK bool tree_copy(const struct tree_copy *copy, struct fault *fault);
  * work in it. */
 MUST_CHECK bool tree_look(const struct tree_copy *copy, struct fault *fault);
 
-/* Whether only the room is missing for it. */
-bool tree_is_short(const struct tree_copy *copy);
+/* Counts the bytes that tree_copy() would write. */
+MUST_CHECK bool tree_count(const struct tree_copy *copy, uint64_t *bytes, struct fault *fault);
 
 /* One file within, without holes, links or clones: for what must be there at any price. Missing: nothing to do. */
 MUST_CHECK bool tree_copy_file(int from, int to, const char *name, struct fault *fault);
@@ -60,8 +74,5 @@ MUST_CHECK bool tree_copy_file(int from, int to, const char *name, struct fault 
 /* What root has made in a tree of another user is that user's from now on, as whom the agent runs: the file or folder `name` with all
  * that is in it, if it belongs to root and `heir` does not. Links are not followed. */
 void tree_give(int folder, const char *name, const struct stat *heir);
-
-/* Removes a file, or a folder with all that is in it. Missing: nothing to do. */
-MUST_CHECK bool tree_remove(int folder, const char *name, struct fault *fault);
 
 #endif

@@ -72,13 +72,43 @@ static int64_t databases_changed(const char *home)
                : 0;
 }
 
+/* Finds the node by the lock of one of its databases, which /proc/locks shows to every user. Returns 0 if none is held. */
+static int find_pid_by_lock(const char *home)
+{
+    char path[PATH_ROOM];
+    struct stat about;
+    int pid = 0;
+    snprintf(path, sizeof path, "%s/data", home);
+    DIR *LISTED all = opendir(path);
+    for (const char *name; pid <= 0 && (name = disk_next(all)) != NULL;) {
+        snprintf(path, sizeof path, "%s/LOCK", name);
+        if (fstatat(dirfd(all), path, &about, 0) == 0)
+            pid = disk_locked_by(&about, false);
+    }
+    return pid;
+}
+
+bool works_holds_databases(const char *home)
+{
+    return find_pid_by_lock(home) > 0;
+}
+
+/* Such a process might share its session with anything, so it counts alone. */
+static uint64_t ticks_by_lock(const char *home)
+{
+    char path[64];
+    struct process_stat about;
+    snprintf(path, sizeof path, "/proc/%d/stat", home ? find_pid_by_lock(home) : 0);
+    return process_stat(path, &about) ? about.ticks : 0;
+}
+
 bool works_look(struct works *works, int pid, const char *home)
 {
     int64_t now_ms = zclock_mono(), passed_ms = now_ms - works->looked_ms;
     bool first = works->looked_ms == 0;
     if (!first && passed_ms < LOOK_MS)
         return works->works;
-    uint64_t ticks = ticks_of(pid);
+    uint64_t ticks = pid > 0 ? ticks_of(pid) : ticks_by_lock(home);
     int64_t written = databases_changed(home);
     int64_t used_ms = (int64_t)(ticks - works->ticks) * 1000 / sysconf(_SC_CLK_TCK);
     works->works =

@@ -14,8 +14,11 @@ struct works {
     bool works;
 };
 
-/* pid: of the node's first process, 0 if it is not known; home: of the node, NULL likewise. Looks every few seconds, however often it is
+/* pid: of the node's first process, 0 if it is not known: it is then found by the locks of its databases; home: of the node, NULL likewise. Looks every few seconds, however often it is
  * called, and believes in progress until it has looked twice. */
 bool works_look(struct works *works, int pid, const char *home);
+
+/* Returns whether a process has locked one of the databases in this home. */
+bool works_holds_databases(const char *home);
 
 #endif

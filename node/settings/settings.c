@@ -116,6 +116,24 @@ bool settings_copy(struct settings *settings, const struct settings *from, enum 
            setting_value_copy(&from->values[setting], &settings->values[setting], fault);
 }
 
+struct settings *settings_merge(const struct settings *base, const struct settings *fresh,
+                                bool (*takes)(enum setting setting), struct fault *fault)
+{
+    struct settings *merged = settings_create();
+    bool good =
+        !base->own_node.given || setting_value_copy(&base->own_node, &merged->own_node, fault);
+    merged->file = base->file ? strdup(base->file) : NULL;
+    merged->unnamed = base->unnamed;
+    for (enum setting i = 0; good && i < SETTING_COUNT; i++) {
+        const struct setting_value *value = &(takes(i) ? fresh : base)->values[i];
+        if (value->text)
+            good = setting_value_copy(value, &merged->values[i], fault);
+    }
+    if (!good)
+        settings_destroy(&merged);
+    return merged;
+}
+
 struct settings *settings_part(const struct settings *from, const enum setting list[],
                                struct fault *fault)
 {

@@ -156,6 +156,10 @@ MUST_CHECK bool settings_read_flag(struct settings *settings, enum setting setti
 MUST_CHECK bool settings_copy(struct settings *settings, const struct settings *from,
                               enum setting setting, struct fault *fault);
 
+/* New settings with the values of `fresh` where takes() says so, and those of `base` otherwise. NULL with a fault. */
+struct settings *settings_merge(const struct settings *base, const struct settings *fresh,
+                                bool (*takes)(enum setting setting), struct fault *fault);
+
 /* New settings with what others have of these, a list that ends with SETTING_COUNT. NULL with a fault. */
 struct settings *settings_part(const struct settings *from, const enum setting list[],
                                struct fault *fault);

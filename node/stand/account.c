@@ -6,32 +6,34 @@
 #include "proto/base/bech32.h"
 
 /* From whichever wallet has coins: the validator's own has too few. */
-static bool write_funds(const struct agent *agent, uint64_t fees, const char *what, char *text,
-                        size_t size)
+static bool write_funds(const struct agent *agent, uint64_t fees, const char *what,
+                        struct advice *advice)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     const char *denom = chain_denom(agent->chain);
-    char account[BECH32_TEXT_MAX];
+    char account[BECH32_TEXT_MAX], amount[128], line[SHELL_TEXT_MAX];
     if (fees <= facts->balance || !denom ||
         !bech32_encode(chain_prefix(agent->chain), agent->self.account, ACCOUNT_ADDRESS_SIZE,
                        account))
         return false;
-    snprintf(text, size,
+    snprintf(amount, sizeof amount, "%" PRIu64 "%.100s", facts->turn_fees - facts->balance, denom);
+    advice->remedy = SHELL_LINE("sekaid", "tx", "bank", "send", "WALLET", account, amount,
+                                "--chain-id", agent->self.chain_id);
+    text_fit(advice->text, sizeof advice->text,
              "account %s holds %" PRIu64 "%s, and %s costs %" PRIu64
-             "%s: send it coins: `sekaid tx bank send WALLET %s %" PRIu64
-             "%s --chain-id %s` sends what is missing",
-             account, facts->balance, denom, what, fees, denom, account,
-             facts->turn_fees - facts->balance, denom, agent->self.chain_id);
+             "%s: send it coins: `%s` sends what is missing",
+             account, facts->balance, denom, what, fees, denom,
+             shell_write_line(&advice->remedy, line));
     return true;
 }
 
-bool agent_funds_sentence(const struct agent *agent, char *text, size_t size)
+bool agent_funds_sentence(const struct agent *agent, struct advice *advice)
 {
     return agent->chain && write_funds(agent, chain_facts(agent->chain)->turn_fees,
-                                       "a turn (join, pause, unpause, activate)", text, size);
+                                       "a turn (join, pause, unpause, activate)", advice);
 }
 
-bool agent_stranded_sentence(const struct agent *agent, char *text, size_t size)
+bool agent_stranded_sentence(const struct agent *agent, struct advice *advice)
 {
     const struct chain_facts *facts = agent_facts(agent);
     struct fault unknown;
@@ -40,19 +42,29 @@ bool agent_stranded_sentence(const struct agent *agent, char *text, size_t size)
            chain_fee(chain_driver_of(agent->chain),
                      agent->core.own.status == COORD_INACTIVE ? TX_DO_ACTIVATE : TX_DO_UNPAUSE,
                      &facts->properties, &facts->fees, &fee, &unknown) &&
-           write_funds(agent, fee, "the return to the set", text, size);
+           write_funds(agent, fee, "the return to the set", advice);
 }
 
-bool agent_vote_sentence(const struct agent *agent, char *text, size_t size)
+struct shell_line agent_vote_remedy(const struct query_plan *plan)
+{
+    char proposal[24];
+    snprintf(proposal, sizeof proposal, "%" PRIu64, plan->proposal);
+    return SHELL_LINE("stagger", "tx", "vote", "--proposal", proposal, "--option", "yes");
+}
+
+bool agent_vote_sentence(const struct agent *agent, struct advice *advice)
 {
     const struct chain_ballot *ballot =
         agent->chain ? chain_unvoted(agent->chain, agent->self.account) : NULL;
-    char time[TURNS_TIME_MAX];
+    char time[TURNS_TIME_MAX], *text = advice->text;
+    size_t size = sizeof advice->text;
     if (!ballot)
         return false;
     const struct query_plan *plan = &ballot->plan;
     turns_time(chain_upgrade_time(plan), time);
-    if (ballot->scheduled || plan->vote_over)
+    bool is_over = ballot->scheduled || plan->vote_over;
+    advice->remedy = is_over ? (struct shell_line){.count = 0} : agent_vote_remedy(plan);
+    if (is_over)
         snprintf(text, size,
                  "upgrade %.60s comes at %s, and voting has ended without this validator's YES: %s",
                  plan->name, time,

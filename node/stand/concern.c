@@ -30,9 +30,11 @@ struct concerns *concerns_collect(const struct agent *agent)
 {
     struct concerns *all = calloc(1, sizeof *all);
     assert(all);
+    concerns_of_node(agent, all);
     concerns_of_validator(agent, all);
     concerns_of_upgrade(agent, all);
     concerns_of_network(agent, all);
+    concerns_of_earlier_run(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         concern_recall(agent, &all->list[i]);
     sort(all);
@@ -52,24 +54,27 @@ static void write_headline(const struct agent *agent, const struct concerns *all
         concerns_stand(agent, text, size);
 }
 
-/* The first line that the sentence has between backquotes. */
-static json_t *remedy_json(const char *text)
+static void add_remedy(json_t *object, const struct shell_line *remedy)
 {
-    const char *begin = strchr(text, '`'), *end = begin ? strchr(begin + 1, '`') : NULL;
-    char line[MESSAGE_TEXT_MAX];
-    if (!end)
-        return NULL;
-    snprintf(line, sizeof line, "%.*s", (int)(end - begin - 1), begin + 1);
-    return json_text(line);
+    char line[SHELL_TEXT_MAX];
+    if (!*shell_write_line(remedy, line))
+        return;
+    json_t *words = json_array();
+    for (uint32_t i = 0; i < remedy->count; i++)
+        json_array_append_new(words, json_text(shell_word_at(remedy, i)));
+    json_set(object, "remedy", json_text(line));
+    json_set(object, "remedy_words", words);
 }
 
 static json_t *concern_json(const struct concern *concern)
 {
     static const char *const whose[] = {"validator", "upgrade", "network"};
-    return json_pack("{s:s, s:s, s:s, s:o, s:o, s:o*}", "kind", message_kind_name(concern->kind),
-                     "whose", whose[concern->whose], "level", message_level_name(concern->level),
-                     "since", agent_time_json((struct instant){concern->since_ms}), "text",
-                     json_text(concern->text), "remedy", remedy_json(concern->text));
+    json_t *object = json_pack(
+        "{s:s, s:s, s:s, s:o, s:o}", "kind", message_kind_name(concern->kind), "whose",
+        whose[concern->whose], "level", message_level_name(concern->level), "since",
+        agent_time_json((struct instant){concern->since_ms}), "text", json_text(concern->text));
+    add_remedy(object, &concern->remedy);
+    return object;
 }
 
 json_t *concerns_json(const struct agent *agent, const struct concerns *all)

@@ -3,6 +3,7 @@
 #include "node/runtime/remedy.h"
 #include "node/stand/concern.h"
 #include "node/stand/stand.h"
+#include "node/guard/guard.h"
 
 /* So long may a node be silent that is in the set: people hear of it within a minute. */
 #define GONE_MS 15000
@@ -16,11 +17,9 @@
 /* A turn may have it down, and people behind a pause; but not when it cannot be started again. */
 static bool is_meant_to_run(const struct agent *agent)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    bool returns = m->step == STEP_START || m->step == STEP_RESTORE;
     if (agent->life.rests || agent->follow.halted)
         return false;
-    return agent_node_is_wanted(agent) || (agent->turn.started && returns && m->attempts > 0);
+    return agent_node_is_wanted(agent) || agent_turn_cannot_start(agent);
 }
 
 bool agent_node_answers(const struct agent *agent)
@@ -113,45 +112,64 @@ bool agent_signs_nothing(const struct agent *agent, int64_t least_ms, struct ins
            (agent_now().ms - since->ms >= least_ms || blocks + 2 == VIEW_BLOCKS_KEPT);
 }
 
-bool agent_can_undo(const struct agent *agent)
+/* A node that fails to start again and again still has the old version. */
+bool agent_is_worked_on(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    bool installs = m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT;
-    bool fresh = m->trial && agent->runtime && *runtime_target(agent->runtime);
-    return (installs || fresh) && m->step != STEP_RESTORE;
+    return m->errand != ERRAND_NONE || (m->step != STEP_NONE && m->attempts == 0);
 }
 
-bool agent_down_sentence(const struct agent *agent, bool lasts, char *text, size_t size)
+static struct advice say_it_hangs(const struct agent *agent)
+{
+    const struct advice mend = advise_undo_or_restart(agent), log = remedy_log(agent->settings);
+    struct advice advice = {.remedy = shell_has_command(&mend.remedy) ? mend.remedy : log.remedy};
+    text_fit(advice.text, sizeof advice.text,
+             "its node is running, but neither answers nor signs: if it hangs, %s; it may still be "
+             "loading its data: %s",
+             mend.text, log.text);
+    return advice;
+}
+
+/* One that its own settings have stopped says what to do. */
+static struct advice say_why_down(const struct agent *agent, const char *trouble)
+{
+    const struct advice next = agent->node.halted ? advise_release(agent) : advise_start(agent);
+    struct advice advice = {.remedy = next.remedy};
+    text_fit(advice.text, sizeof advice.text, "its node is down: %.*s%s%s",
+             agent->node.halted ? FAULT_MAX : 250, trouble, *next.text ? "; " : "", next.text);
+    return advice;
+}
+
+static struct advice say_it_is_silent(const struct agent *agent, bool out)
+{
+    const struct advice start = advise_start(agent), restart = advise_restart(agent);
+    struct advice advice = {.remedy =
+                                shell_has_command(&start.remedy) ? start.remedy : restart.remedy};
+    bool can_leave_it = out && is_silent_for_long(agent) &&
+                        !settings_watches_only(agent->settings) &&
+                        agent->core.own.status == COORD_IS_PAUSED;
+    text_fit(
+        advice.text, sizeof advice.text, "its node does not answer: %s; if it runs, %s%s",
+        start.text, runtime_driver(agent->settings)->starts ? restart.text : "correct chain.node",
+        can_leave_it ? ", or `stagger tx unpause --force` to return to the set without it" : "");
+    return advice;
+}
+
+/* Why it has exited stays the cause while it is started again and again. */
+bool agent_down_sentence(const struct agent *agent, bool lasts, struct advice *advice)
 {
     enum coord_state state = agent->core.memory.state;
     const char *trouble = agent->runtime ? agent->node.trouble : "";
     bool out = agent->turn.started && state >= COORD_PAUSED && state <= COORD_UNPAUSING;
-    char line[REMEDY_MAX];
+    if (!*trouble && guard_is_crashing(agent))
+        trouble = agent->guard.cause.last_exit;
     if (!is_meant_to_run(agent) || ((lasts || !*trouble) && !is_gone(agent)))
         return false;
-    if (!*trouble && is_seen(agent) && !out && !is_silent_for_long(agent)) {
-        remedy_log(agent->settings, line);
-        snprintf(
-            text, size,
-            "its node is running, but neither answers nor signs: if it hangs, %s; it may still be "
-            "loading its data: %s",
-            agent_can_undo(agent) ? "`stagger cancel` restores the previous version"
-                                  : remedy_restart(agent->settings),
-            line);
-        return true;
-    }
-    remedy_start(agent->settings, line);
-    if (*trouble && agent->node.halted) /* and it says what to do */
-        snprintf(text, size, "its node is down: %s", trouble);
-    else if (*trouble)
-        snprintf(text, size, "its node is down: %.250s; %s", trouble, line);
+    if (*trouble)
+        *advice = say_why_down(agent, trouble);
+    else if (is_seen(agent) && !out && !is_silent_for_long(agent))
+        *advice = say_it_hangs(agent);
     else
-        snprintf(text, size, "its node does not answer: %s; if it runs, %s%s", line,
-                 runtime_driver(agent->settings)->starts ? "`stagger reboot` restarts it"
-                                                         : "correct chain.node",
-                 out && is_silent_for_long(agent) && !settings_watches_only(agent->settings) &&
-                         agent->core.own.status == COORD_IS_PAUSED
-                     ? ", or `stagger tx unpause --force` to return to the set without it"
-                     : "");
+        *advice = say_it_is_silent(agent, out);
     return true;
 }

@@ -19,6 +19,8 @@
 
 struct known_concern {
     enum message_kind kind;
+    enum message_level level;
+    bool is_earlier; /* it is from before the agent's start, and this one has not seen it */
     bool once;
     bool cancelled; /* the upgrade that it was about */
     int64_t since_ms;
@@ -72,6 +74,29 @@ void concern_recall(const struct agent *agent, struct concern *concern)
     concern->listed_ms = known ? agent_now().ms - known->listed_ms : 0;
 }
 
+void concerns_of_earlier_run(const struct agent *agent, struct concerns *all)
+{
+    const struct concern_memory *memory = agent->concerns;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].whose != CONCERN_NETWORK && all->list[i].level >= MESSAGE_CRITICAL)
+            return;
+    for (uint32_t i = 0; memory && i < memory->count && !agent->life.rests; i++) {
+        const struct known_concern *known = &memory->now[i];
+        bool is_ours = known->kind == MESSAGE_NODE || known->kind == MESSAGE_AWAY ||
+                       known->kind == MESSAGE_SIGNING;
+        if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL ||
+            (all->known >> known->kind & 1) || concern_has(all, known->kind) ||
+            agent_is_in_maintenance(agent))
+            continue;
+        struct concern *concern = concern_add(
+            all, known->kind, known->level, known->about, known->since_ms,
+            "%s; that was before the agent restarted, and it has seen no sign yet that this is over",
+            known->gist);
+        if (concern)
+            concern->is_earlier = true;
+    }
+}
+
 /* The chain no longer has a plan that had yet to come. */
 static bool is_cancelled(const struct agent *agent, const struct known_concern *known)
 {
@@ -94,6 +119,8 @@ static struct known_concern known_now(const struct concern_memory *memory,
 {
     const struct known_concern *before = known_as(memory, concern);
     struct known_concern known = {.kind = concern->kind,
+                                  .level = concern->level,
+                                  .is_earlier = concern->is_earlier,
                                   .once = concern->once,
                                   .since_ms = concern->since_ms,
                                   .due_ms = concern->due_ms,
@@ -101,7 +128,7 @@ static struct known_concern known_now(const struct concern_memory *memory,
     if (concern->returns)
         known.returns_ms = before && before->returns_ms > 0 ? before->returns_ms : agent_now().ms;
     memcpy(known.about, concern->about, sizeof known.about);
-    if (concern->returns && before)
+    if ((concern->returns || concern->is_earlier) && before)
         memcpy(known.gist, before->gist, sizeof known.gist);
     else
         snprintf(known.gist, sizeof known.gist, "%.*s", (int)concern_gist(concern->text),
@@ -115,12 +142,12 @@ static json_t *known_json(const struct known_concern *known)
 {
     json_t *object = json_pack("{s:s, s:s, s:o}", "kind", message_kind_name(known->kind), "about",
                                known->about, "gist", json_text(known->gist));
-    json_t *more =
-        known->ended_ms == 0
-            ? json_pack("{s:b, s:I}", "once", known->once, "since_ms", (json_int_t)known->since_ms)
-            : json_pack("{s:I, s:I, s:b}", "ended_ms", (json_int_t)known->ended_ms, "took_ms",
-                        (json_int_t)(known->ended_ms - known->since_ms), "cancelled",
-                        known->cancelled);
+    json_t *more = known->ended_ms == 0
+                       ? json_pack("{s:s, s:b, s:I}", "level", message_level_name(known->level),
+                                   "once", known->once, "since_ms", (json_int_t)known->since_ms)
+                       : json_pack("{s:I, s:I, s:b}", "ended_ms", (json_int_t)known->ended_ms,
+                                   "took_ms", (json_int_t)(known->ended_ms - known->since_ms),
+                                   "cancelled", known->cancelled);
     json_object_update_new(object, more);
     return object;
 }
@@ -156,6 +183,8 @@ static bool take(struct known_concern *known, const json_t *list, size_t place, 
                : json_unpack(object, "{s:I, s:b}", "since_ms", &at_ms, "once", &once)) != 0)
         return false;
     *known = (struct known_concern){.kind = message_kind_of(kind),
+                                    .level = message_level_of(in_text(object, "level")),
+                                    .is_earlier = true,
                                     .once = once,
                                     .cancelled = in_bool(object, "cancelled"),
                                     .since_ms = at_ms - took_ms,
@@ -205,7 +234,8 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
     bool changed = false;
     for (uint32_t k = 0; k < all->count; k++) {
         now[k] = known_now(memory, &all->list[k]);
-        changed |= !known_as(memory, &all->list[k]);
+        const struct known_concern *before = known_as(memory, &all->list[k]);
+        changed |= !before || before->level != now[k].level;
     }
     for (uint32_t i = 0; i < memory->count; i++) {
         struct known_concern *known = &memory->now[i];

@@ -5,6 +5,7 @@
 #include "node/runtime/remedy.h"
 #include "node/stand/concern.h"
 #include "node/stand/stand.h"
+#include "node/guard/guard.h"
 
 #define ALONE_MS 60000
 #define CALLED_MAX 5
@@ -16,20 +17,21 @@
 static uint64_t others_head(const struct agent *agent, uint64_t ours)
 {
     const struct coord_peers *peers = &agent->core.peers;
-    uint64_t seen = agent->feed ? feed_head(agent->feed).n : 0;
+    uint64_t seen = guard_chain_height(agent);
     if (peers->known && peers->head.n > seen)
         seen = peers->head.n;
     return seen > ours + 1 ? seen : 0;
 }
 
-/* Whether anybody else can tell: an agent, or a node of chain.others. */
+/* Whether anybody else can tell: an agent, a node of chain.others, or the node's peers. */
 static bool hears_others(const struct agent *agent)
 {
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     for (uint32_t i = 1; all && i < all->count; i++)
         if (all->witnesses[i].answered)
             return true;
-    return agent->core.peers.known && agent->gossip && gossip_stats(agent->gossip).bound > 0;
+    return guard_judge_chain(agent) == VERDICT_CHAIN_HALTED ||
+           (agent->core.peers.known && agent->gossip && gossip_stats(agent->gossip).bound > 0);
 }
 
 static const char *name_of(const struct agent *agent, uint32_t validator, char text[80])
@@ -64,26 +66,35 @@ static void tell_still(const struct agent *agent, int64_t since_ms, struct conce
 {
     const struct view *view = agent_view(agent);
     uint64_t head = view_head(view).n, theirs = others_head(agent, head);
-    char log[REMEDY_MAX], down[DOWN_MAX];
-    remedy_log(agent->settings, log);
+    const struct advice log = remedy_log(agent->settings), mend = advise_undo_or_restart(agent),
+                        restart = advise_restart(agent);
+    char down[DOWN_MAX];
     if (theirs > 0)
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
-                    "only this node has stopped, at block %" PRIu64 ", and the others are at "
-                    "%" PRIu64 ": %s; if that does "
-                    "not help, check its peers and its disk; %s",
-                    head, theirs, remedy_restart(agent->settings), log);
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
+                                   "only this node has stopped, at block %" PRIu64
+                                   ", and the others are at "
+                                   "%" PRIu64 ": %s; if that does "
+                                   "not help, check its peers and its disk; %s",
+                                   head, theirs, mend.text, log.text),
+                       shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
     else if (hears_others(agent))
         concern_add(all, MESSAGE_HALTED, MESSAGE_CRITICAL, "", since_ms,
                     "the chain has stopped for everyone, after block %" PRIu64 ": keep this node "
                     "running, and contact the other operators%s",
                     head, write_down(agent, down));
     else
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
-                    "no new blocks after block %" PRIu64 ", and no other node answers: check this "
-                    "host's network, and its node: %s, which costs nothing now; if that does not "
-                    "help, the chain has stopped: keep this node running, and "
-                    "contact the other operators. Nodes in chain.others would show which it is",
-                    head, remedy_restart(agent->settings));
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
+                "no new blocks after block %" PRIu64
+                ", and no other node answers: the agent cannot tell whether this node is stuck or the chain has halted; check this "
+                "host's network, and its node: %s, which costs nothing now; if that does not "
+                "help, the chain has stopped: keep this node running, and "
+                "contact the other operators. Nodes in chain.others would show which it is",
+                head, restart.text),
+            restart.remedy);
 }
 
 static void look_still(const struct agent *agent, struct concerns *all)
@@ -134,8 +145,10 @@ static void look_few(const struct agent *agent, const struct draw *draw, struct 
                     view_by_power(view) ? "voting power is" : "validators are", draw->floor,
                     write_down(agent, down));
     else if (agent->core.memory.frozen)
-        concern_add(all, MESSAGE_FROZEN, MESSAGE_WARNING, "", 0, "%s",
-                    coord_reason_sentence(REASON_FROZEN));
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_FROZEN, MESSAGE_WARNING, "", 0, "%s",
+                                   coord_reason_sentence(REASON_FROZEN)),
+                       SHELL_LINE("stagger", "unfreeze"));
     else if (draw->overdue > 0)
         look_overdue(agent, draw, all);
 }

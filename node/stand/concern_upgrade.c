@@ -28,33 +28,36 @@ static const char *behind_colon(const char *text)
 /* --- the vote --- */
 
 /* With what the proposal says for itself. */
-static void add_vote(struct concerns *all, const char *about, const struct query_plan *plan,
-                     const char *text)
+static struct concern *add_vote(struct concerns *all, const char *about,
+                                const struct query_plan *plan, const char *text)
 {
     const char *title = strcmp(plan->title, plan->name) == 0 ? "" : plan->title;
-    concern_add(all, MESSAGE_VOTE, MESSAGE_WARNING, about, 0, "%s%s%.130s%s%.250s%s%.250s", text,
-                *title ? "; title: " : "", title, *plan->description ? "; description: " : "",
-                plan->description, *plan->memo ? "; memo: " : "", plan->memo);
+    return concern_add(all, MESSAGE_VOTE, MESSAGE_WARNING, about, 0, "%s%s%.130s%s%.250s%s%.250s",
+                       text, *title ? "; title: " : "", title,
+                       *plan->description ? "; description: " : "", plan->description,
+                       *plan->memo ? "; memo: " : "", plan->memo);
 }
 
 static void look_vote(const struct agent *agent, struct concerns *all)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct chain_ballot *cancel;
+    struct advice vote;
     char text[FAULT_MAX], about[MESSAGE_ABOUT_MAX];
     if (!agent->chain || !agent->turn.started)
         return;
     concern_known(all, MESSAGE_VOTE, facts->plan_at.known);
-    if (agent_vote_sentence(agent, text, sizeof text)) {
+    if (agent_vote_sentence(agent, &vote)) {
         const struct query_plan *plan = &chain_unvoted(agent->chain, agent->self.account)->plan;
-        add_vote(all, plan->name, plan, text);
+        concern_advise(agent, add_vote(all, plan->name, plan, vote.text), vote.remedy);
     } else if ((cancel = chain_undecided(agent->chain, agent->self.account))) {
         snprintf(about, sizeof about, "proposal %" PRIu64, cancel->plan.proposal);
         snprintf(text, sizeof text,
                  "%s would cancel the upgrade %.60s, and this validator has not voted on it: "
                  "`stagger tx vote --proposal %" PRIu64 " --option yes`, or no",
                  about, cancel->plan.name, cancel->plan.proposal);
-        add_vote(all, about, &cancel->plan, text);
+        concern_advise(agent, add_vote(all, about, &cancel->plan, text),
+                       agent_vote_remedy(&cancel->plan));
     }
 }
 
@@ -94,7 +97,20 @@ static const char *needs_in(const json_t *plan)
     return *needs ? needs : behind_colon(in_text(plan, "text"));
 }
 
-static void tell_unready(const json_t *plan, int64_t in_ms, struct concerns *all)
+/* Something else can be missing than the binary: room, rights, or the operator's confirmation. */
+static struct shell_line find_plan_remedy(const struct agent *agent, const json_t *plan)
+{
+    const struct runtime_driver *driver = runtime_driver(agent->settings);
+    if (in_bool(plan, "lacks_binary") && driver->starts)
+        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", in_text(plan, "name"),
+                          driver->takes_image ? "--image" : "--file",
+                          driver->takes_image ? "IMAGE" : "FILE");
+    return in_bool(plan, "asks") && !lacks(plan) ? SHELL_LINE("stagger", "upgrade", "go")
+                                                 : (struct shell_line){.count = 0};
+}
+
+static void tell_unready(const struct agent *agent, const json_t *plan, int64_t in_ms,
+                         struct concerns *all)
 {
     bool soon = in_ms < SOON_MS, asks = in_bool(plan, "asks");
     char about[MESSAGE_ABOUT_MAX], left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 20];
@@ -117,6 +133,7 @@ static void tell_unready(const json_t *plan, int64_t in_ms, struct concerns *all
             all, MESSAGE_UNREADY, level, about, 0,
             "upgrade %.60s %s, and will not start here until you confirm it: `stagger upgrade go`",
             in_text(plan, "name"), when);
+    concern_advise(agent, concern, find_plan_remedy(agent, plan));
     if (concern && in_ms != FEW_READY_MS)
         concern->due_ms = agent_now().ms + in_ms;
 }
@@ -127,10 +144,11 @@ static void look_ready(const struct agent *agent, const json_t *plan, struct con
     bool now = false, between = state == COORD_IDLE || state == COORD_DONE;
     char boot[FAULT_MAX];
     if (json_is_object(plan) && is_unready(plan))
-        tell_unready(plan, left_ms(agent, plan), all);
+        tell_unready(agent, plan, left_ms(agent, plan), all);
     else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
              services_boot(agent->node.services, boot, &now) && now) /* a turn refuses the pause */
-        concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot);
+        concern_advise(agent, concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot),
+                       remedy_boot(agent->settings));
 }
 
 static void look_others(const struct agent *agent, const json_t *plan, struct concerns *all)
@@ -141,13 +159,16 @@ static void look_others(const struct agent *agent, const json_t *plan, struct co
     struct concern *concern = NULL;
     if (agent->gossip && power && in_number(power, "ready") < in_number(power, "needed") &&
         in_ms < FEW_READY_MS)
-        concern = concern_add(
-            all, MESSAGE_FEW_READY, MESSAGE_WARNING, in_text(plan, "name"), 0,
-            "only %" PRId64 " of %" PRId64 " voting power is ready for upgrade %.60s, which comes "
-            "in %s: with less than %" PRId64 " the chain will not "
-            "restart; `stagger upgrade status` shows which operators to call",
-            in_number(power, "ready"), in_number(power, "total"), in_text(plan, "name"),
-            concern_duration(in_ms > 0 ? in_ms : 0, left), in_number(power, "needed"));
+        concern = concern_advise(
+            agent,
+            concern_add(all, MESSAGE_FEW_READY, MESSAGE_WARNING, in_text(plan, "name"), 0,
+                        "only %" PRId64 " of %" PRId64
+                        " voting power is ready for upgrade %.60s, which comes "
+                        "in %s: with less than %" PRId64 " the chain will not "
+                        "restart; `stagger upgrade status` shows which operators to call",
+                        in_number(power, "ready"), in_number(power, "total"), in_text(plan, "name"),
+                        concern_duration(in_ms > 0 ? in_ms : 0, left), in_number(power, "needed")),
+            SHELL_LINE("stagger", "upgrade", "status"));
     if (concern)
         concern->due_ms = agent_now().ms + in_ms;
 }
@@ -158,18 +179,27 @@ static void look_others(const struct agent *agent, const json_t *plan, struct co
 static void tell_stuck(const struct agent *agent, const json_t *plan, struct concerns *all)
 {
     const char *needs = needs_in(plan);
-    char about[MESSAGE_ABOUT_MAX], log[REMEDY_MAX];
-    remedy_log(agent->settings, log);
+    const struct advice log = remedy_log(agent->settings);
+    const struct shell_line remedy = find_plan_remedy(agent, plan);
+    bool has_remedy = shell_has_command(&remedy);
+    char about[MESSAGE_ABOUT_MAX];
     snprintf(about, sizeof about, "%.100s!!", in_text(plan, "name"));
     if (!*in_text(plan, "needs") && in_bool(plan, "asks"))
-        concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-                    "the chain has halted for upgrade %.60s, and this node is ready and needs your "
-                    "confirmation: `stagger upgrade go`",
-                    in_text(plan, "name"));
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
+                "the chain has halted for upgrade %.60s, and this node is ready and needs your "
+                "confirmation: `stagger upgrade go`",
+                in_text(plan, "name")),
+            SHELL_LINE("stagger", "upgrade", "go"));
     else
-        concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-                    "its node is stuck in upgrade %.60s: %s%s%s", in_text(plan, "name"), needs,
-                    strchr(needs, '`') ? "" : "; ", strchr(needs, '`') ? "" : log);
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
+                                   "its node is stuck in upgrade %.60s: %s%s%s",
+                                   in_text(plan, "name"), needs, has_remedy ? "" : "; ",
+                                   has_remedy ? "" : log.text),
+                       has_remedy ? remedy : log.remedy);
 }
 
 /* "anna, 7A3F and 12 more"; who is missing, but for ourselves. */
@@ -204,19 +234,24 @@ static bool tell_few(const struct agent *agent, const json_t *plan, bool stops, 
         return false;
     write_missing(agent, plan, who, sizeof who);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), late ? "!" : "");
-    concern_add(all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
-                "the chain has halted for upgrade %.60s as planned, but only "
-                "%" PRId64 " of %" PRId64 " voting power is continuing: it needs %" PRId64 "; call "
-                "%s; `stagger upgrade status` shows how far each is",
-                in_text(plan, "name"), go, in_number(power, "total"), in_number(power, "needed"),
-                *who ? who : "the other operators");
+    concern_advise(agent,
+                   concern_add(all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+                               about, 0,
+                               "the chain has halted for upgrade %.60s as planned, but only "
+                               "%" PRId64 " of %" PRId64
+                               " voting power is continuing: it needs %" PRId64 "; call "
+                               "%s; `stagger upgrade status` shows how far each is",
+                               in_text(plan, "name"), go, in_number(power, "total"),
+                               in_number(power, "needed"), *who ? who : "the other operators"),
+                   SHELL_LINE("stagger", "upgrade", "status"));
     return true;
 }
 
 /* An attempt without blocks is given up by the agents after half an hour, and by people who know of it at once. */
-static void look_halt(const struct agent *agent, const json_t *plan, bool stops,
+static void look_halt(const struct agent *agent, const json_t *plan, const struct halt_told *told,
                       struct concerns *all)
 {
+    bool stops = told->stops;
     int64_t silent_ms = agent_silent_ms(agent, 0), due_ms = -in_number(plan, "left_ms");
     int64_t stood_ms = silent_ms > due_ms ? silent_ms : due_ms;
     bool is_long = !stops && stood_ms > LONG_MS;
@@ -241,6 +276,9 @@ static void look_halt(const struct agent *agent, const json_t *plan, bool stops,
         : *who  ? "; call "
                 : "",
         who);
+    concern_advise(agent, concern, told->remedy);
+    if (is_long || stops)
+        concern_advise(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
     if (concern)
         concern->whose = CONCERN_UPGRADE;
 }
@@ -270,7 +308,7 @@ static void look_plan(const struct agent *agent, const struct halt_told *told, c
         tell_stuck(agent, plan, all);
     } else if (stands) {
         if (!is_told(all)) /* how far it is */
-            look_halt(agent, plan, told->stops, all);
+            look_halt(agent, plan, told, all);
     } else if (known) {
         concern_known(all, MESSAGE_UNREADY, true);
         concern_known(all, MESSAGE_FEW_READY, true);
@@ -281,7 +319,8 @@ static void look_plan(const struct agent *agent, const struct halt_told *told, c
 
 /* --- its genesis and its end --- */
 
-static void look_digest(const struct halt_told *told, struct concerns *all)
+static void look_digest(const struct agent *agent, const struct halt_told *told,
+                        struct concerns *all)
 {
     const struct ladder_memory *m = &told->ladder->memory;
     const struct roll_question same = {
@@ -292,21 +331,25 @@ static void look_digest(const struct halt_told *told, struct concerns *all)
     snprintf(about, sizeof about, "%.100s, attempt %" PRIu32, told->name, m->attempt);
     if (m->state == LADDER_AGREEING && rival > 0 &&
         (rival >= with || roll_third(told->roll, rival)))
-        concern_add(
-            all, MESSAGE_DIGEST, MESSAGE_CRITICAL, about, 0,
-            "%" PRId64 " of %" PRId64 " voting power has a different genesis for upgrade "
-            "%.60s, and %" PRId64 " has this node's: compare the "
-            "exports, then run `stagger upgrade retry`, or `stagger "
-            "upgrade trust` if this node's is right. The node starts when more than two thirds agree",
-            rival, told->roll->total, told->name, with);
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_DIGEST, MESSAGE_CRITICAL, about, 0,
+                "%" PRId64 " of %" PRId64 " voting power has a different genesis for upgrade "
+                "%.60s, and %" PRId64 " has this node's: compare the "
+                "exports, then run `stagger upgrade retry`, or `stagger "
+                "upgrade trust` if this node's is right. The node starts when more than two thirds agree",
+                rival, told->roll->total, told->name, with),
+            SHELL_LINE("stagger", "upgrade", "retry"));
 }
 
-static void add_event(struct concerns *all, enum message_kind kind, enum message_level level,
-                      const char *about, const char *text)
+static struct concern *add_event(struct concerns *all, enum message_kind kind,
+                                 enum message_level level, const char *about, const char *text)
 {
     struct concern *concern = concern_add(all, kind, level, about, 0, "%s", text);
     if (concern)
         concern->once = level < MESSAGE_ERROR;
+    return concern;
 }
 
 static void look_trial(const struct halt_told *told, const json_t *plan, struct concerns *all)
@@ -323,7 +366,8 @@ static void look_trial(const struct halt_told *told, const json_t *plan, struct 
     add_event(all, MESSAGE_TRIAL, MESSAGE_INFO, told->name, text);
 }
 
-static void look_verdict(const struct halt_told *told, const json_t *plan, struct concerns *all)
+static void look_verdict(const struct agent *agent, const struct halt_told *told,
+                         const json_t *plan, struct concerns *all)
 {
     const struct ladder_memory *m = &told->ladder->memory;
     bool proven = m->state == LADDER_PROVEN, fresh = told->attempt.new_program;
@@ -342,7 +386,8 @@ static void look_verdict(const struct halt_told *told, const json_t *plan, struc
         snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", told->name,
                  fresh ? "tries it again" : "returns to the old version",
                  behind_colon(in_text(plan, "text")));
-        add_event(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text);
+        concern_advise(agent, add_event(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
+                       told->remedy);
     }
 }
 
@@ -358,8 +403,8 @@ void concerns_of_upgrade(const struct agent *agent, struct concerns *all)
     concern_known(all, MESSAGE_VERDICT, some || agent->turn.started);
     look_vote(agent, all);
     if (some) {
-        look_digest(&told, all);
-        look_verdict(&told, plan, all);
+        look_digest(agent, &told, all);
+        look_verdict(agent, &told, plan, all);
         look_trial(&told, plan, all);
     }
     look_plan(agent, &told, plan, all);

@@ -115,17 +115,6 @@ int64_t agent_wanted_ms(const struct agent *agent)
                                     : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
 }
 
-int64_t agent_misses_left(const struct agent *agent)
-{
-    const struct chain_patience *p = &agent_facts(agent)->patience;
-    if (!p->known)
-        return -1;
-    if (p->limit.window == 0)
-        return INT64_MAX;
-    uint64_t used = p->limit.must + p->own.missed;
-    return p->limit.window > used ? (int64_t)(p->limit.window - used) : 0;
-}
-
 /* Until the chain jails it, if it signs nothing from now on; INT64_MAX: it does not, 0: nobody has told yet. */
 static int64_t patience_ms(const struct agent *agent)
 {
@@ -164,29 +153,36 @@ static const char *chain_id_of(const struct agent *agent)
     return agent->self.chain_id[0] ? agent->self.chain_id : agent_facts(agent)->status.chain_id;
 }
 
-void agent_jail_sentence(const struct agent *agent, char *text, size_t size)
+struct advice agent_jail_sentence(const struct agent *agent)
 {
     const struct chain_patience *p = &agent_facts(agent)->patience;
-    char time[TURNS_TIME_MAX];
-    if (p->own.for_good)
+    struct advice advice = {.text = ""};
+    char time[TURNS_TIME_MAX], line[SHELL_TEXT_MAX];
+    if (p->own.for_good) {
         snprintf(
-            text, size,
+            advice.text, sizeof advice.text,
             "this validator has signed one height twice, and the chain never takes it back: keep "
             "its node stopped, look for a second node with its key, and start again with a new key");
-    else if (strcmp(program_of(agent), "story") == 0) /* it has a transaction of its own for that */
-        snprintf(text, size,
-                 "the chain has jailed this validator: `story validator unjail --help` shows how "
-                 "its operator's key returns it to the set. Let the node catch up first");
-    else
-        snprintf(text, size,
-                 "the chain has jailed this validator%s%s: its operator's key returns it to the "
-                 "set, from the host or the device that has it: `%.40s tx slashing unjail "
-                 "--chain-id %s --from KEY` (of %s). Let the node catch up first",
-                 p->own.jailed_until_ms > 0 ? " until " : "",
-                 p->own.jailed_until_ms > 0
-                     ? turns_time((struct instant){p->own.jailed_until_ms}, time)
-                     : "",
-                 program_of(agent), chain_id_of(agent), p->who.address);
+    } else if (strcmp(program_of(agent), "story") ==
+               0) { /* it has a transaction of its own for that */
+        advice.remedy = SHELL_LINE("story", "validator", "unjail", "--help");
+        snprintf(advice.text, sizeof advice.text,
+                 "the chain has jailed this validator: `%s` shows how "
+                 "its operator's key returns it to the set. Let the node catch up first",
+                 shell_write_line(&advice.remedy, line));
+    } else {
+        advice.remedy = SHELL_LINE(program_of(agent), "tx", "slashing", "unjail", "--chain-id",
+                                   chain_id_of(agent), "--from", "KEY");
+        snprintf(
+            advice.text, sizeof advice.text,
+            "the chain has jailed this validator%s%s: its operator's key returns it to the "
+            "set, from the host or the device that has it: `%s` (of %s). Let the node catch up first",
+            p->own.jailed_until_ms > 0 ? " until " : "",
+            p->own.jailed_until_ms > 0 ? turns_time((struct instant){p->own.jailed_until_ms}, time)
+                                       : "",
+            shell_write_line(&advice.remedy, line), p->who.address);
+    }
+    return advice;
 }
 
 bool agent_names_validator(const struct agent *agent)
@@ -202,20 +198,26 @@ bool agent_is_outside(const struct agent *agent)
     const struct chain_facts *facts = agent_facts(agent);
     bool told = facts->set_at.known && facts->status_at.known &&
                 (agent->self.known || agent_names_validator(agent));
-    return settings_watches_only(agent->settings) && told && !agent->follow.ready &&
-           !chain_record_of(facts, agent->self.account);
+    return settings_watches_only(agent->settings) && told &&
+           agent->follow.stage == AGENT_CONNECTING && !chain_record_of(facts, agent->self.account);
 }
 
-void agent_outside_sentence(const struct agent *agent, char *text, size_t size)
+struct advice agent_outside_sentence(const struct agent *agent)
 {
     const struct chain_patience *p = &agent_facts(agent)->patience;
+    struct advice advice = {.text = ""};
+    char line[SHELL_TEXT_MAX], *text = advice.text;
+    size_t size = sizeof advice.text;
     if (p->who.found && (p->who.jailed || p->own.for_good))
-        agent_jail_sentence(agent, text, size);
-    else if (p->who.found)
+        return agent_jail_sentence(agent);
+    if (p->who.found)
+        advice.remedy = SHELL_LINE(program_of(agent), "tx", "staking", "delegate", p->who.address,
+                                   "AMOUNT", "--chain-id", chain_id_of(agent), "--from", "KEY");
+    if (p->who.found)
         snprintf(text, size,
                  "this validator is not in the set, but it is not jailed: others have more stake. "
-                 "`%.40s tx staking delegate %s AMOUNT --chain-id %s --from KEY` adds some",
-                 program_of(agent), p->who.address, chain_id_of(agent));
+                 "`%s` adds some",
+                 shell_write_line(&advice.remedy, line));
     else if (p->staked_elsewhere)
         snprintf(text, size,
                  "%s signs for no validator of chain %s, which cannot tell why, since stakes are "
@@ -227,6 +229,7 @@ void agent_outside_sentence(const struct agent *agent, char *text, size_t size)
             text, size,
             "%s signs for no validator of chain %s: set chain.node to the validator's own node",
             rpc_endpoint_url(agent->rpc, 0), chain_id_of(agent));
+    return advice;
 }
 
 bool agent_is_fresh(const struct agent *agent)

@@ -73,6 +73,9 @@ static const char *sentence_of(const struct agent *agent, const struct agent_sta
     if (state == COORD_PAUSED)
         return out ? "paused; out of the set"
                    : "paused; the validator leaves the set two blocks after the pause";
+    if (state == COORD_SETTLING && settings_watches_only(agent->settings))
+        return out ? "its node is running again; the validator is out of the set"
+                   : "its node is running again; waiting for its signature";
     if (state == COORD_SETTLING)
         return out ? "unpaused; the validator is in the set again two blocks later"
                    : "in the set again; waiting for its signature";

@@ -14,6 +14,7 @@
 #include <jansson.h>
 
 #include "node/parts/parts.h"
+#include "node/runtime/remedy.h"
 
 enum agent_set {
     SET_UNKNOWN, /* the chain cannot be read */
@@ -27,6 +28,7 @@ struct agent_reason {
     const char *code; /* of coord.h, view.h, or "agent", "node"; NULL: nothing stands in the way */
     bool lasts;       /* until something else than the next blocks lifts it */
     char sentence[FAULT_MAX];
+    struct shell_line remedy;
 };
 
 struct agent_stand {
@@ -75,19 +77,36 @@ json_t *agent_time_json(struct instant time);
 /* --- what is wrong, and the line to type --- */
 
 /* False when the account can pay a turn, or nobody knows. */
-MUST_CHECK bool agent_funds_sentence(const struct agent *agent, char *text, size_t size);
+MUST_CHECK bool agent_funds_sentence(const struct agent *agent, struct advice *advice);
 /* It cannot even pay the return into the set. */
-MUST_CHECK bool agent_stranded_sentence(const struct agent *agent, char *text, size_t size);
+MUST_CHECK bool agent_stranded_sentence(const struct agent *agent, struct advice *advice);
 /* Our node is meant to run, and does not: why, and the line to type (concern_down.c). False: it does, or a turn has it down.
  * lasts: not while it may well be back in a moment. */
-MUST_CHECK bool agent_down_sentence(const struct agent *agent, bool lasts, char *text, size_t size);
+MUST_CHECK bool agent_down_sentence(const struct agent *agent, bool lasts, struct advice *advice);
 bool agent_signs_unheard(const struct agent *agent); /* it signs, and its RPC does not answer */
 void agent_down_beat(struct agent *agent);           /* each second */
 bool agent_node_answers(const struct agent *agent);
 /* In the set, and for so long every block has lacked its signature: since when, as far as the view remembers (concern_down.c). */
 bool agent_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since);
 /* Which upgrade lacks our YES, and what to do; false: none does. */
-MUST_CHECK bool agent_vote_sentence(const struct agent *agent, char *text, size_t size);
+MUST_CHECK bool agent_vote_sentence(const struct agent *agent, struct advice *advice);
+
+struct shell_line agent_vote_remedy(const struct query_plan *plan);
+
+/* --- advice.c: a text is "" where there is nothing to advise --- */
+
+/* Returns whether the agent would obey the command, and it names no version that has failed. */
+bool advice_is_safe(const struct agent *agent, const struct shell_line *remedy);
+struct advice advise_start(const struct agent *agent);   /* a node that is down */
+struct advice advise_restart(const struct agent *agent); /* one that runs and does not work */
+struct advice advise_undo(
+    const struct agent *agent); /* the change that is in progress or on trial */
+struct advice advise_undo_or_restart(const struct agent *agent);
+struct advice advise_release(
+    const struct agent *agent); /* for a node that has stopped at its halt-height */
+
+/* Returns whether the node follows the chain, and the validator signs with it if it is in the set. */
+bool agent_version_signs(const struct agent *agent);
 
 /* --- permit.c: on a chain that can pause nobody, whether our node may stop, by the open draw (coord/open.h), and by what the chain forgives --- */
 
@@ -108,22 +127,19 @@ int64_t agent_permit_stays_ms(const struct agent *agent);
 /* How long the work takes that is wanted, or would. */
 int64_t agent_wanted_ms(const struct agent *agent);
 
-/* How many blocks it may still miss before the chain jails it; INT64_MAX: any number, -1: nobody has told yet. */
-int64_t agent_misses_left(const struct agent *agent);
-
 /* Our node is stopped for a turn, or not back yet: since when, 0: not so. And until the chain jails the validator for that. */
 int64_t agent_away_ms(const struct agent *agent);
 int64_t agent_jail_in_ms(const struct agent *agent);
 
 /* What to do about a validator in jail; the key for it is on no host. */
-void agent_jail_sentence(const struct agent *agent, char *text, size_t size);
+struct advice agent_jail_sentence(const struct agent *agent);
 
 /* Our own node has told for which validator it signs: while it starts its latest block may be all that it shows. */
 bool agent_names_validator(const struct agent *agent);
 
 /* No block has been read yet, and the validator of our node is in no set; why (CHAIN_SELF tells), and what to do. */
 bool agent_is_outside(const struct agent *agent);
-void agent_outside_sentence(const struct agent *agent, char *text, size_t size);
+struct advice agent_outside_sentence(const struct agent *agent);
 
 /* Why work of so long must not begin now; code NULL: it may. */
 struct agent_reason agent_too_long(const struct agent *agent, int64_t expected_ms);

@@ -6,6 +6,7 @@
 #include "node/stand/stand.h"
 #include "node/surface/alerts.h"
 #include "node/upgrade/upgrade.h"
+#include "node/guard/guard.h"
 
 #define SET(reason) (UINT64_C(1) << (reason))
 
@@ -48,12 +49,14 @@ static struct agent_reason because_node(const struct agent *agent, const char *c
     if (!node->key_matches)
         return agent_because(
             code, true, "this node signs with a different key: check [account] and chain.node");
-    if (node->lag == 0)
+    uint64_t lag =
+        height_before(height_at(guard_chain_height(agent)), agent_own(agent)->latest.n).n;
+    if (node->lag == 0 || (agent->feed && lag == 0))
         return agent_because(code, true,
                              "this node is catching up; the agent continues once it is in sync");
-    return agent_because(code, true,
-                         "this node is %" PRIu64 " blocks behind%s; the agent waits for it",
-                         node->lag, node->catching_up ? " and catching up" : "");
+    return agent_because(
+        code, true, "this node is %" PRIu64 " blocks behind%s; the agent waits for it",
+        agent->feed ? lag : node->lag, node->catching_up ? " and catching up" : "");
 }
 
 /* What is left to do before the validator returns by itself; false: the core's own words will do. */
@@ -72,20 +75,70 @@ static bool write_by_upgrade(const struct agent *agent, char *text, size_t size)
 }
 
 /* Our own command overrules nobody. */
-static bool write_trustees(const struct agent *agent, char *text, size_t size)
+static struct advice advise_trustees(const struct agent *agent)
 {
-    snprintf(text, size,
+    struct advice advice = {.remedy = SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
+                                                 "KEY", "--chain-id", agent->self.chain_id)};
+    char line[SHELL_TEXT_MAX];
+    snprintf(advice.text, sizeof advice.text,
              "the trustees have disabled this validator, and only they can enable it: when they "
-             "agree, `dcld tx validator enable-node --from KEY --chain-id %s`",
-             agent->self.chain_id);
-    return true;
+             "agree, `%s`",
+             shell_write_line(&advice.remedy, line));
+    return advice;
+}
+
+/* The command that the core's own sentence names. */
+static struct shell_line find_core_remedy(enum coord_reason reason)
+{
+    switch (reason) {
+    case REASON_HOLD:
+        return SHELL_LINE("stagger", "unhold");
+    case REASON_FROZEN:
+        return SHELL_LINE("stagger", "unfreeze");
+    case REASON_BY_HAND:
+    case REASON_AT_WORK:
+        return SHELL_LINE("stagger", "unpause");
+    case REASON_BY_UPGRADE:
+        return SHELL_LINE("stagger", "upgrade", "go");
+    default:
+        return (struct shell_line){.count = 0};
+    }
+}
+
+/* The agent knows more about some reasons than the core does. */
+static struct advice explain_reason(const struct agent *agent, enum coord_reason reason)
+{
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    bool is_open = settings_watches_only(agent->settings);
+    struct advice advice = {.text = ""};
+    if (reason == REASON_TRUSTEES)
+        return advise_trustees(agent);
+    if (reason == REASON_JAILED && is_open)
+        return agent_jail_sentence(agent);
+    if (reason == REASON_NOT_MEMBER && is_open &&
+        (patience->who.found || patience->staked_elsewhere))
+        return agent_outside_sentence(agent);
+    if ((reason == REASON_ALERT && alerts_sentence(agent->alerts, advice.text, FAULT_MAX)) ||
+        (reason == REASON_BY_UPGRADE && write_by_upgrade(agent, advice.text, FAULT_MAX)) ||
+        (reason == REASON_FUNDS && agent_funds_sentence(agent, &advice)) ||
+        (reason == REASON_NO_YES_VOTE && agent_vote_sentence(agent, &advice)))
+        return advice;
+    snprintf(advice.text, sizeof advice.text, "%s", coord_reason_sentence(reason));
+    advice.remedy = find_core_remedy(reason);
+    return advice;
+}
+
+static struct agent_reason because_advice(const char *code, bool lasts, const struct advice *advice)
+{
+    struct agent_reason why = agent_because(code, lasts, "%s", advice->text);
+    why.remedy = advice->remedy;
+    return why;
 }
 
 static struct agent_reason because_core(const struct agent *agent, enum coord_reason reason)
 {
     const char *code = coord_reason_code(reason);
     bool lasts = !(passing >> reason & 1);
-    char text[FAULT_MAX];
     if (reason == REASON_NONE)
         return nothing;
     if (reason == REASON_CATCHING_UP && agent->core.node.known)
@@ -93,22 +146,8 @@ static struct agent_reason because_core(const struct agent *agent, enum coord_re
     if (reason == REASON_RECOVERING && agent_own(agent)->why[0])
         return agent_because(code, lasts, "%.300s; start the node, or correct chain.node",
                              agent_own(agent)->why);
-    bool known = (reason == REASON_ALERT && alerts_sentence(agent->alerts, text, sizeof text)) ||
-                 (reason == REASON_BY_UPGRADE && write_by_upgrade(agent, text, sizeof text)) ||
-                 (reason == REASON_TRUSTEES && write_trustees(agent, text, sizeof text)) ||
-                 (reason == REASON_FUNDS && agent_funds_sentence(agent, text, sizeof text)) ||
-                 (reason == REASON_NO_YES_VOTE && agent_vote_sentence(agent, text, sizeof text));
-    if (reason == REASON_JAILED && settings_watches_only(agent->settings)) {
-        agent_jail_sentence(agent, text, sizeof text);
-        known = true;
-    }
-    if (reason == REASON_NOT_MEMBER && settings_watches_only(agent->settings) &&
-        (chain_facts(agent->chain)->patience.who.found ||
-         chain_facts(agent->chain)->patience.staked_elsewhere)) {
-        agent_outside_sentence(agent, text, sizeof text);
-        known = true;
-    }
-    return agent_because(code, lasts, "%s", known ? text : coord_reason_sentence(reason));
+    const struct advice advice = explain_reason(agent, reason);
+    return because_advice(code, lasts, &advice);
 }
 
 static struct agent_reason because_still(const struct agent *agent)
@@ -272,15 +311,15 @@ static struct agent_reason why_between_turns(const struct agent *agent,
 struct agent_reason agent_why(const struct agent *agent, const struct agent_stand *stand)
 {
     enum coord_state state = agent->core.memory.state;
-    char text[FAULT_MAX];
+    struct advice down;
     if (agent->voice.waiting_for[0])
         return agent_because("agent", true, "%s", agent->voice.waiting_for);
     if (!agent->turn.started)
         return agent_because("agent", false, "%s", stand->sentence);
     if (agent->core.store_broken)
         return because_core(agent, REASON_STORE);
-    if (agent_down_sentence(agent, true, text, sizeof text))
-        return agent_because("node", true, "%s", text);
+    if (agent_down_sentence(agent, true, &down))
+        return because_advice("node", true, &down);
     if (state == COORD_SYNCING || state == COORD_UNPAUSING)
         return why_not_back(agent, stand);
     if (state == COORD_OFFLINE)

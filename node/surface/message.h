@@ -22,6 +22,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "node/base/shell.h"
+
 #define MESSAGE_TEXT_MAX 1200 /* bytes of its sentences; all services take as much */
 #define MESSAGE_ABOUT_MAX 160
 #define MESSAGE_WHO_MAX 120
@@ -57,14 +59,17 @@ struct concern {
     enum message_kind kind;
     enum concern_whose whose;
     enum message_level level;
-    bool once;                     /* an event, which has no end to be told */
-    bool returns;                  /* mended, and our validator has to sign yet */
-    int64_t settle_ms;             /* it is no news before; 0: as usual */
-    int64_t since_ms;              /* Unix time */
-    int64_t listed_ms;             /* so long it is in the list by now */
-    int64_t due_ms;                /* Unix time: when the upgrade comes that it is about; 0: none */
+    bool once;         /* an event, which has no end to be told */
+    bool returns;      /* mended, and our validator has to sign yet */
+    bool is_earlier;   /* an agent before this one has seen it, and nothing is known since */
+    int64_t settle_ms; /* it is no news before; 0: as usual */
+    int64_t since_ms;  /* Unix time */
+    int64_t listed_ms; /* so long it is in the list by now */
+    int64_t due_ms;    /* Unix time: when the upgrade comes that it is about; 0: none */
     char about[MESSAGE_ABOUT_MAX]; /* tells one case of a kind from the next: message_case_same() */
     char text[MESSAGE_TEXT_MAX];
+    struct shell_line
+        remedy; /* what to type; never taken from the text, which can have anyone's words */
 };
 
 #define CONCERNS_MAX 32

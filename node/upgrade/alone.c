@@ -79,9 +79,10 @@ static enum height_node node_of(const struct agent *agent, bool ours)
 {
     enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
     bool up = health == RUNTIME_UP && answers(agent);
-    return ours && health == RUNTIME_STARTING ? HEIGHT_NODE_ENDS
-           : ours && up                       ? HEIGHT_NODE_ANSWERS
-                                              : HEIGHT_NODE_UNKNOWN;
+    if (ours &&
+        (health == RUNTIME_STARTING || (health == RUNTIME_DOWN && agent_turn_cannot_start(agent))))
+        return HEIGHT_NODE_ENDS;
+    return ours && up ? HEIGHT_NODE_ANSWERS : HEIGHT_NODE_UNKNOWN;
 }
 
 static bool fails(const struct upgrade_alone *alone)
@@ -210,6 +211,8 @@ static void take_facts(struct agent *agent, bool ours)
     look_halted(agent, ours);
     look_snapshot(agent);
     facts->signed_to = facts->node == HEIGHT_NODE_ENDS ? place_signed_height(tree->home) : 0;
+    facts->says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
+                     strstr(agent->node.trouble, "\" NEEDED at height");
     struct height_plan due = height_due(facts);
     if (!height_works(&alone->machine))
         fresh_look(agent);
@@ -469,6 +472,7 @@ bool alone_sentence(const struct agent *agent, char *text, size_t size)
     const struct upgrade_alone *alone = &agent->upgrade->alone;
     const struct height_plan *plan = &alone->plan;
     const char *program;
+    char quoted[SHELL_TEXT_MAX];
     bool stands = alone_stands(agent), works = height_works(&alone->machine);
     (void)alone_ready(agent, &program);
     if (plan->height == 0)
@@ -497,7 +501,7 @@ bool alone_sentence(const struct agent *agent, char *text, size_t size)
             "upgrade %.60s at height %" PRIu64
             " does not work here: %.200s; bring a binary that works, and it is used at once: `stagger upgrade "
             "prepare --name %s --file FILE` (the previous one cannot follow this chain any more)",
-            plan->name, plan->height, alone->failure.text, plan->name);
+            plan->name, plan->height, alone->failure.text, shell_quote_word(plan->name, quoted));
     else if (fails(alone))
         snprintf(text, size,
                  "the node has halted at height %" PRIu64 " for upgrade %.60s: the last try "
@@ -511,7 +515,8 @@ bool alone_sentence(const struct agent *agent, char *text, size_t size)
             text, size,
             "the node has halted at height %" PRIu64 " for upgrade %.60s: it cannot continue "
             "without the new version: `stagger upgrade prepare --name %s --file FILE` brings it (%.*s)",
-            plan->height, plan->name, plan->name, (int)strcspn(program, ";"), program);
+            plan->height, plan->name, shell_quote_word(plan->name, quoted),
+            (int)strcspn(program, ";"), program);
     else if (stands)
         snprintf(text, size,
                  "the node has halted at height %" PRIu64 " for upgrade %.60s: "

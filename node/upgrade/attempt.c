@@ -18,11 +18,13 @@
 #include "node/runtime/places.h"
 #include "node/runtime/tree.h"
 #include "proto/base/input.h"
+#include "node/base/marked.h"
 
 #define STATE "priv_validator_state.json"
 #define HELD PLACE_HELD
 #define MARK ".stagger-attempt" /* in data that were made for one */
 #define PLAN "plan"
+#define STORE_END "-upgrade"
 #define GENESIS "genesis.json"
 #define DRAFT ".stagger-genesis"
 #define SMALL 4096
@@ -75,6 +77,13 @@ static bool genesis_bring(int from, int to, struct fault *fault)
     return linkat(from, GENESIS, to, GENESIS, 0) == 0 || tree_copy_file(from, to, GENESIS, fault);
 }
 
+/* Removes an entry of the folder for upgrades, or all of it if `within` is NULL. */
+static bool store_remove(const struct attempt_work *work, const char *within)
+{
+    return marked_remove(AT_FDCWD, work->store, within, &(struct mark_owner){.data = work->data},
+                         work->fault);
+}
+
 /* The folder of this upgrade, made with what must be known of before when it is missing. That of an earlier one makes room. */
 static bool store_begin(const struct attempt_work *work)
 {
@@ -83,19 +92,35 @@ static bool store_begin(const struct attempt_work *work)
     snprintf(config, sizeof config, "%s/config", attempt->home);
     snprintf(line, sizeof line, "%s %s\n", attempt->plan, attempt->before);
     int OPENED from = disk_folder(config, work->fault);
-    if (from < 0 || !tree_remove(AT_FDCWD, work->store, work->fault) ||
-        !folder_add(work, work->store))
+    if (from < 0 || !store_remove(work, NULL))
         return false;
-    int OPENED to = disk_folder(work->store, work->fault);
-    return to >= 0 && genesis_bring(from, to, work->fault) &&
+    int OPENED to = marked_create(AT_FDCWD, work->store, "upgrade", work->data, work->fault);
+    return to >= 0 && attempt_give(work, work->store) && genesis_bring(from, to, work->fault) &&
            text_put(work, work->store, PLAN, line);
+}
+
+/* Marks a folder for upgrades that an earlier release has made. Its file PLAN shows that: the plan's id in hex, and a blank. */
+static void store_adopt(const char *data)
+{
+    char store[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX + sizeof PLAN], line[SMALL];
+    struct mark mark;
+    snprintf(store, sizeof store, "%s" STORE_END, data);
+    snprintf(path, sizeof path, "%s/" PLAN, store);
+    disk_line(path, line, sizeof line);
+    size_t digits = strspn(line, "0123456789abcdef");
+    if (digits == 0 || line[digits] != ' ' || marked_read(AT_FDCWD, store, &mark))
+        return;
+    int OPENED folder = disk_folder(store, NULL);
+    if (folder >= 0 && faccessat(folder, GENESIS, F_OK, 0) == 0)
+        (void)!marked_write(folder, "upgrade", data, NULL);
 }
 
 static bool store_find(const char *home, struct attempt_work *work)
 {
     if (!place_data(home, work->data, sizeof work->data, work->fault))
         return false;
-    snprintf(work->store, sizeof work->store, "%s-upgrade", work->data);
+    store_adopt(work->data);
+    place_next_to_data(work->data, STORE_END, work->store, sizeof work->store);
     return true;
 }
 
@@ -276,7 +301,7 @@ static bool data_copy(const struct attempt_work *work, const char *data)
     static const char *const without[] = {STATE, HELD, MARK, NULL};
     int OPENED from = disk_folder(work->halt, work->fault);
     int OPENED to = from < 0 ? -1 : disk_folder(data, work->fault);
-    const struct tree_copy copy = {from, to, without, NULL, NULL, NULL, NULL};
+    const struct tree_copy copy = {.from = from, .to = to, .without = without};
     return to >= 0 && tree_copy(&copy, work->fault);
 }
 
@@ -305,8 +330,8 @@ bool attempt_make(const struct attempt *attempt, const char *scratch, uint8_t ge
     snprintf(name, sizeof name, "%" PRIu32, attempt->rung.attempt);
     snprintf(part, sizeof part, "%s.part", name);
     snprintf(path, sizeof path, "%s/%s", work.store, part);
-    return store >= 0 && tree_remove(store, part, fault) && make(&work, path, genesis) &&
-           tree_remove(store, name, fault) &&
+    return store >= 0 && store_remove(&work, part) && make(&work, path, genesis) &&
+           store_remove(&work, name) &&
            ((renameat(store, part, store, name) == 0 && fsync(store) == 0) ||
             disk_fault(path, fault));
 }
@@ -324,12 +349,11 @@ static bool settle(int beside, const char *name, struct fault *fault)
 static bool put_aside(const struct attempt_work *work, int store)
 {
     const char *name = made_for(work->attempt->plan, work->data) >= 0 ? "left" : "halt";
-    if (access(work->data, F_OK) == 0 && (!tree_remove(store, name, work->fault) ||
-                                          renameat(AT_FDCWD, work->data, store, name) != 0))
+    if (access(work->data, F_OK) == 0 &&
+        (!store_remove(work, name) || renameat(AT_FDCWD, work->data, store, name) != 0))
         return disk_fault(work->data, work->fault);
-    return tree_remove(store, "left", work->fault) &&
-           tree_remove(store, "halt/" STATE, work->fault) &&
-           tree_remove(store, "halt/" HELD, work->fault);
+    return store_remove(work, "left") && store_remove(work, "halt/" STATE) &&
+           store_remove(work, "halt/" HELD);
 }
 
 static bool is_installed(const struct attempt_work *work)
@@ -355,6 +379,7 @@ static bool data_install(const struct attempt_work *work)
 static bool genesis_install(const struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;
+    const struct mark_owner owner = {.data = work->data};
     char path[COSMOVISOR_PATH_MAX];
     if (attempt->rung.form == FORM_DATA)
         return true;
@@ -363,13 +388,14 @@ static bool genesis_install(const struct attempt_work *work)
     snprintf(path, sizeof path, "%s/config", attempt->home);
     int OPENED config = from < 0 ? -1 : disk_folder(path, work->fault);
     snprintf(path, sizeof path, "%s/config/" DRAFT, attempt->home);
-    if (config < 0 || !tree_remove(config, DRAFT, work->fault) || !folder_add(work, path))
+    if (config < 0 || !marked_remove(config, DRAFT, NULL, &owner, work->fault) ||
+        !folder_add(work, path))
         return false;
     int OPENED draft = disk_folder(path, work->fault);
     return draft >= 0 && genesis_bring(from, draft, work->fault) &&
            ((renameat(draft, GENESIS, config, GENESIS) == 0 && fsync(config) == 0) ||
             disk_fault(path, work->fault)) &&
-           tree_remove(config, DRAFT, work->fault);
+           marked_remove(config, DRAFT, NULL, &owner, work->fault);
 }
 
 bool attempt_install(const struct attempt *attempt, struct fault *fault)

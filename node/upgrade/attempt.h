@@ -76,7 +76,7 @@ struct attempt_work {
     const struct attempt *attempt;
     const char *scratch;
     char data[2100];  /* HOME/data without links */
-    char store[2120]; /* HOME/data-upgrade */
+    char store[2140]; /* HOME/data-upgrade */
     char halt[2160];  /* where the data of the halt are now */
     uid_t uid;        /* whose they are */
     gid_t gid;

@@ -37,7 +37,7 @@ void fresh_start(struct agent *agent)
     struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
     fresh->began = fresh->seen = mark(&agent->upgrade->program.tree);
     fresh->hangs = false;
-    fresh->life = (struct agent_trial){.shown = 0};
+    fresh->life = (struct fresh_life){.shown = 0};
 }
 
 /* That of an agent before us. Where another program signs, the node's own file says nothing, and a trial is not taken up again. */
@@ -66,16 +66,27 @@ static bool is_through(const struct agent *agent)
                                : own->latest.n + IN_SYNC_BLOCKS >= view_head(view).n;
 }
 
+/* Work of its processes counts as progress until the node has taken a block after the upgrade, and only its height after that. */
 static bool is_stalled(struct agent *agent, bool in_sync)
 {
+    struct fresh_life *life = &agent->upgrade->alone.fresh.life;
     const struct feed_own *own = agent_own(agent);
+    bool has_migrated = own->answers && own->latest.n > agent->upgrade->alone.fresh.plan.height;
+    bool rises = own->latest.n > life->shown;
+    life->shown = own->latest.n;
+
+    bool works = !has_migrated &&
+                 works_look(&life->works, runtime_pid(agent->runtime), place_home(agent->settings));
     const struct trial_facts known = {
+        .now = {zclock_mono()},
         .in_step = in_sync,
         .expected =
             agent_is_ready(agent) && agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0,
+        .progresses = rises || works,
+        .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
         .patience_ms = INT64_MAX,
     };
-    return agent_stalls(agent, &agent->upgrade->alone.fresh.life, own->latest.n, known);
+    return trial_is_stalled(&life->trial, &known);
 }
 
 /* Why it fails here; NULL: it does not, "": nobody knows yet. */

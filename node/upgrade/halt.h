@@ -13,7 +13,8 @@ struct halt_told {
     const struct ladder *ladder;
     const char *name;
     struct ladder_rung attempt;
-    bool stops; /* it makes no blocks, or no more */
+    bool stops;               /* it makes no blocks, or no more */
+    struct shell_line remedy; /* for what it waits for */
     const struct roll *roll;
     const struct journal_voter *voters; /* whose voices they are */
     uint32_t self;                      /* among them */

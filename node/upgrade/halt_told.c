@@ -6,6 +6,7 @@
 #include "node/feed/turns.h"
 #include "node/genesis/rollback.h"
 #include "node/upgrade/internal.h"
+#include "coord/upgrade_say.h"
 
 #define LISTED_MAX 100
 #define PROGRAMS_MAX 16 /* whoever has a rarer one is not told of */
@@ -245,17 +246,40 @@ static struct statement statement_now(const struct halt *halt)
     return statement;
 }
 
+/* The command that the core's sentence about this wait names first. */
+static struct shell_line find_remedy(const struct halt *halt, uint32_t line)
+{
+    switch (line) {
+    case LINE_WAIT_GENESIS:
+        return SHELL_LINE("stagger", "upgrade", "trust");
+    case LINE_WAIT_STALLED:
+    case LINE_WAIT_GIVEN_UP:
+    case LINE_WAIT_NO_BLOCKS:
+        return SHELL_LINE("stagger", "upgrade", "give-up");
+    case LINE_WAIT_BLOCKS:
+    case LINE_WAIT_OURS:
+        return SHELL_LINE("stagger", "upgrade", "retry");
+    case LINE_WAIT_PATCH:
+        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", halt->kept.name, "--file",
+                          "FILE");
+    default:
+        return (struct shell_line){.count = 0};
+    }
+}
+
 struct halt_told halt_told(const struct agent *agent)
 {
     const struct halt *halt = agent->upgrade ? &agent->upgrade->halt : NULL;
     struct ladder_wait wait;
     if (!halt || !halt->begun)
         return (struct halt_told){.name = "", .self = VALIDATOR_NONE};
+    bool waits = find_wait(halt, &wait);
     return (struct halt_told){
+        .remedy = waits ? find_remedy(halt, wait.say.line) : (struct shell_line){.count = 0},
         .ladder = &halt->core,
         .name = halt->kept.name,
         .attempt = halt_attempt(halt),
-        .stops = halt->core.memory.begun && find_wait(halt, &wait) && is_stopped(&wait),
+        .stops = halt->core.memory.begun && waits && is_stopped(&wait),
         .roll = &halt->voices.roll,
         .voters = halt->voices.voters,
         .self = halt->voices.self,

@@ -41,8 +41,8 @@ struct height_plan height_due(const struct height_facts *facts)
     bool answers = facts->node == HEIGHT_NODE_ANSWERS;
     /* noted by others than the node, before */
     bool early = facts->elsewhere || facts->by_hand || facts->off;
-    /* whoever has signed a later block was past it, and ends for another reason */
-    bool ends = facts->node == HEIGHT_NODE_ENDS && facts->signed_to <= height &&
+    /* whoever has signed a later block was past it, and ends for another reason, unless its data were restored */
+    bool ends = facts->node == HEIGHT_NODE_ENDS && (facts->signed_to <= height || facts->says_so) &&
                 (!early || facts->silent_ms >= SILENT_MS) &&
                 (facts->head == 0 || facts->head + 1 >= height || facts->signed_to + 1 >= height);
     int64_t least_ms = facts->off ? STANDS_MS : facts->noted ? EXECUTES_MS : 0;

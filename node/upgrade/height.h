@@ -59,8 +59,9 @@ struct height_facts {
     int64_t silent_ms;        /* how long the node has answered nothing, */
     int64_t rests_ms;         /* and no new block than this one */
     uint64_t shown;
-    bool there; /* the program of what is due */
-    bool alone; /* it is the only validator */
+    bool there;   /* the program of what is due */
+    bool alone;   /* it is the only validator */
+    bool says_so; /* its output says that it needs an upgrade, as on data from before the height */
     /* To be started again with what is current: the program on trial was replaced, or settings that have stopped the node were taken
      * out. */
     const struct height_plan *anew;

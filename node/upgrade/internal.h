@@ -108,6 +108,14 @@ void verdict_note(struct halt *halt, const struct ladder_memory *before);
 
 /* --- fresh.c --- */
 
+/* What one run of an upgrade's program has shown. */
+struct fresh_life {
+    struct trial trial;
+    struct works works;
+    uint64_t shown;  /* its latest block */
+    int64_t well_ms; /* since when it answers; 0: it does not */
+};
+
 /* A program that a height has installed. */
 struct upgrade_fresh {
     struct height_plan plan; /* height 0: there is none */
@@ -115,7 +123,7 @@ struct upgrade_fresh {
     uint64_t began, seen;    /* marks of its file: as it was started, and as it is */
     int64_t seen_ms;         /* zclock_mono() since when it is so */
     bool hangs;              /* it is to be started again */
-    struct agent_trial life; /* since its start; well_ms: since when the node answers */
+    struct fresh_life life;  /* since its start; well_ms: since when the node answers */
 };
 
 void fresh_find(struct agent *agent); /* what an agent before us has left */

@@ -19,15 +19,16 @@ static bool has_to_wait(const struct agent *agent, const char *target, char *tex
 {
     const char *failing = alone_fails(agent);
     struct cosmovisor tree;
-    char path[COSMOVISOR_PATH_MAX];
+    char path[COSMOVISOR_PATH_MAX], line[SHELL_TEXT_MAX];
     if (!failing || strcasecmp(target, failing) == 0 ||
         !cosmovisor_find(&tree, agent->settings, NULL) ||
         !cosmovisor_binary(&tree, target, path, NULL))
         return false;
+    const struct shell_line prepare =
+        SHELL_LINE("stagger", "upgrade", "prepare", "--name", failing, "--file", path);
     snprintf(text, size,
-             "upgrade %.60s has to be finished first; if this is the binary for it: `stagger "
-             "upgrade prepare --name %.60s --file %.200s`",
-             failing, failing, path);
+             "upgrade %.60s has to be finished first; if this is the binary for it: `%.300s`",
+             failing, shell_write_line(&prepare, line));
     return true;
 }
 

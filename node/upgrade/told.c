@@ -131,12 +131,23 @@ static json_t *form_json(const struct agent *agent)
                       alone_stands(agent), text);
 }
 
+static bool lacks_binary(const struct agent *agent)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    enum ready_state state = ready_state(upgrade->program.ready);
+    bool has_failed =
+        alone_fails(agent) && upgrade->alone.plan.height == upgrade->alone.fresh.plan.height;
+    return has_failed || state == READY_ABSENT || state == READY_UNFIT;
+}
+
 json_t *upgrade_json(const struct agent *agent)
 {
     char doubt[CHAIN_DOUBT_MAX] = "";
     json_t *object = form_json(agent);
     if (json_is_object(object) && agent->chain)
         (void)json_object_set_new(object, "doubt", json_some(chain_doubt(agent->chain, doubt)));
+    if (json_is_object(object))
+        json_set(object, "lacks_binary", json_boolean(lacks_binary(agent)));
     if (json_is_object(object) && !json_object_get(object, "beside"))
         (void)json_object_set_new(object, "beside", beside_json(agent, NULL));
     return object;

@@ -130,17 +130,18 @@ static const char *against(const struct halt *halt, enum ladder_command command)
                  "cancel the upgrade";
 }
 
+static enum ladder_command find_command(const char *word)
+{
+    if (strcmp(word, "give-up") == 0)
+        return LADDER_GIVE_UP;
+    return strcmp(word, "retry") == 0 ? LADDER_RETRY : LADDER_TRUST;
+}
+
 /* NULL: it is so. */
-static const char *tell_core(struct agent *agent, const char *word)
+static const char *tell_core(struct agent *agent, enum ladder_command command)
 {
     struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
-    enum ladder_command command = strcmp(word, "give-up") == 0 ? LADDER_GIVE_UP
-                                  : strcmp(word, "retry") == 0 ? LADDER_RETRY
-                                                               : LADDER_TRUST;
-    const char *why = against(halt, command);
-    if (why)
-        return why;
     if (command == LADDER_RETRY)
         halt->kept.placed = 0; /* there may be another program */
     halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = command});
@@ -151,20 +152,30 @@ static const char *tell_core(struct agent *agent, const char *word)
                : "an attempt can be abandoned only in the first half of its trial";
 }
 
-json_t *upgrade_command(struct agent *agent, const char *word)
+json_t *upgrade_refusal(const struct agent *agent, const char *word)
 {
     const struct halt *halt = &agent->upgrade->halt;
     bool go = strcmp(word, "go") == 0, turn = strcmp(word, "turn") == 0;
-    struct fault fault;
     json_t *barred = turn || !halt_is_open(&agent->upgrade->halt) ? told_barred(agent) : NULL;
     if (turn || barred)
         return barred;
     if (!(go && rolling_open(agent)) && !halt_is_open(&agent->upgrade->halt))
         return json_refusal(COMMAND_REFUSED, halt->on && !halt->begun ? "starting" : "no-upgrade",
                             "%s", idle(agent));
+    const char *why = go ? NULL : against(halt, find_command(word));
+    return why ? json_refusal(COMMAND_REFUSED, "too-late", "%s", why) : NULL;
+}
+
+json_t *upgrade_command(struct agent *agent, const char *word)
+{
+    bool go = strcmp(word, "go") == 0;
+    struct fault fault;
+    json_t *refusal = upgrade_refusal(agent, word);
+    if (refusal)
+        return refusal;
     if (go && !let_begin(agent, &fault))
         return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
-    const char *why = go ? NULL : tell_core(agent, word);
+    const char *why = go ? NULL : tell_core(agent, find_command(word));
     if (why)
         return json_refusal(COMMAND_REFUSED, "too-late", "%s", why);
     json_t *now = upgrade_json(agent);

@@ -42,8 +42,10 @@ void upgrade_heard(struct agent *agent, bool first);
 void upgrade_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
                    const char *text);
 
-/* "go", "retry", "trust", "give-up"; the answer to the operator. "turn" is any command for a turn: NULL unless a halt leaves it none. */
+/* "go", "retry", "trust", "give-up"; the answer to the operator. */
 json_t *upgrade_command(struct agent *agent, const char *word);
+/* What stands against such a word, or NULL. "turn" is any command for a turn: NULL unless a halt leaves it none. */
+json_t *upgrade_refusal(const struct agent *agent, const char *word);
 
 /* The chain has told that none comes, and none is in progress. */
 bool upgrade_is_idle(const struct agent *agent);

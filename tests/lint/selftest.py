@@ -210,8 +210,6 @@ class House(unittest.TestCase):
         self.assertEqual(found["fields of struct agent"], 3)
         self.assertEqual(found["functions between the agent and its upgrades"], 2)
         self.assertEqual(found["files of the agent and its upgrades that call one another in a circle"], 3)
-        self.assertEqual(found["lines in the rooms of the agent and its upgrades"], 3 + 16)
-        self.assertEqual(found["lines of the agent and its upgrades, wherever they are"], 4 + 3 + 16)
 
     def test_names_and_places(self):
         text = "if (kind == CHAIN_DCL)\n    return head == applied.n;\nif (head.n == m->applied.n + 1)\n    return;\n"

@@ -12,7 +12,7 @@
 /* The fields that the digest below must know of. */
 _Static_assert(sizeof(void *) != 8 || sizeof(struct coord_memory) == 104,
                "struct coord_memory has changed: bring digest_memory() up to date");
-_Static_assert(sizeof(void *) != 8 || sizeof(struct coord) == 344,
+_Static_assert(sizeof(void *) != 8 || sizeof(struct coord) == 352,
                "struct coord has changed: bring digest_core() and settle_core() up to date");
 
 /* --- what makes two local states the same --- */
@@ -79,7 +79,8 @@ static struct mark digest_heard(struct mark m, const struct coord *c)
         c->node.known,      c->node.reachable, c->node.catching_up, c->node.key_matches,
         c->node.stalled,    c->node.halted,    c->own.known,        c->own.funded,
         c->own.by_trustees, c->own.by_upgrade, c->own.upgraded,     c->plan.pending,
-        c->plan.voted_yes,  c->peers.known,    c->peers.conflict,
+        c->plan.voted_yes,  c->peers.known,    c->peers.conflict,   c->node.overdue,
+        c->node.unproven,   c->node.final,
     };
     m = mark_flags(m, flags, sizeof flags / sizeof *flags);
     m = mark_add(m, (uint64_t)c->own.status << 32 | c->node.new_blocks);

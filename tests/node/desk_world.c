@@ -61,6 +61,23 @@ json_t *upgrade_json(const struct agent *a)
     return json_null();
 }
 
+json_t *upgrade_refusal(const struct agent *agent, const char *word)
+{
+    return upgrade_command((struct agent *)agent, word);
+}
+
+const char *alone_fails(const struct agent *agent);
+const char *alone_fails(const struct agent *agent)
+{
+    (void)agent;
+    return NULL;
+}
+
+void agent_changed(struct agent *agent)
+{
+    (void)agent;
+}
+
 json_t *upgrade_command(struct agent *a, const char *word)
 {
     (void)a;
@@ -251,6 +268,7 @@ static void start(void)
     desk_agent = calloc(1, sizeof *desk_agent);
     desk_agent->settings = settings;
     desk_agent->loop = zloop_new();
+    desk_agent->ways.accepts = agent_accepts;
     desk_agent->follow.stage = AGENT_RUNNING;
     desk_agent->turn.started = desk_agent->follow.ready = desk_agent->self.known = true;
     desk_agent->node.percent = -1;

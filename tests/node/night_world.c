@@ -19,6 +19,7 @@
 #include "node/settings/limits.h"
 #include "node/surface/carrier.h"
 #include "node/surface/messages.h"
+#include "node/guard/guard.h"
 
 #define TICK_MS 3000
 #define MEMBERS 10
@@ -84,7 +85,40 @@ STAND_IN(json_t *, onlooker_json, const struct feed *feed)
     return json_object();
 }
 
+/* No peer and no other node is asked. */
+STAND_IN(uint64_t, rpc_call, struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
+         rpc_done *done, void *owner)
+{
+    (void)rpc, (void)method, (void)endpoint, (void)done, (void)owner;
+    json_decref(params);
+    return 1;
+}
+
+STAND_IN(uint64_t, chain_compare, struct chain *chain, chain_compared *done, void *owner)
+{
+    (void)chain, (void)done, (void)owner;
+    return 1;
+}
+
 /* --- our node as its runtime sees it --- */
+
+STAND_IN(bool, runtime_has_backup, const struct runtime *runtime)
+{
+    (void)runtime;
+    return true;
+}
+
+STAND_IN(bool, runtime_leads_back, const struct runtime *runtime)
+{
+    (void)runtime;
+    return *night.target != '\0';
+}
+
+STAND_IN(const char *, runtime_previous, const struct runtime *runtime)
+{
+    (void)runtime;
+    return "";
+}
 
 STAND_IN(enum runtime_health, runtime_health, const struct runtime *runtime)
 {
@@ -372,7 +406,9 @@ static void look(void)
     follow_node();
     compare_nodes();
     agent->core = night.chain.core;
+    agent->guard.trial.record.stage = agent->core.memory.trial ? TRIAL_INSTALLED : TRIAL_NONE;
     upgrade_tell_halt(agent);
+    guard_look_at_progress(agent);
     agent_down_beat(agent);
     agent_news_look(agent);
     answer_messages();
@@ -492,7 +528,8 @@ static void start_agent(void)
     assert_non_null(agent);
     agent->settings = settings;
     agent->loop = loop;
-    agent->ways = (struct agent_ways){.step = on_step, .changed = on_change};
+    agent->ways =
+        (struct agent_ways){.step = on_step, .changed = on_change, .accepts = agent_accepts};
     agent->follow.stage = AGENT_RUNNING;
     agent->turn.started = agent->follow.ready = agent->self.known = true;
     agent->turn.policy = night.chain.setup.policy;

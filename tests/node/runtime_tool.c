@@ -222,6 +222,12 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
     say("changed %s %s", healths[health], text);
 }
 
+static void on_note(void *owner, const char *text)
+{
+    (void)owner;
+    say("note %s", text);
+}
+
 static void on_checked(void *owner, bool ok, const char *text)
 {
     (void)owner;
@@ -484,6 +490,7 @@ static int serve(struct tool *tool, struct settings *settings)
                                     .ended = on_ended,
                                     .progress = on_progress,
                                     .changed = on_changed,
+                                    .note = on_note,
                                     .keep = on_keep,
                                     .also = on_also};
     const struct services_config services = {.loop = tool->loop,

@@ -13,6 +13,7 @@
 
 #include "node/agent/internal.h"
 #include "tests/node/desk_world.h"
+#include "node/guard/guard.h"
 
 /* --- commands --- */
 
@@ -180,25 +181,25 @@ static void a_node_that_must_stay_away(void **unused)
     assert_int_equal(mkdir(data, 0700), 0);
     assert_true(settings_read_flag(settings, SETTING_RUNTIME_DRIVER, "process", &fault));
     assert_true(settings_read_flag(settings, SETTING_PROCESS_HOME, home, &fault));
-    assert_int_equal(agent_unsigned_blocks(desk_agent), 0);
+    assert_int_equal(guard_unsigned_blocks(desk_agent), 0);
     put_file(path, "[consensus]\n  double_sign_check_height = 7\n");
-    assert_int_equal(agent_unsigned_blocks(desk_agent), 7);
+    assert_int_equal(guard_unsigned_blocks(desk_agent), 7);
     desk_blocks(6);
-    assert_int_equal(agent_early_blocks(desk_agent, &ms), 7);
+    assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 7);
     put_file(state, "{\"height\": \"1\", \"round\": 0, \"step\": 3}");
     /* nobody tells the head: no time has passed */
-    assert_int_equal(agent_early_blocks(desk_agent, &ms), 7);
+    assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 7);
     assert_int_equal(ms, 7 * agent_block_ms(desk_agent));
     assert_int_equal(utimes(state, (struct timeval[2]){{0}, {0}}), 0);
-    assert_int_equal(agent_early_blocks(desk_agent, &ms), 0);
+    assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 0);
     put_file(path, "\xef\xbb\xbf\"Double_Sign_Check_Height\"=1_0# blocks\r\n");
-    assert_int_equal(agent_unsigned_blocks(desk_agent), 10);
+    assert_int_equal(guard_unsigned_blocks(desk_agent), 10);
     put_file(path, "#double_sign_check_height = 3\nx = \"double_sign_check_height = 4\"\n"
                    "consensus.double_sign_check_height = 5");
-    assert_int_equal(agent_unsigned_blocks(desk_agent), 5);
+    assert_int_equal(guard_unsigned_blocks(desk_agent), 5);
     put_file(path, "[consensus]\ndouble_sign_check_height = 0\n");
     unlink(state);
-    assert_int_equal(agent_early_blocks(desk_agent, &ms), 0);
+    assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 0);
     unlink(path);
     rmdir(data);
     rmdir(config);

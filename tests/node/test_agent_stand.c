@@ -341,35 +341,10 @@ static void only_an_upgrade_is_called_one(void **state)
     desk_end(state);
 }
 
-/* A version that has followed the chain for so long, and since its latest exit; `exits`: as many more were seen since then. */
-static bool is_young(int64_t well_ms, int64_t sound_ms, uint64_t exits)
-{
-    struct coord_node node = {.known = true, .reachable = true, .key_matches = true};
-    desk_agent->core.memory.trial = true;
-    desk_agent->node.falls = exits;
-    desk_agent->node.trial = (struct agent_trial){.well_ms = zclock_mono() - well_ms,
-                                                  .sound_ms = zclock_mono() - sound_ms};
-    agent_judge_trial(desk_agent, &node);
-    return node.young;
-}
-
-static void a_version_may_exit_late(void **state)
-{
-    assert_int_equal(desk_begin(state), 0);
-    assert_true(is_young(30000, 400000, 0));
-    assert_true(is_young(70000, 70000, 0));
-    assert_true(is_young(290000, 290000, 0));
-    assert_false(is_young(310000, 310000, 0));
-    assert_false(is_young(61000, 310000, 0)); /* it was slow to answer in between */
-    assert_true(is_young(310000, 310000, 1));
-    desk_end(state);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_upgrade_is_called_one),
-        cmocka_unit_test(a_version_may_exit_late),
         cmocka_unit_test(no_two_lines_contradict_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -23,6 +23,7 @@
 #include "node/upgrade/upgrade.h"
 #include "tests/coord/member_world.h"
 #include "tests/node/journal_sim.h"
+#include "node/guard/guard.h"
 
 #define BLOCKS_MAX 150
 #define WRITES 34 /* of a turn, at least */
@@ -126,11 +127,67 @@ void agent_peers_announce(struct agent *a)
     (void)a;
 }
 
-uint64_t agent_early_blocks(const struct agent *a, int64_t *ms)
+static bool accept_all(const struct agent *a, const struct shell_line *command)
+{
+    (void)a, (void)command;
+    return true;
+}
+
+/* The guard has tests of its own, and no part in these. */
+enum coord_step_kind guard_begin_step(struct agent *a, enum coord_step_kind step)
 {
     (void)a;
-    *ms = 0;
-    return 0;
+    return step;
+}
+
+void guard_end_step(struct agent *a, enum coord_step_kind step, bool ok)
+{
+    (void)a, (void)step, (void)ok;
+}
+
+void guard_look_at_signing(struct agent *a, bool at_once)
+{
+    (void)a, (void)at_once;
+}
+
+void guard_add_start_facts(void *a, struct start_facts *facts)
+{
+    (void)a, (void)facts;
+}
+
+enum start_answer guard_take_start_answer(void *a, enum start_answer answer, struct fault *why)
+{
+    (void)a, (void)why;
+    return answer;
+}
+
+void guard_drop_trial(struct agent *a)
+{
+    (void)a;
+}
+
+bool guard_has_failed(const struct agent *a, const char *version)
+{
+    (void)a, (void)version;
+    return false;
+}
+
+bool guard_can_return(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+bool guard_is_on_trial(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+bool runtime_has_backup(const struct runtime *r)
+{
+    (void)r;
+    return false;
 }
 
 void upgrade_ended(struct agent *a, enum coord_step_kind step, bool ok, bool late, const char *text)
@@ -170,12 +227,8 @@ void runtime_upgrade(struct runtime *r, enum coord_step_kind step, const char *v
 
 const struct runtime_driver *runtime_driver(const struct settings *settings)
 {
-    static const struct runtime_driver process = {.starts = true,
-                                                  .is_parent = true,
-                                                  .keeps_tree = true,
-                                                  .uses_tree = true,
-                                                  .to_start = {"start it", "", SETTING_COUNT},
-                                                  .to_log = {"see its log", "", SETTING_COUNT}};
+    static const struct runtime_driver process = {
+        .starts = true, .is_parent = true, .keeps_tree = true, .uses_tree = true};
     (void)settings;
     return &process;
 }
@@ -186,10 +239,8 @@ const struct runtime_driver *runtime_traits(const struct runtime *r)
     return runtime_driver(NULL);
 }
 
-/* What it may remove beside a turn depends on whether a version is on trial. */
 void runtime_supervise(struct runtime *r)
 {
-    assert_true(!agent->turn.started || runtime.facts->trial == agent->core.memory.trial);
     (void)r;
 }
 
@@ -253,6 +304,13 @@ const struct feed_own *__wrap_feed_own(const struct feed *feed)
     own.answers = own.ours = world.node.up;
     own.seen_ms = world.now.ms;
     return &own;
+}
+
+struct height __wrap_feed_head(const struct feed *feed);
+struct height __wrap_feed_head(const struct feed *feed)
+{
+    (void)feed;
+    return height_at(world.height);
 }
 
 struct feed_validator __wrap_feed_validator(const struct feed *feed, uint32_t validator);
@@ -336,6 +394,7 @@ static void begin(void)
     agent->loop = zloop_new();
     agent->turn.wake = wake_create(agent->loop, agent_time, agent);
     agent->ways.step = agent_step;
+    agent->ways.accepts = accept_all;
     agent->ways.changed =
         agent_runtime_block; /* nobody watches; a STOP that is held back is looked at */
     agent->feed = (struct feed *)&world;

@@ -45,23 +45,36 @@ static int end(void **state)
 
 static uint64_t shown;
 
-static bool halted(const char *app, const char *height, char *const *args)
+static struct settings *create_settings(const char *args)
 {
-    char signed_last[100], text[1000] = "";
+    struct settings *settings = settings_create();
+    struct fault fault;
+    assert_true(settings_read_flag(settings, SETTING_RUNTIME_DRIVER, "process", &fault));
+    assert_true(settings_read_flag(settings, SETTING_PROCESS_HOME, home, &fault));
+    assert_true(settings_read_flag(settings, SETTING_PROCESS_NAME, "my-noded", &fault));
+    assert_true(settings_read_flag(settings, SETTING_PROCESS_ARGS, args, &fault));
+    return settings;
+}
+
+static bool halted(const char *app, const char *height, const char *args)
+{
+    char signed_last[100];
+    struct fault why = {""};
     snprintf(signed_last, sizeof signed_last, "{\"height\":\"%s\",\"round\":0,\"step\":3}", height);
     file_put("config/app.toml", app);
     file_put("data/priv_validator_state.json", signed_last);
-    bool is = halted_by_settings(home, "my-noded", args, shown, text, sizeof text);
-    assert_int_equal(is, *text != '\0');
+    struct settings *settings = create_settings(args);
+    bool is = halted_at_start(settings, shown, &why);
+    settings_destroy(&settings);
+    assert_int_equal(is, *why.text != '\0');
     return is;
 }
 
 static void where_it_was_told_to(void **state)
 {
     (void)state;
-    char start[] = "start", flag[] = "--halt-height=30", word[] = "--halt-height", none[] = "0";
-    char *plain[] = {start, NULL}, *flagged[] = {start, flag, NULL},
-         *off[] = {start, word, none, NULL};
+    const char *plain = "start", *flagged = "start --halt-height=30",
+               *off = "start --halt-height 0";
     assert_false(halted("", "40", plain));
     assert_false(halted("halt-height = 0\nhalt-time = 0\n", "40", plain));
     assert_false(halted("halt-height = 30\n", "29", plain));
@@ -82,23 +95,34 @@ static void where_it_was_told_to(void **state)
     assert_int_equal(unsetenv("MY_NODED_HALT_HEIGHT"), 0);
 }
 
+static void add_name(void *names, const char *name)
+{
+    snprintf((char *)names + strlen(names), 20, "%s", name);
+}
+
+static void expect_unused(const char *command, const char *expected)
+{
+    char line[400], names[100] = "";
+    struct settings *settings = create_settings("start");
+    snprintf(line, sizeof line, "cd %s && mkdir -p cosmovisor && cd cosmovisor && %s", home,
+             command);
+    assert_int_equal(system(line), 0); /* NOLINT(cert-env33-c): a folder of our own */
+    halted_list_unused(settings, 30, add_name, names);
+    assert_string_equal(names, expected);
+    settings_destroy(&settings);
+}
+
 static void its_new_program(void **state)
 {
-    char start[] = "start", text[1000], command[300];
-    char *plain[] = {start, NULL};
     (void)state;
-    assert_true(halted("halt-height = 30\n", "30", plain));
-    snprintf(command, sizeof command,
-             "cd %s && mkdir -p cosmovisor/upgrades/v1/bin cosmovisor/upgrades/v2/bin && touch "
-             "cosmovisor/upgrades/v1/upgrade-info.json cosmovisor/upgrades/v1/bin/my-noded",
-             home);
-    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): a folder of our own */
-    assert_true(halted_by_settings(home, "my-noded", plain, 0, text, sizeof text));
-    assert_null(strchr(text, '`'));
-    snprintf(command, sizeof command, "touch %s/cosmovisor/upgrades/v2/bin/my-noded", home);
-    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */
-    assert_true(halted_by_settings(home, "my-noded", plain, 0, text, sizeof text));
-    assert_non_null(strstr(text, "`stagger reboot --to v2`"));
+    expect_unused(
+        "mkdir -p genesis/bin upgrades/v1/bin upgrades/v2/bin && ln -s genesis current && touch "
+        "genesis/bin/my-noded upgrades/v1/upgrade-info.json upgrades/v1/bin/my-noded",
+        "");
+    expect_unused("touch upgrades/v2/bin/my-noded", "v2");
+    expect_unused(
+        "ln -sfn upgrades/v1 current && echo '{\"name\":\"v1\",\"height\":30}' >current/upgrade-info.json",
+        "");
 }
 
 int main(void)

@@ -14,20 +14,19 @@
 #include "node/base/identity.h"
 #include "node/runtime/runtime.h"
 
-typedef void remedy(const struct settings *settings, char text[REMEDY_MAX]);
+typedef struct advice remedy(const struct settings *settings);
 
 static void tells(remedy *of, const char *conf, const char *expected)
 {
     struct settings *settings = settings_create();
     struct fault fault;
-    char text[REMEDY_MAX];
     assert_true(settings_read_text(settings, "a.conf", conf, strlen(conf), &fault));
-    of(settings, text);
-    assert_string_equal(text, expected);
+    const struct advice advice = of(settings);
+    assert_string_equal(advice.text, expected);
     settings_destroy(&settings);
 }
 
-/* Under systemd the node of the driver `process` writes no file. */
+/* Under systemd the output of the driver `process` is in the journal. */
 static void the_log_is_where_it_says(void **state)
 {
     const char *conf = "[agent]\ndir = /a\n[runtime]\ndriver = process\n";

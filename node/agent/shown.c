@@ -1,73 +1,11 @@
-/* What our node has proven by its latest answer, and what the core cannot see of it: whether a version on trial makes progress
- * (coord/change.h), and whether the chain makes blocks. */
+/* What our node has proven by its latest answer, as the core hears it. */
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/guard/guard.h"
 
 /* Where no operator has asked for work since then: if all who wait for a turn began, a stumble would become a halt. */
 #define STUMBLES_MS 600000
-#define LAG_MAX 2      /* as the core has it */
-#define FIRST_BLOCKS 3 /* after its return to the set, before a block can have its signature */
-
-/* The latest block should have the validator's signature. */
-static bool is_expected(const struct agent *agent)
-{
-    const struct height entered = agent->core.memory.entered;
-    return agent_is_ready(agent) && agent_in_set(agent) &&
-           view_head(agent_view(agent)).n > entered.n + FIRST_BLOCKS &&
-           agent_silent_ms(agent, HALTED_MS) == 0;
-}
-
-static bool is_in_step(const struct coord_node *node)
-{
-    return node->reachable && !node->catching_up && node->lag <= LAG_MAX;
-}
-
-/* Where a plan names a height whoever changes the node there has taken it. */
-bool agent_is_at_upgrade(const struct agent *agent)
-{
-    return agent->node.holder != HELD_BY_TURN ||
-           (agent->follow.halted && settings_chain(agent->settings)->plans_have_time);
-}
-
-static bool is_stalled(struct agent *agent, const struct coord_node *node)
-{
-    const struct view *view = agent_view(agent);
-    struct agent_trial *trial = &agent->node.trial;
-    const struct coord_memory *m = &agent->core.memory;
-    if (!m->trial || coord_in_maintenance(m) || agent->node.step != STEP_NONE ||
-        agent_is_at_upgrade(agent)) {
-        *trial = (struct agent_trial){.shown = 0};
-        return false;
-    }
-    const struct trial_facts known = {
-        .in_step = is_in_step(node),
-        .expected = is_expected(agent) || !node->key_matches, /* with another key it never signs */
-        .signs = is_expected(agent) && view_signed(view, agent->core.self, view_head(view)),
-        .patience_ms = settings_watches_only(agent->settings) ? agent_jail_in_ms(agent) : INT64_MAX,
-    };
-    return agent_stalls(agent, trial, node->reachable ? agent_own(agent)->latest.n : 0, known);
-}
-
-/* It may yet exit, as it has done before, or hang. */
-static bool is_young(struct agent *agent, const struct coord_node *node)
-{
-    struct agent_trial *trial = &agent->node.trial;
-    bool well = is_in_step(node) && trial->falls == agent->node.falls;
-    if (!agent->core.memory.trial)
-        return false;
-    if (trial->falls != agent->node.falls)
-        trial->sound_ms = 0;
-    trial->falls = agent->node.falls;
-    if (!well)
-        trial->well_ms = 0;
-    else if (trial->well_ms == 0)
-        trial->well_ms = zclock_mono();
-    if (trial->sound_ms == 0)
-        trial->sound_ms = trial->well_ms;
-    return !well || zclock_mono() - trial->well_ms < TRIAL_YOUNG_MS ||
-           zclock_mono() - trial->sound_ms < TRIAL_EXITS_MS;
-}
 
 /* By all nodes that answer, for as long as we have followed them: blocks that were just read may end long before the chain does. Where it
  * has halted for an upgrade, that upgrade decides what the node becomes. One that has slept through it signs nothing before it is changed. */
@@ -80,14 +18,19 @@ static bool has_halted(const struct agent *agent, const struct coord_node *node)
            (*agent->node.missed || (followed && agent_silent_ms(agent, least_ms) > 0));
 }
 
+/* A restart costs no signature either if the node is stuck or keeps exiting, which the blocks do not show when it is their only source. */
+static bool is_useless(const struct agent *agent, const struct coord_node *node)
+{
+    bool is_stuck = guard_is_left_behind(agent) && guard_is_node_still(agent);
+    bool crashes = guard_is_crashing(agent) && !node->reachable;
+    return agent->core.memory.errand == ERRAND_REBOOT && agent->node.holder == HELD_BY_TURN &&
+           (is_stuck || crashes || agent->guard.signing.needs_restart);
+}
+
 void agent_judge_trial(struct agent *agent, struct coord_node *node)
 {
-    node->stalled = is_stalled(agent, node);
-    if (node->stalled)
-        text_fit(agent->node.failure, sizeof agent->node.failure,
-                 "it was running, but the validator signed nothing with it");
-    node->young = is_young(agent, node);
-    node->halted = has_halted(agent, node);
+    guard_judge_trial(agent, node);
+    node->halted = has_halted(agent, node) || is_useless(agent, node);
 }
 
 /* --- what proves it ---

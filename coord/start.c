@@ -1,0 +1,41 @@
+#include "coord/start.h"
+
+bool signing_is_lower(struct signing_point one, struct signing_point other)
+{
+    if (one.height != other.height)
+        return one.height < other.height;
+    if (one.round != other.round)
+        return one.round < other.round;
+    return one.step < other.step;
+}
+
+static enum start_answer judge_signing_state(const struct signing_facts *signing)
+{
+    if (!signing->is_guarded || !signing_is_lower(signing->file, signing->copy))
+        return START_NOW;
+    if (signing->has_network_restarted)
+        return START_WITHOUT_COPY;
+    if (signing->has_chain_halted)
+        return START_NOT_BELOW_HALT;
+    if (signing->is_copy_final || signing->has_chain_passed)
+        return START_WITH_COPY;
+    return START_NOT_BELOW_COPY;
+}
+
+enum start_answer start_decide(const struct start_facts *facts)
+{
+    if (facts->is_in_maintenance)
+        return START_NOT_IN_MAINTENANCE;
+    if (facts->is_held_by_other)
+        return START_NOT_WHILE_HELD;
+    if (facts->is_data_in_use)
+        return START_NOT_ON_DATA_IN_USE;
+    if (facts->is_change_unfinished)
+        return START_NOT_ON_A_MIXTURE;
+    if (facts->is_at_halt_height)
+        return START_NOT_AT_HALT_HEIGHT;
+    enum start_answer answer = judge_signing_state(&facts->signing);
+    if (start_is_allowed(answer) && facts->is_too_early)
+        return START_NOT_YET;
+    return answer;
+}

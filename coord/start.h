@@ -1,0 +1,72 @@
+/* Can the node start? Every start asks this one function: a turn, a restore, an upgrade, the restart after a crash, and the agent's own
+ * start. It holds the invariants `one-signer`, `state-rises`, `held-down` and `whole`.
+ *
+ * The signing state (priv_validator_state.json) is what keeps a validator from signing one height twice. The agent has a copy of the
+ * highest one that it has seen. A file that is lower or missing, as after unpacking a snapshot, is answered like this:
+ *
+ *     the network has restarted                                   start on the operator's file, and drop the copy
+ *     the chain had halted at the copy's height                   ask: validators sometimes reset the file on purpose then
+ *     the copy was read after the node's last exit                put the copy back, and start
+ *     the chain has passed everything the node can have signed    put the copy back, and start
+ *     otherwise                                                   ask: the node might have signed more than the copy says
+ */
+#ifndef STAGGER_COORD_START_H
+#define STAGGER_COORD_START_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The latest vote or proposal that a validator has signed. All zero: it has signed nothing. */
+struct signing_point {
+    uint64_t height;
+    uint32_t round, step;
+};
+
+/* Returns whether `one` comes before `other`. */
+bool signing_is_lower(struct signing_point one, struct signing_point other);
+
+struct signing_facts {
+    /* False with a remote signer, with a file that cannot be read for want of rights, and during an upgrade with a halt, which has an
+     * interlock of its own. */
+    bool is_guarded;
+    struct signing_point file; /* all zero if it is missing or damaged */
+    struct signing_point copy; /* all zero if there is none for this key and chain */
+    bool is_copy_final;        /* it was read after the node's last exit */
+    bool has_chain_halted;     /* at the copy's height */
+    bool
+        has_chain_passed; /* another node shows new blocks above everything that this one can have signed */
+    bool has_network_restarted;
+};
+
+struct start_facts {
+    bool is_in_maintenance;
+    bool is_held_by_other;     /* another stagger works on the node */
+    bool is_change_unfinished; /* of the data, or the previous version has yet to return */
+    bool is_data_in_use;       /* a node that is not the driver's holds the databases */
+    bool is_at_halt_height;    /* its settings have stopped it, and a start would take it further */
+    bool is_too_early;         /* for its double_sign_check_height */
+    struct signing_facts signing;
+};
+
+enum start_answer {
+    START_NOW,
+    START_WITH_COPY,    /* after the agent's copy of the signing state is put back */
+    START_WITHOUT_COPY, /* after the agent has dropped its copy */
+    START_NOT_IN_MAINTENANCE,
+    START_NOT_WHILE_HELD,
+    START_NOT_ON_DATA_IN_USE,
+    START_NOT_ON_A_MIXTURE,
+    START_NOT_AT_HALT_HEIGHT,
+    START_NOT_BELOW_HALT, /* the signing state is lower than at the chain's halt */
+    START_NOT_BELOW_COPY, /* it is lower, and the copy might be too */
+    START_NOT_YET,
+};
+
+enum start_answer start_decide(const struct start_facts *facts);
+
+static inline bool start_is_allowed(enum start_answer answer)
+{
+    return answer <= START_WITHOUT_COPY;
+}
+
+#endif

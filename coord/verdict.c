@@ -1,0 +1,163 @@
+#include "coord/verdict.h"
+
+#define SYNC_SLACK_MS 15000      /* a node that is out of sync for less has stayed in sync */
+#define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
+#define PASSING_SHARE 850        /* of the share before */
+#define FAILING_SHARE 600
+#define FAILING_BLOCKS 24 /* fewer do not show a share */
+
+uint64_t verdict_budget(uint64_t forgiven, bool previous_works)
+{
+    return previous_works && forgiven != VERDICT_NO_BUDGET ? forgiven / 2 : VERDICT_NO_BUDGET;
+}
+
+void verdict_count_block(struct verdict_account *account, struct verdict_evidence *evidence,
+                         bool is_signed)
+{
+    account->missed += !is_signed;
+    evidence->has_signed_last = is_signed;
+    if (evidence->counting.ms == 0)
+        return;
+    evidence->signatures += is_signed;
+    evidence->misses += !is_signed;
+    evidence->run = is_signed ? 0 : evidence->run + 1;
+    if (evidence->run > evidence->longest_run)
+        evidence->longest_run = evidence->run;
+}
+
+bool verdict_is_over_budget(const struct verdict_account *account,
+                            const struct verdict_evidence *evidence,
+                            const struct verdict_sight *sight)
+{
+    bool is_missing = sight->unseen > 0 || !evidence->has_signed_last;
+    return account->budget != VERDICT_NO_BUDGET && sight->is_in_set && is_missing &&
+           sight->chain != VERDICT_CHAIN_HALTED &&
+           account->missed + sight->unseen >= account->budget;
+}
+
+/* --- taking in what is seen --- */
+
+static bool has_lasted(struct instant since, const struct verdict_sight *sight, int64_t least_ms)
+{
+    return since.ms != 0 && instant_since(sight->now, since) >= least_ms;
+}
+
+static void note_progress(struct verdict_evidence *evidence, const struct verdict_sight *sight)
+{
+    bool opens = sight->answers && !evidence->has_opened;
+    bool rises = sight->answers && sight->height > evidence->height;
+    bool migrates = !evidence->has_opened && sight->works;
+    bool rests = sight->is_in_sync &&
+                 (sight->chain == VERDICT_CHAIN_IDLES || sight->chain == VERDICT_CHAIN_HALTED);
+    bool awaits_block = sight->is_in_sync && sight->chain == VERDICT_CHAIN_MOVES;
+    if (evidence->progress.ms == 0 || opens || rises || migrates || rests || awaits_block)
+        evidence->progress = sight->now;
+    if (rises)
+        evidence->height = sight->height;
+    evidence->has_opened |= sight->answers;
+}
+
+static void begin_counting(struct verdict_evidence *evidence, struct instant now)
+{
+    evidence->counting = now;
+    evidence->signatures = evidence->misses = evidence->longest_run = 0;
+}
+
+/* Without blocks a node proves nothing, even if nobody is ahead of it. */
+static void note_sync(struct verdict_evidence *evidence, const struct verdict_sight *sight)
+{
+    bool follows = sight->is_in_sync &&
+                   (sight->chain == VERDICT_CHAIN_MOVES || sight->chain == VERDICT_CHAIN_IDLES);
+    if (has_lasted(evidence->in_sync, sight, SYNC_SLACK_MS))
+        evidence->period.ms = 0;
+    if (follows)
+        evidence->in_sync = sight->now;
+    if (follows && evidence->period.ms == 0)
+        evidence->period = sight->now;
+    if (follows && evidence->counting.ms == 0)
+        begin_counting(evidence, sight->now);
+    bool is_mute = (follows && sight->is_in_set && evidence->run > 0) ||
+                   (sight->answers && sight->has_wrong_key);
+    if (!is_mute)
+        evidence->mute.ms = 0;
+    else if (evidence->mute.ms == 0)
+        evidence->mute = sight->now;
+}
+
+/* --- judging --- */
+
+/* Returns whether signatures / blocks is at least `part` of the share before. */
+static bool reaches_share(const struct verdict_account *account, uint64_t signatures,
+                          uint64_t blocks, uint32_t part)
+{
+    return signatures * VERDICT_ALL * VERDICT_ALL >= blocks * account->share_before * part;
+}
+
+static int64_t patience_ms(const struct verdict_sight *sight)
+{
+    return sight->limit_ms < TRIAL_MUTE_MS ? sight->limit_ms : TRIAL_MUTE_MS;
+}
+
+/* The longest outage is left out, since the host or its network can have caused it. */
+static bool signs_too_little(const struct verdict_account *account,
+                             const struct verdict_evidence *evidence,
+                             const struct verdict_sight *sight)
+{
+    uint64_t blocks = evidence->signatures + evidence->misses - evidence->longest_run;
+    return blocks >= FAILING_BLOCKS && has_lasted(evidence->counting, sight, patience_ms(sight)) &&
+           !reaches_share(account, evidence->signatures, blocks, FAILING_SHARE);
+}
+
+static enum verdict find_failure(const struct verdict_account *account,
+                                 const struct verdict_evidence *evidence,
+                                 const struct verdict_sight *sight)
+{
+    bool migrates =
+        !evidence->has_opened && !has_lasted(evidence->progress, sight, MIGRATION_PAUSE_MS);
+    if (sight->has_wrong_hash && sight->chain != VERDICT_CHAIN_HALTED)
+        return VERDICT_WRONG_HASH;
+    if (has_lasted(evidence->mute, sight, patience_ms(sight)))
+        return VERDICT_SIGNS_NOTHING;
+    if (signs_too_little(account, evidence, sight))
+        return VERDICT_SIGNS_TOO_LITTLE;
+    if (has_lasted(evidence->progress, sight, sight->limit_ms))
+        return VERDICT_NO_PROGRESS;
+    if (!verdict_is_over_budget(account, evidence, sight))
+        return VERDICT_OPEN;
+    return migrates && !sight->has_backup ? VERDICT_IN_DANGER : VERDICT_OVER_BUDGET;
+}
+
+/* Signatures of other nodes never count for a version: it is its own staying in sync that does. Their absence counts against it. */
+static bool has_signed_enough(const struct verdict_account *account,
+                              const struct verdict_evidence *evidence,
+                              const struct verdict_sight *sight)
+{
+    if (!sight->is_in_set)
+        return true;
+    if (!evidence->has_signed_last || (evidence->signatures == 0 && !sight->others_sign))
+        return false;
+    return sight->chain == VERDICT_CHAIN_IDLES ||
+           reaches_share(account, evidence->signatures, evidence->signatures + evidence->misses,
+                         PASSING_SHARE);
+}
+
+enum verdict verdict_judge(const struct verdict_account *account, struct verdict_evidence *evidence,
+                           const struct verdict_sight *sight)
+{
+    note_progress(evidence, sight);
+    note_sync(evidence, sight);
+    enum verdict failure = find_failure(account, evidence, sight);
+    if (failure != VERDICT_OPEN)
+        return failure;
+    if (evidence->in_sync.ms != sight->now.ms ||
+        !has_lasted(evidence->period, sight, VERDICT_PERIOD_MS) ||
+        !has_lasted(evidence->counting, sight, VERDICT_PERIOD_MS))
+        return VERDICT_OPEN;
+    if (has_signed_enough(account, evidence, sight))
+        return VERDICT_PASSED;
+    if (evidence->has_signed_last && evidence->signatures + evidence->misses >= FAILING_BLOCKS)
+        begin_counting(
+            evidence,
+            sight->now); /* the share is too small: the next period can show a better one */
+    return VERDICT_OPEN;
+}

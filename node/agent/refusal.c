@@ -1,0 +1,155 @@
+/* What stands against an operator's command. A command that is typed and a remedy that is about to be shown pass the same check. */
+#include <string.h>
+
+#include "node/agent/desk.h"
+#include "node/agent/internal.h"
+#include "node/base/identity.h"
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+#include "node/upgrade/target.h"
+#include "node/upgrade/upgrade.h"
+
+/* Why the core would refuse it; REASON_NONE: it would not. Refusals of a command are told apart from those of the turn that it
+ * asks for: the state machine never gives these four reasons, and a force that is not refused is on its way at once. */
+enum coord_reason agent_rehearse(const struct agent *agent, enum coord_command command)
+{
+    struct coord core = agent->core;
+    struct coord_effects effects;
+    struct coord_event event = {.kind = EVENT_OPERATOR};
+    event.operator.command = command;
+    event.now = agent_clock(agent);
+    event.view = agent_view(agent);
+    coord_step(&core, &event, &effects);
+    enum coord_state state = core.memory.state;
+    bool begun =
+        state != agent->core.memory.state && (state == COORD_PAUSING || state == COORD_OFFLINE);
+    for (uint32_t i = 0; i < effects.count; i++) {
+        if (effects.list[i].kind != EFFECT_SAY)
+            continue;
+        enum coord_reason reason = effects.list[i].say.reason;
+        if (reason == REASON_BUSY || reason == REASON_NOT_PAUSED || reason == REASON_NOTHING ||
+            reason == REASON_AT_WORK ||
+            (command == COMMAND_FORCE && !begun && reason != REASON_NONE))
+            return reason;
+    }
+    return REASON_NONE;
+}
+
+bool agent_hears_commands(const struct agent *agent)
+{
+    return agent->turn.started && (agent->follow.ready || agent->follow.blind) && agent_view(agent);
+}
+
+int64_t agent_expected_ms(const struct agent *agent, const struct agent_request *request)
+{
+    int64_t ms = request->expected_ms != EXPECTED_UNSAID
+                     ? request->expected_ms
+                     : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+    bool starts = request->question == ASK_REBOOT && agent_is_ready(agent);
+    return starts ? ms + guard_unsigned_blocks(agent) * agent_block_ms(agent) : ms;
+}
+
+bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request)
+{
+    return request->question == ASK_REBOOT && *request->target && agent->node.halted;
+}
+
+/* Who cannot be paused and is too heavy never gets a turn. A force is the operator's own risk. */
+static json_t *refused_for_good(const struct agent *agent, const struct agent_request *request)
+{
+    bool begins = (request->question == ASK_REBOOT || request->question == ASK_PAUSE) &&
+                  !request->force && settings_watches_only(agent->settings) &&
+                  !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
+    bool signs = !agent->core.node.halted && !agent->node.halted && agent_is_ready(agent) &&
+                 view_live(agent_view(agent), agent->core.self);
+    struct agent_reason why = {.code = NULL};
+    if (begins && signs && agent_in_set(agent))
+        why = agent_permit(agent, agent_expected_ms(agent, request)).why;
+    return why.code && why.lasts && strcmp(why.code, "window") != 0
+               ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence)
+               : NULL;
+}
+
+/* What stands against any command; NULL: nothing. */
+static json_t *refused(const struct agent *agent, const struct agent_request *request)
+{
+    char boot[BOOT_ID_MAX], text[FAULT_MAX];
+    if (request->question == ASK_REBOOT && *request->target &&
+        target_is_past(agent, request->target, text, sizeof text))
+        return json_refusal(COMMAND_REFUSED, "past", "%s", text);
+    bool begins = request->question == ASK_REBOOT || request->question == ASK_PAUSE;
+    if (agent->life.rests)
+        return upgrade_refusal(agent, "turn");
+    if (!agent_hears_commands(agent) && !agent_needs_no_chain(agent, request)) {
+        const struct agent_stand stand = agent_stand(agent);
+        return json_refusal(COMMAND_NO_NETWORK, "not-ready", "the agent is not ready: %s",
+                            stand.why.code ? stand.why.sentence : stand.sentence);
+    }
+    if (request->question == ASK_REBOOT && *request->target &&
+        target_is_early(agent, request->target, text, sizeof text))
+        return json_refusal(COMMAND_REFUSED, "scheduled", "%s", text);
+    boot_id_read(boot);
+    if (request->until_boot && !boot[0])
+        return json_refusal(COMMAND_REFUSED, "boot",
+                            "until_boot: /proc/sys/kernel/random/boot_id cannot be read, so a "
+                            "reboot would not be noticed; run `stagger unpause` after it");
+    json_t *halted = begins ? upgrade_refusal(agent, "turn") : NULL;
+    return halted ? halted : refused_for_good(agent, request);
+}
+
+/* A script might cancel whatever is left when it ends, so a version that signs stays unless the option asks for its return. */
+bool agent_cancels_version(const struct agent *agent, const struct agent_request *request)
+{
+    if (request->question != ASK_CANCEL || !guard_has_previous(agent))
+        return false;
+    if (request->restore && coord_between_turns(agent->core.memory.state))
+        return true;
+    return agent_rehearse(agent, COMMAND_CANCEL) == REASON_NOTHING &&
+           (request->restore || (guard_can_return(agent) && !agent_version_signs(agent)));
+}
+
+static json_t *refuse_reboot(const struct agent *agent, const struct agent_request *request)
+{
+    if (agent_is_in_maintenance(agent) && !request->end_maintenance)
+        return json_refusal(COMMAND_REFUSED, coord_reason_code(REASON_BUSY),
+                            "the node is stopped for maintenance, and a restart would end that: "
+                            "`stagger unpause` ends it, or pass --end-maintenance");
+    if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
+        return json_refusal(
+            COMMAND_REFUSED, "no-runtime",
+            "runtime.driver is none: this agent cannot stop and start the node; set a "
+            "driver, or use `stagger pause` and do it by hand");
+    return NULL;
+}
+
+json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
+{
+    json_t *refusal = refused(agent, request);
+    if (refusal || request->question != ASK_REBOOT)
+        return refusal;
+    bool is_busy = !agent_needs_no_chain(agent, request) &&
+                   agent_rehearse(agent, COMMAND_REBOOT) != REASON_NONE;
+    return is_busy ? NULL : refuse_reboot(agent, request);
+}
+
+bool agent_accepts(const struct agent *agent, const struct shell_line *command)
+{
+    struct agent_request request;
+    json_t *refusal = NULL;
+    if (!agent_request_from_words(command, &request))
+        return true;
+    enum coord_command to_core = agent_request_command(&request);
+    if (request.question == ASK_FORGET)
+        refusal = agent_refuse_forget(agent);
+    else if (request.question == ASK_UPGRADE)
+        refusal = upgrade_refusal(agent, agent_upgrade_words[request.upgrade]);
+    else if (request.question == ASK_SIGNING_STATE)
+        refusal = agent_refuse_choice(agent, request.choice);
+    else if (to_core != COMMAND_COUNT)
+        refusal = agent_refusal(agent, &request);
+    json_decref(refusal);
+    if (refusal || to_core == COMMAND_COUNT || agent_needs_no_chain(agent, &request))
+        return refusal == NULL;
+    return agent_rehearse(agent, agent_cancels_version(agent, &request) ? COMMAND_REBOOT
+                                                                        : to_core) == REASON_NONE;
+}

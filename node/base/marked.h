@@ -1,0 +1,58 @@
+/* Folders that stagger has made for a node, and the one function that removes folders (invariant `nothing-lost`).
+ *
+ *     data-backup-2026-12-18T150402Z/.stagger      genesis                 a label, such as the version of a backup
+ *                                                  /var/lib/dcl/data       the data folder of the node that it was made for
+ *
+ * A name proves nothing: operators make copies with similar names, and nodes share disks. So a folder is removed only if it has this
+ * node's mark. A hidden name with ".stagger" in it counts as a mark, because such folders lie in the node's own home.
+ *
+ * The mark is the first thing in a new folder and the last thing to go, so a process that is killed leaves a marked folder or an empty one.
+ */
+#ifndef STAGGER_NODE_BASE_MARKED_H
+#define STAGGER_NODE_BASE_MARKED_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "proto/base/fault.h"
+
+#define MARK_NAME ".stagger"
+#define MARK_LABEL_MAX 200
+
+struct mark {
+    char label[MARK_LABEL_MAX], data[PATH_MAX];
+};
+
+/* The node for which folders are made and removed. */
+struct mark_owner {
+    const char *data; /* its data folder, without links */
+    /* Other nodes can use the same place. A mark whose data folder does not exist might then belong to a disk that is not mounted, or to
+     * a container. Elsewhere it is this node's mark, from before its home was moved. */
+    bool shares_place;
+};
+
+/* For entries that need no mark because the same is in a second place: the caller has that copy, or is about to make it again. */
+extern const struct mark_owner marked_duplicate;
+
+/* Reads the mark of the folder `name`. Returns false, with empty texts, if it has none that can be read. */
+bool marked_read(int above, const char *name, struct mark *mark);
+
+/* Returns whether the folder `name` has this node's mark. */
+bool marked_is_ours(int above, const char *name, const struct mark_owner *owner);
+
+/* Marks an open folder. */
+MUST_CHECK bool marked_write(int folder, const char *label, const char *data, struct fault *fault);
+
+/* Creates a marked folder for the owner of `data` and returns it open. Returns -1 with a fault if that fails or the name is taken. */
+int marked_create(int above, const char *name, const char *label, const char *data,
+                  struct fault *fault);
+
+/* Returns whether marked_remove() would take the folder `name`: it is this node's, empty or missing. */
+bool marked_is_removable(int above, const char *name, const struct mark_owner *owner);
+
+/* Removes the folder `name` with everything in it, or only its entry `within` if that is not NULL. It follows no link and leaves a mounted
+ * file system alone, which is a fault. Removing what is missing succeeds. */
+MUST_CHECK bool marked_remove(int above, const char *name, const char *within,
+                              const struct mark_owner *owner, struct fault *fault);
+
+#endif

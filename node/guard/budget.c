@@ -1,0 +1,148 @@
+/* Counts the blocks that a change costs the validator, against its budget (coord/verdict.h). */
+#include "node/feed/turns.h"
+#include "node/guard/guard.h"
+
+#define SILENT_MS 20000 /* for so long a validator that works can miss every block */
+
+/* --- when the change begins --- */
+
+/* On KIRA only blocks that are missed in a row count, and none while the validator is paused. */
+static int64_t count_forgiven(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    uint64_t allowed = facts->properties.max_mischance + facts->properties.mischance_confidence;
+    if (settings_watches_only(agent->settings))
+        return agent_misses_left(agent);
+    return facts->properties_at.known && allowed > 0 ? (int64_t)allowed : INT64_MAX;
+}
+
+struct signatures {
+    uint32_t latest_misses; /* in a row, up to the latest block */
+    uint32_t blocks, signs; /* before those */
+};
+
+static struct signatures count_signatures(const struct agent *agent)
+{
+    struct signatures count = {0};
+    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
+    struct height at = view ? view_head(view) : HEIGHT_NONE;
+    for (uint32_t i = 0; view && i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, at); i++, at.n--) {
+        char sign = turns_sign(view, agent->core.self, at);
+        bool is_latest_run = count.signs == 0 && sign != '1';
+        count.latest_misses += is_latest_run && sign == '0';
+        count.blocks += !is_latest_run && sign != '.';
+        count.signs += sign == '1';
+    }
+    return count;
+}
+
+static enum backup_health judge_health(const struct agent *agent, struct signatures count)
+{
+    const struct guarded_progress *progress = &agent->guard.progress;
+    bool follows = progress->answers && !progress->catches_up;
+    bool is_stuck = guard_is_left_behind(agent) && guard_is_node_still(agent);
+    bool is_mute = follows && count.latest_misses * agent_pace_ms(agent) >= SILENT_MS;
+    if (agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE || agent->node.halted)
+        return BACKUP_UNKNOWN; /* it has stopped where it should */
+    if (is_stuck || guard_is_crashing(agent) || agent->guard.cause.line.kind != FAILURE_NONE)
+        return BACKUP_STUCK;
+    if (!follows)
+        return BACKUP_UNKNOWN;
+    return count.signs > 0 && !is_mute && agent_in_set(agent) ? BACKUP_SIGNING : BACKUP_IN_SYNC;
+}
+
+void guard_open_account(struct agent *agent)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    const struct signatures count = count_signatures(agent);
+    int64_t forgiven = count_forgiven(agent);
+    bool has_limit = forgiven >= 0 && forgiven != INT64_MAX;
+    record->health = judge_health(agent, count);
+    record->account = (struct verdict_account){
+        .budget = verdict_budget(has_limit ? (uint64_t)forgiven : VERDICT_NO_BUDGET,
+                                 record->health != BACKUP_STUCK),
+        .share_before = count.blocks > 0 ? count.signs * VERDICT_ALL / count.blocks : VERDICT_ALL};
+    record->counted = agent_is_ready(agent) ? view_head(agent_view(agent)) : HEIGHT_NONE;
+    record->counted_at = agent_now();
+    record->counts_from =
+        agent_is_ready(agent) && agent->guard.progress.answers && record->health != BACKUP_STUCK
+            ? (struct instant){0}
+            : agent_now();
+    record->rests_since.ms = 0;
+    record->has_signed_last = false;
+}
+
+/* --- from then on --- */
+
+/* An agent that was down reads what has happened meanwhile. A whole period without a missed block is evidence too. */
+static void follow_past_block(struct agent *agent, struct instant time, bool is_signed)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    if (!is_signed || trial->signs_since.ms == 0)
+        trial->signs_since.ms = is_signed ? time.ms : 0;
+    if (is_signed && instant_since(time, trial->signs_since) >= VERDICT_PERIOD_MS &&
+        trial->record.stage == TRIAL_INSTALLED &&
+        !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON))
+        trial->is_proven = true;
+}
+
+/* Blocks that no one has read count like the one after them. A block that has just been made is dated by this host's clock, which the
+ * estimates use too. */
+void guard_count_block(struct agent *agent, const struct view *view, struct height height)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    struct trial_record *record = &trial->record;
+    const struct view_pulse *pulse = view_pulse(view, height);
+    if (record->stage == TRIAL_NONE || height.n <= record->counted.n || !pulse)
+        return;
+    char sign = turns_sign(view, view_find(view, agent->self.validator), height);
+    const struct feed_own *own = agent_own(agent);
+    bool is_new =
+        agent->follow.ready && feed_is_level(agent->feed) && !(own->answers && own->catching_up);
+    bool counts = record->rests_since.ms == 0 && pulse->time.ms >= record->counts_from.ms;
+    uint64_t missed = record->account.missed;
+    if (counts && sign == '0' && record->counted.n > 0 && record->counts_from.ms == 0)
+        record->account.missed += height.n - record->counted.n - 1;
+    if (counts && sign != '.')
+        verdict_count_block(&record->account, &trial->evidence, sign == '1');
+    if (!agent->follow.ready)
+        follow_past_block(agent, pulse->time, sign == '1');
+    struct instant at = is_new ? agent_now() : pulse->time;
+    record->counted = height;
+    record->counted_at = at.ms > record->counted_at.ms ? at : record->counted_at;
+    trial->is_unsaved |= record->account.missed != missed ||
+                         record->has_signed_last != trial->evidence.has_signed_last;
+    record->has_signed_last = trial->evidence.has_signed_last;
+}
+
+/* What the chain forgives shrinks by the blocks of the maintenance, and the budget by half of them. */
+static void end_maintenance(struct agent *agent)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    int64_t ms = instant_since(agent_now(), record->rests_since);
+    uint64_t half = ms > 0 ? (uint64_t)(ms / agent_pace_ms(agent)) / 2 : 0;
+    if (settings_watches_only(agent->settings) && record->account.budget != VERDICT_NO_BUDGET)
+        record->account.budget -= half < record->account.budget ? half : record->account.budget;
+    record->rests_since.ms = 0;
+    record->counts_from = record->counted_at = agent_now();
+    guard_save_trial(agent);
+}
+
+void guard_look_at_account(struct agent *agent)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    struct trial_record *record = &trial->record;
+    bool rests = agent_is_in_maintenance(agent);
+    if (record->stage == TRIAL_NONE)
+        return;
+    if (rests && record->rests_since.ms == 0) {
+        record->account.missed += trial->unseen;
+        record->rests_since = agent_now();
+        guard_save_trial(agent);
+    } else if (!rests && record->rests_since.ms != 0) {
+        end_maintenance(agent);
+    }
+    if (guard_judge_chain(agent) == VERDICT_CHAIN_HALTED || guard_is_at_upgrade(agent))
+        record->counted_at = agent_now();
+    trial->unseen = rests ? 0 : guard_count_unseen(agent, record->counted_at);
+}

@@ -1,0 +1,188 @@
+/* Finds out why the node is stuck or keeps exiting: from its output, and by comparing its app hash with the one in the chain's next block.
+ * The cause is kept in a file, since a node that hangs says it only once. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/base/file.h"
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+#include "proto/base/encoding.h"
+
+#define NAME "failure.json"
+#define READ_MS 5000
+#define CRASHING_EXITS 2
+
+static void take_cause(struct agent *agent, const struct failure_line *found)
+{
+    struct guarded_cause *cause = &agent->guard.cause;
+    if (found->kind <= cause->line.kind)
+        return;
+    cause->line = *found;
+    cause->height = agent->guard.progress.height;
+    (void)!json_save(agent_dir(agent), NAME,
+                     json_pack("{s:i, s:i, s:o, s:o}", "version", 1, "kind", found->kind, "text",
+                               json_text(found->text), "height", json_number(cause->height)),
+                     NULL);
+    agent_changed(agent);
+}
+
+static void on_log_read(void *owner, const struct failure_line *found)
+{
+    take_cause(owner, found);
+}
+
+static void clear_cause(struct agent *agent)
+{
+    struct guarded_cause *cause = &agent->guard.cause;
+    if (cause->line.kind != FAILURE_NONE)
+        file_remove(agent_dir(agent), NAME);
+    cause->line = (struct failure_line){.kind = FAILURE_NONE};
+    cause->exits = 0;
+}
+
+void guard_forget_cause(struct agent *agent)
+{
+    struct guarded_cause *cause = &agent->guard.cause;
+    clear_cause(agent);
+    node_log_close(&cause->log);
+    if (cause->log.settings)
+        cause->since = cause->next_since = node_log_end(&cause->log);
+}
+
+void guard_open_cause(struct agent *agent)
+{
+    struct guarded_cause *cause = &agent->guard.cause;
+    json_t *kept = json_load(agent_dir(agent), NAME);
+    int64_t kind = in_number(kept, "kind");
+    cause->log = (struct node_log){.loop = agent->loop,
+                                   .settings = agent->settings,
+                                   .dir = agent_dir(agent),
+                                   .owner = agent,
+                                   .done = on_log_read};
+    cause->since = cause->next_since = node_log_end(&cause->log);
+    if (kind > FAILURE_NONE && kind <= FAILURE_DISK_FULL) {
+        cause->line.kind = (enum failure_kind)kind;
+        text_fit(cause->line.text, sizeof cause->line.text, "%s", in_text(kept, "text"));
+        cause->height = (uint64_t)in_number(kept, "height");
+    }
+    json_decref(kept);
+}
+
+/* --- the app hash --- */
+
+static void compare_header(struct agent *agent, const json_t *header)
+{
+    const struct guarded_cause *cause = &agent->guard.cause;
+    struct failure_line found = {.kind = FAILURE_WRONG_HASH};
+    char height[24], ours[HEX_TEXT(GUARD_HASH_MAX)];
+    const char *theirs = in_text(header, "app_hash");
+    snprintf(height, sizeof height, "%" PRIu64, cause->app_height + 1);
+    hex_encode_upper(cause->app_hash, cause->app_hash_size, ours);
+    if (strcmp(in_text(header, "height"), height) != 0 || strlen(theirs) != strlen(ours) ||
+        strcmp(theirs, ours) == 0 || !guard_is_left_behind(agent))
+        return;
+    text_fit(found.text, sizeof found.text,
+             "its app hash after block %" PRIu64 " is %.8s, and the chain's is %.8s",
+             cause->app_height, ours, theirs);
+    take_cause(agent, &found);
+}
+
+/* The answer is another node's block, or the one that this node's consensus could not commit. */
+static void on_next_block(void *owner, const struct rpc_answer *answer)
+{
+    struct agent *agent = owner;
+    const json_t *result = answer->outcome == RPC_OK ? answer->result : NULL;
+    const json_t *block = json_object_get(result, "signed_header");
+    agent->guard.cause.ticket = 0;
+    if (!block)
+        block = json_object_get(json_object_get(result, "round_state"), "proposal_block");
+    compare_header(agent, json_object_get(block, "header"));
+}
+
+/* Returns 0, the node itself, if no other one is well. */
+static uint32_t find_other_endpoint(const struct agent *agent)
+{
+    const struct chain_comparison *all = chain_comparison(agent->chain);
+    for (uint32_t i = 1; i < all->count; i++)
+        if (all->witnesses[i].answered && all->witnesses[i].verdict == CHAIN_WELL)
+            return i;
+    return 0;
+}
+
+static void on_app_info(void *owner, const struct rpc_answer *answer)
+{
+    struct agent *agent = owner;
+    struct guarded_cause *cause = &agent->guard.cause;
+    const json_t *info =
+        answer->outcome == RPC_OK ? json_object_get(answer->result, "response") : NULL;
+    const char *hash = in_text(info, "last_block_app_hash");
+    uint32_t other = find_other_endpoint(agent);
+    cause->ticket = 0;
+    if (!*hash || !input_whole(in_text(info, "last_block_height"), &cause->app_height) ||
+        !base64_decode(hash, strlen(hash), cause->app_hash, sizeof cause->app_hash,
+                       &cause->app_hash_size))
+        return;
+    if (other > 0)
+        cause->ticket =
+            rpc_call(agent->rpc, "commit", params_height((int64_t)cause->app_height + 1), other,
+                     on_next_block, agent);
+    else
+        cause->ticket = rpc_call(agent->rpc, "dump_consensus_state", NULL, 0, on_next_block, agent);
+}
+
+/* --- each second --- */
+
+/* The line about the next block can be written before the agent sees this one, so the output counts from the block before. */
+static void follow_height(struct agent *agent)
+{
+    struct guarded_cause *cause = &agent->guard.cause;
+    const struct guarded_progress *progress = &agent->guard.progress;
+    uint64_t before = cause->seen_height > 0 ? cause->seen_height : cause->height;
+    if (!progress->answers)
+        return;
+    cause->seen_height = progress->height;
+    if (progress->height <= before)
+        return;
+    clear_cause(agent);
+    cause->since = cause->next_since;
+    cause->next_since = node_log_end(&cause->log);
+}
+
+static bool take_exits(struct agent *agent)
+{
+    struct guarded_cause *cause = &agent->guard.cause;
+    uint64_t falls = runtime_falls(agent->runtime);
+    bool has_exited = falls > cause->falls;
+    const char *again = strstr(agent->node.trouble, RUNTIME_AGAIN);
+    cause->exits += has_exited ? (uint32_t)(falls - cause->falls) : 0;
+    cause->falls = falls;
+    if (has_exited)
+        text_fit(cause->last_exit, sizeof cause->last_exit, "%.*s",
+                 again ? (int)(again - agent->node.trouble) : RUNTIME_TEXT_MAX,
+                 agent->node.trouble);
+    return has_exited;
+}
+
+void guard_look_for_cause(struct agent *agent)
+{
+    struct guarded_cause *cause = &agent->guard.cause;
+    const struct guarded_progress *progress = &agent->guard.progress;
+    follow_height(agent);
+    bool has_exited = take_exits(agent);
+    bool works = progress->answers &&
+                 (!guard_is_node_still(agent) || guard_judge_chain(agent) == VERDICT_CHAIN_IDLES);
+    if (agent_is_in_maintenance(agent))
+        guard_forget_cause(agent); /* its operator is changing the node */
+    else if (has_exited || (!works && zclock_mono() - cause->read_ms >= READ_MS)) {
+        cause->read_ms = zclock_mono();
+        node_log_read(&cause->log, cause->since);
+        if (cause->line.kind < FAILURE_NEEDS_UPGRADE && cause->ticket == 0 &&
+            guard_is_left_behind(agent))
+            cause->ticket = rpc_call(agent->rpc, "abci_info", NULL, 0, on_app_info, agent);
+    }
+}
+
+bool guard_is_crashing(const struct agent *agent)
+{
+    return agent->guard.cause.exits >= CRASHING_EXITS;
+}

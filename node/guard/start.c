@@ -1,0 +1,140 @@
+/* Adds what the agent knows to the question whether the node can start (coord/start.h), and carries out the answer. */
+#include <inttypes.h>
+#include <sys/stat.h>
+
+#include "node/base/said.h"
+#include "node/guard/guard.h"
+#include "node/runtime/places.h"
+
+#define EARLY_STILL_MS 30000
+
+/* --- double_sign_check_height ---
+ *
+ * With that setting at N, a node exits if one of the latest N blocks has a signature of its own key. One that is started too early looks
+ * like a bad version. */
+
+struct signature {
+    struct height block; /* HEIGHT_NONE: none is known */
+    struct instant at;
+};
+
+uint32_t guard_unsigned_blocks(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    bool starts = runtime_driver(agent->settings)->starts;
+    return home && starts ? said_unsigned_blocks(home) : 0;
+}
+
+/* As the node's own signer has noted it. Where another program signs the file stays as it was made. */
+static struct signature signed_by_file(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    uint64_t height = place_signed_height(home);
+    char path[PLACE_MAX];
+    struct stat about;
+    place_signed(home, path);
+    if (height == 0 || stat(path, &about) != 0)
+        return (struct signature){HEIGHT_NONE, INSTANT_NEVER};
+    return (struct signature){height_at(height), {(int64_t)about.st_mtime * 1000}};
+}
+
+/* The latest block that holds our signature, as far as the view goes back. */
+static struct height signed_by_view(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    struct height h = view ? view_head(view) : HEIGHT_NONE, pause = agent->core.memory.pause;
+    if (pause.n > 0)
+        return height_after(pause, 1);
+    for (; h.n > 0 && view_pulse(view, h); h = height_before(h, 1))
+        if (view_signed(view, agent->core.self, h))
+            return h;
+    return HEIGHT_NONE;
+}
+
+static struct signature last_signature(const struct agent *agent)
+{
+    struct signature last = signed_by_file(agent);
+    if (last.block.n == 0 && agent->turn.started && !agent->follow.blind)
+        last = (struct signature){signed_by_view(agent), agent_now()};
+    return last;
+}
+
+/* The latest block; before anybody has told it, what the time since our signature makes of it. */
+static struct height head_by_now(const struct agent *agent, const struct signature *last)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    int64_t since_ms = instant_since(agent_now(), last->at);
+    if (agent->feed && feed_head(agent->feed).n > 0)
+        return feed_head(agent->feed);
+    if (facts->status_at.known)
+        return height_at((uint64_t)facts->status.latest_height);
+    return height_after(last->block,
+                        since_ms > 0 ? (uint64_t)(since_ms / agent_pace_ms(agent)) : 0);
+}
+
+uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms)
+{
+    uint32_t blocks = guard_unsigned_blocks(agent);
+    *ms = 0;
+    if (blocks == 0)
+        return 0;
+    const struct signature last = last_signature(agent);
+    uint64_t start = height_after(last.block, blocks).n, head = head_by_now(agent, &last).n;
+    if (last.block.n == 0 || start <= head)
+        return 0;
+    *ms = (int64_t)(start - head) * agent_pace_ms(agent);
+    return start - head;
+}
+
+/* A chain that makes no blocks might need this very node, so then it is started all the same. */
+static bool is_too_early(struct agent *agent)
+{
+    int64_t now_ms = zclock_mono(), ms;
+    uint64_t blocks = guard_count_early_blocks(agent, &ms), before = agent->node.early_blocks;
+    agent->node.early_blocks = blocks != before || now_ms < agent->node.early_end_ms ? blocks : 0;
+    if (agent->node.early_blocks == 0)
+        return false;
+    if (before == 0)
+        agent_say(agent, LEVEL_INFO,
+                  "the node starts %" PRIu64 " blocks from now: it would exit before, because of "
+                  "its double_sign_check_height",
+                  blocks);
+    if (blocks != before)
+        agent->node.early_end_ms = now_ms + EARLY_STILL_MS + 2 * ms;
+    return true;
+}
+
+/* --- the question and its answer --- */
+
+/* An upgrade with a halt starts the node where no one has signed yet, under the rules of coord/UPGRADE.md. */
+void guard_add_start_facts(void *owner, struct start_facts *facts)
+{
+    struct agent *agent = owner;
+    bool is_given_up = agent->guard.trial.record.stage == TRIAL_RETURNING;
+    if (agent->life.rests)
+        return;
+    facts->is_in_maintenance = agent_is_in_maintenance(agent);
+    facts->is_change_unfinished |= is_given_up && agent->node.carried_step != STEP_RESTORE;
+    facts->signing = guard_gather_signing(agent);
+    facts->is_too_early = agent->node.step != STEP_NONE && is_too_early(agent);
+}
+
+enum start_answer guard_take_start_answer(void *owner, enum start_answer answer, struct fault *why)
+{
+    struct agent *agent = owner;
+    if (answer == START_WITH_COPY && !guard_put_back_signing(agent, why))
+        answer = START_NOT_BELOW_COPY;
+    if (answer == START_WITHOUT_COPY)
+        guard_drop_signing(agent);
+    if (start_is_allowed(answer))
+        guard_release_signing(agent);
+    agent->guard.answer = answer;
+    return answer;
+}
+
+bool guard_awaits_choice(const struct agent *agent)
+{
+    enum start_answer answer = agent->guard.answer;
+    return (answer == START_NOT_BELOW_COPY || answer == START_NOT_BELOW_HALT) &&
+           !agent->guard.progress.answers && !agent_is_in_maintenance(agent);
+}

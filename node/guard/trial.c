@@ -1,0 +1,369 @@
+/* Follows a change from its first step to the verdict on its version. The core ends a trial with its turn or at a maintenance; the record
+ * here lasts until the version has passed or the previous one is back.
+ *
+ *            STOP            REINIT                 RESTORE                it has succeeded
+ *     NONE -------> BEGUN ----------> INSTALLED ------------> RETURNING ---------------------> NONE
+ *                                         +-- the version passes, or an upgrade replaces it --> NONE
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/guard/guard.h"
+#include "node/runtime/halted.h"
+#include "node/runtime/places.h"
+
+#define SAVE_MS 5000
+#define LAG_MAX 2 /* as the core has it */
+
+/* --- what is so --- */
+
+bool guard_is_on_trial(const struct agent *agent)
+{
+    return agent->guard.trial.record.stage == TRIAL_INSTALLED;
+}
+
+/* Where a plan names a height whoever changes the node there has taken it. */
+bool guard_is_at_upgrade(const struct agent *agent)
+{
+    return agent->node.holder != HELD_BY_TURN ||
+           (agent->follow.halted && settings_chain(agent->settings)->plans_have_time);
+}
+
+static bool has_reached_upgrade(const struct agent *agent)
+{
+    uint64_t height = agent->guard.trial.record.last_height;
+    return height > 0 && (guard_chain_height(agent) + 1 >= height || agent->node.halted);
+}
+
+/* Only the operator's commands know what they install. */
+static bool has_other_version(const struct agent *agent)
+{
+    const struct runtime *runtime = agent->runtime;
+    if (runtime_leads_back(runtime))
+        return true;
+    if (runtime_traits(runtime)->runs_commands)
+        return *agent->guard.trial.record.version ||
+               settings_given(agent->settings, SETTING_COMMAND_RESTORE);
+    return !*runtime_installed(runtime) && *agent->guard.trial.record.version;
+}
+
+bool guard_has_previous(const struct agent *agent)
+{
+    return agent->runtime && guard_is_on_trial(agent) && has_other_version(agent);
+}
+
+bool guard_can_return(const struct agent *agent)
+{
+    return guard_has_previous(agent) && !has_reached_upgrade(agent);
+}
+
+bool guard_has_failed(const struct agent *agent, const char *version)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    for (size_t i = 0; *version && i < GUARD_FAILED_MAX; i++)
+        if (strcmp(record->failed[i], version) == 0)
+            return true;
+    return false;
+}
+
+/* --- the record --- */
+
+static void note_verdict(struct trial_record *record, bool has_failed)
+{
+    char others[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX] = {""};
+    size_t count = 0;
+    if (has_failed && *record->version)
+        memcpy(others[count++], record->version, sizeof record->version);
+    for (size_t i = 0; i < GUARD_FAILED_MAX && count < GUARD_FAILED_MAX; i++)
+        if (*record->failed[i] && strcmp(record->failed[i], record->version) != 0)
+            memcpy(others[count++], record->failed[i], sizeof record->failed[i]);
+    memcpy(record->failed, others, sizeof others);
+}
+
+static void move_to(struct agent *agent, enum trial_stage stage)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    trial->record.stage = stage;
+    trial->record.wants_return &= stage == TRIAL_INSTALLED;
+    trial->verdict = VERDICT_OPEN;
+    trial->is_proven = false;
+    trial->signs_since.ms = 0;
+    guard_save_trial(agent);
+}
+
+static void reset_evidence(struct agent *agent)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    trial->evidence = (struct verdict_evidence){.has_signed_last = trial->record.has_signed_last};
+    trial->works = (struct works){.looked_ms = 0};
+    trial->verdict = VERDICT_OPEN;
+}
+
+void guard_drop_trial(struct agent *agent)
+{
+    if (agent->guard.trial.record.stage != TRIAL_NONE)
+        move_to(agent, TRIAL_NONE);
+}
+
+void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    if (trial->is_loaded || (!memory->trial && memory->step != STEP_RESTORE))
+        return;
+    trial->record.account =
+        (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = VERDICT_ALL};
+    trial->record.counts_from = trial->record.counted_at = agent_now();
+    move_to(agent, memory->trial ? TRIAL_INSTALLED : TRIAL_RETURNING);
+}
+
+/* --- steps --- */
+
+static void begin_change(struct agent *agent)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    uint64_t halt_height = halted_height(agent->settings);
+    if (record->stage == TRIAL_NONE) {
+        guard_open_account(agent);
+        record->stage = TRIAL_BEGUN;
+    }
+    if (record->is_waived)
+        record->account.budget = VERDICT_NO_BUDGET;
+    if (halt_height > 0 && halt_height >= agent->guard.progress.height && record->last_height == 0)
+        record->last_height = halt_height;
+    record->is_waived = false;
+    guard_save_trial(agent);
+}
+
+static void begin_return(struct agent *agent)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    if (record->stage == TRIAL_RETURNING)
+        return;
+    if (record->stage == TRIAL_INSTALLED &&
+        !runtime_is_installed(agent->runtime, runtime_previous(agent->runtime)))
+        snprintf(record->version, sizeof record->version, "%s", runtime_installed(agent->runtime));
+    note_verdict(record, record->stage == TRIAL_INSTALLED && has_other_version(agent));
+    move_to(agent, TRIAL_RETURNING);
+}
+
+static bool aims_at_previous(const struct agent *agent)
+{
+    const char *target = runtime_target(agent->runtime);
+    return *target && strcmp(target, runtime_previous(agent->runtime)) == 0;
+}
+
+static enum coord_step_kind begin_install(struct agent *agent)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    const char *target = runtime_target(agent->runtime);
+    if (record->stage == TRIAL_NONE)
+        begin_change(agent);
+    if (record->stage == TRIAL_INSTALLED && record->wants_return &&
+        (!*target || aims_at_previous(agent)))
+        begin_return(agent);
+    if (record->stage == TRIAL_RETURNING)
+        return *target ? STEP_REINIT : STEP_RESTORE;
+    if (*target || record->stage == TRIAL_BEGUN)
+        snprintf(record->version, sizeof record->version, "%s", target);
+    move_to(agent, TRIAL_INSTALLED);
+    return STEP_REINIT;
+}
+
+/* Whatever asks for a start while a version is given up gets the previous one. */
+enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind step)
+{
+    enum coord_step_kind actual = step;
+    if (step == STEP_STOP && agent->core.memory.errand == ERRAND_REBOOT)
+        begin_change(agent);
+    else if (step == STEP_REINIT)
+        actual = begin_install(agent);
+    else if (step == STEP_RESTORE)
+        begin_return(agent);
+    else if (step == STEP_START && agent->guard.trial.record.stage == TRIAL_RETURNING)
+        actual = STEP_RESTORE;
+    if (actual == STEP_REINIT || actual == STEP_RESTORE)
+        guard_forget_cause(agent);
+    agent->node.facts.at_height = has_reached_upgrade(agent);
+    return actual;
+}
+
+void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    bool returns = record->stage == TRIAL_RETURNING;
+    if (step != STEP_START) /* that is asked for again and again while a node is silent */
+        reset_evidence(agent);
+    if (ok && returns &&
+        (step == STEP_RESTORE || (step == STEP_REINIT && aims_at_previous(agent)))) {
+        move_to(agent, TRIAL_NONE);
+    } else if (ok && returns && step == STEP_REINIT) {
+        snprintf(record->version, sizeof record->version, "%s", runtime_target(agent->runtime));
+        move_to(agent, TRIAL_INSTALLED);
+    }
+}
+
+/* --- each second --- */
+
+/* The height of a plan counts from when it is scheduled, and stays until the node is beyond it with nothing on trial. */
+static void follow_upgrade_height(struct agent *agent)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    const struct chain_facts *facts = agent_facts(agent);
+    uint64_t own = agent->guard.progress.height, height = record->last_height;
+    uint64_t planned =
+        facts->next.present && facts->next.height > 0 ? (uint64_t)facts->next.height : 0;
+    if (record->stage == TRIAL_NONE && own > height + 1)
+        height = 0;
+    if (agent->node.halted && (height == 0 || height > own + 1))
+        height = own > 0 ? own : 1;
+    else if (planned >= own && planned > 0 && !has_reached_upgrade(agent))
+        height = planned;
+    else if (height > 0 && facts->plan_at.known && !has_reached_upgrade(agent) && planned == 0)
+        height = halted_height(agent->settings);
+    agent->guard.trial.is_unsaved |= height != record->last_height;
+    record->last_height = height;
+}
+
+/* A return that the core has dropped leaves the version on trial, if its node runs. An operator who has put the previous version back
+ * during a maintenance has done the return. */
+static void follow_turn(struct agent *agent)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    const struct coord_memory *m = &agent->core.memory;
+    enum trial_stage stage = trial->record.stage;
+    const char *previous = runtime_previous(agent->runtime);
+    bool rests = agent_is_in_maintenance(agent),
+         is_idle = m->step == STEP_NONE && agent->node.step == STEP_NONE;
+    if (m->errand != ERRAND_REBOOT && m->later_ms == 0 &&
+        (trial->record.wants_return || trial->record.is_waived)) {
+        trial->record.wants_return = trial->record.is_waived = false;
+        trial->is_unsaved = true;
+    }
+    if (!is_idle)
+        return;
+    if (stage == TRIAL_BEGUN && (m->state != COORD_OFFLINE || rests))
+        move_to(agent, TRIAL_NONE);
+    if (stage == TRIAL_RETURNING && rests && *previous && !runtime_leads_back(agent->runtime))
+        move_to(agent, TRIAL_NONE);
+    else if (stage == TRIAL_RETURNING && !rests && agent->guard.progress.answers &&
+             runtime_health(agent->runtime) != RUNTIME_DOWN)
+        move_to(agent, TRIAL_INSTALLED);
+    if (stage == TRIAL_INSTALLED && trial->verdict == VERDICT_PASSED && !m->trial &&
+        !trial->record.wants_return) {
+        if (has_other_version(agent))
+            agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
+        note_verdict(&trial->record, false);
+        move_to(agent, TRIAL_NONE);
+    }
+}
+
+void guard_look_at_trial(struct agent *agent)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    follow_upgrade_height(agent);
+    if (agent->turn.started)
+        follow_turn(agent);
+    if (trial->is_unsaved && zclock_mono() - trial->saved_ms >= SAVE_MS)
+        guard_save_trial(agent);
+}
+
+/* --- the verdict --- */
+
+static struct verdict_sight gather_sight(struct agent *agent, const struct coord_node *node)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    const struct guarded_progress *progress = &agent->guard.progress;
+    bool answers = node->reachable && progress->answers;
+    bool is_paused = !settings_watches_only(agent->settings) && agent->core.memory.pause.n > 0 &&
+                     agent->core.memory.entered.n == 0;
+    return (struct verdict_sight){
+        .now = {zclock_mono()},
+        .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
+        .chain = guard_judge_chain(agent),
+        .unseen = trial->unseen,
+        .answers = answers,
+        .is_in_sync =
+            answers && !node->catching_up && node->lag <= LAG_MAX && !guard_is_left_behind(agent),
+        .height = progress->height,
+        .works =
+            !trial->evidence.has_opened &&
+            works_look(&trial->works, runtime_pid(agent->runtime), place_home(agent->settings)),
+        .has_wrong_hash = agent->guard.cause.line.kind == FAILURE_WRONG_HASH,
+        .has_wrong_key = answers && !node->key_matches && !node->catching_up,
+        .is_in_set = !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),
+        .others_sign = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON),
+        .has_backup = runtime_has_backup(agent->runtime)};
+}
+
+static void say_why_it_fails(struct agent *agent, enum verdict verdict)
+{
+    const struct guarded_trial *trial = &agent->guard.trial;
+    const struct failure_line *cause = &agent->guard.cause.line;
+    char *text = agent->node.failure;
+    size_t room = sizeof agent->node.failure;
+    if (verdict == VERDICT_WRONG_HASH)
+        text_fit(text, room, "its state differed from the chain's: %s", cause->text);
+    else if (verdict == VERDICT_SIGNS_TOO_LITTLE)
+        text_fit(text, room, "the validator signed only %" PRIu32 " of %" PRIu32 " blocks with it",
+                 trial->evidence.signatures, trial->evidence.signatures + trial->evidence.misses);
+    else if (verdict == VERDICT_OVER_BUDGET)
+        text_fit(text, room,
+                 "the validator missed about %" PRIu64 " blocks, and its budget was %" PRIu64
+                 "%s%s",
+                 trial->record.account.missed + trial->unseen, trial->record.account.budget,
+                 *cause->text ? ": " : "", cause->text);
+    else
+        text_fit(text, room, "it was running, but the validator signed nothing with it%s%s",
+                 *cause->text ? ": " : "", cause->text);
+}
+
+/* A step that is in progress is cut short only for a version that can return, and not for a migration without a backup. */
+static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sight)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    enum coord_step_kind step = agent->core.memory.step;
+    bool can_return =
+        step == STEP_REINIT ? *trial->record.version != '\0' : guard_can_return(agent);
+    bool migrates = step == STEP_START && !sight->has_backup && sight->works;
+    return can_return && !migrates && agent->guard.answer != START_NOT_YET &&
+           verdict_is_over_budget(&trial->record.account, &trial->evidence, sight);
+}
+
+static enum verdict judge_version(struct agent *agent, const struct verdict_sight *sight)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    struct verdict_account account = trial->record.account;
+    if (!has_other_version(agent)) /* a restart mends neither of the two */
+        account = (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = 0};
+    if (trial->falls != agent->node.falls)
+        reset_evidence(agent);
+    trial->falls = agent->node.falls;
+    return trial->is_proven ? VERDICT_PASSED : verdict_judge(&account, &trial->evidence, sight);
+}
+
+void guard_judge_trial(struct agent *agent, struct coord_node *node)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    if (!agent->runtime || !guard_is_on_trial(agent))
+        return;
+    node->final = has_reached_upgrade(agent);
+    node->young = node->unproven = true;
+    if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
+        guard_awaits_choice(agent)) {
+        reset_evidence(agent);
+        return;
+    }
+    const struct verdict_sight sight = gather_sight(agent, node);
+    if (agent->node.step != STEP_NONE) {
+        node->overdue = is_step_overdue(agent, &sight);
+        if (node->overdue)
+            say_why_it_fails(agent, VERDICT_OVER_BUDGET);
+        return;
+    }
+    trial->verdict = judge_version(agent, &sight);
+    node->young = node->unproven = trial->verdict != VERDICT_PASSED;
+    node->stalled = verdict_has_failed(trial->verdict);
+    node->overdue = trial->verdict == VERDICT_OVER_BUDGET;
+    if (node->stalled)
+        say_why_it_fails(agent, trial->verdict);
+}

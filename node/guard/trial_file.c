@@ -1,0 +1,109 @@
+/* Keeps the record of a trial (struct trial_record) in agent.dir. */
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+
+#define NAME "trial.json"
+#define RESERVE                                                                                    \
+    "reserve" /* a version that fills the disk must not keep the journal from recording its return */
+#define RESERVE_BYTES ((off_t)1 << 20)
+
+static const char *const stages[] = {"none", "begun", "installed", "returning"};
+
+static void read_record(const json_t *kept, struct trial_record *record)
+{
+    const json_t *budget = json_object_get(kept, "budget");
+    int64_t health = in_number(kept, "health");
+    *record = (struct trial_record){
+        .account = {.budget = json_is_integer(budget) ? (uint64_t)json_integer_value(budget)
+                                                      : VERDICT_NO_BUDGET,
+                    .missed = (uint64_t)in_number(kept, "missed"),
+                    .share_before = (uint32_t)in_number(kept, "share_before")},
+        .has_signed_last = in_bool(kept, "signed_last"),
+        .counted = height_at((uint64_t)in_number(kept, "counted")),
+        .counted_at = {in_number(kept, "counted_ms")},
+        .counts_from = {in_number(kept, "from_ms")},
+        .rests_since = {in_number(kept, "maintenance_ms")},
+        .health =
+            health > 0 && health <= BACKUP_STUCK ? (enum backup_health)health : BACKUP_UNKNOWN,
+        .is_waived = in_bool(kept, "waived"),
+        .wants_return = in_bool(kept, "wants_return"),
+        .last_height = (uint64_t)in_number(kept, "upgrade_height")};
+    for (enum trial_stage stage = TRIAL_NONE; stage <= TRIAL_RETURNING; stage++)
+        if (strcmp(in_text(kept, "stage"), stages[stage]) == 0)
+            record->stage = stage;
+    text_fit(record->version, sizeof record->version, "%s", in_text(kept, "target"));
+    for (size_t i = 0; i < GUARD_FAILED_MAX; i++)
+        text_fit(record->failed[i], sizeof record->failed[i], "%s",
+                 in_list(json_object_get(kept, "failed"), i));
+}
+
+static json_t *record_json(const struct trial_record *record)
+{
+    const struct verdict_account *account = &record->account;
+    json_t *failed = json_array();
+    for (size_t i = 0; i < GUARD_FAILED_MAX && *record->failed[i]; i++)
+        json_array_append_new(failed, json_text(record->failed[i]));
+    return json_pack(
+        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o}",
+        "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
+        "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
+        "missed", json_number(account->missed), "share_before", (int)account->share_before,
+        "signed_last", record->has_signed_last, "counted", json_number(record->counted.n),
+        "counted_ms", (json_int_t)record->counted_at.ms, "from_ms",
+        (json_int_t)record->counts_from.ms, "maintenance_ms", (json_int_t)record->rests_since.ms,
+        "health", (int)record->health, "waived", record->is_waived, "wants_return",
+        record->wants_return, "upgrade_height", json_number(record->last_height), "failed", failed);
+}
+
+/* The runtime keeps the previous version for as long as the record needs it. */
+static void tell_runtime(struct agent *agent)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    agent->node.facts.trial = record->stage >= TRIAL_INSTALLED;
+    agent->node.facts.is_given_up = record->stage == TRIAL_RETURNING;
+    agent->node.facts.health = record->health;
+}
+
+void guard_load_trial(struct agent *agent)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    json_t *kept = json_load(agent_dir(agent), NAME);
+    trial->is_loaded = kept != NULL;
+    read_record(kept, &trial->record);
+    trial->evidence.has_signed_last = trial->record.has_signed_last;
+    json_decref(kept);
+    tell_runtime(agent);
+}
+
+static void set_room_aside(const struct agent *agent)
+{
+    int OPENED folder = disk_folder(agent_dir(agent), NULL);
+    int OPENED file = openat(folder, RESERVE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (file >= 0)
+        (void)posix_fallocate(file, 0, RESERVE_BYTES);
+}
+
+bool guard_free_reserve(const struct agent *agent)
+{
+    return file_remove(agent_dir(agent), RESERVE);
+}
+
+void guard_save_trial(struct agent *agent)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    const char *dir = agent_dir(agent);
+    tell_runtime(agent);
+    if (trial->record.stage == TRIAL_BEGUN)
+        set_room_aside(agent);
+    if (trial->record.stage == TRIAL_NONE)
+        (void)guard_free_reserve(agent);
+    trial->is_unsaved = !json_save(dir, NAME, record_json(&trial->record), NULL);
+    trial->is_loaded = true;
+    trial->saved_ms = zclock_mono();
+}

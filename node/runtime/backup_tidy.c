@@ -1,0 +1,175 @@
+/* Removes old backups and replaced data (invariant `nothing-lost`). Only folders with this node's mark are ever considered. */
+#include "node/runtime/backup.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/marked.h"
+#include "node/runtime/backup_facts.h"
+#include "node/runtime/backup_folder.h"
+#include "node/runtime/places.h"
+#include "node/runtime/swap.h"
+#include "node/runtime/tree.h"
+
+#define FULL_PART 200 /* a disk with less than this part of it free is full */
+
+/* The copies in one folder, oldest first. */
+struct copies {
+    const struct backup *backup;
+    const char *path;
+    int folder;
+    char (*names)[BACKUP_NAME_MAX];
+    size_t count;
+    const char *latest, *latest_good; /* backups among them; NULL if there is none */
+};
+
+bool backup_is_full(const char *folder)
+{
+    struct statvfs about;
+    return statvfs(folder, &about) == 0 && about.f_bavail * FULL_PART < about.f_blocks;
+}
+
+static bool was_node_working(const struct copies *copies, const char *name)
+{
+    char path[PATH_MAX + BACKUP_NAME_MAX];
+    snprintf(path, sizeof path, "%s/%s", copies->path, name);
+    enum backup_health health = backup_facts_read(path).health;
+    return health == BACKUP_SIGNING || health == BACKUP_IN_SYNC;
+}
+
+/* Leaves out what is not stagger's, which therefore does not count towards process.backups. */
+static void keep_removable(struct copies *copies)
+{
+    const struct mark_owner owner = backup_owner(copies->backup, copies->path);
+    size_t kept = 0;
+    for (size_t i = 0; i < copies->count; i++) {
+        if (!marked_is_removable(copies->folder, copies->names[i], &owner))
+            continue;
+        const char *name = memmove(copies->names[kept++], copies->names[i], BACKUP_NAME_MAX);
+        if (backup_is_ours(name))
+            copies->latest = name;
+        if (backup_is_ours(name) && was_node_working(copies, name))
+            copies->latest_good = name;
+    }
+    copies->count = kept;
+}
+
+static bool is_spared(const struct copies *copies, const char *name)
+{
+    return name == copies->latest || name == copies->latest_good ||
+           (copies->backup->spared && strcmp(name, copies->backup->spared) == 0);
+}
+
+static bool is_given_up(const struct copies *copies, const char *name)
+{
+    struct mark mark;
+    return backup_is_replaced(name) && marked_read(copies->folder, name, &mark) &&
+           strcmp(mark.label, BACKUP_GIVEN_UP) == 0;
+}
+
+/* Chooses what makes room for a node whose disk is full: the data of a version that has failed, else the oldest backup, the last good one
+ * last. Data that a person has replaced are never chosen, since they can be the only copy of the newest state. */
+static const char *choose_for_room(const struct copies *copies)
+{
+    for (size_t i = 0; i < copies->count; i++)
+        if (is_given_up(copies, copies->names[i]))
+            return copies->names[i];
+    if (copies->backup->keeps_backups)
+        return NULL;
+    for (size_t i = 0; i < copies->count; i++)
+        if (backup_is_ours(copies->names[i]) && !is_spared(copies, copies->names[i]))
+            return copies->names[i];
+    if (copies->backup->asked)
+        return NULL;
+    return copies->latest != copies->latest_good ? copies->latest : copies->latest_good;
+}
+
+static bool is_disk_full_at(const struct backup *backup, const char *path)
+{
+    struct stat data, folder;
+    bool is_nodes_disk = strcmp(path, backup->folder) != 0 ||
+                         (stat(backup->data, &data) == 0 && stat(path, &folder) == 0 &&
+                          data.st_dev == folder.st_dev);
+    return is_nodes_disk && backup_is_full(path);
+}
+
+/* Removes all but the latest `count` in one folder. If there are no more than that and the disk is full, it removes one all the same. */
+static bool tidy_folder(const struct backup *backup, const char *path, uint32_t count,
+                        struct fault *fault)
+{
+    if (access(path, F_OK) != 0)
+        return true;
+    int OPENED folder = disk_folder(path, fault);
+    struct copies copies = {.backup = backup, .path = path, .folder = folder};
+    bool good = folder >= 0 && backup_names_find(backup, path, backup_is_copy, &copies.names,
+                                                 &copies.count, fault);
+    bool has_removed = false;
+    keep_removable(&copies);
+    for (size_t i = 0; i + count < copies.count; i++) {
+        if (is_spared(&copies, copies.names[i]))
+            continue;
+        has_removed = true;
+        good = backup_drop(backup, path, copies.names[i], fault) && good;
+    }
+    const char *chosen =
+        !has_removed && is_disk_full_at(backup, path) ? choose_for_room(&copies) : NULL;
+    good = (!chosen || backup_drop(backup, path, chosen, fault)) && good;
+    free(copies.names);
+    return good;
+}
+
+static bool tidy_store(const struct backup *backup, const char *folder, uint32_t count,
+                       struct fault *fault)
+{
+    char path[PLACE_MAX + sizeof TREE_STORE];
+    snprintf(path, sizeof path, "%s/" TREE_STORE, folder);
+    return tidy_folder(backup, path, count, fault);
+}
+
+static bool tidy_mounts(const struct backup *backup, const char *folder, uint32_t count,
+                        struct fault *fault)
+{
+    char mount[PATH_MAX];
+    bool good = true;
+    FILE *STREAMED mounts = place_open_mounts();
+    while (place_next_mount(mounts, mount))
+        if (place_is_within(mount, folder) && strcmp(mount, folder) != 0)
+            good = tidy_store(backup, mount, count, fault) && good;
+    return good;
+}
+
+/* Tidies what restores have replaced outside of the data folder. */
+static bool tidy_outside(const struct backup *backup, uint32_t count, struct fault *fault)
+{
+    static const char *const in_home[] = {"config", "cosmovisor"};
+    struct place_outside place;
+    char path[COSMOVISOR_PATH_MAX];
+    bool good = tidy_mounts(backup, backup->data, count, fault);
+    for (unsigned i = 0; i < PLACES_OUTSIDE; i++)
+        if (place_outside(backup->tree.home, backup->data, i, &place))
+            good = tidy_store(backup, place.path, count, fault) && good;
+    for (size_t i = 0; i < sizeof in_home / sizeof *in_home; i++) {
+        snprintf(path, sizeof path, "%s/%s", backup->tree.home, in_home[i]);
+        good = tidy_store(backup, path, count, fault) && good;
+    }
+    return good;
+}
+
+bool backup_tidy(const struct backup *backup, uint32_t count, struct fault *fault)
+{
+    char above[COSMOVISOR_PATH_MAX];
+    if (count == 0 || swap_is_pending(backup->tree.home))
+        return true; /* none is made any more, or an unfinished restore can need any of them */
+    backup_find_above(backup, above);
+    bool good = tidy_outside(backup, count, fault);
+    if (strcmp(above, backup->folder) != 0)
+        good = tidy_folder(backup, above, count, fault) && good;
+    return backup_remove_aheads(backup, fault) &&
+           tidy_folder(backup, backup->folder, count, fault) && good;
+}

@@ -1,0 +1,71 @@
+/* The runtime from within: what runtime.c and run.c share. */
+#ifndef STAGGER_NODE_RUNTIME_INTERNAL_H
+#define STAGGER_NODE_RUNTIME_INTERNAL_H
+
+#include "node/runtime/errand.h"
+#include "node/runtime/hold.h"
+#include "node/runtime/runtime.h"
+
+enum phase {
+    PHASE_IDLE,
+    PHASE_EARLY,
+    PHASE_PRE,
+    PHASE_STAYS, /* the node does, for a moment */
+    PHASE_DRIVER,
+    PHASE_GATE, /* the driver waits until the node may start */
+    PHASE_ALSO,
+    PHASE_POST,
+    PHASE_ENDED
+};
+/* One command at a time for the step, one for health. */
+struct run {
+    struct runtime *runtime;
+    struct errand *errand;
+    enum setting setting;
+    runtime_run_done *done;
+    void *driver;
+    bool due, ok;               /* ended already, to be told in the next round */
+    char line[ERRAND_LINE_MAX]; /* the last one that it printed, which says best why it failed */
+    char text[RUNTIME_TEXT_MAX];
+};
+
+struct runtime {
+    struct runtime_config config;
+    char *dir;
+    const struct runtime_driver *driver;
+    void *state;
+    struct wake *wake;
+    struct rollback *rollback; /* NULL: no node is started */
+    struct hold hold;          /* from a step, or work by hand, until it is meant to run again */
+    char target[RUNTIME_TARGET_MAX], previous[RUNTIME_TARGET_MAX], word[RUNTIME_WORD_MAX];
+    char version[RUNTIME_TARGET_MAX]; /* of an upgrade's step */
+
+    enum phase phase;
+    struct runtime_job job;
+    bool begun;         /* a step has started the node, and none has touched it since; */
+    bool again;         /* the present one is to start it once more */
+    int64_t refused_ms; /* since when it waits for another node to leave the data; 0: it does not */
+    bool ended_ok;
+    char ended_text[RUNTIME_TEXT_MAX];
+
+    void (*checked)(void *owner, bool ok, const char *text);
+    bool checked_due, checked_ok;
+    char checked_text[RUNTIME_TEXT_MAX];
+
+    struct run runs[2]; /* of the step, of health */
+    enum runtime_health told;
+    char told_text[RUNTIME_TEXT_MAX];
+    uint64_t falls;
+};
+
+struct hooks {
+    const char *name;
+    enum setting pre, post;
+};
+
+extern const struct hooks runtime_step_hooks[], runtime_export_hooks;
+
+/* Tells the driver how its command has ended. */
+void runtime_tell_run(struct run *run);
+
+#endif

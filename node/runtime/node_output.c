@@ -1,0 +1,183 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* fallocate, memrchr */
+#endif
+
+#include "node/runtime/node_output.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/reason.h"
+#include "node/base/secret.h"
+#include "node/base/spawn.h"
+#include "node/base/stderr.h"
+#include "node/base/wake.h"
+
+#define MIB ((int64_t)1 << 20)
+#define START_MAX (16 * MIB) /* a longer file is moved to node.log.1 when the node starts */
+#define LONGEST (120 * MIB)  /* leaves room for what is written until the next check */
+#define KEPT (64 * MIB)
+#define KEPT_BY_COPY (4 * MIB)
+#define CHECK_MS 1000
+#define BACKLOG_MS 20
+#define PIECE_BYTES 65536
+#define PIECES_AT_ONCE 8
+#define BACKLOG_MAX (16 * MIB) /* older lines are only in the file */
+
+struct node_output {
+    char path[PATH_MAX];
+    struct wake *check;
+    bool forwards;
+    int64_t sent;  /* up to where */
+    int64_t begun; /* where the output of the latest start begins */
+};
+
+/* --- to the journal --- */
+
+static int open_sent(const struct node_output *output, int flags)
+{
+    char path[PATH_MAX + 8];
+    snprintf(path, sizeof path, "%s.sent", output->path);
+    return open(path, flags | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
+}
+
+/* This need not be durable: at worst some lines are in the journal twice. */
+static void set_sent(struct node_output *output, int64_t sent)
+{
+    int OPENED file = output->forwards ? open_sent(output, O_WRONLY | O_CREAT) : -1;
+    output->sent = sent > 0 ? sent : 0;
+    if (file >= 0)
+        (void)dprintf(file, "%20" PRId64 "\n", output->sent);
+}
+
+/* Without a note of how far, the file is from a time when the output went elsewhere. */
+static void recall_sent(struct node_output *output)
+{
+    char text[24] = "";
+    struct stat about;
+    int OPENED file = open_sent(output, O_RDONLY);
+    if (file >= 0 && read(file, text, sizeof text - 1) > 0)
+        output->sent = strtoll(text, NULL, 10);
+    else
+        set_sent(output, stat(output->path, &about) == 0 ? about.st_size : 0);
+}
+
+/* Passes on whole lines, a limited amount at a time. Returns whether more are waiting. */
+static bool forward_lines(struct node_output *output, int file, int64_t size)
+{
+    char piece[PIECE_BYTES];
+    int64_t at = output->sent <= size ? output->sent : 0;
+    int pieces = 0;
+    if (size - at > BACKLOG_MAX)
+        at = size - BACKLOG_MAX;
+    for (; at < size && pieces < PIECES_AT_ONCE; pieces++) {
+        ssize_t got = pread(file, piece, sizeof piece, at);
+        const char *last = got > 0 ? memrchr(piece, '\n', (size_t)got) : NULL;
+        if (!last && got != sizeof piece)
+            break;
+        size_t length = last ? (size_t)(last + 1 - piece) : sizeof piece;
+        (void)!secret_show(STDERR_FILENO, piece, length);
+        at += (int64_t)length;
+    }
+    if (at != output->sent)
+        set_sent(output, at);
+    return pieces == PIECES_AT_ONCE;
+}
+
+/* --- its size --- */
+
+/* Moves the end of the file to node.log.1 and empties it, where the file system cannot cut off a beginning. */
+static bool copy_and_empty(const struct node_output *output, int file, int64_t size)
+{
+    char path[PATH_MAX + 8], piece[PIECE_BYTES];
+    snprintf(path, sizeof path, "%s.1", output->path);
+    int OPENED older = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+    for (int64_t at = size - KEPT_BY_COPY; older >= 0 && at < size + KEPT_BY_COPY;) {
+        ssize_t got = pread(file, piece, sizeof piece, at);
+        if (got <= 0 || !secret_show(older, piece, (size_t)got))
+            break;
+        at += got;
+    }
+    return ftruncate(file, 0) == 0;
+}
+
+static void shorten(struct node_output *output, int file, int64_t size)
+{
+    int64_t dropped = (size - KEPT) / MIB * MIB;
+    if (fallocate(file, FALLOC_FL_COLLAPSE_RANGE, 0, dropped) != 0)
+        dropped = copy_and_empty(output, file, size) ? size : 0;
+    output->begun = output->begun > dropped ? output->begun - dropped : 0;
+    set_sent(output, output->sent - dropped);
+}
+
+static void check_file(void *owner)
+{
+    struct node_output *output = owner;
+    struct stat about;
+    int OPENED file = open(output->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    bool is_there = file >= 0 && fstat(file, &about) == 0 && S_ISREG(about.st_mode);
+    bool has_backlog = is_there && output->forwards && forward_lines(output, file, about.st_size);
+    if (is_there && about.st_size > LONGEST)
+        shorten(output, file, about.st_size);
+    wake_set(output->check, has_backlog ? BACKLOG_MS : CHECK_MS);
+}
+
+/* --- for the driver --- */
+
+int node_output_open(struct node_output *output, struct fault *fault)
+{
+    check_file(output);
+    int file = spawn_output(output->path, START_MAX, fault);
+    output->begun = file < 0 ? 0 : lseek(file, 0, SEEK_END);
+    if (file >= 0 && output->begun < output->sent)
+        set_sent(output, 0);
+    return file;
+}
+
+void node_output_find_reason(struct node_output *output, char *line, size_t room)
+{
+    char *text = calloc(1, PIECE_BYTES + 1);
+    assert(text);
+    check_file(output); /* the node's last lines come before the agent's about its exit */
+    int OPENED file = open(output->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int64_t from = file < 0 ? 0 : lseek(file, 0, SEEK_END) - PIECE_BYTES;
+    if (file >= 0 &&
+        pread(file, text, PIECE_BYTES, from > output->begun ? from : output->begun) < 0)
+        *text = '\0';
+    reason_find(line, room, text);
+    free(text);
+}
+
+struct node_output *node_output_create(zloop_t *loop, const char *dir)
+{
+    struct node_output *output = calloc(1, sizeof *output);
+    assert(output);
+    snprintf(output->path, sizeof output->path, "%s/node.log", dir);
+    output->forwards = stderr_is_journal();
+    output->check = wake_create(loop, check_file, output);
+    if (!output->check) {
+        free(output);
+        return NULL;
+    }
+    if (output->forwards)
+        recall_sent(output);
+    wake_set(output->check, 0);
+    return output;
+}
+
+void node_output_destroy(struct node_output **output)
+{
+    if (!*output)
+        return;
+    check_file(*output);
+    wake_destroy(&(*output)->check);
+    free(*output);
+    *output = NULL;
+}

@@ -1,0 +1,354 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* realpath */
+#endif
+
+#include "node/runtime/restore.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "node/base/marked.h"
+#include "node/runtime/backup_facts.h"
+#include "node/runtime/backup_folder.h"
+#include "node/runtime/backup_outside.h"
+#include "node/runtime/config_copy.h"
+#include "node/runtime/copy.h"
+#include "node/runtime/places.h"
+#include "node/runtime/restore_plan.h"
+#include "node/runtime/tree.h"
+#include "node/runtime/tree_compare.h"
+#include "node/runtime/version_copy.h"
+
+#define LONG_PATH (PATH_MAX + 2 * NAME_MAX)
+
+static struct swap swap_of(const struct backup *backup)
+{
+    return (struct swap){.home = backup->tree.home,
+                         .data = backup->data,
+                         .progress = backup->progress,
+                         .owner = backup->owner};
+}
+
+/* --- the data --- */
+
+/* Finds where a part of the backup belongs: where the node has it now, or else where it was, as the settings that return will say. */
+static bool find_place(const struct plan *plan, unsigned index, struct place_outside *place,
+                       struct fault *fault)
+{
+    const struct backup *backup = plan->backup;
+    if (place_outside(backup->tree.home, backup->data, index, place))
+        return true;
+    if (place->is_setting && !plan->request->settings && !plan->request->takes_backup_settings)
+        return fault_set(fault,
+                         "the backup has %s outside of the data, and the node's settings no "
+                         "longer do; pass --settings to restore those too",
+                         place->name);
+    return (backup_facts_find_place(plan->source, place) &&
+            (mkdir(place->path, S_IRWXU) == 0 || errno == EEXIST)) ||
+           fault_set(fault, "the backup has %s, and its folder is missing; is its disk mounted?",
+                     place->name);
+}
+
+/* A backup can lack a part: cosmovisor's have only the data folder, and the contracts of a newer version are in nobody's way. */
+static bool plan_outside(struct plan *plan, struct fault *fault)
+{
+    static const char *const without[] = {MARK_NAME, NULL};
+    char source[LONG_PATH];
+    struct place_outside place;
+    for (unsigned i = 0; i < PLACES_OUTSIDE; i++) {
+        snprintf(source, sizeof source, "%s/" BACKUP_OUTSIDE "/%s", plan->source, place_name(i));
+        if (access(source, F_OK) != 0 && errno == ENOENT)
+            continue;
+        if (!find_place(plan, i, &place, fault))
+            return false;
+        const struct plan_folder folder = {.live = place.path,
+                                           .source = source,
+                                           .without = without,
+                                           .only = place.only[0] ? place.only : NULL};
+        if (!plan_replace_folder(plan, &folder, NULL, fault))
+            return false;
+    }
+    return true;
+}
+
+static bool plan_data(struct plan *plan, struct fault *fault)
+{
+    const struct backup *backup = plan->backup;
+    char above[COSMOVISOR_PATH_MAX], retired[PATH_MAX + sizeof BACKUP_PART];
+    const struct plan_folder data = {.live = backup->data,
+                                     .source = plan->source,
+                                     .without = backup_left_out,
+                                     .store = backup->apart ? NULL : above,
+                                     .is_data = true};
+    backup_find_above(backup, above);
+    backup_remove_parts(backup, above);
+    memcpy(plan->result->replaced, plan->replaced, sizeof plan->replaced);
+    if (!plan_replace_folder(plan, &data, NULL, fault) || !plan_outside(plan, fault))
+        return false;
+    if (plan->result->is_used_up) {
+        snprintf(retired, sizeof retired, "%s" BACKUP_PART, plan->source);
+        swap_add(&plan->swap, SWAP_RETIRE, plan->source, retired);
+        swap_add(&plan->swap, SWAP_DROP, retired, "");
+    }
+    return true;
+}
+
+/* --- the settings --- */
+
+struct settings_plan {
+    struct plan *plan;
+    char config[PATH_MAX];
+    struct plan_site site; /* opened for the first file that changes */
+};
+
+/* Writes the file that will replace the present one, with the same owner and mode. */
+static bool stage_settings_file(const struct settings_plan *work, const char *name,
+                                const char *text, const char *live, struct fault *fault)
+{
+    struct stat about;
+    bool changed = false;
+    int OPENED staged = disk_folder(work->site.staged, fault);
+    if (staged < 0 || file_put(staged, name, text, strlen(text), true, fault) != FILE_PUT)
+        return false;
+    int OPENED file = openat(staged, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    return stat(live, &about) != 0 || (file >= 0 && copy_rights(file, &about, &changed)) ||
+           disk_fault(name, fault);
+}
+
+/* `present` is NULL for a file that is missing now, and `restored` for one that the previous version did not have. */
+static bool replace_settings_file(struct settings_plan *work, const char *name, const char *present,
+                                  const char *restored, struct fault *fault)
+{
+    char store[PATH_MAX], live[LONG_PATH], other[LONG_PATH];
+    char *said = work->plan->result->settings;
+    if (!*work->site.aside && (!plan_open_store(work->config, store, fault) ||
+                               !plan_open_site(work->plan, store, false, &work->site, fault)))
+        return false;
+    snprintf(said + strlen(said), FAULT_MAX - strlen(said), "%s%.60s:", *said ? "; " : "", name);
+    config_describe_change(present ? present : "", restored ? restored : "", said, FAULT_MAX / 2);
+    snprintf(live, sizeof live, "%s/%s", work->config, name);
+    snprintf(other, sizeof other, "%s/%s", work->site.aside, name);
+    if (present)
+        swap_add(&work->plan->swap, SWAP_OUT, live, other);
+    snprintf(other, sizeof other, "%s/%s", work->site.staged, name);
+    if (restored)
+        swap_add(&work->plan->swap, SWAP_IN, other, live);
+    return !restored || stage_settings_file(work, name, restored, live, fault);
+}
+
+/* Plans the files that `listed` has: the saved ones, or those of the node that were not saved. */
+static bool plan_settings_files(struct settings_plan *work, const char *saved_in,
+                                const char *listed, struct fault *fault)
+{
+    DIR *LISTED list = opendir(listed);
+    bool good = true;
+    for (const char *name; good && (name = disk_next(list)) != NULL;) {
+        if (!config_is_settings_file(name))
+            continue;
+        char *saved = config_read(saved_in, name), *present = config_read(work->config, name);
+        char *restored = saved ? config_merge(name, saved, present ? present : "") : NULL;
+        bool differs = listed == saved_in ? restored && (!present || strcmp(present, restored) != 0)
+                                          : present && !saved;
+        good = !differs || replace_settings_file(work, name, present, restored, fault);
+        free(saved);
+        free(present);
+        free(restored);
+    }
+    return good;
+}
+
+static bool plan_settings(struct plan *plan, struct fault *fault)
+{
+    char of_backup[LONG_PATH];
+    const char *saved_in = plan->request->settings;
+    struct settings_plan work = {.plan = plan};
+    char *said = plan->result->settings;
+    snprintf(work.config, sizeof work.config, "%s/config", plan->backup->tree.home);
+    snprintf(of_backup, sizeof of_backup, "%s/" BACKUP_SETTINGS, plan->source);
+    if (plan->request->takes_backup_settings) {
+        saved_in = of_backup;
+        if (access(saved_in, F_OK) != 0)
+            return fault_set(fault, "%s has no settings; leave out --settings",
+                             plan->request->name);
+    }
+    if (!saved_in || access(saved_in, F_OK) != 0)
+        return true;
+    if (!plan_settings_files(&work, saved_in, saved_in, fault) ||
+        !plan_settings_files(&work, saved_in, work.config, fault))
+        return fault_within(fault, work.config);
+    if (*said)
+        snprintf(said + strlen(said), FAULT_MAX - strlen(said), "; the replaced files are in %s",
+                 work.site.aside + strlen(plan->backup->tree.home) + 1);
+    return true;
+}
+
+/* --- the version --- */
+
+/* Finds the files of the version as it ran: the agent's copy in a rollback, else those in the backup. */
+static bool find_version_files(const struct plan *plan, const char *version, char path[LONG_PATH])
+{
+    if (plan->request->is_rollback && version_copy_find(&plan->backup->tree, version, path))
+        return true;
+    snprintf(path, LONG_PATH, "%s/" BACKUP_VERSION, plan->source);
+    return *plan->source && access(path, F_OK) == 0;
+}
+
+static bool plan_version_folder(struct plan *plan, const char *version, const char *store,
+                                struct fault *fault)
+{
+    static const char *const without[] = {MARK_NAME, "upgrade-info.json", NULL};
+    const struct cosmovisor *tree = &plan->backup->tree;
+    char source[LONG_PATH], named[COSMOVISOR_PATH_MAX], live[PATH_MAX], aside[PATH_MAX];
+    if (!find_version_files(plan, version, source) || !version_folder(tree, version, named))
+        return cosmovisor_binary(tree, version, named, fault);
+    if (tree_equals(&(struct tree_part){named, without, NULL}, source))
+        return true;
+    if ((mkdir(named, S_IRWXU) != 0 && errno != EEXIST) || !realpath(named, live))
+        return disk_fault(named, fault);
+    const struct plan_folder folder = {.live = live,
+                                       .source = source,
+                                       .without = without,
+                                       .store = place_is_same_mount(live, store) ? store : NULL,
+                                       .is_version = true};
+    if (!plan_replace_folder(plan, &folder, aside, fault))
+        return false;
+    snprintf(plan->result->folder, FAULT_MAX,
+             "the files of %.60s are as they were, and the replaced ones are in %.250s", version,
+             aside);
+    return true;
+}
+
+static bool plan_current_link(struct plan *plan, const char *version, const char *store,
+                              struct fault *fault)
+{
+    const struct cosmovisor *tree = &plan->backup->tree;
+    char text[COSMOVISOR_PATH_MAX], folder[LONG_PATH], staged[LONG_PATH + 16], live[PATH_MAX];
+    struct stat about;
+    if (!cosmovisor_link_text(tree, version, text, fault))
+        return false;
+    snprintf(folder, sizeof folder, "%s/%s.link" BACKUP_PART, store, plan->replaced);
+    snprintf(staged, sizeof staged, "%s/current", folder);
+    snprintf(live, sizeof live, "%s/cosmovisor/current", tree->home);
+    int OPENED made = swap_create_folder(&plan->swap, folder, BACKUP_GIVEN_UP, fault);
+    if (made < 0)
+        return false;
+    if (symlinkat(text, made, "current") != 0 || fstat(made, &about) != 0 ||
+        (geteuid() == 0 && lchown(staged, about.st_uid, about.st_gid) != 0) || fsync(made) != 0)
+        return disk_fault(staged, fault);
+    swap_add(&plan->swap, SWAP_LINK, staged, live);
+    return true;
+}
+
+static bool plan_version(struct plan *plan, struct fault *fault)
+{
+    const struct cosmovisor *tree = &plan->backup->tree;
+    const char *version = plan->result->version;
+    char root[PATH_MAX], store[PATH_MAX], current[RUNTIME_TARGET_MAX];
+    if (!*version)
+        return true;
+    bool is_current = cosmovisor_is_led(tree) && cosmovisor_current(tree, current, NULL) &&
+                      strcmp(current, version) == 0;
+    snprintf(root, sizeof root, "%s/cosmovisor", tree->home);
+    if (!plan_open_store(root, store, fault)) /* a tree that cannot be changed might be right */
+        return is_current && cosmovisor_binary(tree, version, root, fault);
+    return plan_version_folder(plan, version, store, fault) &&
+           (is_current || plan_current_link(plan, version, store, fault));
+}
+
+/* --- all of it --- */
+
+static bool open_backup(struct plan *plan, struct fault *fault)
+{
+    const struct backup *backup = plan->backup;
+    const struct restore_request *request = plan->request;
+    struct mark mark;
+    if (!backup_name_check(request->name, fault))
+        return false;
+    if (!*backup->data)
+        return fault_set(
+            fault,
+            "%.200s/data: there is no such folder; make it, and put the latest " PLACE_STATE
+            " there",
+            backup->tree.home);
+    if (!backup_find(backup, request->name, plan->source, fault) ||
+        (!request->settings && !request->takes_backup_settings &&
+         !places_are_reachable(backup->tree.home, fault)))
+        return false;
+    (void)marked_read(AT_FDCWD, plan->source, &mark);
+    if (!request->takes_foreign && backup_is_anothers(backup, AT_FDCWD, plan->source))
+        return fault_set(fault,
+                         "%s is a backup of a different node, whose data are %.150s; --force "
+                         "restores it all the same",
+                         request->name, *mark.data ? mark.data : "another user's");
+    snprintf(plan->result->version, sizeof plan->result->version, "%s",
+             backup->plain ? "" : mark.label);
+    return true;
+}
+
+static bool build_plan(struct plan *plan, struct fault *fault)
+{
+    const struct restore_request *request = plan->request;
+    if (request->name && !open_backup(plan, fault))
+        return false;
+    if (request->version)
+        snprintf(plan->result->version, sizeof plan->result->version, "%s", request->version);
+    backup_name_replaced(plan->backup, request->name ? request->name : "", plan->replaced);
+    plan_find_kept(plan);
+    return plan_version(plan, fault) && plan_settings(plan, fault) &&
+           (!request->name || plan_data(plan, fault)) && plan_check_room(plan, fault) &&
+           backup_is_still_down(plan->backup, fault);
+}
+
+/* A person who restores a backup has decided what to do about a restore that cannot be finished. */
+static bool clear_earlier_change(const struct backup *backup, const struct restore_request *request,
+                                 struct fault *fault)
+{
+    struct swap swap = swap_of(backup);
+    char source[PATH_MAX];
+    if (!swap_has_record(backup->tree.home) || swap_settle(&swap, false, fault))
+        return true;
+    return !request->is_rollback && request->name && backup_name_check(request->name, NULL) &&
+           backup_find(backup, request->name, source, NULL) && swap_supersede(&swap, fault);
+}
+
+bool restore_run(const struct backup *backup, const struct restore_request *request,
+                 struct restore_result *result, struct fault *fault)
+{
+    *result = (struct restore_result){.is_used_up = false};
+    int OPENED lock = backup_lock(backup, fault);
+    if (lock < 0 || !clear_earlier_change(backup, request, fault))
+        return false;
+    struct plan *plan = calloc(1, sizeof *plan);
+    assert(plan);
+    plan->backup = backup;
+    plan->request = request;
+    plan->result = result;
+    plan->swap = swap_of(backup);
+    bool good = build_plan(plan, fault) && swap_commit(&plan->swap, fault);
+    swap_cancel(&plan->swap);
+    free(plan);
+    return good;
+}
+
+bool restore_settle(const struct backup *backup, bool is_urgent, struct fault *fault)
+{
+    struct swap swap = swap_of(backup);
+    if (!swap_has_record(backup->tree.home))
+        return true;
+    int OPENED lock = backup_lock(backup, fault);
+    return lock >= 0 && swap_settle(&swap, is_urgent, fault);
+}
+
+bool restore_abandon(const struct backup *backup, struct fault *fault)
+{
+    struct swap swap = swap_of(backup);
+    return swap_abandon(&swap, fault);
+}

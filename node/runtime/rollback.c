@@ -1,0 +1,482 @@
+#include "node/runtime/rollback.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/base/file.h"
+#include "node/base/marked.h"
+#include "node/base/wake.h"
+#include "node/runtime/ahead.h"
+#include "node/runtime/backup_run.h"
+#include "node/runtime/places.h"
+#include "node/runtime/restore.h"
+#include "node/runtime/swap.h"
+#include "node/runtime/version_copy.h"
+#include "proto/base/shown.h"
+
+#define NOTE "turn-backup"
+#define SAVED_SETTINGS "previous-settings"
+#define UPKEEP_MS 60000
+#define PATCH_PROVEN_MS                                                                            \
+    60000 /* for a patch that came without a turn, before it replaces the copy */
+#define NO_BACKUP                                                                                  \
+    "nothing is installed without a backup of the data: %s (process.backups = 0: none is made)"
+
+struct rollback {
+    struct runtime *runtime;
+    const struct runtime_driver *driver;
+    const struct runtime_config *config;
+    void *state;
+    char saved_settings[PLACE_MAX];
+    char name[BACKUP_NAME_MAX]; /* of the backup; "": there is none */
+    char last[BACKUP_NAME_MAX]; /* a name that the next one must not have */
+    /* the step in progress */
+    const struct runtime_job *job; /* the runtime's */
+    struct runtime_job stop;       /* for the driver, before files are copied or put back */
+    bool is_stopping;
+    bool returns;               /* to the previous version */
+    bool is_copying;            /* `run` makes the backup */
+    bool has_noted;             /* the name is from this step */
+    char said[BACKUP_TEXT_MAX]; /* what became of the data */
+    struct backup_run *run;
+    /* between steps */
+    bool is_idle, was_on_trial, is_disk_full;
+    struct wake *upkeep;
+    struct backup_run *tidy, *look, *version_copy;
+    struct ahead ahead;
+    char checked_target[RUNTIME_TARGET_MAX];
+};
+
+/* --- the backup's name --- */
+
+/* A driver with a tree keeps no word of its own, so the journal has the name; the others' is in a file. */
+static void read_name(struct rollback *rollback)
+{
+    bool missing;
+    size_t size = 0;
+    if (rollback->driver->keeps_tree)
+        size = (size_t)snprintf(rollback->name, sizeof rollback->name, "%.63s",
+                                runtime_kept(rollback->runtime));
+    else if (!file_load(rollback->config->dir, NOTE, rollback->name, sizeof rollback->name - 1,
+                        &size, &missing, NULL))
+        size = 0;
+    rollback->name[size] = '\0';
+    snprintf(rollback->last, sizeof rollback->last, "%s", rollback->name);
+}
+
+static bool save_name(struct rollback *rollback, const char *name)
+{
+    snprintf(rollback->name, sizeof rollback->name, "%s", name);
+    return rollback->driver->keeps_tree
+               ? runtime_keep(rollback->runtime, name)
+               : file_save(rollback->config->dir, NOTE, name, strlen(name), NULL);
+}
+
+bool rollback_has_backup(const struct rollback *rollback)
+{
+    return *rollback->name != '\0';
+}
+
+static bool has_saved_settings(const struct rollback *rollback)
+{
+    return access(rollback->saved_settings, F_OK) == 0;
+}
+
+/* The settings lose their name first, so that half of them never look like all. */
+static bool forget_copies(struct rollback *rollback)
+{
+    char part[PLACE_MAX + 8];
+    snprintf(part, sizeof part, "%s.part", rollback->saved_settings);
+    if (has_saved_settings(rollback) &&
+        marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL) &&
+        rename(rollback->saved_settings, part) == 0)
+        (void)!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL);
+    return !*rollback->name || save_name(rollback, "");
+}
+
+void rollback_forget(struct rollback *rollback)
+{
+    (void)forget_copies(rollback);
+}
+
+/* --- what there is to keep --- */
+
+static const char *home_of(const struct rollback *rollback)
+{
+    return place_home(rollback->config->settings);
+}
+
+static bool find_tree(const struct rollback *rollback, struct cosmovisor *tree)
+{
+    return rollback->driver->keeps_tree && cosmovisor_find(tree, rollback->config->settings, NULL);
+}
+
+static bool are_backups_wanted(const struct rollback *rollback)
+{
+    const char *home = home_of(rollback);
+    char path[PLACE_MAX];
+    uint32_t count = 0;
+    snprintf(path, sizeof path, "%s/data", home ? home : "");
+    bool there = home && (access(path, F_OK) == 0 || errno == EACCES);
+    return there && backup_count(rollback->config->settings, &count, NULL) && count > 0;
+}
+
+/* An upgrade's binary that is replaced after its height is no patch: nothing returns from there. */
+bool rollback_is_patched(const struct rollback *rollback)
+{
+    struct cosmovisor tree;
+    return !rollback->config->facts->at_height && find_tree(rollback, &tree) &&
+           version_is_patched(&tree, runtime_installed(rollback->runtime));
+}
+
+/* Returns whether installing this target gives the node a different version, whose binary is there. */
+static bool changes_version(const struct rollback *rollback, const char *target)
+{
+    struct cosmovisor tree;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!find_tree(rollback, &tree))
+        return *target && strcmp(target, runtime_installed(rollback->runtime)) != 0;
+    if (!*target || cosmovisor_is_current(&tree, target))
+        return rollback_is_patched(rollback);
+    return cosmovisor_binary(&tree, target, path, NULL);
+}
+
+static bool needs_backup(const struct rollback *rollback, const char *target)
+{
+    return are_backups_wanted(rollback) && changes_version(rollback, target);
+}
+
+/* --- runs --- */
+
+static void on_progress(void *owner, int percent, const char *text)
+{
+    runtime_progress(((struct rollback *)owner)->runtime, percent, "%s", text);
+}
+
+static struct backup_run_config describe_run(struct rollback *rollback, runtime_run_done *done)
+{
+    return (struct backup_run_config){.loop = rollback->config->loop,
+                                      .settings = rollback->config->settings,
+                                      .owner = rollback,
+                                      .done = done};
+}
+
+/* --- between steps --- */
+
+static void on_tidied(void *owner, bool ok, const char *text)
+{
+    if (!ok)
+        runtime_note(((struct rollback *)owner)->runtime, "an old backup cannot be removed: %s",
+                     text);
+}
+
+/* Old backups go while the node runs, as large files take a while. */
+static void tidy_backups(struct rollback *rollback)
+{
+    const struct backup_run_config config = describe_run(rollback, on_tidied);
+    if (!rollback->tidy && are_backups_wanted(rollback))
+        (void)!backup_run(&rollback->tidy, &config, BACKUP_TIDY, rollback->name, NULL);
+}
+
+/* A node whose disk is full stops, so it gets the room of a backup. */
+static void make_room(struct rollback *rollback)
+{
+    char data[PLACE_MAX];
+    bool was_full = rollback->is_disk_full;
+    if (!are_backups_wanted(rollback))
+        return;
+    snprintf(data, sizeof data, "%s/data", home_of(rollback));
+    rollback->is_disk_full = backup_is_full(data);
+    if (rollback->is_disk_full && !was_full)
+        runtime_note(rollback->runtime, "the disk is full: the oldest backup of the data, if there "
+                                        "is one, is removed");
+    if (rollback->is_disk_full)
+        tidy_backups(rollback);
+}
+
+/* If the copy cannot be made, a rollback finds the previous version by its name. */
+static void refresh_version_copy(struct rollback *rollback)
+{
+    const struct backup_run_config config = describe_run(rollback, NULL);
+    const char *version = runtime_installed(rollback->runtime);
+    struct cosmovisor tree;
+    char path[COSMOVISOR_PATH_MAX];
+    if (rollback->version_copy || !find_tree(rollback, &tree))
+        return;
+    bool is_outdated = runtime_sees_node(rollback->runtime) && version_is_patched(&tree, version) &&
+                       version_has_run(&tree, PATCH_PROVEN_MS);
+    if (is_outdated || !version_copy_find(&tree, version, path))
+        (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION, NULL, NULL);
+}
+
+/* A version on trial might still need the backup and the copy. */
+static void on_upkeep(void *owner)
+{
+    struct rollback *rollback = owner;
+    wake_set(rollback->upkeep, UPKEEP_MS);
+    if (!rollback->is_idle || rollback->config->facts->trial)
+        return;
+    refresh_version_copy(rollback);
+    make_room(rollback);
+}
+
+void rollback_idle(struct rollback *rollback, bool idle)
+{
+    bool is_on_trial = rollback->config->facts->trial;
+    bool has_passed = rollback->was_on_trial && !is_on_trial;
+    if (idle && (!rollback->is_idle || has_passed) && rollback->upkeep)
+        wake_set(rollback->upkeep, 0);
+    rollback->is_idle = idle;
+    rollback->was_on_trial = is_on_trial;
+}
+
+static void on_looked(void *owner, bool ok, const char *text)
+{
+    struct rollback *rollback = owner;
+    if (ok)
+        rollback->driver->check(rollback->state, rollback->checked_target);
+    else
+        runtime_checked(rollback->runtime, false, NO_BACKUP, text);
+}
+
+/* A plain restart is never refused for want of a backup, even if the version's folder has changed. */
+void rollback_check(struct rollback *rollback, void *driver, const char *target)
+{
+    const struct backup_run_config config = describe_run(rollback, on_looked);
+    struct fault fault;
+    rollback->state = driver;
+    snprintf(rollback->checked_target, sizeof rollback->checked_target, "%s", target);
+    backup_run_stop(&rollback->look);
+    if (!needs_backup(rollback, target) || runtime_is_installed(rollback->runtime, target))
+        rollback->driver->check(driver, target);
+    else if (!backup_run(&rollback->look, &config, BACKUP_LOOK, NULL, &fault))
+        on_looked(rollback, false, fault.text);
+}
+
+void rollback_ahead(struct rollback *rollback, const char *target)
+{
+    if (needs_backup(rollback, target))
+        ahead_begin(&rollback->ahead, rollback->runtime, rollback->config->loop,
+                    rollback->config->settings, target, rollback->last);
+}
+
+/* --- before a version is installed --- */
+
+static void add_to_said(struct rollback *rollback, const char *prefix, const char *text)
+{
+    size_t used = strlen(rollback->said);
+    if (*text)
+        snprintf(rollback->said + used, sizeof rollback->said - used, "; %s%s", prefix, text);
+}
+
+static bool has_copies_to_make(const struct rollback *rollback)
+{
+    const struct runtime_job *job = rollback->job;
+    bool keeps_settings = home_of(rollback) && !rollback->config->facts->at_height;
+    return job->step == STEP_REINIT && !job->upgrade && !rollback->returns &&
+           changes_version(rollback, job->target) &&
+           (keeps_settings || are_backups_wanted(rollback));
+}
+
+static void on_copied(void *owner, bool ok, const char *text)
+{
+    struct rollback *rollback = owner;
+    bool is_needed =
+        *rollback->name && !runtime_is_installed(rollback->runtime, rollback->job->target);
+    if (!ok && rollback->has_noted)
+        (void)save_name(rollback, "");
+    if (!ok && is_needed) {
+        runtime_ended(rollback->runtime, false, NO_BACKUP, text);
+        return;
+    }
+    if (ok)
+        add_to_said(rollback, "the data before it are in ", rollback->name);
+    else
+        add_to_said(rollback, "there is no backup of the previous version: ", text);
+    runtime_drive(rollback->runtime);
+}
+
+/* The name is noted first, so that an agent which continues after a crash finds the same backup, whole or not. */
+static void make_copies(struct rollback *rollback)
+{
+    const struct runtime_facts *facts = rollback->config->facts;
+    struct backup_run_config config = describe_run(rollback, on_copied);
+    struct fault fault;
+    char name[BACKUP_NAME_MAX];
+    if (!has_copies_to_make(rollback)) {
+        runtime_drive(rollback->runtime);
+        return;
+    }
+    config.progress = on_progress;
+    config.saved_settings = facts->at_height ? NULL : rollback->saved_settings;
+    config.node = (struct backup_node){facts->shown, facts->health};
+    config.precedes_patch = true;
+    rollback->is_copying = true;
+    rollback->has_noted = !*rollback->name && are_backups_wanted(rollback);
+    if (rollback->has_noted) {
+        ahead_take(&rollback->ahead, rollback->last, name);
+        memcpy(rollback->last, name, sizeof name);
+    }
+    if (rollback->has_noted && !save_name(rollback, name))
+        on_copied(rollback, false, "its name cannot be noted");
+    else if (!backup_run(&rollback->run, &config, BACKUP_MAKE, rollback->name, &fault))
+        on_copied(rollback, false, fault.text);
+}
+
+/* A restore is never interrupted: whatever is wanted next needs whole data. */
+void rollback_hurry(struct rollback *rollback)
+{
+    if (!rollback->run || !rollback->is_copying)
+        return;
+    backup_run_stop(&rollback->run);
+    if (rollback->has_noted)
+        (void)save_name(rollback, "");
+    runtime_ended(rollback->runtime, false, "the backup was cancelled, and nothing is installed");
+}
+
+/* --- before the previous version returns --- */
+
+/* A further version does not get what one that has failed has left of the data. */
+static bool has_copies_to_restore(const struct rollback *rollback)
+{
+    const struct runtime_job *job = rollback->job;
+    bool replaces_failed = job->step == STEP_REINIT && rollback->config->facts->is_given_up;
+    if (job->upgrade || !(rollback->returns || replaces_failed))
+        return false;
+    return *rollback->name || has_saved_settings(rollback) ||
+           (*job->previous && rollback_is_patched(rollback));
+}
+
+/* An operator who installs a further version has decided against the previous one, so that goes on even if the restore has failed. */
+static void on_restored(void *owner, bool ok, const char *text)
+{
+    struct rollback *rollback = owner;
+    if (!ok && (rollback->returns || swap_is_pending(home_of(rollback)))) {
+        runtime_ended(rollback->runtime, false, "the previous version cannot return: %s", text);
+        return;
+    }
+    add_to_said(rollback, ok ? "" : "the data stay as the other version has left them: ", text);
+    if (ok && !forget_copies(rollback))
+        runtime_progress(rollback->runtime, -1,
+                         "the backup's name stays noted: if this step is requested again, the data "
+                         "are restored again");
+    make_copies(rollback);
+}
+
+static void restore_copies(struct rollback *rollback)
+{
+    const struct runtime_job *job = rollback->job;
+    struct backup_run_config config = describe_run(rollback, on_restored);
+    struct fault fault;
+    if (!has_copies_to_restore(rollback)) {
+        make_copies(rollback);
+        return;
+    }
+    config.progress = on_progress;
+    rollback->is_copying = false;
+    config.saved_settings = has_saved_settings(rollback) ? rollback->saved_settings : NULL;
+    config.version =
+        rollback->returns && rollback->driver->keeps_tree && *job->previous ? job->previous : NULL;
+    config.is_only_if_changed = *job->previous && !runtime_leads_back(rollback->runtime);
+    if (!backup_run(&rollback->run, &config, BACKUP_RESTORE, rollback->name, &fault))
+        on_restored(rollback, false, fault.text);
+}
+
+/* --- steps --- */
+
+/* A restore stops the node first wherever the home is known, so that the signing state is checked between the stop and the start. */
+static bool has_to_stop_first(const struct rollback *rollback)
+{
+    enum runtime_health health = runtime_health(rollback->runtime);
+    bool runs = health == RUNTIME_UP || health == RUNTIME_STARTING;
+    if (rollback->job->step == STEP_RESTORE)
+        return home_of(rollback) != NULL;
+    return runs && !rollback->driver->runs_commands &&
+           (has_copies_to_restore(rollback) || has_copies_to_make(rollback));
+}
+
+void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job)
+{
+    rollback->state = driver;
+    rollback->job = job;
+    rollback->returns = runtime_goes_back(rollback->runtime, job);
+    rollback->said[0] = '\0';
+    rollback->is_idle = false;
+    if (job->step == STEP_STOP && !rollback->config->facts->trial)
+        rollback_forget(rollback);
+    if (!has_to_stop_first(rollback)) {
+        restore_copies(rollback);
+        return;
+    }
+    rollback->stop = *job;
+    rollback->stop.step = STEP_STOP;
+    rollback->is_stopping = true;
+    rollback->driver->step(driver, &rollback->stop);
+}
+
+bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
+{
+    enum coord_step_kind step = rollback->job->step;
+    if (rollback->is_stopping) {
+        rollback->is_stopping = false;
+        if (!ok && !runtime_starts_anyway(rollback->runtime, text))
+            return false; /* the step has failed, and is tried again */
+        restore_copies(rollback);
+        return true;
+    }
+    if (ok)
+        snprintf(text + strlen(text), room - strlen(text), "%s", rollback->said);
+    if (ok && (step == STEP_RESTORE || (step == STEP_START && *rollback->name)))
+        tidy_backups(rollback);
+    return false;
+}
+
+/* --- creation and destruction --- */
+
+/* If this fails, the start of the node is refused with the reason. */
+static void settle_restore(const struct rollback *rollback)
+{
+    struct backup backup;
+    if (home_of(rollback) && swap_has_record(home_of(rollback)) &&
+        backup_open_home(&backup, rollback->config->settings, NULL))
+        (void)!restore_settle(&backup, false, NULL);
+}
+
+struct rollback *rollback_create(struct runtime *runtime, const struct runtime_driver *driver,
+                                 const struct runtime_config *config)
+{
+    if (!driver->starts)
+        return NULL;
+    struct rollback *rollback = calloc(1, sizeof *rollback);
+    assert(rollback);
+    rollback->runtime = runtime;
+    rollback->driver = driver;
+    rollback->config = config;
+    rollback->upkeep = wake_create(config->loop, on_upkeep, rollback);
+    snprintf(rollback->saved_settings, sizeof rollback->saved_settings, "%s/" SAVED_SETTINGS,
+             config->dir);
+    read_name(rollback);
+    settle_restore(rollback);
+    return rollback;
+}
+
+void rollback_destroy(struct rollback **pointer)
+{
+    struct rollback *rollback = *pointer;
+    if (!rollback)
+        return;
+    backup_run_stop(&rollback->run);
+    backup_run_stop(&rollback->tidy);
+    backup_run_stop(&rollback->look);
+    backup_run_stop(&rollback->version_copy);
+    ahead_stop(&rollback->ahead);
+    backup_run_await_stopped();
+    wake_destroy(&rollback->upkeep);
+    free(rollback);
+    *pointer = NULL;
+}

@@ -1,0 +1,53 @@
+/* Keeps what the previous version needs in order to return, and puts it back: its data, its settings and its folder.
+ *
+ *     while it runs, and none is on trial   its folder is copied (version_copy.h)
+ *     some blocks before a change           what can be copied of the data while the node runs (ahead.h)
+ *     REINIT of a different version         settings and data are copied --> driver
+ *     START that has gone well              older backups are removed
+ *     RESTORE                               driver stops the node --> all three return as one change (restore.h) --> driver
+ *
+ * This needs the node's home. If the data cannot be copied, nothing is installed; if they cannot be put back, nothing is started. The
+ * backup's name is noted for the agent that continues after a crash: in the journal, or in DIR/turn-backup where the driver has a word
+ * there. The settings are in DIR/previous-settings.
+ */
+#ifndef STAGGER_NODE_RUNTIME_ROLLBACK_H
+#define STAGGER_NODE_RUNTIME_ROLLBACK_H
+
+#include "node/runtime/runtime.h"
+
+struct rollback;
+
+/* Finishes a restore that was interrupted. Returns NULL if the agent starts no node. What `config` points to is borrowed. */
+struct rollback *rollback_create(struct runtime *runtime, const struct runtime_driver *driver,
+                                 const struct runtime_config *config);
+void rollback_destroy(struct rollback **rollback);
+
+/* Has the driver check a target, unless no backup could be made before it is installed. */
+void rollback_check(struct rollback *rollback, void *driver, const char *target);
+
+/* Does what comes before the driver's part of a step, and then calls runtime_drive(). */
+void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job);
+
+/* Takes the end of a driver's step. Returns true if that was the stop before a backup or restore, so the step itself goes on. Otherwise it
+ * appends to `text` what became of the data. */
+bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room);
+
+/* Ends a step that is making a backup. */
+void rollback_hurry(struct rollback *rollback);
+
+/* Begins the backup for a target while the node still runs. Further calls for the same target do nothing. */
+void rollback_ahead(struct rollback *rollback, const char *target);
+
+/* Forgets the previous version's data and settings: they are never put back. */
+void rollback_forget(struct rollback *rollback);
+
+/* Notes whether the node is meant to run outside of a turn. Then its version is copied, and backups make room on a full disk. */
+void rollback_idle(struct rollback *rollback, bool idle);
+
+/* Returns whether there is a backup to return to. */
+bool rollback_has_backup(const struct rollback *rollback);
+
+/* Returns whether the installed version's folder has changed since it last ran outside of a trial. */
+bool rollback_is_patched(const struct rollback *rollback);
+
+#endif

@@ -1,0 +1,109 @@
+/* Runs the hooks and commands that the settings hold (runtime_run()). */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/wake.h"
+#include "node/runtime/internal.h"
+#include "node/runtime/variables.h"
+#include "proto/base/shown.h"
+
+const struct hooks runtime_step_hooks[] = {
+    [STEP_NONE] = {"health", SETTING_COUNT, SETTING_COUNT},
+    [STEP_STOP] = {"stop", SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_STOP},
+    [STEP_REINIT] = {"reinit", SETTING_HOOKS_PRE_REINIT, SETTING_HOOKS_POST_REINIT},
+    [STEP_START] = {"start", SETTING_HOOKS_PRE_START, SETTING_HOOKS_POST_START},
+    [STEP_RESTORE] = {"restore", SETTING_COUNT, SETTING_COUNT},
+};
+const struct hooks runtime_export_hooks = {"export", SETTING_HOOKS_PRE_EXPORT,
+                                           SETTING_HOOKS_POST_EXPORT};
+
+static void on_run_line(void *owner, const char *text)
+{
+    struct run *run = owner;
+    const struct setting_row *row = setting_row(run->setting);
+    if (*text)
+        text_fit(run->line, sizeof run->line, "%s", text);
+    runtime_progress(run->runtime, -1, "%s.%s: %s", row->section, row->key, text);
+}
+
+static void run_end(struct run *run, bool ok, const char *text)
+{
+    const struct setting_row *row = setting_row(run->setting);
+    run->errand = NULL;
+    run->ok = ok;
+    bool why = !ok && run->line[0];
+    snprintf(run->text, sizeof run->text, "%s.%s: %s%s%s", row->section, row->key, text,
+             why ? ": " : "", why ? run->line : "");
+}
+
+/* done() may begin the next one in the same place. */
+void runtime_tell_run(struct run *run)
+{
+    char text[RUNTIME_TEXT_MAX];
+    runtime_run_done *done = run->done;
+    memcpy(text, run->text, sizeof text);
+    run->due = false;
+    run->done = NULL;
+    done(run->driver, run->ok, text);
+}
+
+static void on_run_done(void *owner, bool ok, const char *text)
+{
+    run_end(owner, ok, text);
+    runtime_tell_run(owner);
+}
+
+static void run_variables(const struct runtime *runtime, const struct run *run,
+                          const struct runtime_job *job, struct variables *variables)
+{
+    bool exports =
+        run->setting == runtime_export_hooks.pre || run->setting == runtime_export_hooks.post;
+    const struct hooks *step =
+        exports ? &runtime_export_hooks : &runtime_step_hooks[job ? job->step : STEP_NONE];
+    const char *hook = run->setting == step->pre ? "pre" : run->setting == step->post ? "post" : "";
+    bool back = job && job->back && job->step == STEP_REINIT && !*hook;
+    variables_turn(variables, runtime->config.facts,
+                   back ? runtime_step_hooks[STEP_RESTORE].name : step->name, hook,
+                   job ? job->target : runtime->target, runtime->previous);
+}
+
+static struct errand *run_begin(struct run *run, char **words, const struct runtime_job *job,
+                                struct fault *fault)
+{
+    const struct runtime *runtime = run->runtime;
+    struct variables variables = {.count = 0};
+    run_variables(runtime, run, job, &variables);
+    const struct errand_config config = {
+        .loop = runtime->config.loop,
+        .argv = words,
+        .environment = variables.list,
+        .timeout_ms = settings_ms(runtime->config.settings, SETTING_HOOKS_TIMEOUT),
+        .dir = runtime->dir,
+        .output = "commands.log",
+        .mark = job ? "command.pid" : NULL,
+        .owner = run,
+        .line = job ? on_run_line : NULL,
+        .done = on_run_done,
+    };
+    return errand_run(&config, fault);
+}
+
+void runtime_run(struct runtime *runtime, enum setting setting, const struct runtime_job *job,
+                 runtime_run_done *done, void *driver)
+{
+    struct run *run = &runtime->runs[job ? 0 : 1];
+    struct fault fault = {""};
+    const char *text = settings_text(runtime->config.settings, setting);
+    assert(!run->done);
+    *run = (struct run){.runtime = runtime, .setting = setting, .done = done, .driver = driver};
+    char **words = text ? settings_words(text, &fault) : NULL;
+    run->errand = words ? run_begin(run, words, job, &fault) : NULL;
+    free(words);
+    if (run->errand)
+        return;
+    run_end(run, !text, text ? fault.text : "nothing to do");
+    run->due = true;
+    wake_set(runtime->wake, 0);
+}

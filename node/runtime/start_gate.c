@@ -1,0 +1,68 @@
+#include "node/runtime/start_gate.h"
+
+#include <stdlib.h>
+
+#include "node/runtime/backup.h"
+#include "node/runtime/halted.h"
+#include "node/runtime/places.h"
+#include "node/runtime/restore.h"
+#include "node/runtime/swap.h"
+
+static const char *const sentences[] = {
+    [START_NOT_IN_MAINTENANCE] = "it is stopped for maintenance",
+    [START_NOT_WHILE_HELD] = "another stagger is working on it",
+    [START_NOT_ON_DATA_IN_USE] =
+        "a node that this agent has not started is using its databases: stop that one, and whatever "
+        "starts it",
+    [START_NOT_ON_A_MIXTURE] = "the previous version has not returned yet",
+    [START_NOT_BELOW_HALT] =
+        "its signing state is lower than when the chain halted, so it could sign a height twice",
+    [START_NOT_BELOW_COPY] =
+        "its signing state is lower than it was, as after a snapshot, so it could sign a height twice",
+    [START_NOT_YET] = "it would exit, because of its double_sign_check_height",
+};
+
+/* Adds what the home shows. A driver that cannot tell whether its node runs finds out by the databases: their locks are its own node's then,
+ * and starting that again does nothing. Returns false in that case. */
+static bool add_facts_of_home(struct runtime *runtime, const struct runtime_config *config,
+                              struct start_facts *facts, struct fault *why)
+{
+    const char *home = place_home(config->settings);
+    bool is_down = runtime_traits(runtime)->is_parent || runtime_health(runtime) == RUNTIME_DOWN;
+    struct backup backup;
+    if (!home || !backup_open_home(&backup, config->settings, NULL)) {
+        facts->is_change_unfinished |= home && swap_is_pending(home);
+        return true;
+    }
+    if (backup_is_in_use(&backup)) {
+        facts->is_data_in_use = is_down;
+        return is_down;
+    }
+    if (facts->is_held_by_other)
+        return true;
+    if (!restore_settle(&backup, true, why) && swap_is_pending(home))
+        facts->is_change_unfinished = true;
+    else if (runtime_traits(runtime)->is_parent)
+        facts->is_at_halt_height = halted_at_start(config->settings, config->facts->shown, why);
+    return true;
+}
+
+enum start_answer start_gate_ask(struct runtime *runtime, const struct runtime_config *config,
+                                 struct start_facts known, struct fault *why)
+{
+    struct fault detail = {""};
+    if (!runtime_traits(runtime)->starts)
+        return START_NOW; /* its operator does */
+    if (add_facts_of_home(runtime, config, &known, &detail) && config->add_start_facts)
+        config->add_start_facts(config->owner, &known);
+    enum start_answer answer = start_decide(&known);
+    bool has_detail =
+        answer == START_NOT_AT_HALT_HEIGHT ||
+        (answer == START_NOT_ON_A_MIXTURE && *detail.text && !known.is_at_halt_height);
+    if (has_detail)
+        *why = detail;
+    else if (!start_is_allowed(answer))
+        (void)fault_set(why, "%s", sentences[answer]);
+    return config->take_start_answer ? config->take_start_answer(config->owner, answer, why)
+                                     : answer;
+}

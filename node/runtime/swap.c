@@ -1,0 +1,358 @@
+/* The record of a change is a list of texts that each end with a zero byte, since a path can hold any other one:
+ *
+ *     stagger-restore-1  SIGNED_HEIGHT  KIND FROM TO  KIND FROM TO ...
+ */
+#include "node/runtime/swap.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "node/base/marked.h"
+#include "node/runtime/places.h"
+#include "node/runtime/swap_step.h"
+
+#define RECORD ".stagger-restore"
+#define RECORD_DONE RECORD ".done"
+#define RECORD_MIXED                                                                               \
+    RECORD ".mixed" /* it cannot be finished, and a further restore is to replace it */
+#define RECORD_FORMAT "stagger-restore-1"
+#define RECORD_MAX ((off_t)16 << 20)
+#define RESERVE ".stagger-reserve"
+#define RESERVE_BYTES ((off_t)256 << 10)
+
+static const char *const kind_names[SWAP_KIND_COUNT] = {
+    "open", "out", "in", "exchange", "discard", "copy", "link", "retire", "drop"};
+
+/* --- the list of steps --- */
+
+/* Entries move out and in by turns, so these two kinds keep the order in which they were added. */
+static int rank_of(enum swap_kind kind)
+{
+    return kind == SWAP_IN ? SWAP_OUT : (int)kind;
+}
+
+void swap_add(struct swap *swap, enum swap_kind kind, const char *from, const char *to)
+{
+    const struct swap_step step = {kind, strdup(from), strdup(to)};
+    swap->steps = realloc(swap->steps, (swap->count + 1) * sizeof step);
+    assert(step.from && step.to && swap->steps);
+    size_t at = swap->count++;
+    for (; at > 0 && rank_of(swap->steps[at - 1].kind) > rank_of(kind); at--)
+        swap->steps[at] = swap->steps[at - 1];
+    swap->steps[at] = step;
+}
+
+static void free_steps(struct swap *swap)
+{
+    for (size_t i = 0; i < swap->count; i++) {
+        free(swap->steps[i].from);
+        free(swap->steps[i].to);
+    }
+    free(swap->steps);
+    swap->steps = NULL;
+    swap->count = 0;
+}
+
+/* --- the record --- */
+
+void swap_reserve_room(const char *home)
+{
+    int OPENED folder = disk_folder(home, NULL);
+    int OPENED file = openat(folder, RESERVE, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (file >= 0 && (!file_give(file, folder) || posix_fallocate(file, 0, RESERVE_BYTES) != 0))
+        (void)unlinkat(folder, RESERVE, 0);
+}
+
+/* Records the steps from the kind `least` on. */
+static bool write_record(const struct swap *swap, enum swap_kind least, struct fault *fault)
+{
+    char *text = NULL;
+    size_t size = 0;
+    int OPENED home = disk_folder(swap->home, fault);
+    if (home < 0)
+        return false;
+    FILE *out = open_memstream(&text, &size);
+    assert(out);
+    fprintf(out, RECORD_FORMAT "%c%" PRIu64 "%c", 0, swap->signed_height, 0);
+    for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++)
+        if (step->kind >= least)
+            fprintf(out, "%s%c%s%c%s%c", kind_names[step->kind], 0, step->from, 0, step->to, 0);
+    int closed = fclose(out);
+    assert(closed == 0);
+    (void)unlinkat(home, RESERVE, 0); /* the record and the folders of the change get its room */
+    bool good = file_put(home, RECORD, text, size, true, fault) == FILE_PUT;
+    free(text);
+    return good || (fault_within(fault, RECORD) || fault_within(fault, swap->home));
+}
+
+/* Returns the text at *at and moves on to the next one. Returns NULL at the end. */
+static const char *next_text(const char **at, const char *end)
+{
+    const char *text = *at;
+    if (text >= end)
+        return NULL;
+    *at += strlen(text) + 1;
+    return text;
+}
+
+static bool parse_record(struct swap *swap, const char *at, const char *end)
+{
+    const char *format = next_text(&at, end), *height = next_text(&at, end);
+    if (!height || strcmp(format, RECORD_FORMAT) != 0)
+        return false;
+    swap->signed_height = strtoull(height, NULL, 10);
+    for (const char *name; (name = next_text(&at, end)) != NULL;) {
+        const char *from = next_text(&at, end), *to = next_text(&at, end);
+        enum swap_kind kind = SWAP_OPEN;
+        while (kind < SWAP_KIND_COUNT && strcmp(name, kind_names[kind]) != 0)
+            kind++;
+        if (kind == SWAP_KIND_COUNT || !to || *from != '/' || (*to != '/' && kind != SWAP_DROP) ||
+            (kind == SWAP_EXCHANGE && !strchr(from, '.')))
+            return false;
+        swap_add(swap, kind, from, to);
+    }
+    return true;
+}
+
+/* Reads the steps, and when they were recorded. */
+static bool read_record(struct swap *swap, int home, const char *name, struct timespec *written,
+                        struct fault *fault)
+{
+    struct stat about;
+    int OPENED file = openat(home, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (file < 0 || fstat(file, &about) != 0)
+        return disk_fault(name, fault);
+    size_t size = about.st_size <= RECORD_MAX ? (size_t)about.st_size : 0;
+    char *text = calloc(1, size + 1);
+    assert(text);
+    bool good = read(file, text, size) == (ssize_t)size && parse_record(swap, text, text + size);
+    free(text);
+    *written = about.st_mtim;
+    return good || fault_set(fault, "%.200s/%s is damaged", swap->home, name);
+}
+
+static bool has_file(const char *home, const char *name)
+{
+    char path[PLACE_MAX];
+    struct stat about;
+    snprintf(path, sizeof path, "%s/%s", home, name);
+    return lstat(path, &about) == 0;
+}
+
+bool swap_is_pending(const char *home)
+{
+    return has_file(home, RECORD) || has_file(home, RECORD_MIXED);
+}
+
+bool swap_has_record(const char *home)
+{
+    return swap_is_pending(home) || has_file(home, RECORD_DONE);
+}
+
+/* --- carrying it out --- */
+
+static bool remove_record(int home, const char *name, struct fault *fault)
+{
+    return ((unlinkat(home, name, 0) == 0 || errno == ENOENT) && fsync(home) == 0) ||
+           disk_fault(name, fault);
+}
+
+/* Carries out the steps from the kind `least` on, which only tidy up, and removes the record. What cannot be removed only takes room. */
+static bool close_record(const struct swap *swap, int home, const char *name, enum swap_kind least,
+                         struct fault *fault)
+{
+    for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++)
+        if (step->kind >= least && !swap_step_do(swap, step, fault) && step->kind == SWAP_RETIRE)
+            return false;
+    return remove_record(home, name, fault);
+}
+
+static bool sync_steps(const struct swap *swap, struct fault *fault)
+{
+    for (size_t i = 0; i < swap->count; i++)
+        if (!swap_step_sync(&swap->steps[i], fault))
+            return false;
+    return true;
+}
+
+/* Takes all steps back and drops the change. Before its folders go, the record must no longer list steps that would miss them. */
+static bool undo_steps(const struct swap *swap, int home, struct fault *fault)
+{
+    for (size_t i = swap->count; i-- > 0;)
+        if (!swap_step_undo(&swap->steps[i], fault))
+            return false;
+    return sync_steps(swap, fault) && write_record(swap, SWAP_DROP, fault) &&
+           close_record(swap, home, RECORD, SWAP_DROP, fault);
+}
+
+/* Returns whether everything that was done before this step can be taken back. */
+static bool can_undo_at(const struct swap *swap, const struct swap_step *failed)
+{
+    for (const struct swap_step *step = swap->steps; step <= failed; step++)
+        if (step->kind > SWAP_IN &&
+            (step->kind == SWAP_DISCARD || step->kind == SWAP_COPY || swap_step_is_done(step)))
+            return false;
+    return true;
+}
+
+/* `is_first_try`: no earlier process has got further than this one, so a failure can be undone. */
+static bool carry_out(const struct swap *swap, int home, bool is_first_try, struct fault *fault)
+{
+    const struct swap_step *step = swap->steps, *end = swap->steps + swap->count;
+    while (step < end && step->kind <= SWAP_LINK && swap_step_do(swap, step, fault))
+        step++;
+    if (step < end && step->kind <= SWAP_LINK) {
+        if (is_first_try && can_undo_at(swap, step))
+            (void)undo_steps(swap, home, NULL);
+        return false;
+    }
+    if (!sync_steps(swap, fault))
+        return false;
+    if (step > swap->steps && unlinkat(home, RECORD_MIXED, 0) != 0 && errno != ENOENT)
+        return disk_fault(RECORD_MIXED, fault);
+    if (renameat(home, RECORD, home, RECORD_DONE) != 0 || fsync(home) != 0)
+        return disk_fault(RECORD, fault);
+    (void)close_record(swap, home, RECORD_DONE, SWAP_RETIRE, NULL); /* the next one tries again */
+    return true;
+}
+
+int swap_create_folder(struct swap *swap, const char *path, const char *label, struct fault *fault)
+{
+    swap_add(swap, SWAP_DROP, path, "");
+    return write_record(swap, SWAP_DROP, fault)
+               ? marked_create(AT_FDCWD, path, label, swap->data, fault)
+               : -1;
+}
+
+void swap_cancel(struct swap *swap)
+{
+    int OPENED home = swap->count > 0 ? disk_folder(swap->home, NULL) : -1;
+    if (home >= 0)
+        (void)close_record(swap, home, RECORD, SWAP_DROP, NULL);
+    free_steps(swap);
+}
+
+bool swap_commit(struct swap *swap, struct fault *fault)
+{
+    if (swap->count == 0)
+        return true;
+    int OPENED home = disk_folder(swap->home, fault);
+    swap->signed_height = place_signed_height(swap->home);
+    bool recorded = home >= 0 && write_record(swap, SWAP_OPEN, fault);
+    bool good = recorded && carry_out(swap, home, true, fault);
+    /* The record with the steps might be in place although its writing has failed. */
+    if (!recorded && home >= 0 && unlinkat(home, RECORD, 0) == 0)
+        swap_cancel(swap);
+    free_steps(swap);
+    return good;
+}
+
+/* --- after an interruption --- */
+
+struct progress {
+    size_t live, done; /* steps that change the node's files */
+    bool copies;
+};
+
+static struct progress count_progress(const struct swap *swap)
+{
+    struct progress progress = {0};
+    for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++) {
+        progress.live += swap_step_is_live(step);
+        progress.done += swap_step_is_live(step) && swap_step_is_done(step);
+        progress.copies |= step->kind == SWAP_DISCARD || step->kind == SWAP_COPY;
+    }
+    return progress;
+}
+
+static bool is_touched(const struct swap *swap, struct timespec written)
+{
+    for (size_t i = 0; i < swap->count; i++)
+        if (swap_step_is_touched(&swap->steps[i], written))
+            return true;
+    return false;
+}
+
+/* A backup that has lost entries to the node must not look whole, but what is left of it is kept. */
+static bool retire_used_backup(const struct swap *swap, struct fault *fault)
+{
+    bool has_begun = count_progress(swap).done > 0;
+    for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++)
+        if (step->kind == SWAP_RETIRE && has_begun && !swap_step_do(swap, step, fault))
+            return false;
+    return true;
+}
+
+/* A validator that has signed with the mixture shows that its node works. */
+static bool accept_if_signed(const struct swap *swap, int home, const char *name,
+                             struct fault *fault)
+{
+    if (place_signed_height(swap->home) > swap->signed_height)
+        return retire_used_backup(swap, fault) && remove_record(home, name, fault);
+    return fault_set(fault,
+                     "the node's files were changed since, and might be a mixture of two states");
+}
+
+static bool settle_steps(const struct swap *swap, int home, struct timespec written, bool is_urgent,
+                         struct fault *fault)
+{
+    const struct progress progress = count_progress(swap);
+    bool touched = progress.done < progress.live && is_touched(swap, written);
+    if (!touched && progress.copies && is_urgent)
+        return fault_set(fault, "its data are not copied back yet");
+    if (!touched)
+        return carry_out(swap, home, false, fault);
+    if (progress.done == 0 && !progress.copies)
+        return undo_steps(swap, home, fault);
+    return accept_if_signed(swap, home, RECORD, fault);
+}
+
+bool swap_settle(struct swap *swap, bool is_urgent, struct fault *fault)
+{
+    struct timespec written;
+    int OPENED home = disk_folder(swap->home, fault);
+    bool good = home >= 0;
+    if (good && has_file(swap->home, RECORD_DONE))
+        good = read_record(swap, home, RECORD_DONE, &written, fault) &&
+               close_record(swap, home, RECORD_DONE, SWAP_RETIRE, fault);
+    free_steps(swap);
+    if (good && has_file(swap->home, RECORD))
+        good = read_record(swap, home, RECORD, &written, fault) &&
+               settle_steps(swap, home, written, is_urgent, fault);
+    free_steps(swap);
+    if (good && has_file(swap->home, RECORD_MIXED))
+        good = read_record(swap, home, RECORD_MIXED, &written, fault) &&
+               accept_if_signed(swap, home, RECORD_MIXED, fault);
+    free_steps(swap);
+    return good || fault_within(fault, "a restore was interrupted and cannot be finished");
+}
+
+bool swap_supersede(struct swap *swap, struct fault *fault)
+{
+    struct timespec written;
+    int OPENED home = disk_folder(swap->home, fault);
+    if (home < 0 || !has_file(swap->home, RECORD))
+        return home >= 0;
+    if (!read_record(swap, home, RECORD, &written, NULL))
+        free_steps(swap); /* a damaged record can be given up too */
+    bool good = retire_used_backup(swap, fault) &&
+                ((renameat(home, RECORD, home, RECORD_MIXED) == 0 && fsync(home) == 0) ||
+                 disk_fault(RECORD, fault));
+    free_steps(swap);
+    return good;
+}
+
+bool swap_abandon(struct swap *swap, struct fault *fault)
+{
+    int OPENED home = disk_folder(swap->home, fault);
+    return home >= 0 && swap_supersede(swap, fault) && remove_record(home, RECORD_MIXED, fault);
+}

@@ -1,0 +1,253 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* renameat2 */
+#endif
+
+#include "node/runtime/swap_step.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/marked.h"
+#include "node/runtime/places.h"
+#include "node/runtime/tree.h"
+#include "node/runtime/tree_compare.h"
+
+static const char *const signing_state[] = {PLACE_STATE, PLACE_HELD, NULL};
+
+/* A path as its folder and a pattern (fnmatch) that matches its last name alone. */
+struct split_path {
+    char folder[PATH_MAX], pattern[2 * NAME_MAX + 1];
+};
+
+static void split(const char *path, struct split_path *out)
+{
+    const char *name = strrchr(path, '/') + 1;
+    size_t length = 0;
+    snprintf(out->folder, sizeof out->folder, "%.*s", (int)(name - path), path);
+    for (; *name && length + 2 < sizeof out->pattern; name++) {
+        out->pattern[length++] = '\\';
+        out->pattern[length++] = *name;
+    }
+    out->pattern[length] = '\0';
+}
+
+static bool exists(const char *path)
+{
+    struct stat about;
+    return lstat(path, &about) == 0;
+}
+
+static bool exists_in(const char *folder, const char *name)
+{
+    char path[PATH_MAX + NAME_MAX];
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    return exists(path);
+}
+
+static bool rename_entry(const char *from, const char *to, struct fault *fault)
+{
+    return renameat(AT_FDCWD, from, AT_FDCWD, to) == 0 ||
+           fault_set(fault, "%.250s cannot be moved: %s", from, strerror(errno));
+}
+
+/* A missing entry means that its step is done only while its folder is there: the disk might not be mounted. */
+static bool check_folder_of(const char *path, struct fault *fault)
+{
+    struct split_path parts;
+    split(path, &parts);
+    return exists(parts.folder) ||
+           fault_set(fault, "%.200s is missing; is its disk mounted?", parts.folder);
+}
+
+/* --- the exchange of the data folder --- */
+
+/* The mark travels with the replacement, so the staged folder has one until the two have changed places. */
+static bool is_exchanged(const struct swap_step *step)
+{
+    return !exists_in(step->from, MARK_NAME);
+}
+
+/* A second name needs no room. The node replaces the file and never writes into it. */
+static bool bring_signing_state(const struct swap_step *step, struct fault *fault)
+{
+    int OPENED data = disk_folder(step->to, fault);
+    int OPENED staged = data < 0 ? -1 : disk_folder(step->from, fault);
+    if (staged < 0)
+        return false;
+    for (const char *const *name = signing_state; *name; name++) {
+        if (unlinkat(staged, *name, 0) != 0 && errno != ENOENT)
+            return disk_fault(*name, fault);
+        if (linkat(data, *name, staged, *name, 0) != 0 && errno != ENOENT &&
+            !tree_copy_file(data, staged, *name, fault))
+            return false;
+    }
+    return fsync(staged) == 0 || disk_fault(step->from, fault);
+}
+
+/* Where the file system has no exchange (ZFS before 2.2), two renames do it, with no data folder for an instant. */
+static bool change_places(const struct swap_step *step, const char *aside, struct fault *fault)
+{
+    if (!exists(step->to))
+        return rename_entry(step->from, step->to, fault);
+    if (!bring_signing_state(step, fault))
+        return false;
+    if (renameat2(AT_FDCWD, step->from, AT_FDCWD, step->to, RENAME_EXCHANGE) == 0)
+        return true;
+    if (errno != EINVAL && errno != ENOSYS)
+        return fault_set(fault, "%.250s cannot be exchanged: %s", step->to, strerror(errno));
+    if (!rename_entry(step->to, aside, fault))
+        return false;
+    if (rename_entry(step->from, step->to, fault))
+        return true;
+    (void)rename_entry(aside, step->to, NULL); /* if this fails too, the change stays pending */
+    return false;
+}
+
+/* The old data lose their signing state, so that nobody signs with them again, and get the mark. */
+static bool put_old_data_aside(const struct swap_step *step, const char *aside, struct fault *fault)
+{
+    if (exists(step->from) && !rename_entry(step->from, aside, fault))
+        return false;
+    if (!exists_in(step->to, MARK_NAME))
+        return true;
+    int OPENED old = disk_folder(aside, fault);
+    int OPENED data = old < 0 ? -1 : disk_folder(step->to, fault);
+    if (data < 0)
+        return false;
+    for (const char *const *name = signing_state; *name; name++)
+        if (unlinkat(old, *name, 0) != 0 && errno != ENOENT)
+            return disk_fault(*name, fault);
+    return (renameat(data, MARK_NAME, old, MARK_NAME) == 0 && fsync(old) == 0) ||
+           disk_fault(aside, fault);
+}
+
+static bool exchange_data(const struct swap_step *step, struct fault *fault)
+{
+    char aside[PATH_MAX];
+    snprintf(aside, sizeof aside, "%.*s", (int)(strrchr(step->from, '.') - step->from), step->from);
+    if (!exists(step->from) && !exists(aside))
+        return fault_set(fault, "%.200s is missing; is its disk mounted?", step->from);
+    return (is_exchanged(step) || change_places(step, aside, fault)) &&
+           put_old_data_aside(step, aside, fault);
+}
+
+/* --- where there is no room for both --- */
+
+static bool discard_entry(const struct swap_step *step, struct fault *fault)
+{
+    if (!exists(step->to))
+        return fault_set(fault, "%.200s is missing; is its disk mounted?", step->to);
+    return marked_remove(AT_FDCWD, step->from, NULL, &marked_duplicate, fault);
+}
+
+static bool copy_entry(const struct swap *swap, const struct swap_step *step, struct fault *fault)
+{
+    struct split_path source, target;
+    split(step->from, &source);
+    split(step->to, &target);
+    int OPENED from = exists(step->from) || disk_fault(step->from, fault)
+                          ? disk_folder(source.folder, fault)
+                          : -1;
+    int OPENED to = from < 0 ? -1 : disk_folder(target.folder, fault);
+    const struct tree_copy copy = {.from = from,
+                                   .to = to,
+                                   .only = (const char *const[]){source.pattern, NULL},
+                                   .links = place_links,
+                                   .progress = swap->progress,
+                                   .owner = swap->owner,
+                                   .is_tight = true};
+    return to >= 0 && tree_copy(&copy, fault);
+}
+
+/* --- all kinds --- */
+
+bool swap_step_is_live(const struct swap_step *step)
+{
+    return step->kind >= SWAP_OUT && step->kind <= SWAP_LINK;
+}
+
+bool swap_step_is_done(const struct swap_step *step)
+{
+    switch (step->kind) {
+    case SWAP_OUT:
+        return exists(step->to);
+    case SWAP_EXCHANGE:
+        return is_exchanged(step) || !exists(step->to);
+    case SWAP_DISCARD:
+    case SWAP_COPY:
+        return false;
+    default:
+        return !exists(step->from);
+    }
+}
+
+bool swap_step_is_touched(const struct swap_step *step, struct timespec moment)
+{
+    struct split_path live, source;
+    bool leaves = step->kind == SWAP_OUT || step->kind == SWAP_DISCARD;
+    const char *original = NULL;
+    if (!swap_step_is_live(step))
+        return false;
+    if (step->kind == SWAP_EXCHANGE)
+        return tree_has_changed_since(&(struct tree_part){step->to, signing_state, NULL}, moment,
+                                      NULL);
+    split(leaves ? step->from : step->to, &live);
+    split(step->from, &source);
+    if (step->kind == SWAP_COPY)
+        original = source.folder;
+    if (step->kind == SWAP_DISCARD)
+        original = step->to;
+    const struct tree_part part = {live.folder, NULL, (const char *const[]){live.pattern, NULL}};
+    return tree_has_changed_since(&part, moment, original);
+}
+
+bool swap_step_do(const struct swap *swap, const struct swap_step *step, struct fault *fault)
+{
+    switch (step->kind) {
+    case SWAP_OUT:
+        return check_folder_of(step->to, fault) && (exists(step->to) || !exists(step->from) ||
+                                                    rename_entry(step->from, step->to, fault));
+    case SWAP_EXCHANGE:
+        return exchange_data(step, fault);
+    case SWAP_DISCARD:
+        return discard_entry(step, fault);
+    case SWAP_COPY:
+        return copy_entry(swap, step, fault);
+    case SWAP_DROP:
+        return marked_remove(AT_FDCWD, step->from, NULL, &(struct mark_owner){.data = swap->data},
+                             fault);
+    default:
+        return check_folder_of(step->from, fault) &&
+               (!exists(step->from) || rename_entry(step->from, step->to, fault));
+    }
+}
+
+bool swap_step_undo(const struct swap_step *step, struct fault *fault)
+{
+    if (step->kind > SWAP_IN || !swap_step_is_done(step))
+        return true;
+    if (exists(step->from))
+        return fault_set(fault, "%.250s cannot be put back: its name is taken", step->from);
+    return rename_entry(step->to, step->from, fault);
+}
+
+bool swap_step_sync(const struct swap_step *step, struct fault *fault)
+{
+    const char *const paths[] = {step->from, step->to};
+    struct split_path parts;
+    for (size_t i = 0; i < 2 && step->kind <= SWAP_LINK; i++) {
+        split(paths[i], &parts);
+        int OPENED folder = disk_folder(parts.folder, fault);
+        if (folder < 0 && errno == ENOENT)
+            continue;
+        if (folder < 0 || fsync(folder) != 0)
+            return fault_set(fault, "%.200s cannot be made durable: %s", parts.folder,
+                             strerror(errno));
+    }
+    return true;
+}
