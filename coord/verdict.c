@@ -19,8 +19,10 @@ void verdict_count_block(struct verdict_account *account, struct verdict_evidenc
     if (evidence->counting.ms == 0)
         return;
     evidence->signatures += is_signed;
-    evidence->misses += !is_signed;
     evidence->run = is_signed ? 0 : evidence->run + 1;
+    if (evidence->signatures == 0)
+        return; /* the blocks of the restart can be read after the node is in sync */
+    evidence->misses += !is_signed;
     if (evidence->run > evidence->longest_run)
         evidence->longest_run = evidence->run;
 }

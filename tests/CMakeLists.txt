@@ -293,6 +293,10 @@ stagger_script(test_open_oracle unit 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CUR
 stagger_fast_executable(open_search "coord/open_search.c;coord/cheap_digest.c" stagger_coord)
 add_dependencies(first open_search)
 stagger_script(test_open_search unit 120 open_search 3000)
+stagger_fast_executable(host_search model/host_search.c stagger_coord)
+add_dependencies(first host_search)
+stagger_script(test_host_search unit 120 host_search 3)
+stagger_script(test_host_search_all long 3600 host_search 5)
 
 stagger_script(test_sim_replay command 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_sim_replay.py")
 stagger_script(test_sim_page command 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_sim_page.py")
@@ -340,7 +344,8 @@ if(STAGGER_LINTS) # once is enough
     stagger_fast_executable(broken_search "${search_sources}" "broken_core;PkgConfig::LIBCRYPTO")
     stagger_fast_executable(broken_worlds "${upgrade_worlds}" "broken_core;PkgConfig::LIBCRYPTO")
     stagger_fast_executable(broken_open coord/open_search.c "broken_core;PkgConfig::LIBCRYPTO")
-    foreach(catcher IN ITEMS simulator search worlds open)
+    stagger_fast_executable(broken_host model/host_search.c "broken_core;PkgConfig::LIBCRYPTO")
+    foreach(catcher IN ITEMS simulator search worlds open host)
         stagger_script(test_broken_${catcher} run 300 "${Python3_EXECUTABLE}" -B
             "${CMAKE_CURRENT_SOURCE_DIR}/mutations/catch.py" ${catcher} "$<TARGET_FILE:broken_${catcher}>")
     endforeach()
@@ -699,7 +704,7 @@ if(NOT STAGGER_FUZZ)
     stagger_executable(reply_tool "node/reply_tool.c;node/reply_flat.c" "stagger_node")
     # reboot_docker needs root and docker.io: setup-debian.sh --real
     foreach(script IN ITEMS network_test cometbft proposer reboot reboot_killed reboot_docker upgrade height supervisors
-            takeover trial genesis dcl)
+            takeover trial patches genesis dcl)
         stagger_script(real_${script} real 900 "${Python3_EXECUTABLE}" -B
             "${CMAKE_CURRENT_SOURCE_DIR}/real/${script}.py")
         set_tests_properties(real_${script} PROPERTIES FIXTURES_REQUIRED peers RUN_SERIAL ON)

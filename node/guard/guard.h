@@ -115,7 +115,10 @@ void guard_look_at_trial(struct agent *agent);
 /* Judges the version on trial by what the node has shown, and adds the verdict to that. */
 void guard_judge_trial(struct agent *agent, struct coord_node *node);
 
-bool guard_is_on_trial(const struct agent *agent);
+static inline bool guard_is_on_trial(const struct agent *agent)
+{
+    return agent->guard.trial.record.stage == TRIAL_INSTALLED;
+}
 
 /* Returns whether the version on trial differs from the previous one; and whether that one could also follow the chain. */
 bool guard_has_previous(const struct agent *agent);
@@ -125,6 +128,10 @@ bool guard_can_return(const struct agent *agent);
 bool guard_has_failed(const struct agent *agent, const char *version);
 
 /* An upgrade has the node, or halts the chain: an exit then says nothing of a version on trial. */
-bool guard_is_at_upgrade(const struct agent *agent);
+static inline bool guard_is_at_upgrade(const struct agent *agent)
+{
+    return agent->node.holder != HELD_BY_TURN ||
+           (agent->follow.halted && settings_chain(agent->settings)->plans_have_time);
+}
 
 #endif

@@ -17,18 +17,6 @@
 
 /* --- what is so --- */
 
-bool guard_is_on_trial(const struct agent *agent)
-{
-    return agent->guard.trial.record.stage == TRIAL_INSTALLED;
-}
-
-/* Where a plan names a height whoever changes the node there has taken it. */
-bool guard_is_at_upgrade(const struct agent *agent)
-{
-    return agent->node.holder != HELD_BY_TURN ||
-           (agent->follow.halted && settings_chain(agent->settings)->plans_have_time);
-}
-
 static bool has_reached_upgrade(const struct agent *agent)
 {
     uint64_t height = agent->guard.trial.record.last_height;

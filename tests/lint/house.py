@@ -83,7 +83,7 @@ def places(paths: Iterable[str], text_of: Read, pattern: re.Pattern[str]) -> lis
 def uncaught(text: str) -> list[str]:
     """Broken variants of turns that no unit test has to notice; test_broken_units tries the others."""
     return [variant.name for variant in variants.read(text)
-            if variant.number and "worlds" not in variant.catchers and "units" not in catch.catchers_of(variant)]
+            if catch.is_of_turns(variant) and "units" not in catch.catchers_of(variant)]
 
 
 def wrong_doors(readme: str, text_of: Read) -> list[str]:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Every broken variant of variants.txt is noticed by those who have to.
 
-    catch.py simulator build/dev/tests/broken_simulator          the same for search, worlds and open
+    catch.py simulator build/dev/tests/broken_simulator          the same for search, worlds, open and host
     catch.py units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
     catch.py worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
 """
@@ -70,6 +70,12 @@ def open_worlds(program: str, number: int, _: str) -> Found:
     return found[1] if done.returncode == 1 and found else None
 
 
+def host(program: str, number: int, _: str) -> Found:
+    done = run(number, program)
+    found = re.match(r"VIOLATION of ([a-z-]+):", done.stdout)
+    return found[1] if done.returncode == 1 and found else None
+
+
 def units(programs: str, number: int, _: str) -> Found:
     for program in sorted(glob.glob(programs + "*")):
         done = run(number, program)
@@ -79,12 +85,16 @@ def units(programs: str, number: int, _: str) -> Found:
     return None
 
 
-CATCHERS = {"simulator": simulate, "search": search, "worlds": worlds, "open": open_worlds, "units": units}
+CATCHERS = {"simulator": simulate, "search": search, "worlds": worlds, "open": open_worlds, "host": host, "units": units}
+
+
+def is_of_turns(variant: variants.Variant) -> bool:
+    return variant.number > 0 and not {"worlds", "host"} & set(variant.catchers)
 
 
 def catchers_of(variant: variants.Variant) -> list[str]:
     """Those that it names; and of turns, a unit test says what is wrong."""
-    return [*variant.catchers, *([] if variant.number == 0 or "worlds" in variant.catchers else ["units"])]
+    return [*variant.catchers, *([] if not is_of_turns(variant) else ["units"])]
 
 
 def main(catcher: str, program: str, names: list[str]) -> int:

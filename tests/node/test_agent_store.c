@@ -178,12 +178,6 @@ bool guard_can_return(const struct agent *a)
     return false;
 }
 
-bool guard_is_on_trial(const struct agent *a)
-{
-    (void)a;
-    return false;
-}
-
 bool runtime_has_backup(const struct runtime *r)
 {
     (void)r;

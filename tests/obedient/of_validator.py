@@ -15,7 +15,7 @@ from world import QUICK, Acts, Door, World, scene
 # --- its node ---
 
 
-@scene("look_node", "gone_since(agent)", "its node does not answer", chains=("kira", "dcl", "cosmos"))
+@scene("concerns_of_node", "gone_since(agent)", "its node does not answer", chains=("kira", "dcl", "cosmos"))
 def killed(world: World) -> Acts:
     """A node that the agent does not start."""
     net = world.devnet()
@@ -34,7 +34,7 @@ def started_by_command(world: World) -> None:
     net.node("kill", 0)
 
 
-@scene("look_node", "gone_since(agent)", "its node is down")
+@scene("concerns_of_node", "gone_since(agent)", "its node is down")
 def port_taken(world: World) -> Acts:
     """The agent starts the node again and again, and somebody else has its port."""
     net = world.devnet()
@@ -53,7 +53,7 @@ def port_taken(world: World) -> Acts:
     return {"used by another program": taken.close}
 
 
-@scene("look_node", "gone_since(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
+@scene("concerns_of_node", "gone_since(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
 def frozen_node(world: World) -> None:
     """It is there, and does nothing any more."""
     world.devnet()
@@ -61,7 +61,7 @@ def frozen_node(world: World) -> None:
     world.signal(0, signal.SIGSTOP)
 
 
-@scene("look_node", "gone_since(agent)", "neither answers nor signs")
+@scene("concerns_of_node", "gone_since(agent)", "neither answers nor signs")
 def frozen_node_alone(world: World) -> None:
     """The same, and the agent knows no other node."""
     world.devnet()
@@ -69,7 +69,7 @@ def frozen_node_alone(world: World) -> None:
     world.signal(0, signal.SIGSTOP)
 
 
-@scene("look_node", "its node signs, but does not answer")
+@scene("concerns_of_node", "its node signs, but does not answer")
 def deaf_rpc(world: World) -> Acts:
     """The validator signs, and whatever stands between the agent and its node answers nothing."""
     net = world.devnet()
@@ -79,7 +79,7 @@ def deaf_rpc(world: World) -> Acts:
     return {"check chain.node": lambda: door.leads_to(net.urls[0])}
 
 
-@scene("look_lag", "is not catching up", chains=("kira", "dcl", "cosmos"))
+@scene("tell_lag", "is not catching up", chains=("kira", "dcl", "cosmos"))
 def hangs(world: World) -> Acts:
     """It answers, and takes in no block any more."""
     world.devnet()
@@ -88,7 +88,7 @@ def hangs(world: World) -> Acts:
     return {"restart it": lambda: world.take_back(0)}
 
 
-@scene("look_lag", '"%s", halted', "halt-height")
+@scene("look_lag", "halted", "halt-height")
 def told_to_halt(world: World) -> Acts:
     """Its settings have stopped it, and the process is still there."""
     world.devnet()
@@ -103,6 +103,44 @@ def told_to_halt(world: World) -> Acts:
         program.write_text(good)
         settings.write_text("halt-height = 0\n")
     return {"take that out of": corrected}
+
+
+@scene("tell_choice", says="its signing state is lower than before", chains=("kira", "cosmos"))
+def old_signing_state(world: World) -> None:
+    """The host has crashed, and a snapshot with an empty signing state is unpacked before the agent is back."""
+    net = world.devnet()
+    agent = world.ready(0, {**world.in_its_hands(), "chain.others": None})
+    world.until((agent.dir / "signing-state.json").exists, "the agent has a copy")
+    agent.kill()
+    world.signal(0, signal.SIGKILL)
+    world.until(lambda: not net.pid(0), "the node is gone")
+    (net.home_of(0) / "data/priv_validator_state.json").write_text('{"height": "0", "round": 0, "step": 0}')
+    world.never = "stagger signing-state reset"
+    agent.start()
+
+
+@scene("tell_cause", says="its node's disk is full", chains=("cosmos",))
+def node_without_room(world: World) -> Acts:
+    """It panics some seconds after each start."""
+    world.devnet()
+    world.ready(0, world.in_its_hands())
+    program = world.program_of(0)
+    good = program.read_text()
+    program.write_text('#!/bin/sh\nsleep 3\necho "panic: write 004711.log: no space left on device" >&2\nexit 2\n')
+    world.signal(0, signal.SIGKILL)
+    return {"make room": lambda: program.write_text(good)}
+
+
+@scene("concerns_of_earlier_run", says="that was before the agent restarted", chains=("cosmos",))
+def still_stuck(world: World) -> Acts:
+    """The agent restarts while its node hangs, and has not found that out again yet."""
+    world.devnet()
+    world.ready(0, {"chain.others": None})
+    world.by_hand(0, "v0.4.13-stops-after-20")
+    world.until(lambda: "hangs" in (world.agents[0].dir / "concerns").read_text() if (world.agents[0].dir / "concerns").exists() else False,
+                "the agent has noted that it hangs")
+    world.change()
+    return {"restart it": lambda: world.take_back(0)}
 
 
 @scene("look_key", "signs with a different key from the one that agent.dir remembers")
@@ -141,7 +179,7 @@ def fork(world: World) -> Acts:
     return {"restore the node from a snapshot": restore}
 
 
-@scene("look_node", '"%s", store', "disk|journal")
+@scene("look_disk", '"%s", store', "disk|journal")
 def disk_full(world: World) -> Acts:
     """Not one byte more."""
     world.devnet()
@@ -158,7 +196,7 @@ def disk_full(world: World) -> Acts:
     return {"make room": filler.unlink}
 
 
-@scene("look_node", "the disk with the agent's files is full")
+@scene("look_disk", "the disk with the agent's files is full")
 def disk_almost_full(world: World) -> Acts:
     world.devnet()
     world.agent()
@@ -169,7 +207,7 @@ def disk_almost_full(world: World) -> Acts:
     return {"make room": filler.unlink}
 
 
-@scene("look_node", '"%s", waits', "has no validator on chain")
+@scene("concerns_of_node", '"%s", waits', "has no validator on chain")
 def wrong_key(world: World) -> Acts:
     """The settings name a key that never was a validator's."""
     net = world.devnet()
@@ -180,7 +218,7 @@ def wrong_key(world: World) -> Acts:
     return {r"set account.key \(or key_file": lambda: world.change(account__key_file=right)}
 
 
-@scene("look_node", '"%s", waits', "round_blocks")
+@scene("concerns_of_node", '"%s", waits', "round_blocks")
 def wrong_charter(world: World) -> Acts:
     """Two settings that do not fit."""
     world.devnet()
@@ -188,7 +226,7 @@ def wrong_charter(world: World) -> Acts:
     return {"raise L": lambda: world.change(charter__round_blocks="120")}
 
 
-@scene("look_node", '"%s", waits', "until it has reported which validator it is", chains=("cosmos",))
+@scene("concerns_of_node", '"%s", waits', "until it has reported which validator it is", chains=("cosmos",))
 def never_seen(world: World) -> Acts:
     """The node is down when its first agent starts, which has no key to know it by."""
     net = world.devnet()
@@ -303,7 +341,7 @@ def signs_nothing(world: World) -> Acts:
     return {"restart it|check its signer": lambda: world.take_back(0)}
 
 
-@scene("look_signing", "it has missed", informs=True)
+@scene("look_share", "it has missed", informs=True)
 def now_and_then(world: World) -> None:
     """A node that comes and goes."""
     net = world.devnet()
@@ -334,7 +372,7 @@ def does_not_start(world: World) -> None:
     agent.command("reboot", "--to", "v0.4.14-no-start")
 
 
-@scene("look_turn", "its last turn failed", informs=True, chains=("kira", "dcl"))
+@scene("tell_failed", "its last turn failed", informs=True, chains=("kira", "dcl"))
 def turn_failed(world: World) -> None:
     """After its tries the old version runs again."""
     world.devnet()
@@ -342,7 +380,7 @@ def turn_failed(world: World) -> None:
     agent.command("reboot", "--to", "v0.4.14-no-start")
 
 
-@scene("look_turn", "its last turn failed", informs=True)
+@scene("tell_failed", "its last turn failed", informs=True)
 def dies_after_signing(world: World) -> None:
     """The new version signs some blocks before it ends, each time."""
     world.devnet()
@@ -360,10 +398,10 @@ echo "panic: no such table" >&2
 exit 2
 """)
     agent.command("reboot", "--to", "v0.4.14")
-    world.wait_for("turn failed.*: panic: no such table; .*`stagger reboot --to v0.4.14`", 60)
+    world.wait_for("turn failed.*: panic: no such table; `stagger explain` shows what was tried$", 60)
 
 
-@scene("look_turn", "its last turn failed", informs=True, limit_s=150)
+@scene("tell_failed", "its last turn failed", informs=True, limit_s=150)
 def dies_without_supervisor(world: World) -> None:
     """The same, where the operator's commands start the node and nothing starts it again."""
     net = world.devnet()
@@ -402,6 +440,19 @@ def dies_later(world: World) -> None:
     agent.command("reboot", "--to", "v2")
 
 
+@scene("tell_migration", says="is still migrating", limit_s=150, chains=("cosmos",))
+def long_migration(world: World) -> Acts:
+    """There is no backup, and the new version works on its data for longer than its budget allows."""
+    net = world.devnet("cosmos", 4, "--block-time", "400ms", "--timeout-propose", "400ms", "--signed-blocks-window", "200")
+    agent = world.ready(0, world.in_its_hands(0, "v0.4.14", runtime__signs_on="yes"))
+    program, ready = world.program_of(0, "v0.4.14"), net.home / "migrated"
+    work = f"mkdir -p {net.home_of(0)}/data/new.db; until [ -e {ready} ]; do date >{net.home_of(0)}/data/new.db/1.log; sleep 0.5; done"
+    program.write_text(program.read_text().replace("exec ", f'[ "$1" != start ] || {{ {work}; }}\nexec ', 1))
+    agent.command("reboot", "--to", "v0.4.14")
+    world.never = "stagger cancel"
+    return {"is left alone": ready.touch}
+
+
 @scene("tell_tries", "has failed", "the return to its previous version", limit_s=200)
 def nothing_starts(world: World) -> Acts:
     """The new version does not start, and neither does the old one any more."""
@@ -425,7 +476,7 @@ def agent_dead(world: World) -> None:
     agent.kill()
 
 
-@scene("look_node", '"%s", waits', "another agent runs for this validator", limit_s=420)
+@scene("concerns_of_node", '"%s", waits', "another agent runs for this validator", limit_s=420)
 def rivals(world: World) -> Acts:
     """A second agent for the same validator, on another host."""
     world.devnet()

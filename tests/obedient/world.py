@@ -5,8 +5,8 @@
         agent = world.ready()                       # for validator 0
         agent.command("pause", "--expected", "1s", "--wait")
 
-A scene plays a fault and returns. Then the operator waits until status shows the concern, and types the first text between
-backquotes of the headline or of the worst concern: exactly that, once, and again when it has changed. If a person has
+A scene plays a fault and returns. Then the operator waits until status shows the concern, and types the remedy of the worst
+concern, or what `status` itself names if no agent answers: exactly that, once, and again when it has changed. If a person has
 to do something first, the scene returns what that is, by the words that ask for it:
 
         return {"make room": filler.unlink}          # also words that the typed line has printed
@@ -79,8 +79,10 @@ class Wrong(Exception):
     """What status advises does not help."""
 
 
-def to_type(text: str) -> str:
-    found = re.search(r"`([^`]+)`", text)
+def to_type(status: dict[str, Any]) -> str:
+    if status["concerns"]:
+        return str(status["concerns"][0].get("remedy", ""))
+    found = re.search(r"`([^`]+)`", status["headline"])
     return found[1] if found else ""
 
 
@@ -337,7 +339,7 @@ class World:
             texts = [status["headline"], *[one["text"] for one in status["concerns"]]]
             if " " not in status["headline"]:
                 raise Wrong(f"the headline is only a name: {status['headline']!r}")
-            line, text = to_type("\n".join(texts[:2])), "\n".join(texts)
+            line, text = to_type(status), "\n".join(texts)
             if line and line != last:
                 if line == self.never:
                     raise Wrong(f"this would do harm: {line}; it is shown by: {text}")

@@ -33,6 +33,8 @@ GO = {**os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=
 HANDLER = "v0.4.14"
 CHANGED = {"sekaid-next": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", "\tapp.UpgradeKeeper = upgradekeeper.NewKeeper(",
                            f'\tapp.UpgradeKeeper.SetUpgradeHandler("{HANDLER}", func(sdk.Context, upgradetypes.Plan) {{}})\n')}
+# Programs of our own around the packages of a module: {name: (the module, the folder in it)}
+OWN = {"simd-faulty": ("simd-0.50", "faulty")}
 
 
 class NoGo(Exception):
@@ -51,7 +53,7 @@ def numbers(text):
 class Peer:
     def __init__(self, name):
         self.name, self.change = name, CHANGED.get(name)
-        self.module = MODULES / (self.change[0] if self.change else name)
+        self.module = MODULES / (self.change or OWN.get(name) or (name,))[0]
         text = (self.module / "go.mod").read_text(encoding="ascii")
         self.package = re.search(r"^tool (\S+)$", text, re.MULTILINE)[1]
         self.go = re.search(r"^go (\S+)$", text, re.MULTILINE)[1]
@@ -62,9 +64,13 @@ class Peer:
         self.folder = cache() / f"{name}-{self.version}"
         self.path = self.folder / self.package.rpartition("/")[2]
         self.stamp = self.folder / "made-of"
+        self.sources = ["go.mod", "go.sum"]
+        if name in OWN:
+            self.package = f"./{OWN[name][1]}"
+            self.sources.append(f"{self.package}/main.go")
 
     def made_of(self):
-        parts = [(self.module / file).read_bytes() for file in ("go.mod", "go.sum")]
+        parts = [(self.module / file).read_bytes() for file in self.sources]
         how = repr(self.flags() if not self.change else (self.flags(), self.change))
         return hashlib.sha256(b"\0".join([*parts, how.encode()])).hexdigest()
 
@@ -136,7 +142,7 @@ class Peer:
 
 
 def names():
-    return sorted([path.parent.name for path in MODULES.glob("*/go.mod")] + list(CHANGED))
+    return sorted([path.parent.name for path in MODULES.glob("*/go.mod")] + list(CHANGED) + list(OWN))
 
 
 def peer(name):

@@ -26,9 +26,7 @@ from open import STAKES, OpenFleet, OpenHost, OpenNet
 from peers import peer
 from place import Place, own_world
 
-WINDOW, FORGIVEN = 100, 50
 FAST, SLOW = "10ms", "900ms"  # between blocks
-YOUNG = 2 * WINDOW  # nobody is jailed in the first window, and few blocks tell no pace
 MIGRATES_S = 20
 NOTICED_S = 10  # after which somebody sees that the chain has halted
 SIGNED, STAYS = 2, 12  # as commits have it; so many signatures, one after the other
@@ -55,10 +53,11 @@ exec simd "$@\"""",
 
 class TrialNet(OpenNet):
     peer_name = "simd-0.50"
+    window = 100  # of which the chain forgives half
 
     def change_genesis(self, state: dict[str, Any], genesis: dict[str, Any]) -> None:
         super().change_genesis(state, genesis)
-        state["slashing"]["params"] |= {"signed_blocks_window": str(WINDOW)}
+        state["slashing"]["params"] |= {"signed_blocks_window": str(self.window)}
 
 
 class TrialHost(OpenHost):
@@ -128,7 +127,11 @@ class Signer(threading.Thread):
             self.latest = max(found, self.latest)
 
 
-class Trial(unittest.TestCase):
+class Judged(unittest.TestCase):
+    """A network for all scenes of a class, and what has to be true after each."""
+    fleet_class = TrialFleet
+    versions: tuple[str, ...] = tuple(name for name in VERSIONS if name != "v1")
+    young = 200  # blocks: nobody is jailed in the first window, and few blocks tell no pace
     place: Place
     fleet: TrialFleet
     host: TrialHost
@@ -137,13 +140,12 @@ class Trial(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.place = cls.enterClassContext(Place(len(STAKES), cables=False))
-        cls.fleet = cls.enterClassContext(TrialFleet(cls.place, FAST, [name for name in VERSIONS if name != "v1"], patience_s=900,
-                                                     net=["--quick"]))
+        cls.fleet = cls.enterClassContext(cls.fleet_class(cls.place, FAST, cls.versions, patience_s=900, net=["--quick"]))
         cls.host, cls.fleet.hosts = cls.fleet.hosts[0], cls.fleet.hosts[:1]  # who has an agent
         cls.signer = Signer(cls.host.tree)
         cls.signer.start()
         cls.addClassCleanup(cls.signer.over.set)
-        poll(lambda: cls.height() > YOUNG, "the chain is no longer new", cls.fleet.patience_s, 0.1)
+        poll(lambda: cls.height() > cls.young, "the chain is no longer new", cls.fleet.patience_s, 0.1)
         cls.slow_down()
 
     @classmethod
@@ -164,17 +166,18 @@ class Trial(unittest.TestCase):
 
     def setUp(self) -> None:
         """The chain has forgotten what the scene before has cost."""
+        self.window = self.fleet.net.window
         self.host.limit("")
-        poll(lambda: sum(self.missed(self.height() - WINDOW)) <= 2, "missed blocks are forgotten", self.fleet.patience_s, 1)
+        poll(lambda: sum(self.missed(self.height() - self.window)) <= 2, "missed blocks are forgotten", self.fleet.patience_s, 1)
         self.first, self.begin, self.previous = self.height(), time.monotonic(), self.host.installed()
         print(f"{self._testMethodName} at block {self.first}", flush=True)
 
     def tearDown(self) -> None:
         """Never jailed, and never a second signature."""
-        missed = self.missed(self.first - WINDOW)
-        most = max(sum(missed[i:i + WINDOW]) for i in range(len(missed)))
-        print(f"  {time.monotonic() - self.begin:.0f} s, at most {most} of {WINDOW} blocks missed", flush=True)
-        self.assertLessEqual(most, FORGIVEN)
+        missed = self.missed(self.first - self.window)
+        most = max(sum(missed[i:i + self.window]) for i in range(len(missed)))
+        print(f"  {time.monotonic() - self.begin:.0f} s, at most {most} of {self.window} blocks missed", flush=True)
+        self.assertLessEqual(most, self.window // 2)
         self.assertEqual(self.signer.wrong, "")
         infos = self.query("slashing", "signing-infos")["info"]
         self.assertEqual({(info["jailed_until"][:4], info.get("tombstoned", False)) for info in infos}, {("1970", False)})
@@ -201,6 +204,8 @@ class Trial(unittest.TestCase):
         poll(lambda: self.height() > self.first + STAYS and not any(self.missed(self.height() - STAYS)), "the validator signs",
              self.fleet.patience_s, 0.5)
 
+
+class Trial(Judged):
     def returns_from(self, version: str) -> None:
         """To the previous version and its data."""
         self.host.command("reboot", "--to", version, "--wait")
