@@ -70,6 +70,7 @@ bool backup_open_home(struct backup *backup, const struct settings *settings, st
     const char *home = place_home(settings);
     *backup = (struct backup){0};
     const struct runtime_driver *driver = runtime_driver(settings);
+    backup->adopts_node = driver->is_parent;
     backup->plain = home && driver->starts && !driver->keeps_tree &&
                     (settings_given(settings, SETTING_PROCESS_HOME) ||
                      !cosmovisor_find(&backup->tree, settings, NULL));
@@ -110,31 +111,40 @@ static bool is_locked(int folder, const char *path)
 }
 
 /* goleveldb (flock), LevelDB, RocksDB and Pebble (fcntl) lock NAME/LOCK; Badger locks the folder, and bbolt its file. */
-static bool is_in_use(const char *data)
+static bool is_in_use(const char *data, const char *const *only)
 {
     char path[300];
     DIR *LISTED folder = opendir(data);
     for (const char *name; (name = disk_next(folder)) != NULL;) {
         snprintf(path, sizeof path, "%s/LOCK", name);
-        if (*name != '.' && (is_locked(dirfd(folder), path) || is_locked(dirfd(folder), name)))
+        if (*name != '.' && tree_takes(NULL, only, name) &&
+            (is_locked(dirfd(folder), path) || is_locked(dirfd(folder), name)))
             return true;
     }
     return false;
 }
 
-bool backup_is_in_use(const struct backup *backup)
+static bool has_locked_database(const struct backup *backup)
 {
     struct place_outside place;
-    bool runs = is_in_use(backup->data);
+    bool runs = is_in_use(backup->data, NULL);
     for (unsigned i = 0; i < PLACES_OUTSIDE && !runs; i++)
-        runs = place_outside(backup->tree.home, backup->data, i, &place) && is_in_use(place.path);
+        runs = place_outside(backup->tree.home, backup->data, i, &place) &&
+               is_in_use(place.path, place.only[0] ? place.only : NULL);
     return runs;
+}
+
+bool backup_is_in_use(const struct backup *backup)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/stagger.pid", backup->tree.home);
+    return has_locked_database(backup) && !(backup->adopts_node && is_locked(AT_FDCWD, path));
 }
 
 /* Asked again when all is copied: those whom others start do not heed our lock. */
 bool backup_is_still_down(const struct backup *backup, struct fault *fault)
 {
-    return !backup_is_in_use(backup) ||
+    return !has_locked_database(backup) ||
            fault_set(fault, "a node was started in the meantime; make sure that nothing starts it");
 }
 
@@ -162,7 +172,7 @@ int backup_lock(const struct backup *backup, struct fault *fault)
     snprintf(path, sizeof path, "%s/stagger.pid", backup->tree.home);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
     bool taken = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0;
-    if (taken && !backup_is_in_use(backup)) {
+    if (taken && !has_locked_database(backup)) {
         if (geteuid() == 0 && stat(backup->tree.home, &about) == 0)
             (void)!fchown(fd, about.st_uid, about.st_gid);
         return fd;

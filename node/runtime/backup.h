@@ -42,7 +42,8 @@ struct backup {
     bool
         precedes_patch; /* the agent makes it for a change: what ran is its copy of the version's folder, whatever is there now */
     struct backup_node node;
-    bool plain; /* another driver than process: no version of a tree belongs to the data */
+    bool adopts_node; /* the driver takes over a node that a different agent has started */
+    bool plain;       /* another driver than process: no version of a tree belongs to the data */
     bool (*progress)(void *owner, uint64_t done, uint64_t all); /* as in node/runtime/tree.h */
     void *owner;
 };
@@ -64,7 +65,7 @@ int backup_lock(const struct backup *backup, struct fault *fault);
 /* The name of one that is made now; later than `last` ("": none), which may have been made in this second. */
 void backup_name(const char *last, char name[BACKUP_NAME_MAX]);
 
-/* Whether a node holds the lock of one of the databases. */
+/* Returns whether a node holds the lock of one of the databases, and is not one that the driver would take over. */
 bool backup_is_in_use(const struct backup *backup);
 
 /* The same as a fault, for the end of a copy. */
