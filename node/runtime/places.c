@@ -132,6 +132,8 @@ bool place_outside(const char *home, const char *data, unsigned index, struct pl
     char path[PLACE_MAX];
     *out = (struct place_outside){.index = index,
                                   .name = place_name(index),
+                                  .has_contracts =
+                                      index < FOLDERS || strstr(place_name(index), "wasm"),
                                   .is_setting = index == DB_DIR || index == WAL_FILE};
     if (index > WAL_FILE)
         return link_take(home, data, out);

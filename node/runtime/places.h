@@ -30,6 +30,7 @@ const char *place_home(const struct settings *settings);
 struct place_outside {
     unsigned index;
     const char *name;     /* "wasm", "db_dir", ... */
+    bool has_contracts;   /* named after their hashes, so further ones are in nobody's way */
     bool is_setting;      /* config.toml says where it is */
     char path[PLACE_MAX]; /* of its folder, without links */
     char wal[2][NAME_MAX + 8];

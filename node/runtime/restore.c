@@ -72,7 +72,8 @@ static bool plan_outside(struct plan *plan, struct fault *fault)
         const struct plan_folder folder = {.live = place.path,
                                            .source = source,
                                            .without = without,
-                                           .only = place.only[0] ? place.only : NULL};
+                                           .only = place.only[0] ? place.only : NULL,
+                                           .has_contracts = place.has_contracts};
         if (!plan_replace_folder(plan, &folder, NULL, fault))
             return false;
     }

@@ -335,6 +335,9 @@ static bool replace_entries(struct plan *plan, const struct plan_folder *folder,
     }
     if (copy_to_site(plan, folder, site->staged, true, fault))
         return add_moves(plan, folder, site->aside, site->staged, fault);
+    if (folder->has_contracts &&
+        tree_is_contained(&(struct tree_part){folder->source, folder->without, NULL}, folder->live))
+        return true;
     if (folder->is_version || !plan->request->may_discard || is_cancelled(plan->backup))
         return fault_within(fault, folder->live);
     if (folder->is_data)

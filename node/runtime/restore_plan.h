@@ -46,6 +46,7 @@ struct plan_folder {
     const char *store; /* the folder for its site; NULL: TREE_STORE within `live` */
     bool is_data;      /* HOME/data itself */
     bool is_version;
+    bool has_contracts; /* as in struct place_outside */
 };
 
 /* Notes the files that never move: the signing state and the key, and the targets of links on the way to them. */

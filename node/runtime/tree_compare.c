@@ -136,6 +136,18 @@ bool tree_equals(const struct tree_part *part, const char *other)
            walk_tree(part, is_same_in_other, &theirs);
 }
 
+static bool is_cached_or_same_in_other(void *owner, const struct entry *entry)
+{
+    return strncmp(entry->path, "cache/", strlen("cache/")) == 0 ||
+           strstr(entry->path, "/cache/") || is_same_in_other(owner, entry);
+}
+
+bool tree_is_contained(const struct tree_part *part, const char *other)
+{
+    int OPENED theirs = disk_folder(other, NULL);
+    return theirs >= 0 && walk_tree(part, is_cached_or_same_in_other, &theirs);
+}
+
 /* --- room --- */
 
 static bool add_freed_bytes(void *owner, const struct entry *entry)

@@ -19,6 +19,9 @@ uint64_t tree_fingerprint(const struct tree_part *part);
 /* Returns whether `other` holds the same files with the same bytes, and no others. */
 bool tree_equals(const struct tree_part *part, const char *other);
 
+/* Returns whether `other` holds each of its files with the same bytes, except for those in a folder named "cache". */
+bool tree_is_contained(const struct tree_part *part, const char *other);
+
 /* Returns how many bytes its removal would free. Files with further hard links free none. */
 uint64_t tree_freed_bytes(const struct tree_part *part);
 
