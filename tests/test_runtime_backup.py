@@ -23,6 +23,7 @@ from runtime_case import TOOL, VARIABLES, Home, wait_for  # noqa: E402
 
 AT_ONCE = 8
 STATE = "priv_validator_state.json"
+OUTSIDE = ".stagger-outside"
 LINKED = {"application.db/000001.ldb", "application.db/000003.ldb", "blockstore.db/000002.sst", "cs.wal/wal.000"}
 COPIED = {"application.db/000004.log", "application.db/000005.ldb", "application.db/CURRENT", "application.db/LOCK",
           "blockstore.db/000003.log", "cs.wal/wal", "upgrade-info.json", "empty", "holes"}
@@ -51,10 +52,10 @@ def beginning(path):
 
 
 def content(folder, but=(STATE, ".stagger", "stagger.pid")):
-    """{name: (mode, None for a folder or (size, bytes))}; of holes the beginning is enough."""
+    """{name: (mode, None for a folder or (size, bytes))}; of holes the beginning is enough. What a backup has besides the data is left out."""
     found = {}
     for path in folder.rglob("*"):
-        if path.name not in but:
+        if path.name not in but and path.relative_to(folder).parts[0] != OUTSIDE:
             about = path.lstat()
             found[str(path.relative_to(folder))] = (stat.S_IMODE(about.st_mode),
                                                     None if path.is_dir() else (about.st_size, beginning(path)))
@@ -111,6 +112,7 @@ class Turn(unittest.TestCase):
             backup = home.home / said.rpartition(" ")[2]
             self.assertRegex(said, r"^ended reinit ok current is v2; the data before it are in data-backup-[-\dTZ]+$")
             self.assertEqual(content(backup), before)
+            self.assertEqual(sorted(os.listdir(backup / OUTSIDE)), ["facts.json", "settings", "version"])
             self.assertFalse((backup / STATE).exists(), "an old one makes a validator sign twice")
             shared = {name for name in LINKED | COPIED if (data / name).samefile(backup / name)}
             self.assertIn(shared, (LINKED, set()), "all that is never changed, or clones of everything")
@@ -239,7 +241,8 @@ class Turn(unittest.TestCase):
             (home.home / "data" / "database").write_text("old")
             backup = home.home / install(tool, "v2").rpartition(" ")[2]
             (home.home / "data" / "database").write_text("new")
-            away = {backup: home.home / "elsewhere", home.tree / "genesis": home.tree / "elsewhere"}
+            away = {backup: home.home / "elsewhere", home.tree / "genesis": home.tree / "elsewhere",
+                    home.tree / ".stagger-backups": home.tree / "copies"}
             for here, there in away.items():
                 here.rename(there)
             self.assertIn("ended restore failed", tool.step("restore"))
@@ -247,6 +250,13 @@ class Turn(unittest.TestCase):
                 there.rename(here)
             self.assertIn("ended restore ok", tool.step("restore"))
             self.assertEqual((home.home / "data" / "database").read_text(), "old")
+
+    def test_a_version_that_was_removed_returns(self):
+        with turned("v2") as (home, tool):
+            install(tool, "v2")
+            shutil.rmtree(home.tree / "genesis")
+            self.assertIn("the files of genesis are as they were", tool.step("restore"))
+            self.assertEqual(home.running()[0][1], "genesis")
 
     def test_what_is_installed_next_has_its_own_backup(self):
         """A version on trial was to be restarted, and an upgrade of the chain came first."""
@@ -292,6 +302,7 @@ class Command(unittest.TestCase):
             status, said = stay.backup("restore", "latest")
             self.assertEqual(status, 0, said)
             self.assertEqual(content(stay.data), before)
+            self.assertEqual(list(stay.data.glob(".stagger*")), [])
             self.assertEqual((stay.data / STATE).read_text(), '{"height":"9"}')
             replaced, = stay.home.glob("data-replaced-*")
             self.assertEqual(content(replaced), after)
@@ -632,7 +643,7 @@ class Command(unittest.TestCase):
             self.assertTrue(seen.exists(), "who goes back needs it")
             tool.say("trial no")
             tool.say("rest")
-            self.assertIn("the disk is full", tool.ask("supervise", "changed up the", "changed starting the"))
+            self.assertIn("the disk is full", tool.ask("supervise", "note"))
             wait_for(lambda: not seen.exists(), "the backup has made room")
 
     def test_a_folder_that_cannot_be_written_to(self):
@@ -765,7 +776,7 @@ class SmallDisk(unittest.TestCase):
     def test_the_present_data_make_room(self):
         with Home("v2") as home, tempfile.TemporaryDirectory() as other:
             place, aside = str(home.home), str(home.folder / "aside")
-            for words in (["cp", "-a", place, aside], ["mount", "-t", "tmpfs", "-o", "size=60m", "none", place], ["cp", "-a", f"{aside}/.", place]):
+            for words in (["cp", "-a", place, aside], ["mount", "-t", "tmpfs", "-o", "size=44m", "none", place], ["cp", "-a", f"{aside}/.", place]):
                 subprocess.run(words, check=True)
             try:
                 self.turn_with(home, other)

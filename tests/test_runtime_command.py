@@ -122,8 +122,8 @@ class Commands(unittest.TestCase):
 
     def test_the_data_of_before_the_trial_come_back(self):
         """A version on trial is replaced, and so is the next one: the data are those of the one before both. Unless the first has signed.
-        One that is only restarted is the same one, even if that had to wait for a turn."""
-        for signed, then, back in (("no", "v3", "old"), ("yes", "v3", "new"), ("yes", "", "old")):
+        One that is only restarted is the same one, and nothing returns once it has passed."""
+        for signed, then, back in (("no", "v3", "old"), ("yes", "v3", "new"), ("no", "", "old"), ("yes", "", "newest")):
             with self.subTest(signed=signed, then=then), World() as world:
                 data = world.home / "data"
                 data.mkdir(exist_ok=True)

@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from runtime_case import TOOL, Home, alive, wait_for
+from runtime_case import LASTS, TOOL, Home, alive, wait_for
 
 SCRIPT = "before.sh"
 NOTE = "upgrade.info"
@@ -104,7 +104,7 @@ class Preupgrade(unittest.TestCase):
         path.unlink()
         path.write_text(f'#!/bin/sh\necho $$ >"{self.ran}"\nexec sleep 1000\n')
         path.chmod(0o755)
-        tool = self.home.node()
+        tool = self.home.node(environment=LASTS)  # so `pre-upgrade` is all that runs, however slow the machine is
         tool.ask("aim v2", "aimed")
         tool.say("step reinit")
         wait_for(lambda: self.ran.exists() and self.lines(), "it runs")

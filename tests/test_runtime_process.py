@@ -6,6 +6,7 @@
 $COSMOVISOR names cosmovisor 1.5.0, if it is there: then it runs the tree that we have switched.
 """
 import fcntl
+import functools
 import json
 import os
 import signal
@@ -14,6 +15,7 @@ import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from runtime_case import LASTS, TOOL, Home, alive, wait_for  # noqa: E402
@@ -320,10 +322,18 @@ class Supervision(unittest.TestCase):
             self.assertRegex(tool.until("ended start"), "^ended start ok")
 
     def test_the_journal_of_systemd_is_shared(self):
-        with Home() as home:
-            about = os.stat("/proc/self/fd/2")
-            up(home, environment={"JOURNAL_STREAM": f"{about.st_dev}:{about.st_ino}"})
-            self.assertFalse((home.agent / "node.log").exists())
+        """It gets each line of node.log once, even those that the node wrote while no agent ran."""
+        with Home() as home, open(home.folder / "journal", "ab") as journal:
+            about, log = os.fstat(journal.fileno()), home.agent / "node.log"
+            stream = {"JOURNAL_STREAM": f"{about.st_dev}:{about.st_ino}"}
+            with mock.patch("subprocess.Popen", functools.partial(subprocess.Popen, stderr=journal)):
+                first, _ = up(home, environment=stream)
+                wait_for(lambda: Path(journal.name).read_text() == "a node begins\n", "the journal has the line")
+                first.quit()
+                with open(log, "a") as file:
+                    file.write("no agent runs\n")
+                up(home, environment=stream)[0].quit()
+            self.assertEqual([Path(journal.name).read_text(), log.read_text()], ["a node begins\nno agent runs\n"] * 2)
 
     def test_the_log(self):
         with Home() as home:

@@ -4,8 +4,8 @@
  *         step stop|reinit|start|restore, supervise, rest, hurry, closed, aim TARGET, instead TARGET, trial yes|no, check TARGET, ahead TARGET, quit, stop
  *         upgrade stop|reinit|start VERSION, return stop|reinit|start VERSION, beside VERSION, export pre|post, fetch VERSION URL
  *         plan NAME TARGET|- no|yes ID WAY URL VERSION [ID WAY URL VERSION...]     what is beside the node; yes: the host is to be booted; services, boot, look
- *         falls, state, node, services, look, boot
- *     ended stop ok TEXT    progress TEXT    changed up TEXT    checked ok TEXT    fault TEXT    aimed TEXT
+ *         falls, state, node, services, look, boot, health HEIGHT signing|in sync|stuck
+ *     ended stop ok TEXT    progress TEXT    changed up TEXT    checked ok TEXT    note TEXT    fault TEXT    aimed TEXT
  *
  *     $RUNTIME_TOOL_DIE=N kills it (SIGKILL) before the Nth of its calls to the kernel that change something, so
  *     that a test can end it at every point, and $RUNTIME_TOOL_HALT=N halts it there (SIGSTOP); $RUNTIME_TOOL_FORGETS=1:
@@ -39,6 +39,7 @@
 #include <unistd.h>
 
 #include "node/command/commands.h"
+#include "node/runtime/backup_facts.h"
 #include "node/runtime/beside.h"
 #include "node/runtime/runtime.h"
 #include "node/runtime/services.h"
@@ -244,13 +245,13 @@ static bool on_keep(void *owner, const char *kept)
     snprintf(beside, sizeof beside, "%s/kept.new", tool->dir);
     point();
     FILE *file = fopen(beside, "w");
-    assert(file);
+    if (!file)
+        return false;
     fputs(kept, file);
-    (void)fclose(file);
+    if (fclose(file) != 0)
+        return false;
     point();
-    int failed = rename(beside, path);
-    assert(!failed);
-    return true;
+    return rename(beside, path) == 0;
 }
 
 static void step(struct tool *tool, const char *name)
@@ -360,6 +361,15 @@ static void say_boot(const struct tool *tool)
     say("boot %s %s", !wanted ? "none" : now ? "now" : "later", wanted ? text : "");
 }
 
+/* Takes "HEIGHT NAME": how the node was before it was stopped. */
+static void take_health(struct tool *tool, char *words)
+{
+    tool->facts->shown = strtoull(words, &words, 10);
+    for (enum backup_health health = BACKUP_UNKNOWN; health <= BACKUP_STUCK; health++)
+        if (strcmp(words + strspn(words, " "), backup_health_name(health)) == 0)
+            tool->facts->health = health;
+}
+
 /* -1 ends the loop. */
 static int obey(struct tool *tool, char *line)
 {
@@ -391,6 +401,8 @@ static int obey(struct tool *tool, char *line)
         aim(tool, rest, true);
     else if (strcmp(line, "trial") == 0)
         tool->facts->trial = strcmp(rest, "yes") == 0;
+    else if (strcmp(line, "health") == 0)
+        take_health(tool, rest);
     else if (strcmp(line, "check") == 0)
         runtime_check(tool->runtime, rest, on_checked);
     else if (strcmp(line, "ahead") == 0)
