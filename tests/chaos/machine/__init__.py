@@ -1,0 +1,1 @@
+"""The machine that a story runs on: namespaces, the clock, processes. It knows nothing of stagger."""

@@ -1,0 +1,143 @@
+"""Starts processes and tasks, collects their output, and reaps all processes that exit, as process 1 must."""
+import asyncio
+import contextlib
+import os
+import signal
+import socket
+import tty
+from collections.abc import Callable, Coroutine, Sequence
+from pathlib import Path
+from typing import Any
+
+from .sandbox import bind
+
+ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root", "LANG": "C.UTF-8"}
+
+
+class Output:
+    """A socket or a terminal that processes print to. Each line goes to on_line."""
+
+    def __init__(self, on_line: Callable[[str], None], terminal: bool = False) -> None:
+        if terminal:
+            self.reader, self.writer = os.openpty()
+            tty.setraw(self.writer)
+        else:
+            self.reader, self.writer = (end.detach() for end in socket.socketpair())
+        os.set_blocking(self.reader, False)
+        self.on_line, self.rest = on_line, b""
+        asyncio.get_running_loop().add_reader(self.reader, self.read_lines)
+
+    def read_lines(self) -> None:
+        with contextlib.suppress(BlockingIOError):
+            *lines, self.rest = (self.rest + os.read(self.reader, 1 << 20)).split(b"\n")
+            for line in lines:
+                self.on_line(line.decode(errors="replace"))
+
+    def close(self) -> None:
+        self.read_lines()
+        asyncio.get_running_loop().remove_reader(self.reader)
+        os.close(self.reader)
+        os.close(self.writer)
+
+
+class Process:
+    def __init__(self, pid: int) -> None:
+        self.pid = pid
+        self.status: int | None = None  # below 0: the signal that has killed it
+        self.exited = asyncio.Event()
+
+    def send(self, number: int) -> None:
+        if self.status is None:
+            os.kill(self.pid, number)
+
+    async def wait(self) -> int:
+        await self.exited.wait()
+        assert self.status is not None
+        return self.status
+
+    async def stop(self, grace_s: float) -> None:
+        self.send(signal.SIGTERM)
+        timer = asyncio.get_running_loop().call_later(grace_s, self.send, signal.SIGKILL)
+        await self.wait()
+        timer.cancel()
+
+
+class Processes:
+    def __init__(self) -> None:
+        self.children: dict[int, Process] = {}
+        self.tasks: set[asyncio.Task[Any]] = set()
+        self.failure: asyncio.Future[None] = asyncio.get_running_loop().create_future()  # gets the first exception of a task
+        asyncio.get_running_loop().add_signal_handler(signal.SIGCHLD, self.reap)
+        asyncio.get_running_loop().set_exception_handler(
+            lambda _, context: self.fail(context.get("exception") or RuntimeError(context["message"])))
+
+    def fail(self, error: BaseException) -> None:
+        if not self.failure.done():
+            self.failure.set_exception(error)
+
+    def start_task(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
+        task = asyncio.create_task(work)
+        self.tasks.add(task)
+        task.add_done_callback(self.finish_task)
+        return task
+
+    def finish_task(self, task: asyncio.Task[Any]) -> None:
+        self.tasks.discard(task)
+        if not task.cancelled() and (error := task.exception()):
+            self.fail(error)
+
+    def spawn(self, words: Sequence[str | Path], output: int, environment: dict[str, str] | None = None, umask: int = 0o022) -> Process:
+        actions = [(os.POSIX_SPAWN_OPEN, 0, "/dev/null", os.O_RDONLY, 0), (os.POSIX_SPAWN_DUP2, output, 1), (os.POSIX_SPAWN_DUP2, output, 2)]
+        before = os.umask(umask)
+        try:
+            pid = os.posix_spawn(words[0], tuple(words), ENVIRONMENT | (environment or {}), file_actions=actions, setsid=True,
+                                 setsigdef=(signal.SIGPIPE, signal.SIGINT, signal.SIGHUP))
+        finally:
+            os.umask(before)
+        self.children[pid] = Process(pid)
+        return self.children[pid]
+
+    async def run(self, words: Sequence[str | Path]) -> str:
+        """Runs a command that the harness needs, and returns its output. It is an error of the harness if that fails."""
+        status, text = await self.try_run(words)
+        if status != 0:
+            raise RuntimeError(f"{' '.join(map(str, words))}: exit status {status}\n{text}")
+        return text
+
+    async def try_run(self, words: Sequence[str | Path]) -> tuple[int, str]:
+        lines: list[str] = []
+        with contextlib.closing(Output(lines.append)) as output:
+            status = await self.spawn(words, output.writer).wait()
+        return status, "\n".join(lines)
+
+    def reap(self) -> None:
+        with contextlib.suppress(ChildProcessError):
+            while (ended := os.waitpid(-1, os.WNOHANG))[0]:
+                if process := self.children.pop(ended[0], None):
+                    process.status = os.waitstatus_to_exitcode(ended[1])
+                    process.exited.set()
+
+
+def is_alive(pid: int) -> bool:
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in "ZX"
+    except OSError:
+        return False
+
+
+def list_processes() -> list[int]:
+    """Returns all processes of the story but the harness itself."""
+    assert os.getpid() == 1
+    return [int(name) for name in os.listdir("/proc") if name.isdigit() and name != "1"]
+
+
+def send_signal(pid: int, number: int) -> None:
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(pid, number)
+
+
+def show_control_group(pid: int, group: str) -> None:
+    """Makes /proc show the process in this control group, from which programs learn who has started it."""
+    file = Path(f"/run/chaos/cgroup-{pid}")
+    file.write_text(f"0::{group}\n")
+    bind(file, Path(f"/proc/{pid}/cgroup"))

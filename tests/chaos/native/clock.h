@@ -1,0 +1,63 @@
+/* The clock of a story: one virtual time for all its processes, which moves only while all of them wait.
+ *
+ *     preload_time.c, in every process                     driver.c, in the harness
+ *     clock_gettime()  reads `now_ns`                      waits until no thread can run
+ *     poll(), sleep()  write a deadline, and block  <----  moves `now_ns` to the next deadline, and wakes those threads
+ *
+ * So work takes no time, an hour of waiting takes a second or two, and a busy machine changes nothing in a story. Deadlines are
+ * rounded up to a grid, because a thread that polls every 50 ms would otherwise cost more than all the rest.
+ *
+ * Both sides map CLOCK_FILE. A story has a pid namespace of its own, so the ids of its threads are small enough to be indices.
+ */
+#ifndef STAGGER_TESTS_CHAOS_CLOCK_H
+#define STAGGER_TESTS_CHAOS_CLOCK_H
+
+#include <signal.h>
+#include <stdint.h>
+
+#define CLOCK_FILE "/run/chaos/clock"
+#define CLOCK_WAKE_SIGNAL SIGURG
+#define CLOCK_THREADS_MAX 65536
+#define CLOCK_STEPS_MAX 1048576
+
+#define NS_PER_MS INT64_C(1000000)
+#define NS_PER_S INT64_C(1000000000)
+#define CLOCK_NEVER INT64_MAX
+#define CLOCK_GRID_NS NS_PER_S
+#define CLOCK_EXACT_NS (25 * NS_PER_MS) /* shorter waits are not rounded */
+
+/* `stagger devnet` measures lengths of time so many times more slowly, and sends as many times fewer heartbeats, which would be half of
+ * the cost of a story. Its wall clock, and so the time in its blocks, is everyone's. */
+#define CLOCK_DEVNET_SLOWNESS 6
+
+/* The wall clock at virtual time 0: 2050-01-01. Any earlier time of a file was written by the kernel, from the real clock. */
+#define CLOCK_EPOCH_NS (INT64_C(2524608000) * NS_PER_S)
+
+struct clock_step {
+    int64_t real_ns, virtual_ns;
+};
+
+struct clock_busy { /* a process that seems to use half of a processor for some time */
+    int64_t from_ns, until_ns;
+};
+
+struct clock_shared {
+    volatile int64_t now_ns;
+    /* The program under test is killed before so many more changes of a folder; 0: it is not. */
+    volatile int64_t changes_until_kill;
+    volatile int64_t step_count;
+    volatile int64_t deadline_ns[CLOCK_THREADS_MAX]; /* by thread; 0: none, or it has been woken */
+    struct clock_busy busy[CLOCK_THREADS_MAX];       /* by process */
+    struct clock_step steps[CLOCK_STEPS_MAX];
+};
+
+/* In a preloaded process: NULL outside of a story. */
+extern struct clock_shared *story_clock;
+
+/* Declares `real`, the function that a preloaded one of this name replaces. */
+#define FIND_REAL(name)                                                                            \
+    static __typeof__(name) *real;                                                                 \
+    if (!real)                                                                                     \
+    *(void **)&real = dlsym(RTLD_NEXT, #name)
+
+#endif
