@@ -614,6 +614,21 @@ set_property(TEST devnet_verify APPEND PROPERTY ENVIRONMENT "FEED_TOOL=$<TARGET_
 stagger_script(test_devnet_faults devnet 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/sim/test_devnet_faults.py")
 set_property(TEST test_devnet_faults APPEND PROPERTY ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/devnet")
 
+# Its clock is a preloaded library, which neither sanitizers nor a static program take.
+if(NOT STAGGER_SANITIZE AND NOT STAGGER_FUZZ AND NOT STAGGER_PORTABLE AND NOT STAGGER_COVERAGE)
+    add_library(chaos_preload MODULE chaos/native/preload_time.c chaos/native/preload_files.c)
+    add_library(chaos_driver MODULE chaos/native/driver.c)
+    add_executable(chaos_puppet chaos/native/puppet.c)
+    foreach(target IN ITEMS chaos_preload chaos_driver chaos_puppet)
+        stagger_compiled(${target} "${CMAKE_DL_LIBS}")
+    endforeach()
+    set(chaos "${CMAKE_COMMAND}" -E chdir "${PROJECT_SOURCE_DIR}" "${Python3_EXECUTABLE}" -B -m tests.chaos --build "${PROJECT_BINARY_DIR}")
+    stagger_script(chaos_few run 120 ${chaos} --seeds 1-6 --any-speed --no-shrink)
+    stagger_script(chaos_calm long 300 ${chaos} --calm)
+    stagger_script(chaos_all long 7200 ${chaos} --seeds 1-2000)
+    stagger_script(chaos_released long 1800 ${chaos} --released --seeds 1-200 --expect 7)
+endif()
+
 # --- fleets: a devnet whose nodes belong to agents, judged from its blocks ---
 
 # FLEET_SEED repeats what is killed, FLEET_LOOPBACK=1 does without namespaces. A signature that comes late is a missed

@@ -1,0 +1,177 @@
+"""What has happened in a story, as the harness has seen it. The judge reads nothing else. Times are seconds on the story's clock."""
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from typing import Any
+
+FOREVER = float("inf")
+SigningState = tuple[int, int, int]  # height, round, step
+MISSING_STATE: SigningState = (-1, 0, 0)
+
+
+class Actor(str, Enum):
+    STAGGER = "stagger"
+    SUPERVISOR = "the supervisor"  # systemd, Docker or supervisord by itself
+    OPERATOR = "the operator"
+
+
+class Event(Enum):
+    """What the operator and accidents have done, other than typing stagger's commands."""
+    AGENT_KILLED = auto()
+    AGENT_KEPT_DOWN = auto()  # for longer than a restart by systemd
+    AGENT_CRASHED = auto()
+    NODE_KILLED = auto()
+    COMMAND_KILLED = auto()
+    KILLED_AT_WORK = auto()  # says when the agent or a command was killed, in addition to that event
+    HOST_CRASHED = auto()
+    HOST_BOOTED = auto()
+    CHAIN_HALTED = auto()
+    CHAIN_CONTINUED = auto()
+    UPGRADE_PLANNED = auto()
+    UPGRADE_HEIGHT_REACHED = auto()
+    JAILED_ON_PURPOSE = auto()
+    NODE_STOPPED_BY_HAND = auto()
+    NODE_STOPPED_FOR_MAINTENANCE = auto()
+    DATA_REPLACED_BY_HAND = auto()
+    SETTINGS_EDITED_BY_HAND = auto()
+    BINARY_CHANGED_BY_HAND = auto()
+    INSTALL_SCRIPT_GUESSED = auto()  # it was told to restore, but not which installation to undo
+    DISK_FULL = auto()
+    ROOM_MADE = auto()
+    ENDING_BEGAN = auto()
+
+
+@dataclass(frozen=True)
+class Version:
+    name: str
+    rank: int  # a version reads the data and settings of lower ranks, not those that a higher one has converted
+    software: str  # for the devnet, which decides by it whether the node can execute an upgrade
+    behaviour: str = "good"
+    works: bool = True
+    seconds: float = 0  # how long it starts, migrates, or runs before it exits
+    converts_data: bool = False
+    rewrites_settings: bool = False
+
+
+@dataclass(frozen=True)
+class Mark:
+    """What a node has last written into one place of its data. All places of whole data have the same."""
+    run: int
+    writer: str  # a version's name; "": a snapshot
+    height: int
+    tables: int  # how many files that never change belong to the place
+    format: int = 0  # the rank of the version that has converted it
+    migrated_s: float = 0
+    ruined_at: int = 0  # the height from which the state is wrong
+
+
+Marks = dict[str, Mark | None]  # by place; None: it is missing or incomplete
+
+
+def is_whole(marks: Marks) -> bool:
+    return None not in marks.values() and len(set(marks.values())) == 1
+
+
+@dataclass
+class Run:
+    """One process of the node, and what it has found when it started."""
+    at: float
+    by: Actor
+    version: Version
+    folder: dict[str, str]  # the other files of the version, with their contents
+    settings_writer: str  # the version that has rewritten app.toml; "": none has
+    marks: Marks
+    signing_state: SigningState
+    next_to: "Run | None"  # another node with the key that was running
+    backup_writers: set[str]  # whose data the backups held
+    asked_to_stop_at: float = FOREVER
+    ended_at: float = FOREVER
+    panic: str = ""  # why it has exited by itself
+
+
+@dataclass(frozen=True)
+class Block:
+    at: float
+    height: int
+    in_set: bool
+    signed: bool
+
+    @property
+    def missed(self) -> bool:
+        return self.in_set and not self.signed
+
+
+@dataclass
+class Command:
+    at: float
+    line: str
+    target: str = ""  # the name of the version that it asks for
+    advised: bool = False  # `status` has shown it
+    ended_at: float = FOREVER
+    status: int | None = None
+    output: str = ""
+    still_advised: bool = False  # `status` has shown it again right after it failed
+    marks_after: Marks = field(default_factory=dict)
+
+    def is_a(self, *starts: str) -> bool:
+        return any(f"{self.line} ".startswith(f"stagger {start} ") for start in starts)
+
+    @property
+    def refused(self) -> bool:
+        return self.status in (1, 2)
+
+
+@dataclass(frozen=True)
+class Status:
+    at: float
+    agent_started_at: float
+    answer: dict[str, Any]  # as `status --json` prints it
+    targets: dict[str, str]  # History.targets at that time
+
+
+@dataclass(frozen=True)
+class Inventory:
+    """What was on the disks at some moment."""
+    at: float
+    live_data_whole: bool
+    live_data_good: bool  # and not ruined
+    good_copies: int  # of the data, whole and not ruined, the live ones included
+    lost_files: list[str]  # that do not belong to stagger
+
+
+@dataclass
+class History:
+    driver: str = ""
+    chain: str = ""
+    knows_home: bool = True  # the configuration has process.home
+    makes_backups: bool = True
+    has_other_rpcs: bool = False
+    has_little_room: bool = False
+    began_at: float = 0
+    ended_at: float = 0
+    recovered: bool = False
+    versions: dict[str, Version] = field(default_factory=dict)
+    targets: dict[str, str] = field(default_factory=dict)  # what `--to` takes, and the version that it last stood for
+    runs: list[Run] = field(default_factory=list)
+    blocks: list[Block] = field(default_factory=list)
+    commands: list[Command] = field(default_factory=list)
+    statuses: list[Status] = field(default_factory=list)
+    inventories: list[Inventory] = field(default_factory=list)
+    events: list[tuple[float, Event]] = field(default_factory=list)
+    lines: list[tuple[float, str, str]] = field(default_factory=list)  # time, who, text: the log of the whole story
+
+    def count_events(self, since: float, until: float, *kinds: Event) -> int:
+        return sum(since <= at <= until and kind in kinds for at, kind in self.events)
+
+    def find_commands(self, since: float, until: float, *starts: str) -> list[Command]:
+        """Returns those of stagger's commands that were typed in this time and not refused."""
+        return [command for command in self.commands if since <= command.at <= until and command.is_a(*starts) and not command.refused]
+
+    def find_blocks(self, since: float, until: float) -> list[Block]:
+        return [block for block in self.blocks if since <= block.at <= until]
+
+    def find_run(self, at: float) -> Run | None:
+        return next((run for run in self.runs if run.at <= at < run.ended_at), None)
+
+    def format_time(self, at: float) -> str:
+        seconds = round(at - self.began_at)
+        return f"{'-' if seconds < 0 else ''}{abs(seconds) // 60}:{abs(seconds) % 60:02}"

@@ -1,0 +1,319 @@
+"""Puts the host together as a story has drawn it, installs stagger on it, and gives the operator a shell."""
+import asyncio
+import contextlib
+import functools
+import json
+import re
+import shutil
+import signal
+import uuid
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from ..history import Actor, Command, Event, Inventory, Mark, Version, is_whole
+from ..machine.clock import Clock, now
+from ..machine.processes import Output, Process, Processes, list_processes, send_signal
+from ..machine.puppets import Puppet, Puppets, write_puppet
+from ..machine.sandbox import bind
+from ..network import CHAINS, UPGRADE_NAME, Network, format_url
+from ..recorder import Recorder
+from .agent import CONFIG, STAGGER, Agent
+from .behaviours import BEHAVIOURS
+from .disks import (
+    BACKUP_DISK,
+    FAST_DISK,
+    FIRST_TABLES,
+    HOME,
+    NEIGHBOUR_HOME,
+    USUAL_STATE_FILE,
+    Disks,
+    Layout,
+    format_signing_state,
+    link_elsewhere,
+    write_place,
+)
+from .driver_command import CommandDriver
+from .driver_docker import DockerDriver
+from .driver_process import ProcessDriver
+from .driver_systemd import SystemdDriver
+from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
+from .supervisor import Driver
+
+DRIVERS: dict[str, type[Driver]] = {"process": ProcessDriver, "systemd": SystemdDriver, "docker": DockerDriver, "command": CommandDriver}
+BOOT_ID = Path("/run/chaos/boot_id")
+COMMAND_PATIENCE_S = 15 * 60  # then the operator presses Ctrl-C
+OPERATOR_FOLDERS = ("data.old", "data-backup-mine", "data-backup-before-the-move.part", "data-replaced-disk")
+ROOM_SHARES = {"little": 1.3, "very little": 0.6}  # free room, as a share of the data
+
+
+async def wait_until(condition: Callable[[], object], seconds: float, every_s: float = 1) -> bool:
+    end = now() + seconds
+    while not condition() and now() < end:
+        await asyncio.sleep(every_s)
+    return bool(condition())
+
+
+class Host:
+    def __init__(self, drawn: dict[str, str], clock: Clock, processes: Processes, recorder: Recorder) -> None:
+        self.drawn, self.clock, self.processes, self.recorder, self.history = drawn, clock, processes, recorder, recorder.history
+        self.puppets = Puppets()
+        self.network = Network(CHAINS[drawn["chain"]], processes, recorder)
+        self.disks = Disks(Layout(drawn["data"], drawn["database"], drawn["wasm"], drawn["state_file"], drawn["agent_dir"]))
+        self.nodes = Nodes(self.disks, self.network, clock, processes, recorder)
+        self.driver = DRIVERS[drawn["driver"]](self.nodes, self.puppets, recorder)
+        self.agent = Agent(processes, recorder, in_terminal=drawn["output"] == "terminal")
+        self.is_up = True
+        self.hands = asyncio.Lock()  # the operator does one piece of manual work at a time
+        self.running_commands: list[Process] = []
+        self.snapshots = 0
+
+    # --- before the story ---
+
+    async def install(self) -> None:
+        BOOT_ID.write_text(f"{uuid.uuid4()}\n")
+        bind(BOOT_ID, Path("/proc/sys/kernel/random/boot_id"))
+        await self.puppets.listen()
+        self.add_commands()
+        self.write_home()
+        self.network.start_nodes()
+        first = self.create_version({"behaviour": "good"})
+        self.history.targets[await self.driver.install(first)] = first.name
+        if not await wait_until(lambda: self.signs_steadily(2), 200):
+            raise RuntimeError("the validator does not sign before the story")
+        await self.configure_agent()
+        await self.add_neighbours()
+        await self.driver.hand_over()
+        if self.drawn["earlier_backup"] == "yes" and self.history.makes_backups:
+            await self.driver.stop_by_hand()
+            self.recorder.log("setup", (await self.processes.try_run([STAGGER, "backup", "make"]))[1])
+            await self.driver.start_by_hand()
+        self.agent.start()
+        for _ in range(30):
+            await asyncio.sleep(15)
+            status = await self.agent.ask_status()
+            if status and status.get("stage") == "running" and not status.get("waiting_for") and self.signs_steadily(3):
+                break
+        else:
+            raise RuntimeError("the agent does not get ready")
+        if self.drawn["room"] in ROOM_SHARES:
+            self.disks.limit_room(self.disks.find_data_disk(), int(ROOM_SHARES[self.drawn["room"]] * self.disks.measure_data()))
+
+    def add_commands(self) -> None:
+        Path("/usr/local/bin/sudo").write_text('#!/bin/sh\nexec "$@"\n')
+        Path("/usr/local/bin/sudo").chmod(0o755)
+        self.puppets.add_command("systemctl", self.run_systemctl)
+        self.puppets.add_command("journalctl", self.run_journalctl)
+
+    def write_home(self) -> None:
+        source = self.network.own_home
+        shutil.copytree(source / "config", HOME / "config", dirs_exist_ok=True)
+        settings = (HOME / "config/config.toml").read_text()
+        if self.drawn["database"] == "db_dir":
+            settings = settings.replace('db_dir = "data"', f'db_dir = "{FAST_DISK}/db"')
+        (HOME / "config/config.toml").write_text(f'priv_validator_state_file = "{self.drawn["state_file"]}"\n{settings}')
+        self.disks.protect_file(HOME / "config/priv_validator_key.json")
+        is_all_in_data = all(folder.resolve().is_relative_to((HOME / "data").resolve()) for folder in self.disks.places.values())
+        if self.drawn["cosmovisor_backup"] == "yes" and is_all_in_data:  # it would be incomplete otherwise
+            self.disks.write_data(Mark(-1, "", self.network.height - 20, FIRST_TABLES))
+            self.disks.state_file.write_text(format_signing_state(self.network.height - 20))
+            shutil.copytree(HOME / "data", HOME / "data-backup-2049-12-1")
+            self.disks.add_foreign_file(HOME / "data-backup-2049-12-1/snapshots/cosmovisor.txt")
+        self.disks.write_data(Mark(0, "", self.network.height, FIRST_TABLES))
+        shutil.copy(source / USUAL_STATE_FILE, self.disks.state_file)
+
+    async def configure_agent(self) -> None:
+        """The key is a plain file, since opening an encrypted one would take most of a story's time."""
+        options = list(self.driver.setup_options)
+        if self.network.chain.kind != "cosmos":
+            options += ["--key-file", str(self.network.own_home / "account.key")]
+        if self.drawn["others"] == "yes":
+            options += ["--others", f"{format_url(1)},{format_url(2)}"]
+        if self.drawn["backups"] == "other disk":
+            options += ["--process-backup-dir", str(BACKUP_DISK)]
+        if self.drawn["backups"] == "off":
+            options += ["--process-backups", "0"]
+        status, text = await self.processes.try_run([STAGGER, "setup", "--yes", *options])
+        for line in text.splitlines():
+            self.recorder.log("setup", line)
+        if not CONFIG.exists() or not re.search(rf"(?m)^driver *= *{self.drawn['driver']}\b", CONFIG.read_text()):
+            raise RuntimeError(f"setup has not configured the driver {self.drawn['driver']}, and exited with {status}:\n{text}")
+        if self.drawn["configuration"] == "no home" and not self.driver.agent_runs_node:
+            CONFIG.write_text(re.sub(r"(?m)^(home|name|backup_dir) *=.*\n", "", CONFIG.read_text()))
+        history = self.history
+        history.driver, history.chain = self.drawn["driver"], self.network.chain.kind
+        history.knows_home = bool(re.search(r"(?m)^home *=", CONFIG.read_text()))
+        history.makes_backups = history.knows_home and self.drawn["backups"] != "off"
+        history.has_other_rpcs = self.drawn["others"] == "yes"
+        history.has_little_room = self.drawn["room"] in ROOM_SHARES
+
+    async def add_neighbours(self) -> None:
+        """Puts folders that are not this node's where its backups go: the operator's own, and those of a second node."""
+        backups = BACKUP_DISK if self.drawn["backups"] == "other disk" else (HOME / "data").resolve().parent
+        for name in OPERATOR_FOLDERS if self.drawn["operator_folders"] == "yes" else ():
+            self.disks.add_foreign_file(backups / name / "kept.txt")
+        if self.drawn["neighbour"] == "no":
+            return
+        NEIGHBOUR_HOME.mkdir()
+        shutil.copytree(HOME / "config", NEIGHBOUR_HOME / "config", ignore=shutil.ignore_patterns("priv_*", "config.toml"))
+        (NEIGHBOUR_HOME / "config/config.toml").write_text('[rpc]\nladdr = "tcp://127.0.0.1:36657"\n')
+        link_elsewhere(NEIGHBOUR_HOME / "data", FAST_DISK / "neighbour-data")
+        write_puppet(NEIGHBOUR_HOME / "cosmovisor/genesis/bin/otherd", "otherd")
+        for place in ("application.db", "blockstore.db", "state.db"):
+            write_place(NEIGHBOUR_HOME / "data" / place, f"neighbour's {place}", Mark(-2, "", 7, 1))
+        (NEIGHBOUR_HOME / USUAL_STATE_FILE).write_text(format_signing_state(7))
+        note = NEIGHBOUR_HOME / "data/neighbour.txt"
+        note.write_text("This is in a backup of the second node.\n")
+        Path("/etc/stagger/neighbour.conf").write_text(f"[process]\nhome = {NEIGHBOUR_HOME}\nname = otherd\n" +
+                                                       (f"backup_dir = {BACKUP_DISK}\n" if backups == BACKUP_DISK else ""))
+        await self.processes.run([STAGGER, "backup", "make", "--config", "/etc/stagger/neighbour.conf"])
+        note.unlink()
+        self.disks.add_foreign_file(note)
+        self.disks.protect_file(next(path for path in Path("/srv").glob("*/*/neighbour.txt") if path != note.resolve()))
+
+    # --- versions ---
+
+    def create_version(self, drawn: dict[str, Any], for_upgrade: bool = False) -> Version:
+        """A version that is created after an upgrade's height can follow the upgraded chain."""
+        behaviour, number = BEHAVIOURS[drawn["behaviour"]], len(self.history.versions)
+        upgraded = for_upgrade or self.network.is_upgraded
+        name = UPGRADE_NAME if for_upgrade and UPGRADE_NAME not in self.history.versions else f"v1.{6 if upgraded else 5}.{number}"
+        version = Version(name, 100 * upgraded + number, UPGRADE_NAME if upgraded else self.network.chain.software, drawn["behaviour"],
+                          behaviour.works, drawn.get("seconds", 0), behaviour.converts_data or drawn.get("converts_data", False),
+                          drawn.get("rewrites_settings", False))
+        self.history.versions[name] = version
+        self.puppets.roles[name] = functools.partial(self.nodes.play, version=version, behave=behaviour.behave)
+        return version
+
+    def stage(self, version: Version) -> str:
+        """Returns the target. An operator who has no room for the binary makes some."""
+        try:
+            target = self.driver.stage(version)
+        except OSError:
+            self.make_room()
+            target = self.driver.stage(version)
+        self.history.targets[target] = version.name
+        return target
+
+    def download(self, version: Version) -> Path:
+        """Returns the binary of a version as a file in the operator's home."""
+        file = Path("/root", version.name, self.driver.binary_name)
+        write_puppet(file, version.name)
+        return file
+
+    # --- the operator's means ---
+
+    async def type(self, line: str, advised: bool = False) -> Command:
+        """Runs a line in the operator's shell."""
+        await wait_until(lambda: self.is_up, COMMAND_PATIENCE_S)
+        target = re.search(r"--to[ =]'?([^\s']+)", line)
+        command = Command(now(), line, self.history.targets.get(target[1], "") if target else "", advised)
+        self.history.commands.append(command)
+        self.recorder.log("operator", f"$ {line}" + ("    (as status shows)" if advised else ""))
+        lines: list[str] = []
+        with contextlib.closing(Output(lines.append)) as output:
+            words = ["/bin/sh", "-c", line if re.search(r"[;&|]", line) else f"exec {line}"]
+            process = self.processes.spawn(words, output.writer, {ACTOR_VARIABLE: Actor.OPERATOR.value})
+            self.running_commands.append(process)
+            timer = asyncio.get_running_loop().call_later(COMMAND_PATIENCE_S, process.send, signal.SIGINT)
+            try:
+                command.status = await process.wait()
+            finally:
+                timer.cancel()
+                process.send(signal.SIGINT)  # if the story has ended before the command
+                self.running_commands.remove(process)
+        command.ended_at, command.output, command.marks_after = now(), "\n".join(lines), self.disks.read_marks()
+        if command.status == -signal.SIGKILL and self.is_up:
+            self.recorder.note(Event.COMMAND_KILLED)
+        self.recorder.log("operator", f"`{line}` exits with {command.status}" + "".join(f"\n    {text}" for text in lines[-4:]))
+        self.take_inventory()
+        return command
+
+    async def stop_node_by_hand(self) -> bool:
+        """Returns whether it is down: an agent can start it again at once."""
+        self.recorder.note(Event.NODE_STOPPED_BY_HAND)
+        await self.driver.stop_by_hand()
+        return not self.nodes.list_running()
+
+    async def start_node_by_hand(self) -> None:
+        await wait_until(lambda: self.is_up, COMMAND_PATIENCE_S)
+        await self.driver.start_by_hand()
+
+    async def start_agent(self) -> None:
+        await wait_until(lambda: self.is_up, COMMAND_PATIENCE_S)
+        self.agent.start()
+
+    def make_room(self) -> None:
+        self.recorder.note(Event.ROOM_MADE)
+        self.disks.make_room()
+
+    def unpack_snapshot(self, signing_state: str) -> None:
+        """signing_state: what the snapshot leaves of that file: "kept", "old", "zero" or "missing"."""
+        self.make_room()
+        self.take_inventory()
+        self.recorder.note(Event.DATA_REPLACED_BY_HAND, f"(signing state: {signing_state})")
+        self.snapshots += 1
+        self.disks.write_data(Mark(1000 + self.snapshots, "", self.network.height - 5, FIRST_TABLES))
+        (HOME / "data/upgrade-info.json").unlink(missing_ok=True)
+        if signing_state == "missing":
+            self.disks.state_file.unlink(missing_ok=True)
+        elif signing_state != "kept":
+            self.disks.state_file.write_text(format_signing_state(self.history.blocks[0].height - 10 if signing_state == "old" else 0))
+
+    def edit_node_settings(self, text: str) -> None:
+        self.recorder.note(Event.SETTINGS_EDITED_BY_HAND)
+        try:
+            APP_SETTINGS.write_text(text)
+        except OSError:
+            self.make_room()
+            APP_SETTINGS.write_text(text)
+
+    async def run_systemctl(self, puppet: Puppet) -> int:
+        verb, *units = [word for word in puppet.arguments if not word.startswith("-")] or ["status"]
+        if not units:
+            return 0 if verb in ("daemon-reload", "status") else 1
+        if units[0].removesuffix(".service") != "stagger":
+            return await self.driver.run_systemctl(puppet, verb, units[0])
+        if verb in ("stop", "restart"):
+            await self.agent.stop()
+        if verb in ("start", "restart"):
+            self.agent.start()
+        if verb == "reload":
+            self.agent.send(signal.SIGHUP)
+        return 0
+
+    async def run_journalctl(self, puppet: Puppet) -> int:
+        of_agent = any("stagger" in word for word in puppet.arguments)
+        lines = self.agent.journal if of_agent else getattr(self.driver, "log", [])
+        as_json = any("json" in word for word in puppet.arguments)
+        puppet.say("\n".join(json.dumps({"MESSAGE": line}) if as_json else line for line in lines[-50:]))
+        return 0
+
+    # --- the whole host ---
+
+    async def crash_and_boot(self, seconds: float) -> None:
+        """Kills all processes of the host at once. The disks keep everything that was written."""
+        if not self.is_up:
+            return
+        self.is_up = False
+        self.recorder.note(Event.HOST_CRASHED)
+        self.agent.service.give_up()
+        self.driver.power_off()
+        for pid in list_processes():
+            if not self.network.owns(pid):
+                send_signal(pid, signal.SIGKILL)
+        await asyncio.sleep(seconds)
+        BOOT_ID.write_text(f"{uuid.uuid4()}\n")
+        self.is_up = True
+        self.recorder.note(Event.HOST_BOOTED)
+        self.driver.boot()
+        self.agent.start()
+
+    def signs_steadily(self, blocks: int) -> bool:
+        latest = self.history.blocks[-blocks:]
+        return len(latest) == blocks and all(block.signed for block in latest) and bool(self.nodes.list_running())
+
+    def take_inventory(self) -> None:
+        good = self.disks.has_good_data()
+        copies = 1 if good else sum(not mark.ruined_at for mark in self.disks.find_whole_copies())
+        self.history.inventories.append(Inventory(now(), good or is_whole(self.disks.read_marks()), good, copies, self.disks.list_lost_files()))

@@ -1,0 +1,166 @@
+"""The devnet around the validator: the process that makes blocks, and the six other nodes. The validator under test is number 0."""
+import asyncio
+import json
+import os
+import re
+import shutil
+import signal
+from dataclasses import dataclass
+from pathlib import Path
+
+from .history import Block, Event
+from .machine.clock import now
+from .machine.processes import Output, Process, Processes
+from .machine.sandbox import EXPORT
+from .recorder import Recorder
+
+DEVNET = "/opt/chaos/devnet"
+TEMPLATE = Path("/opt/chaos/template")
+FOLDER = Path("/run/net")
+VALIDATORS = 7
+BASE_PORT = 26657
+BLOCK_S = 6  # one second of the devnet, whose clock is slower: native/clock.h
+JAIL_WINDOW = 240  # a validator that signs nothing is jailed after 12 minutes
+JAIL_S = 60
+UPGRADE_NAME = "v1.6.0"
+HALTING_NODES = (4, 5, 6)
+
+
+@dataclass(frozen=True)
+class Chain:
+    kind: str
+    binary: str
+    software: str
+    first_turn_height: int
+    options: tuple[str, ...]
+    is_idle: bool = False
+
+
+CHAINS = {
+    "kira": Chain("kira", "sekaid", "v0.4.13", 30, ()),
+    "dcl": Chain("dcl", "dcld", "1.5.2", 30, ("--empty-blocks", "1s")),
+    "dcl-idle": Chain("dcl", "dcld", "1.5.2", 30, ("--empty-blocks", "10s"), is_idle=True),
+    "cosmos": Chain("cosmos", "simd", "1.5.2", 530, ("--signed-blocks-window", str(JAIL_WINDOW), "--jail-time", f"{JAIL_S}s")),
+}
+
+
+def format_url(node: int) -> str:
+    return f"http://127.0.0.1:{BASE_PORT + node}"
+
+
+async def age_template(chain: Chain) -> None:
+    """Creates a devnet, runs it until turns are possible, and exports it with the time at which it was stopped."""
+    processes = Processes()
+    await processes.run([DEVNET, "devnet", "--dir", FOLDER, "--detach", "--chain", chain.kind, "--validators", str(VALIDATORS), "--seed", "1",
+                         "--base-port", str(BASE_PORT), "--block-time", "1s", "--timeout-propose", "150ms", *chain.options])
+    while f"block {chain.first_turn_height} " not in (FOLDER / "chain/log").read_text():
+        await asyncio.sleep(5 * BLOCK_S)
+    await processes.run([DEVNET, "devnet", "stop", "--dir", FOLDER])
+    shutil.copytree(FOLDER, EXPORT / "net", symlinks=True, ignore=shutil.ignore_patterns("log", "lock", "signed", "heights"))
+    (EXPORT / "time").write_text(str(int(now()) + 1))
+
+
+class Network:
+    def __init__(self, chain: Chain, processes: Processes, recorder: Recorder) -> None:
+        self.chain, self.processes, self.recorder = chain, processes, recorder
+        shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
+        self.own_home = FOLDER / "node/0"
+        self.address = json.loads((self.own_home / "config/priv_validator_key.json").read_text())["address"]
+        self.height = int(json.loads((self.own_home / "data/priv_validator_state.json").read_text())["height"])
+        self.software = chain.software
+        self.upgrade_height = 0
+        self.full_power = 0
+        self.halts = 0
+        self.nodes: dict[int, Process] = {}
+        self.votes = (FOLDER / "chain/signed").open("a+")
+        self.signed_heights: set[int] = set()
+        self.node_log = os.open("/var/log/other-nodes.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+        processes.spawn([DEVNET, "devnet", "chain", "run", "--dir", FOLDER], Output(self.read_chain_line).writer)
+
+    @property
+    def is_upgraded(self) -> bool:
+        return 0 < self.upgrade_height <= self.height
+
+    @property
+    def is_upgrade_near(self) -> bool:
+        """Returns whether the height is still to come, or the blocks after it cannot tell yet how the validator has fared."""
+        return self.upgrade_height > 0 and self.height < self.upgrade_height + 5
+
+    def owns(self, pid: int) -> bool:
+        """Returns whether the process belongs to the other validators, and not to the host."""
+        try:
+            words = Path(f"/proc/{pid}/cmdline").read_text().split("\0")
+        except OSError:
+            return False
+        return words[0] == DEVNET and words[1:5] != ["devnet", "node", "run", "0"]
+
+    def start_nodes(self) -> None:
+        """Starts the other nodes that are down, unless they keep the chain halted."""
+        for node in range(1, VALIDATORS):
+            if node not in self.nodes and not (self.halts and node in HALTING_NODES):
+                words = [DEVNET, "devnet", "node", "run", str(node), "--dir", str(FOLDER), "--software", self.software]
+                self.nodes[node] = self.processes.spawn(words, self.node_log)
+
+    async def kill_nodes(self, nodes: tuple[int, ...]) -> None:
+        killed = [self.nodes.pop(node) for node in nodes if node in self.nodes]
+        for process in killed:
+            process.send(signal.SIGKILL)
+        for process in killed:
+            await process.wait()
+
+    def read_chain_line(self, line: str) -> None:
+        if found := re.search(r"block (\d+) \w+ round \d+ transactions \d+ power \d+ of (\d+)", line):
+            self.record_block(int(found[1]), int(found[2]))
+        elif "CONSENSUS FAILURE" in line:
+            raise RuntimeError(f"the devnet has died: {line}")
+
+    def record_block(self, height: int, power: int) -> None:
+        """The other validators never leave the set, so its power tells whether this one is in it."""
+        self.signed_heights.update(int(vote.split()[2]) for vote in self.votes.readlines() if vote.startswith(self.address))
+        self.height, self.full_power = height, max(self.full_power, power)
+        block = Block(now(), height, power == self.full_power, height in self.signed_heights)
+        blocks = self.recorder.history.blocks
+        if not blocks or (blocks[-1].in_set, blocks[-1].signed) != (block.in_set, block.signed):
+            self.recorder.log("chain", f"from block {height}: " + ("signs" if block.signed else "misses" if block.in_set else "out of the set"))
+        blocks.append(block)
+        if height == self.upgrade_height:
+            self.processes.start_task(self.upgrade_nodes())
+
+    async def halt(self, seconds: float) -> None:
+        self.halts += 1
+        self.recorder.note(Event.CHAIN_HALTED)
+        try:
+            await self.kill_nodes(HALTING_NODES)
+            await asyncio.sleep(seconds)
+        finally:
+            self.halts -= 1
+            self.start_nodes()
+            self.recorder.note(Event.CHAIN_CONTINUED)
+
+    async def send_as_trustee(self, trustee: int, *words: str) -> bool:
+        status, text = await self.processes.try_run([DEVNET, "tx", *words, "--name", UPGRADE_NAME, "--wait", "--chain", "dcl", "--node",
+                                                     format_url(trustee), "--key-file", FOLDER / f"node/{trustee}/account.key"])
+        if status != 0:
+            self.recorder.log("chain", text)
+        return status == 0
+
+    async def plan_upgrade(self, blocks: int) -> bool:
+        """Returns whether the trustees could schedule it. They do not try while the chain is halted."""
+        height = self.height + blocks
+        if self.halts or not await self.send_as_trustee(1, "submit-upgrade", "--height", str(height)):
+            return False
+        self.upgrade_height = height  # the approval can take effect even if its command is killed or gives up
+        self.recorder.note(Event.UPGRADE_PLANNED, f"for block {height}")
+        await self.send_as_trustee(2, "approve-upgrade")
+        return True
+
+    async def upgrade_nodes(self) -> None:
+        self.recorder.note(Event.UPGRADE_HEIGHT_REACHED)
+        await asyncio.sleep(20)
+        self.software = UPGRADE_NAME
+        await self.kill_nodes(tuple(self.nodes))
+        self.start_nodes()
+
+    async def set_jailed(self, jailed: bool) -> None:
+        _, text = await self.processes.try_run([DEVNET, "devnet", "node", "jail" if jailed else "unjail", "0", "--dir", FOLDER])
+        self.recorder.log("chain", text)

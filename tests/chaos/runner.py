@@ -1,0 +1,127 @@
+"""Runs stories in sandboxes, one on each processor at a time, and judges them."""
+import hashlib
+import os
+import select
+import shutil
+import subprocess
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+
+from . import network
+from .history import History
+from .host.agent import STAGGER
+from .invariants import INVARIANTS, Violation, judge
+from .machine import clock, puppets
+from .machine.sandbox import Failure, Sandbox
+from .play import make_template, play_story
+from .story import Story
+from .tally import count_reached
+
+SOURCE = Path(__file__).resolve().parents[2]
+RELEASED_COMMIT = "71fa521"
+PATIENCE_S = 10  # in real time, for a process that computes; then the story's clock moves on without it
+MORE_PATIENCE_S = 120
+STORY_LIMIT_S = 900
+
+
+@dataclass
+class Result:
+    story: Story
+    history: History = field(default_factory=History)
+    violations: dict[tuple[str, str], Violation] = field(default_factory=dict)
+    reached: Counter[str] = field(default_factory=Counter)
+    error: str = ""  # of the harness
+    lag_s: float = 0
+    processor_s: float = 0
+
+
+def play_and_judge(story: Story, patience_s: float, keeps_files: bool) -> Result:
+    outcome = play_story(story, patience_s, keeps_files)
+    result = Result(story, outcome.history, error=outcome.error, lag_s=outcome.lag_s, processor_s=outcome.processor_s)
+    if not outcome.error:
+        result.violations, result.reached = judge(outcome.history), count_reached(outcome.history)
+    return result
+
+
+def build_released(build: Path) -> Path:
+    """Returns the released program, which is built from the repository's history once."""
+    folder = build / "chaos" / RELEASED_COMMIT
+    if not (folder / "build/stagger").exists():
+        print(f"building {RELEASED_COMMIT} in {folder}", flush=True)
+        (folder / "source").mkdir(parents=True, exist_ok=True)
+        archive = subprocess.run(["git", "-C", SOURCE, "archive", RELEASED_COMMIT], stdout=subprocess.PIPE, check=True).stdout
+        subprocess.run(["tar", "-x", "-C", folder / "source"], input=archive, check=True)
+        subprocess.run(["cmake", "-S", folder / "source", "-B", folder / "build", "-G", "Ninja", "-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF"],
+                       stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(["cmake", "--build", folder / "build", "--target", "stagger"], stdout=subprocess.DEVNULL, check=True)
+    return folder / "build/stagger"
+
+
+class Runner:
+    def __init__(self, build: Path, program: Path, devnet: Path, jobs: int, scratch: Path) -> None:
+        """The programs are copied into `scratch`, so that a build can go on while the stories run."""
+        self.templates, self.jobs = build / "chaos", jobs
+        self.processors = sorted(os.sched_getaffinity(0))
+        sources = {STAGGER: program, network.DEVNET: devnet, clock.DRIVER: build / "tests/libchaos_driver.so",
+                   clock.PRELOAD: build / "tests/libchaos_preload.so", str(puppets.PUPPET): build / "tests/chaos_puppet"}
+        self.files = {inside: Path(shutil.copy(source, scratch / Path(inside).name)) for inside, source in sources.items()}
+        devnet_sources = sorted(file for folder in ("sim/devnet", "sim/model") for file in (SOURCE / folder).rglob("*.*"))
+        self.devnet_digest = hashlib.sha256(b"".join(file.read_bytes() for file in devnet_sources)).hexdigest()
+
+    def find_template(self, chain_name: str) -> Path:
+        """Returns a devnet that is old enough for turns. It is kept until the devnet's sources or the chain's options change."""
+        chain = network.CHAINS[chain_name]
+        folder = self.templates / f"{chain_name}-{hashlib.sha256(f'{self.devnet_digest} {chain}'.encode()).hexdigest()[:12]}"
+        if not folder.exists():
+            self.templates.mkdir(exist_ok=True)
+            with tempfile.TemporaryDirectory(dir=self.templates) as new:
+                failure = Sandbox(partial(make_template, chain), self.files, self.processors[-1], Path(new)).collect()
+                if isinstance(failure, Failure):
+                    raise RuntimeError(f"no devnet for {chain_name}: {failure.text}")  # noqa: TRY004
+                if not folder.exists():
+                    Path(shutil.copytree(new, f"{new}.whole", symlinks=True)).rename(folder)
+        return folder
+
+    def start(self, story: Story, slot: int, patience_s: float, keep: Path | None) -> Sandbox:
+        files = {**self.files, str(network.TEMPLATE): self.find_template(story.complete_host()["chain"])}
+        return Sandbox(partial(play_and_judge, story, patience_s, keep is not None), files, self.processors[-1 - slot % len(self.processors)], keep)
+
+    def run(self, stories: Iterable[Story], keep: Path | None = None) -> Iterator[tuple[int, Result]]:
+        """Yields the position and the result of each story as it ends. If lag can have caused a violation, the story is repeated."""
+        waiting = [(position, story, PATIENCE_S) for position, story in enumerate(stories)][::-1]
+        running: dict[int, tuple[Sandbox, float, tuple[int, Story, int]]] = {}
+        try:
+            while waiting or running:
+                for slot in (slot for slot in range(self.jobs) if slot not in running and waiting):
+                    job = waiting.pop()
+                    running[slot] = (self.start(job[1], slot, job[2], keep), time.monotonic() + STORY_LIMIT_S, job)
+                ready = select.select([sandbox.result_file for sandbox, _, _ in running.values()], [], [], 10)[0]
+                for slot, (sandbox, deadline, (position, story, patience_s)) in list(running.items()):
+                    if sandbox.result_file not in ready:
+                        if time.monotonic() > deadline:
+                            sandbox.kill()
+                        continue
+                    del running[slot]
+                    result = collect_result(sandbox, story)
+                    if patience_s == PATIENCE_S and may_be_lag(result):
+                        waiting.append((position, story, MORE_PATIENCE_S))
+                    else:
+                        yield position, result
+        finally:
+            for sandbox, _, _ in running.values():
+                sandbox.kill()
+                sandbox.collect()
+
+
+def collect_result(sandbox: Sandbox, story: Story) -> Result:
+    result = sandbox.collect()
+    return result if isinstance(result, Result) else Result(story, error=result.text if isinstance(result, Failure) else "no result")
+
+
+def may_be_lag(result: Result) -> bool:
+    return result.lag_s > 0 and (bool(result.error) or any(INVARIANTS[name].depends_on_speed for name, _ in result.violations))

@@ -1,0 +1,238 @@
+"""What can happen in a story: the operator's actions, and accidents. To add one, write a function and list it in STEPS.
+
+Each step runs as a task of its own, so that later steps fall into the middle of it. Its arguments are drawn from its choices.
+"""
+import asyncio
+import re
+import signal
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from .ending import follow_advice
+from .history import FOREVER, Actor, Event
+from .host.agent import CONFIG
+from .host.driver_process import TREE
+from .host.host import Host, wait_until
+from .host.node import APP_SETTINGS
+from .machine.processes import Output, send_signal
+from .network import UPGRADE_NAME
+
+Drawn = dict[str, Any]
+COMMANDS = ("reboot", "reboot --expected 1m", "reboot --expected 1m --wait", "reboot --end-maintenance", "reboot --cancel", "cancel", "cancel",
+            "cancel --restore", "unpause", "unpause --wait", "hold", "unhold", "backup tidy", "backup list", "backup make",
+            "backup restore latest", "backup abandon", "signing-state restore", "upgrade go", "explain", "status")
+ENDING_COMMANDS = ("unpause", "reboot", "cancel")  # after one of them, the operator no longer trusts that the node stays down
+AGENT_SETTINGS = ("[limits]\nretry = 20s\n", "[agent]\nexpected = 2m\n", "[agent]\nlog = unusual\n", "[chain]\ntimeout = 5s\n",
+                  "[limits]\nretyr = 20s\n")
+
+
+# --- the operator ---
+
+async def install_version(host: Host, version: Drawn, options: str, in_place: bool, twice: bool) -> None:
+    new = host.create_version(version)
+    current = (TREE / "current").resolve()
+    if in_place and host.driver.agent_runs_node and current.parent.name == "upgrades":
+        target = current.name
+        if (await host.type(f"stagger upgrade prepare --name {target} --file {host.download(new)}")).status != 0:
+            return
+        host.history.targets[target] = new.name
+    else:
+        target = host.stage(new)
+    await asyncio.gather(*(host.type(f"stagger reboot --to {target} {options}".strip()) for _ in range(1 + twice)))
+
+
+async def install_earlier_version(host: Host, back: int) -> None:
+    targets = list(host.history.targets)
+    await host.type(f"stagger reboot --to {targets[max(0, len(targets) - 1 - back)]} --expected 1m")
+
+
+async def type_command(host: Host, command: str, twice: bool) -> None:
+    for _ in range(1 + twice):
+        await host.type(f"stagger {command}")
+
+
+async def type_what_status_shows(host: Host, times: int) -> None:
+    for _ in range(times):
+        await follow_advice(host, await host.agent.ask_status(), [])
+        await asyncio.sleep(60)
+
+
+async def edit_agent_settings(host: Host, text: str) -> None:
+    """A mistake is corrected after the reload."""
+    file = CONFIG.parent / "conf.d/edited.conf"
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(text)
+    await host.type("systemctl reload stagger")
+    if "retyr" in text:
+        file.unlink(missing_ok=True)
+
+
+async def edit_node_settings(host: Host) -> None:
+    host.edit_node_settings(APP_SETTINGS.read_text() + "# pruning is to be changed\n")
+
+
+async def restart_agent(host: Host, seconds: float) -> None:
+    async with host.hands:
+        await host.agent.stop()
+        await asyncio.sleep(seconds)
+        await host.start_agent()
+
+
+async def do_nothing(host: Host, choice: int) -> None:
+    pass
+
+
+async def unpack_snapshot(host: Host, choice: int) -> None:
+    host.unpack_snapshot(("kept", "old", "zero", "missing")[choice % 4])
+
+
+async def make_backup(host: Host, choice: int) -> None:
+    await host.type("stagger backup make")
+
+
+async def restore_backup(host: Host, choice: int) -> None:
+    """A command that was killed is repeated, or not."""
+    names = re.findall(r"data-(?:backup|replaced)-\d[\w-]+", (await host.type("stagger backup list")).output)
+    name = names[0] if names and choice % 4 == 0 else "latest"
+    line = f"stagger backup restore {name}" + (" --settings" if choice % 3 == 0 else "")
+    if (await host.type(line)).status == -signal.SIGKILL and choice % 2:
+        await host.type(line)
+
+
+async def run_node_in_terminal(host: Host, choice: int) -> None:
+    """The operator wants to watch the node, and goes on with his work while it runs."""
+    async def stop_later() -> None:
+        try:
+            await asyncio.sleep(60 + 20 * choice)
+        finally:
+            host.recorder.note(Event.NODE_STOPPED_BY_HAND)
+            node.send(signal.SIGKILL)
+    if host.driver.find_binary().exists():
+        node = host.driver.spawn_node(host.driver.find_binary(), Actor.OPERATOR, Output(lambda _: None).writer)
+        host.processes.start_task(stop_later())
+
+
+WORK: dict[str, Callable[[Host, int], Awaitable[None]]] = {
+    "nothing": do_nothing, "snapshot": unpack_snapshot, "make a backup": make_backup, "restore a backup": restore_backup,
+    "run the node in a terminal": run_node_in_terminal}
+
+
+async def maintain(host: Host, work: str, choice: int, seconds: float, end: str) -> None:
+    """OPERATOR.md, "Maintenance"."""
+    async with host.hands:
+        paused = await host.type("stagger pause --reason work --expected 3m --wait" + (" --until-boot" if end == "boot" else ""))
+        if paused.status != 0 or not await host.stop_node_by_hand():
+            return
+        host.recorder.note(Event.NODE_STOPPED_FOR_MAINTENANCE)
+        await asyncio.sleep(3)
+        if host.is_up and not host.nodes.list_running() and not host.history.find_commands(paused.at, FOREVER, *ENDING_COMMANDS):
+            await WORK[work](host, choice)
+        await asyncio.sleep(seconds)
+        if end == "boot":
+            await asyncio.shield(host.processes.start_task(host.crash_and_boot(30)))
+        if end == "start and unpause":
+            await host.start_node_by_hand()
+    if "unpause" in end:
+        await host.type("stagger unpause --wait")
+
+
+async def work_without_agent(host: Host, work: str, choice: int, seconds: float, starts_node: bool) -> None:
+    """OPERATOR.md, "The new version has ruined the data"."""
+    async with host.hands:
+        await host.agent.stop()
+        if await host.stop_node_by_hand() and host.is_up and not host.agent.service.process:
+            await WORK[work](host, choice)
+        await asyncio.sleep(seconds)
+        if starts_node:
+            await host.start_node_by_hand()
+        await host.start_agent()
+
+
+# --- accidents ---
+
+async def kill_agent(host: Host) -> None:
+    host.agent.send(signal.SIGKILL)
+
+
+async def kill_node(host: Host) -> None:
+    for node in host.nodes.list_running():
+        host.recorder.note(Event.NODE_KILLED)
+        send_signal(node.puppet.pid, signal.SIGKILL)
+
+
+async def kill_commands(host: Host) -> None:
+    for process in host.running_commands:
+        process.send(signal.SIGKILL)
+
+
+async def crash_host(host: Host, seconds: float) -> None:
+    await asyncio.shield(host.processes.start_task(host.crash_and_boot(seconds)))
+
+
+async def kill_at_work(host: Host, changes: int, whole_host: bool) -> None:
+    host.clock.set_kill_countdown(changes)
+    await wait_until(lambda: host.clock.read_kill_countdown() == 0, FOREVER)
+    host.recorder.note(Event.KILLED_AT_WORK)
+    if whole_host:
+        await crash_host(host, 20)
+
+
+async def halt_chain(host: Host, seconds: float) -> None:
+    await host.network.halt(seconds)
+
+
+async def upgrade_chain(host: Host, version: Drawn, blocks: int, prepared: bool) -> None:
+    """With other drivers than `process`, the operator changes the binary himself at the height."""
+    if host.network.upgrade_height or not await asyncio.shield(host.processes.start_task(host.network.plan_upgrade(blocks))) or not prepared:
+        return
+    new = host.create_version(version, for_upgrade=True)
+    if host.driver.agent_runs_node:
+        await host.type(f"stagger upgrade prepare --name {UPGRADE_NAME} --file {host.download(new)}")
+        return
+    target = host.stage(new)
+    await wait_until(lambda: host.network.is_upgraded, 3600, every_s=6)
+    async with host.hands:
+        if await host.stop_node_by_hand():
+            host.recorder.note(Event.BINARY_CHANGED_BY_HAND)
+            host.driver.switch_by_hand(target)
+        await host.start_node_by_hand()
+
+
+async def jail_validator(host: Host) -> None:
+    host.recorder.note(Event.JAILED_ON_PURPOSE)
+    await host.network.set_jailed(True)
+
+
+@dataclass(frozen=True)
+class StepKind:
+    run: Callable[..., Coroutine[Any, Any, None]]
+    weight: int
+    choices: dict[str, Sequence[Any]] = field(default_factory=dict)  # the first of each is the plainest
+    draws_version: bool = False
+    chains: tuple[str, ...] = ()  # on which it can happen; none: on all
+
+
+SELDOM = (False, False, False, False, True)
+WORK_CHOICES: dict[str, Sequence[Any]] = {"work": (*WORK, "snapshot", "restore a backup"), "choice": range(12)}
+STEPS = {
+    "install": StepKind(install_version, 30, {"options": ("--expected 1m", "--expected 1m --wait", "--expected 2m", "", "--wait",
+                                                          "--expected 1m --wait", "--expected 1m", "--expected 1m --no-budget"),
+                                              "in_place": SELDOM, "twice": SELDOM}, draws_version=True),
+    "install an earlier version": StepKind(install_earlier_version, 3, {"back": (1, 0, 2)}),
+    "type": StepKind(type_command, 14, {"command": COMMANDS, "twice": SELDOM}),
+    "type what status shows": StepKind(type_what_status_shows, 6, {"times": (1, 4, 8)}),
+    "edit the agent's settings": StepKind(edit_agent_settings, 2, {"text": AGENT_SETTINGS}),
+    "edit the node's settings": StepKind(edit_node_settings, 1),
+    "restart the agent": StepKind(restart_agent, 4, {"seconds": (0, 5, 90)}),
+    "maintain": StepKind(maintain, 9, {**WORK_CHOICES, "seconds": (20, 90, 240), "end": ("start and unpause", "unpause", "boot", "forget")}),
+    "work without the agent": StepKind(work_without_agent, 8, {**WORK_CHOICES, "seconds": (1, 30), "starts_node": (True, False)}),
+    "kill the agent": StepKind(kill_agent, 6),
+    "kill the node": StepKind(kill_node, 4),
+    "kill the commands": StepKind(kill_commands, 1),
+    "crash the host": StepKind(crash_host, 4, {"seconds": (20, 90)}),
+    "halt the chain": StepKind(halt_chain, 4, {"seconds": (45, 200, 700)}),
+    "upgrade the chain": StepKind(upgrade_chain, 6, {"blocks": (15, 40), "prepared": (True, True, True, False)}, draws_version=True,
+                                  chains=("dcl", "cosmos")),
+    "jail the validator": StepKind(jail_validator, 3, chains=("cosmos",)),
+}

@@ -1,0 +1,96 @@
+"""Draws a story from a seed: a host, and steps that happen to it. All dimensions are drawn independently of each other."""
+import json
+import random
+from dataclasses import dataclass
+from typing import Any
+
+from .host.behaviours import BEHAVIOURS
+from .steps import STEPS
+
+# The values of each dimension with their weights. The first value is the plainest, to which a story is shrunk.
+HOST_DIMENSIONS: dict[str, dict[str, int]] = {
+    "chain": {"kira": 5, "dcl": 4, "dcl-idle": 1, "cosmos": 10},
+    "driver": {"process": 2, "systemd": 1, "docker": 1, "command": 1},
+    "configuration": {"as setup writes it": 7, "no home": 1},
+    "others": {"no": 3, "yes": 2},
+    "output": {"journal": 4, "terminal": 1},
+    "data": {"plain": 3, "link": 1, "mount": 1},
+    "database": {"plain": 5, "link": 1, "mount": 1, "db_dir": 1},
+    "wasm": {"none": 3, "plain": 2, "link": 1},
+    "state_file": {"data/priv_validator_state.json": 14, "state/signed.json": 1, "data/signed.json": 1},
+    "backups": {"next to the data": 6, "other disk": 3, "off": 1},
+    "earlier_backup": {"no": 1, "yes": 1},
+    "cosmovisor_backup": {"no": 3, "yes": 1},
+    "operator_folders": {"no": 5, "yes": 1},
+    "neighbour": {"no": 3, "yes": 1},
+    "room": {"plenty": 8, "little": 1, "very little": 1},
+    "agent_dir": {"own disk": 3, "main disk": 1},
+}
+# When a step begins: so many seconds after the previous one began, or after the node's next stop or start.
+MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2), "start": (0, 2, 10, 45, 120)}
+MOMENT_WEIGHTS = (3, 1, 2)
+# Any step can be accompanied by a kill: of the agent or a command, just before it creates, renames or removes something for the n-th time.
+KILL_SHARE = 0.2
+KILL_COUNTDOWNS = (*range(1, 45), *range(45, 120, 3))
+KILLS_HOST_SHARE = 0.25
+STEP_COUNTS = (1, 2, 2, 3, 3, 4, 4, 5, 6, 7)
+
+
+@dataclass(frozen=True)
+class Story:
+    host: dict[str, str]  # only what is not plain
+    steps: list[dict[str, Any]]  # "do": the kind; "after" and "wait": the moment; "kill"; the rest are its arguments
+
+    def complete_host(self) -> dict[str, str]:
+        return {name: self.host.get(name, next(iter(values))) for name, values in HOST_DIMENSIONS.items()}
+
+    def to_json(self) -> str:
+        return json.dumps({"host": self.host, "steps": self.steps})
+
+    def describe(self) -> str:
+        lines = ["host: " + (", ".join(f"{name} {value}" for name, value in self.host.items()) or "plain")]
+        for step in self.steps:
+            arguments = ", ".join(f"{name} {value}" for name, value in step.items() if name not in ("do", "after", "wait") and value is not False)
+            moment = "later" if step["after"] == "time" else f"after the node's {step['after']}"
+            lines.append(f"{step['wait']} s {moment}: {step['do']}" + (f" ({arguments})" if arguments else ""))
+        return "\n".join(lines)
+
+
+def pick(chance: random.Random, weights: dict[str, int]) -> str:
+    return chance.choices(list(weights), list(weights.values()))[0]
+
+
+def draw_version(chance: random.Random) -> dict[str, Any]:
+    name = pick(chance, {name: behaviour.weight for name, behaviour in BEHAVIOURS.items()})
+    drawn = {"behaviour": name, "seconds": chance.choice(BEHAVIOURS[name].seconds), "converts_data": chance.random() < 0.3,
+             "rewrites_settings": chance.random() < 0.2}
+    return {name: value for name, value in drawn.items() if value}
+
+
+def draw_step(chance: random.Random, chain: str, is_first: bool) -> dict[str, Any]:
+    name = pick(chance, {name: kind.weight for name, kind in STEPS.items() if not kind.chains or chain in kind.chains})
+    after = "time" if is_first else chance.choices(list(MOMENTS), MOMENT_WEIGHTS)[0]
+    step = {"do": name, "after": after, "wait": 0 if is_first else chance.choice(MOMENTS[after])}
+    step |= {argument: chance.choice(values) for argument, values in STEPS[name].choices.items()}
+    if STEPS[name].draws_version:
+        step["version"] = draw_version(chance)
+    if chance.random() < KILL_SHARE:
+        step["kill"] = {"changes": chance.choice(KILL_COUNTDOWNS), "whole_host": chance.random() < KILLS_HOST_SHARE}
+    return step
+
+
+def draw_story(seed: int) -> Story:
+    """Each dimension has a generator of its own, so that a new dimension leaves the others as they were for each seed."""
+    host = {name: pick(random.Random(f"{seed} {name}"), values) for name, values in HOST_DIMENSIONS.items()}
+    count = random.Random(f"{seed} steps").choice(STEP_COUNTS)
+    steps = [draw_step(random.Random(f"{seed} step {number}"), host["chain"], number == 0) for number in range(count)]
+    return Story({name: value for name, value in host.items() if value != next(iter(HOST_DIMENSIONS[name]))}, steps)
+
+
+def list_calm_stories() -> list[Story]:
+    """Returns a story without accidents and with good versions for each chain and driver."""
+    def install(wait: int, version: dict[str, Any]) -> dict[str, Any]:
+        return {"do": "install", "after": "time", "wait": wait, "options": "--expected 2m --wait", "in_place": False, "twice": False,
+                "version": version}
+    steps = [install(0, {"behaviour": "good"}), install(900, {"behaviour": "migrates", "seconds": 30})]
+    return [Story({"chain": chain, "driver": driver}, steps) for chain in HOST_DIMENSIONS["chain"] for driver in HOST_DIMENSIONS["driver"]]
