@@ -181,7 +181,9 @@ static void settle(struct step *s)
             step_ask_self(s);
         return;
     }
-    if (!out && !view_signed(s->view, c->self, c->head))
+    /* The block after the stop has a signature from before it, which says nothing of a restored node. */
+    bool is_from_before = m->failed && c->head.n <= m->pause.n + 1;
+    if (!out && (is_from_before || !view_signed(s->view, c->self, c->head)))
         return;
     m->step = STEP_NONE;
     if (m->trial)

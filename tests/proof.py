@@ -97,6 +97,15 @@ In 1,000,000 small networks with late stops, liars, agents that have just starte
 [the promise](../coord/OPEN.md#5-the-promise) held in every block: `open_search 1000000`. It notices all {open} broken variants.
 `tests/test_open_oracle.py` implements the page a second time and compares random draws.
 """
+HOST = """
+## The agent's host
+
+The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/invariants.py` judges it. `host_search` explores the pure
+decisions about a start and about a new version, and notices all {host} broken variants of them.
+
+|invariant|checked in the chaos test by|
+|---|---|
+"""
 RUNS = """
 ## Runs with random faults
 
@@ -111,6 +120,12 @@ each row has the seeds from 1.
 
 def row(*cells):
     return f"|{'|'.join(cells)}|\n"
+
+
+def list_host_rows():
+    """Returns a row for each invariant of the chaos test."""
+    judge = (SOURCE / "tests" / "chaos" / "invariants.py").read_text()
+    return [row(f"`{name}`", f"`{function}()`") for name, function in re.findall(r'"([a-z-]+)": Invariant\((\w+)', judge)]
 
 
 def page():
@@ -128,6 +143,8 @@ def page():
         text += row(f"`{name}`", f"`{functions.get(name, '?')}()`", ", ".join(found[name]), MODELS.get(name, ""),
                     f"`{places[name]}()`" if name in places else "", ", ".join(small[name]))
     text += OPEN.format(open=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by open\n"))
+    text += HOST.format(host=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by host\n"))
+    text += "".join(list_host_rows())
     text += RUNS.format(runs=sum(count for count, _ in runs.values()))
     return text + "".join(row(f"{count:,}", f"{late:,}", f"`{options}`") for options, (count, late) in sorted(runs.items()))
 

@@ -123,6 +123,10 @@ bool agent_needs_no_chain(const struct agent *agent, const struct agent_request 
 
 /* The request is a `cancel` that takes a turn of its own to bring the previous version back. */
 bool agent_cancels_version(const struct agent *agent, const struct agent_request *request);
+
+/* Returns the request for the turn that cancels a version after its own. It names the previous version where the driver has a name for it. */
+struct agent_request agent_make_return(const struct agent *agent,
+                                       const struct agent_request *cancel);
 int64_t agent_expected_ms(const struct agent *agent, const struct agent_request *request);
 
 /* --- signing.c --- */

@@ -241,27 +241,16 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
 
 /* --- all of them --- */
 
-/* After its turn a version on trial is cancelled by another turn. That names the previous version where the driver has a name for it. */
-static json_t *order_return(struct agent *agent, struct control_client *client,
-                            const struct agent_request *request)
-{
-    const char *previous = runtime_previous(agent->runtime);
-    struct agent_request back = *request;
-    back.question = ASK_REBOOT;
-    back.restore = true;
-    snprintf(back.target, sizeof back.target, "%s",
-             runtime_is_installed(agent->runtime, previous) ? "" : previous);
-    return agent_order(agent, client, &back);
-}
-
 json_t *agent_order(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
     json_t *object = agent_refusal(agent, request);
     if (object)
         return object;
-    if (agent_cancels_version(agent, request))
-        return order_return(agent, client, request);
+    if (agent_cancels_version(agent, request)) {
+        const struct agent_request back = agent_make_return(agent, request);
+        return agent_order(agent, client, &back);
+    }
     enum coord_reason refusal = agent_needs_no_chain(agent, request)
                                     ? REASON_NONE
                                     : agent_rehearse(agent, agent_request_command(request));

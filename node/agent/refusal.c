@@ -108,6 +108,18 @@ bool agent_cancels_version(const struct agent *agent, const struct agent_request
            (request->restore || (guard_can_return(agent) && !agent_version_signs(agent)));
 }
 
+struct agent_request agent_make_return(const struct agent *agent,
+                                       const struct agent_request *cancel)
+{
+    const char *previous = runtime_previous(agent->runtime);
+    struct agent_request back = *cancel;
+    back.question = ASK_REBOOT;
+    back.restore = true;
+    snprintf(back.target, sizeof back.target, "%s",
+             runtime_is_installed(agent->runtime, previous) ? "" : previous);
+    return back;
+}
+
 static json_t *refuse_reboot(const struct agent *agent, const struct agent_request *request)
 {
     if (agent_is_in_maintenance(agent) && !request->end_maintenance)
@@ -138,6 +150,8 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command)
     json_t *refusal = NULL;
     if (!agent_request_from_words(command, &request))
         return true;
+    if (agent_hears_commands(agent) && agent_cancels_version(agent, &request))
+        request = agent_make_return(agent, &request);
     enum coord_command to_core = agent_request_command(&request);
     if (request.question == ASK_FORGET)
         refusal = agent_refuse_forget(agent);
@@ -150,6 +164,5 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command)
     json_decref(refusal);
     if (refusal || to_core == COMMAND_COUNT || agent_needs_no_chain(agent, &request))
         return refusal == NULL;
-    return agent_rehearse(agent, agent_cancels_version(agent, &request) ? COMMAND_REBOOT
-                                                                        : to_core) == REASON_NONE;
+    return agent_rehearse(agent, to_core) == REASON_NONE;
 }

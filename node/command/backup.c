@@ -1,4 +1,5 @@
 /* `stagger backup list|make|restore|abandon|tidy`: the copies of a node's data that turns make. */
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +8,7 @@
 #include <unistd.h>
 #include <fcntl.h>
 
+#include "node/base/disk.h"
 #include "node/command/commands.h"
 #include "node/runtime/backup.h"
 #include "node/runtime/hold.h"
@@ -136,6 +138,29 @@ static int make(struct command_call *call)
     return COMMAND_DONE;
 }
 
+static bool has_database(const char *path)
+{
+    DIR *LISTED list = opendir(path);
+    for (const char *name; (name = disk_next(list)) != NULL;)
+        if (fnmatch("*.db", name, 0) == 0)
+            return true;
+    return false;
+}
+
+/* Checks that a folder that stagger has not made holds a node's data. Its name alone proves nothing, and the node would begin from block 0. */
+static bool check_databases(const struct backup *backup, const char *name, struct fault *fault)
+{
+    char path[PATH_MAX];
+    struct mark mark;
+    if (!backup_find(backup, name, path, NULL) || access(path, R_OK) != 0 ||
+        marked_read(AT_FDCWD, path, &mark) || has_database(path) || !has_database(backup->data))
+        return true;
+    return fault_set(fault,
+                     "%.63s has no database, so it is no copy of the node's data: name a different "
+                     "backup, or pass --force",
+                     name);
+}
+
 /* The data of a node that was stuck are only taken if there are no others. */
 static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
                         struct fault *fault)
@@ -192,6 +217,7 @@ static int restore(struct command_call *call)
                             "` is the latest");
     snprintf(name, sizeof name, "%.63s", call->words[0]);
     if ((strcmp(name, LATEST) == 0 && !find_latest(&backup, name, &call->fault)) ||
+        (!wishes->force && !check_databases(&backup, name, &call->fault)) ||
         !restore_run(&backup, &request, &result, &call->fault))
         return COMMAND_USAGE;
     print_restored(&backup, name, &result);

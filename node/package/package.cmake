@@ -100,6 +100,7 @@ set(pages
     sim/results.ipynb
     tests/PROOF.md
     tests/bench/README.md
+    tests/chaos/README.md
     tests/model/README.md
     tests/real/README.md
 )
