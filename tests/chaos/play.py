@@ -1,6 +1,7 @@
 """Plays one story inside its sandbox: sets the host up, runs the steps, leaves the agent alone for a while, and ends it."""
 import asyncio
 import contextlib
+import gc
 import os
 import resource
 import shutil
@@ -137,6 +138,7 @@ def play_story(story: Story, patience_s: float, keeps_files: bool) -> Outcome:
         loop.run_until_complete(run_story(story, clock, recorder))
     except Exception:  # noqa: BLE001 - it is reported with the log of the story
         error = traceback.format_exc()
+    gc.disable()  # tasks that are left would try to clean up without a loop
     recorder.history.ended_at = clock.now
     if keeps_files:
         export_files()

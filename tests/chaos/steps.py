@@ -73,10 +73,9 @@ async def edit_node_settings(host: Host) -> None:
 
 
 async def restart_agent(host: Host, seconds: float) -> None:
-    async with host.hands:
-        await host.agent.stop()
-        await asyncio.sleep(seconds)
-        await host.start_agent()
+    await host.agent.stop()
+    await asyncio.sleep(seconds)
+    await host.start_agent()
 
 
 async def do_nothing(host: Host, choice: int) -> None:

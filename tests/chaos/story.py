@@ -27,8 +27,8 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "agent_dir": {"own disk": 3, "main disk": 1},
 }
 # When a step begins: so many seconds after the previous one began, or after the node's next stop or start.
-MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2), "start": (0, 2, 10, 45, 120)}
-MOMENT_WEIGHTS = (3, 1, 2)
+MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2, 6, 15), "start": (0, 2, 10, 45, 120)}
+MOMENT_WEIGHTS = (3, 2, 2)
 # Any step can be accompanied by a kill: of the agent or a command, just before it creates, renames or removes something for the n-th time.
 KILL_SHARE = 0.2
 KILL_COUNTDOWNS = (*range(1, 45), *range(45, 120, 3))
