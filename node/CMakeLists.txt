@@ -284,6 +284,7 @@ add_library(stagger_node STATIC
     runtime/backup_facts.c
     runtime/backup_folder.c
     runtime/backup_outside.c
+    runtime/backup_reserve.c
     runtime/backup_run.c
     runtime/backup_tidy.c
     runtime/beside.c
@@ -315,7 +316,9 @@ add_library(stagger_node STATIC
     runtime/recreate.c
     runtime/remedy.c
     runtime/restore.c
+    runtime/restore_earlier.c
     runtime/restore_folder.c
+    runtime/restore_places.c
     runtime/rollback.c
     runtime/room.c
     runtime/run.c

@@ -464,6 +464,17 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the tool is made to die at every ca
             "RUNTIME_TOOL=$<TARGET_FILE:runtime_tool>" "SYSTEMD_STANDIN=$<TARGET_FILE:systemd_standin>")
     endforeach()
     set_tests_properties(test_runtime_docker PROPERTIES LABELS long)
+    stagger_executable(fault_injector node/fault_injector.c Threads::Threads)
+    set(runtime_script "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_runtime")
+    stagger_script(test_runtime_restore run 300 ${runtime_script}_restore.py)
+    stagger_script(test_runtime_sweep run 300 ${runtime_script}_sweep.py --sample --jobs 1)
+    stagger_script(test_runtime_sweep_all long 5400 ${runtime_script}_sweep.py)
+    stagger_script(test_runtime_output run 120 ${runtime_script}_output.py Bursts)
+    stagger_script(test_runtime_output_flood long 120 ${runtime_script}_output.py Flood)
+    foreach(name IN ITEMS restore sweep sweep_all output output_flood)
+        set_property(TEST test_runtime_${name} APPEND PROPERTY ENVIRONMENT
+            "RUNTIME_TOOL=$<TARGET_FILE:runtime_tool>" "FAULT_INJECTOR=$<TARGET_FILE:fault_injector>")
+    endforeach()
 endif()
 
 # --- what the pages tell people to copy ---

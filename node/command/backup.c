@@ -14,6 +14,7 @@
 #include "node/runtime/hold.h"
 #include "node/runtime/backup_facts.h"
 #include "node/runtime/restore.h"
+#include "node/runtime/signing_state.h"
 #include "node/runtime/swap.h"
 #include "node/base/marked.h"
 #include "node/base/json_value.h"
@@ -183,6 +184,12 @@ static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
 static void print_restored(const struct backup *backup, const char *name,
                            const struct restore_result *result)
 {
+    if (result->was_interrupted) {
+        printf(
+            "%s is restored: the interrupted restore is finished, and the backup itself has become the node's data\n",
+            name);
+        return;
+    }
     if (*result->version)
         printf("current is %s, which ran with this data\n", result->version);
     else if (backup->plain)
@@ -201,14 +208,35 @@ static void print_restored(const struct backup *backup, const char *name,
         printf("the disk is full: remove %s if you do not need it\n", result->replaced);
 }
 
+/* A height that needs several rounds is rare while a chain produces blocks. */
+static bool has_signed_later_round(const char *home)
+{
+    char path[PLACE_MAX];
+    struct signing_state state;
+    place_signed(home, path);
+    bool has = signing_state_read(path, &state) && state.point.round > 0;
+    signing_state_clear(&state);
+    return has && !place_signs_remotely(home);
+}
+
+static void warn_of_wal(const char *path)
+{
+    (void)fflush(stdout);
+    print_line(
+        stderr,
+        "warning: the validator last signed in a round above 0, so the chain has probably halted. This restore also "
+        "replaces the WAL, so the validator cannot sign earlier rounds of that height again.");
+    print_line(stderr, "warning: the replaced WAL will be in %s", path);
+}
+
 static int restore(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
     struct backup backup;
     struct restore_result result;
     char name[BACKUP_NAME_MAX];
-    const struct restore_request request = {
-        .name = name, .takes_backup_settings = wishes->settings, .takes_foreign = wishes->force};
+    struct restore_request request = {
+        .name = name, .takes_backup_settings = wishes->settings, .is_forced = wishes->force};
     if (!begin(call, &backup))
         return COMMAND_USAGE;
     if (call->word_count == 0)
@@ -216,6 +244,8 @@ static int restore(struct command_call *call)
                             "name the backup: `stagger backup list` shows them, and `" LATEST
                             "` is the latest");
     snprintf(name, sizeof name, "%.63s", call->words[0]);
+    if (has_signed_later_round(backup.tree.home))
+        request.announce_wal = warn_of_wal;
     if ((strcmp(name, LATEST) == 0 && !find_latest(&backup, name, &call->fault)) ||
         (!wishes->force && !check_databases(&backup, name, &call->fault)) ||
         !restore_run(&backup, &request, &result, &call->fault))
@@ -229,7 +259,7 @@ static int abandon(struct command_call *call)
     struct backup backup;
     if (!backup_open_home(&backup, call->settings, &call->fault))
         return COMMAND_USAGE;
-    if (!swap_is_pending(backup.tree.home)) {
+    if (!swap_has_record(backup.tree.home)) {
         puts("no restore is unfinished");
         return COMMAND_DONE;
     }
@@ -248,7 +278,7 @@ static int tidy(struct command_call *call)
     if (!begin(call, &backup) || !backup_count(call->settings, &count, &call->fault) ||
         !backup_list(&backup, &names, &had, &call->fault))
         return COMMAND_USAGE;
-    backup.asked = true;
+    backup.sacrifice = BACKUP_SACRIFICE_OLDER;
     bool good = backup_tidy(&backup, count, &call->fault);
     for (size_t i = 0; i < had; i++) {
         snprintf(path, sizeof path, "%s/%.63s", backup.folder, names[i]);
@@ -268,7 +298,7 @@ static const struct command_option options[] = {
     {"settings", NULL,
      "restore config/*.toml too, except for the signer, halt-height and mempool size",
      .at = offsetof(struct wishes, settings), .only = FOR_RESTORE},
-    {"force", NULL, "restore even a backup of a different node",
+    {"force", NULL, "restore even a backup of a different node, or one from before db_dir was set",
      .at = offsetof(struct wishes, force), .only = FOR_RESTORE},
     {0}};
 

@@ -18,6 +18,7 @@
 #include "node/base/identity.h"
 #include "node/runtime/backup_folder.h"
 #include "node/runtime/backup_outside.h"
+#include "node/runtime/backup_reserve.h"
 #include "node/runtime/places.h"
 #include "node/runtime/tree.h"
 #include "node/runtime/restore.h"
@@ -27,14 +28,30 @@
 
 /* --- settings --- */
 
+/* Where the file system cannot exchange two names, a restore that was killed can have left no data folder. */
+static bool find_missing_data(struct backup *backup)
+{
+    char path[COSMOVISOR_PATH_MAX], above[PATH_MAX];
+    if (!swap_is_pending(backup->tree.home) ||
+        !place_data(backup->tree.home, path, sizeof path, NULL))
+        return false;
+    char *name = strrchr(path, '/');
+    *name++ = '\0';
+    return realpath(path, above) && snprintf(backup->data, sizeof backup->data, "%s/%s", above,
+                                             name) < (int)sizeof backup->data;
+}
+
 static bool data_find(struct backup *backup, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
     snprintf(path, sizeof path, "%s/data", backup->tree.home);
     if (realpath(path, backup->data))
         return true;
-    backup->data[0] = '\0';
-    return errno == ENOENT || disk_fault(path, fault);
+    if (errno != ENOENT)
+        return disk_fault(path, fault);
+    if (!find_missing_data(backup))
+        backup->data[0] = '\0';
+    return true;
 }
 
 static bool folder_take(struct backup *backup, const char *given, struct fault *fault)
@@ -165,14 +182,14 @@ static void say_who_runs(int lock, struct fault *fault)
 }
 
 /* Whoever holds it is the node, for every agent (node/runtime/daemon.h): none is started, and one that waits for it ends us. */
-int backup_lock(const struct backup *backup, struct fault *fault)
+static int take_lock(const struct backup *backup, bool needs_node_down, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
     struct stat about;
     snprintf(path, sizeof path, "%s/stagger.pid", backup->tree.home);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
     bool taken = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0;
-    if (taken && !has_locked_database(backup)) {
+    if (taken && !(needs_node_down && has_locked_database(backup))) {
         if (geteuid() == 0 && stat(backup->tree.home, &about) == 0)
             (void)!fchown(fd, about.st_uid, about.st_gid);
         return fd;
@@ -183,6 +200,16 @@ int backup_lock(const struct backup *backup, struct fault *fault)
         say_who_runs(fd, fault);
     disk_close(&fd);
     return -1;
+}
+
+int backup_lock(const struct backup *backup, struct fault *fault)
+{
+    return take_lock(backup, true, fault);
+}
+
+int backup_lock_home(const struct backup *backup, struct fault *fault)
+{
+    return take_lock(backup, false, fault);
 }
 
 /* --- making one --- */
@@ -212,18 +239,21 @@ static struct tree_copy copy_of(const struct backup *backup, int from, int to)
                               .links = place_links};
 }
 
-/* All of `from` in the new folder PART, which says from the beginning whose it is. What is there already is somebody else's. */
-static bool copy_into(const struct backup *backup, int from, int beside, const char *part,
-                      const char *version, struct fault *fault)
+/* Copies all of `from` into the new folder PART, which says from the beginning whose it is, and returns that open and in use. What is there
+ * already is somebody else's. */
+static int copy_into(const struct backup *backup, int from, int beside, const char *part,
+                     const char *version, struct fault *fault)
 {
     if (!places_check(backup->tree.home, backup->data, fault))
-        return false;
-    int OPENED to = marked_create(beside, part, version, backup->data, fault);
+        return -1;
+    int OPENED made = marked_create(beside, part, version, backup->data, fault);
+    int to = made < 0 ? -1 : backup_open_in_use(beside, part, fault);
     const struct tree_copy copy = copy_of(backup, from, to);
     if (to < 0 || (tree_copy(&copy, fault) && outside_copy(backup, version, to, fault)))
-        return to >= 0;
+        return to;
     part_remove(backup, beside, part);
-    return false;
+    disk_close(&to);
+    return -1;
 }
 
 static bool settle(int folder, const char *part, const char *name, struct fault *fault)
@@ -239,22 +269,24 @@ static bool where(const struct backup *backup, struct fault *fault)
     return fault_within(fault, text);
 }
 
-/* What was copied ahead is brought up to date. False: there is nothing of that, or it cannot be used. */
-static bool finish(const struct backup *backup, int data, int beside, const char *ahead,
-                   const char *part, const char *version)
+/* Brings what was copied ahead up to date, and returns it as copy_into() does; -1 if there is nothing of that, or it cannot be used. */
+static int finish(const struct backup *backup, int data, int beside, const char *ahead,
+                  const char *part, const char *version)
 {
-    struct fault ignored;
     struct mark note;
     if (!marked_read(beside, ahead, &note) || strcmp(note.label, version) != 0 ||
-        strcmp(note.data, backup->data) != 0 || renameat(beside, ahead, beside, part) != 0)
-        return false;
-    int OPENED to = disk_folder_at(beside, part, &ignored);
+        strcmp(note.data, backup->data) != 0)
+        return -1;
+    int to = backup_open_in_use(beside, ahead, NULL);
     const struct tree_copy copy = copy_of(backup, data, to);
-    if (to >= 0 && places_check(backup->tree.home, backup->data, &ignored) &&
-        tree_copy(&copy, &ignored) && outside_copy(backup, version, to, &ignored))
-        return true;
-    part_remove(backup, beside, part);
-    return false;
+    bool is_taken = to >= 0 && renameat(beside, ahead, beside, part) == 0;
+    if (is_taken && places_check(backup->tree.home, backup->data, NULL) && tree_copy(&copy, NULL) &&
+        outside_copy(backup, version, to, NULL))
+        return to;
+    if (is_taken)
+        part_remove(backup, beside, part);
+    disk_close(&to);
+    return -1;
 }
 
 static bool version_of(const struct backup *backup, char version[RUNTIME_TARGET_MAX],
@@ -277,17 +309,18 @@ static bool make(const struct backup *backup, const char *name, struct fault *fa
                fault_set(fault, "%s exists and belongs to a different node", name);
     snprintf(part, sizeof part, "%s" BACKUP_PART, name);
     snprintf(ahead, sizeof ahead, "%s" BACKUP_AHEAD_PART, name);
-    backup_remove_parts(backup, backup->folder);
-    swap_reserve_room(backup->tree.home);
+    backup_remove_parts(backup, backup->folder, true);
+    backup_reserve_room(backup);
     if (!version_of(backup, version, fault))
         return false;
-    if (!finish(backup, data, beside, ahead, part, version)) {
+    int OPENED to = finish(backup, data, beside, ahead, part, version);
+    if (to < 0) {
         (void)!backup_remove_aheads(backup, NULL); /* its room is needed */
-        if (!copy_into(backup, data, beside, part, version, fault))
-            return false;
+        to = copy_into(backup, data, beside, part, version, fault);
     }
-    int OPENED to = disk_folder_at(beside, part, fault);
-    if (to >= 0 && outside_complete(backup, to, fault) && backup_is_still_down(backup, fault) &&
+    if (to < 0)
+        return false;
+    if (outside_complete(backup, to, fault) && backup_is_still_down(backup, fault) &&
         settle(beside, part, name, fault))
         return true;
     part_remove(backup, beside, part);
@@ -313,8 +346,10 @@ bool backup_ahead(const struct backup *backup, const char *name, struct fault *f
     busy.owner = (void *)(uintptr_t)backup;
     snprintf(part, sizeof part, "%s" BACKUP_PART, name);
     snprintf(ahead, sizeof ahead, "%s" BACKUP_AHEAD_PART, name);
-    if (beside < 0 || !backup_remove_aheads(backup, fault) || !version_of(backup, version, fault) ||
-        !copy_into(&busy, data, beside, part, version, fault))
+    if (beside < 0 || !backup_remove_aheads(backup, fault) || !version_of(backup, version, fault))
+        return false;
+    int OPENED to = copy_into(&busy, data, beside, part, version, fault);
+    if (to < 0)
         return false;
     if (settle(beside, part, ahead, fault))
         return true;

@@ -30,14 +30,20 @@
 
 #define BACKUP_NAME_MAX 64
 
+/* What backup_tidy() can remove from a full disk; each includes the ones before it. */
+enum backup_sacrifice {
+    BACKUP_SACRIFICE_FAILED, /* the data of versions that have failed */
+    BACKUP_SACRIFICE_OLDER,  /* backups other than the latest, the last good one, and `spared` */
+    BACKUP_SACRIFICE_ANY,    /* the node would stop otherwise, and no version is on trial */
+};
+
 struct backup {
     struct cosmovisor tree;
     char data[COSMOVISOR_PATH_MAX];   /* without links */
     char folder[COSMOVISOR_PATH_MAX]; /* of the backups */
     /* data/ cannot be renamed: it is a mount point, a subvolume, or its parent is another user's */
     bool apart;
-    bool asked;         /* by a person, who is left the latest one */
-    bool keeps_backups; /* on a full disk only the data of failed versions go */
+    enum backup_sacrifice sacrifice;
     const char *spared; /* a backup that a version on trial needs; may be NULL */
     bool
         precedes_patch; /* the agent makes it for a change: what ran is its copy of the version's folder, whatever is there now */
@@ -61,6 +67,9 @@ MUST_CHECK bool backup_count(const struct settings *settings, uint32_t *count, s
 
 /* Sees to it that nobody starts the node as long as the descriptor is open. -1 with a fault: it runs. */
 int backup_lock(const struct backup *backup, struct fault *fault);
+
+/* Takes the same lock without asking whether a node that others have started runs. */
+int backup_lock_home(const struct backup *backup, struct fault *fault);
 
 /* The name of one that is made now; later than `last` ("": none), which may have been made in this second. */
 void backup_name(const char *last, char name[BACKUP_NAME_MAX]);
@@ -94,7 +103,7 @@ bool backup_is_full(const char *folder);
 
 /* Removes our own ones but for the latest `count` and the latest of a node that worked, or none when `count` is 0; also while a node runs.
  * What stood in data/ before one was put back counts as one. When there is nothing of that to remove, and the disk that they share with
- * the data is full, one goes all the same. */
+ * the data is full, one goes all the same. What a killed process has left goes first. */
 MUST_CHECK bool backup_tidy(const struct backup *backup, uint32_t count, struct fault *fault);
 
 #endif

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -17,6 +18,7 @@
 #include "node/runtime/tree.h"
 #include "node/runtime/backup_outside.h"
 #include "node/runtime/places.h"
+#include "node/runtime/swap.h"
 
 #define NAMES_MAX 3600 /* seconds that a clock may have been set back between two names */
 
@@ -37,6 +39,27 @@ void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_M
                  slash > backup->data ? (int)(slash - backup->data) : 1, backup->data);
     else
         snprintf(above, COSMOVISOR_PATH_MAX, "%s", backup->tree.home);
+}
+
+bool backup_visit_places(const struct backup *backup,
+                         bool (*visit)(void *owner, const char *folder), void *owner)
+{
+    static const char *const in_home[] = {"config", "cosmovisor"};
+    struct place_outside place;
+    char path[PATH_MAX];
+    bool good = true;
+    FILE *STREAMED mounts = place_open_mounts();
+    while (place_next_mount(mounts, path))
+        if (place_is_within(path, backup->data) && strcmp(path, backup->data) != 0)
+            good = visit(owner, path) && good;
+    for (unsigned i = 0; i < PLACES_OUTSIDE; i++)
+        if (place_outside(backup->tree.home, backup->data, i, &place))
+            good = visit(owner, place.path) && good;
+    for (size_t i = 0; i < sizeof in_home / sizeof *in_home; i++) {
+        snprintf(path, sizeof path, "%s/%s", backup->tree.home, in_home[i]);
+        good = visit(owner, path) && good;
+    }
+    return good;
 }
 
 struct mark_owner backup_owner(const struct backup *backup, const char *path)
@@ -236,7 +259,6 @@ bool backup_is_ahead(const char *name)
            ends_with(name, BACKUP_AHEAD_PART);
 }
 
-/* What somebody who died has left: nobody else makes one under the lock. */
 static bool is_part(const char *name)
 {
     return (strncmp(name, BACKUP_BEGIN, strlen(BACKUP_BEGIN)) == 0 ||
@@ -245,6 +267,21 @@ static bool is_part(const char *name)
 }
 
 /* --- removal --- */
+
+static bool is_locked_by_other(int folder, int kind)
+{
+    return flock(folder, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+int backup_open_in_use(int above, const char *name, struct fault *fault)
+{
+    int folder = disk_folder_at(above, name, fault);
+    if (folder < 0 || !is_locked_by_other(folder, LOCK_SH))
+        return folder;
+    (void)fault_set(fault, "%.250s is being removed", name);
+    disk_close(&folder);
+    return -1;
+}
 
 /* Half of a copy must not look like a whole one, so it loses its name first. */
 bool backup_drop(const struct backup *backup, const char *path, const char *name,
@@ -256,21 +293,28 @@ bool backup_drop(const struct backup *backup, const char *path, const char *name
     snprintf(part, sizeof part, "%s" BACKUP_PART, name);
     if (folder < 0 || !marked_is_removable(folder, name, &owner))
         return folder >= 0;
+    int OPENED copy = disk_folder_at(folder, name, NULL);
+    if (copy < 0 || is_locked_by_other(copy, LOCK_EX))
+        return true;
     if (renameat(folder, name, folder, part) != 0 || fsync(folder) != 0)
         return fault_set(fault, "%s: cannot be renamed: %s", name, strerror(errno));
     return marked_remove(folder, part, NULL, &owner, fault);
 }
 
-/* What cannot be removed only takes room. */
-void backup_remove_parts(const struct backup *backup, const char *path)
+/* What cannot be removed only takes room. A restore writes its record before it creates a folder, so the record is looked for last. */
+void backup_remove_parts(const struct backup *backup, const char *path, bool has_lock)
 {
     const struct mark_owner owner = backup_owner(backup, path);
     int OPENED folder = disk_folder(path, NULL);
     char(*names)[BACKUP_NAME_MAX];
     size_t count;
     (void)!backup_names_find(backup, path, is_part, &names, &count, NULL);
-    while (count-- > 0)
-        (void)!marked_remove(folder, names[count], NULL, &owner, NULL);
+    while (count-- > 0) {
+        int OPENED part = disk_folder_at(folder, names[count], NULL);
+        if (part >= 0 && !is_locked_by_other(part, LOCK_EX) &&
+            (has_lock || !swap_has_record(backup->tree.home)))
+            (void)!marked_remove(folder, names[count], NULL, &owner, NULL);
+    }
     free(names);
 }
 

@@ -22,6 +22,14 @@ extern const char *const backup_left_out[];
 /* Writes the folder that data/ is in, or that stands in for it. */
 void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_MAX]);
 
+/* Calls visit() for each folder, other than data/, that can have a TREE_STORE: the parts of the state, disks that are mounted in the data,
+ * the settings and cosmovisor's tree. Returns whether all visits have succeeded. */
+bool backup_visit_places(const struct backup *backup,
+                         bool (*visit)(void *owner, const char *folder), void *owner);
+
+/* Opens a backup, or one that is being made, and keeps it from being removed until it is closed. Returns -1 with a fault. */
+int backup_open_in_use(int above, const char *name, struct fault *fault);
+
 /* Returns how this node's folders are recognised in the folder `path`. */
 struct mark_owner backup_owner(const struct backup *backup, const char *path);
 
@@ -45,12 +53,12 @@ MUST_CHECK bool backup_names_find(const struct backup *backup, const char *path,
 void backup_name_replaced(const struct backup *backup, const char *name,
                           char replaced[BACKUP_NAME_MAX]);
 
-/* Removes one of this node's copies from the folder `path`. */
+/* Removes one of this node's copies from the folder `path`, unless it is in use. */
 MUST_CHECK bool backup_drop(const struct backup *backup, const char *path, const char *name,
                             struct fault *fault);
 
-/* Removes what a killed process has left in the folder `path`. The caller has the node's lock. */
-void backup_remove_parts(const struct backup *backup, const char *path);
+/* Removes what a killed process has left in the folder `path`. Without the node's lock, it removes nothing while a restore has a record. */
+void backup_remove_parts(const struct backup *backup, const char *path, bool has_lock);
 
 /* Removes what was copied ahead for a backup. */
 MUST_CHECK bool backup_remove_aheads(const struct backup *backup, struct fault *fault);

@@ -18,8 +18,11 @@
 #include "node/base/file.h"
 #include "node/base/marked.h"
 #include "node/runtime/backup_facts.h"
+#include "node/runtime/backup_outside.h"
 #include "node/runtime/config_copy.h"
+#include "node/runtime/places.h"
 #include "node/runtime/restore.h"
+#include "node/runtime/swap.h"
 #include "node/runtime/version_copy.h"
 
 #define STACK_BYTES ((size_t)512 << 10) /* what is not used takes no memory */
@@ -62,32 +65,35 @@ static bool on_progress(void *owner, uint64_t done, uint64_t all)
     return !atomic_load(&run->stop);
 }
 
-/* They get their name when all are copied. Those that are there are from the beginning of this change, and stay. */
+/* They get their name when all are copied. */
 static bool save_settings(const struct backup_run *run, struct fault *fault)
 {
     char part[PATH_MAX + 8];
     snprintf(part, sizeof part, "%s.part", run->saved_settings);
-    if (!*run->saved_settings || access(run->saved_settings, F_OK) == 0)
-        return true;
     if (!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, fault) || !folder_make(part, fault))
         return false;
     int OPENED folder = disk_folder(part, fault);
     int OPENED above = folder < 0 ? -1 : disk_folder_at(folder, "..", fault);
-    return above >= 0 && config_save(run->backup.tree.home, folder, fault) &&
-           ((rename(part, run->saved_settings) == 0 && fsync(above) == 0) ||
-            disk_fault(part, fault));
+    if (above >= 0 && config_save(run->backup.tree.home, folder, fault) &&
+        ((rename(part, run->saved_settings) == 0 && fsync(above) == 0) || disk_fault(part, fault)))
+        return true;
+    (void)!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL);
+    return false;
 }
 
-/* Only the data are worth failing for: a version can return by its name, and most leave the settings alone. */
+/* Only the data are worth failing for: a version can return by its name, and the backup has the settings too. Once that exists, the
+ * node's settings can be those of the version on trial. */
 static bool keep_previous(const struct backup_run *run, struct fault *fault)
 {
     const struct backup *backup = &run->backup;
     char version[RUNTIME_TARGET_MAX], path[COSMOVISOR_PATH_MAX];
-    bool is_first = *run->saved_settings && access(run->saved_settings, F_OK) != 0;
+    bool is_first = *run->saved_settings && access(run->saved_settings, F_OK) != 0 &&
+                    !(*run->name && backup_find(backup, run->name, path, NULL));
     if (is_first && !backup->plain && cosmovisor_current(&backup->tree, version, NULL) &&
         !version_copy_find(&backup->tree, version, path))
         (void)!version_copy_make(backup, NULL);
-    (void)save_settings(run, NULL);
+    if (is_first)
+        (void)save_settings(run, NULL);
     return !*run->name || backup_make(backup, run->name, fault);
 }
 
@@ -106,23 +112,52 @@ static void say_restored(struct backup_run *run, const struct restore_request *r
              *result->folder && (*data || *result->settings) ? "; " : "", result->folder);
 }
 
+/* The backup has the same settings as the agent's folder, which might have had no room for them. Returns NULL if there are none. */
+static const char *find_saved_settings(const struct backup_run *run, const char *backup,
+                                       char path[PLACE_MAX])
+{
+    if (!*run->saved_settings)
+        return NULL;
+    if (access(run->saved_settings, F_OK) == 0)
+        return run->saved_settings;
+    snprintf(path, PLACE_MAX, "%s/" BACKUP_SETTINGS, backup);
+    return *backup && access(path, F_OK) == 0 ? path : NULL;
+}
+
+static bool can_write_settings(const char *home)
+{
+    int OPENED folder = disk_folder(home, NULL);
+    return faccessat(folder, ".", W_OK, AT_EACCESS) == 0 &&
+           faccessat(folder, "config", W_OK, AT_EACCESS) == 0;
+}
+
+/* Returns whether the settings are all that could return, in a home that this agent only reads. */
+static bool is_home_only_read(const struct backup_run *run)
+{
+    const char *home = run->backup.tree.home;
+    return !*run->name && !*run->version && !swap_is_pending(home) && !can_write_settings(home);
+}
+
 /* Data that have not changed are only restored while that is cheap and safe. Without its backup the previous version is better than none. */
 static bool put_back(struct backup_run *run, struct fault *fault)
 {
     struct backup *backup = &run->backup;
     struct restore_request request = {.name = *run->name ? run->name : NULL,
                                       .version = *run->version ? run->version : NULL,
-                                      .settings = *run->saved_settings ? run->saved_settings : NULL,
                                       .is_rollback = true};
     struct restore_result result;
-    char path[PATH_MAX];
+    char path[PATH_MAX] = "", settings[PLACE_MAX];
+    if (is_home_only_read(run))
+        return true;
     if (!restore_settle(backup, false, fault))
         return false;
     if (request.name && !backup_find(backup, run->name, path, fault)) {
-        snprintf(run->text, sizeof run->text,
-                 "the data stay as the other version has left them: %s", fault->text);
+        if (!run->config.is_only_if_changed) /* or else it might have become the data */
+            snprintf(run->text, sizeof run->text,
+                     "the data stay as the other version has left them: %s", fault->text);
         request.name = NULL;
     }
+    request.settings = find_saved_settings(run, request.name ? path : "", settings);
     bool is_unchanged = request.name && backup_facts_are_current(backup, path);
     if (is_unchanged && run->config.is_only_if_changed)
         request.name = NULL;
@@ -134,7 +169,7 @@ static bool put_back(struct backup_run *run, struct fault *fault)
         request.name = NULL;
         good = restore_run(backup, &request, &result, fault);
     }
-    backup->keeps_backups = true;
+    backup->sacrifice = BACKUP_SACRIFICE_FAILED;
     if (good && request.name && backup_is_full(backup->data))
         (void)!backup_tidy(backup, run->count, NULL); /* the node could not start otherwise */
     if (good)
@@ -237,6 +272,7 @@ static bool take_settings(struct backup_run *run, struct fault *fault)
     run->backup.owner = run;
     run->backup.node = run->config.node;
     run->backup.precedes_patch = run->config.precedes_patch;
+    run->backup.sacrifice = run->config.sacrifice;
     run->backup.spared = run->name;
     return true;
 }

@@ -28,12 +28,13 @@ struct backup_run_config {
     void (*progress)(void *owner, int percent, const char *text); /* may be NULL */
     /* The run is no more. text: what was done, or what went wrong. May be NULL. */
     void (*done)(void *owner, bool ok, const char *text);
-    /* The rest is for BACKUP_MAKE and BACKUP_RESTORE, and is copied. */
-    const char
-        *saved_settings; /* the folder in which the node's settings are kept; NULL: they are not */
+    /* The rest is for the kinds of work that change files, and is copied. */
+    /* The folder in which the node's settings are kept; NULL: they are not. If it is missing at a restore, the backup's return. */
+    const char *saved_settings;
     const char *version; /* of cosmovisor's tree, that returns; NULL: none */
     struct backup_node node;
-    bool precedes_patch;     /* as in struct backup */
+    enum backup_sacrifice sacrifice; /* for BACKUP_TIDY */
+    bool precedes_patch;             /* as in struct backup */
     bool is_only_if_changed; /* the data are restored only if they have changed since the backup */
 };
 

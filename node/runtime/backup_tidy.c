@@ -16,6 +16,7 @@
 #include "node/runtime/places.h"
 #include "node/runtime/swap.h"
 #include "node/runtime/tree.h"
+#include "node/runtime/version_copy.h"
 
 #define FULL_PART 200 /* a disk with less than this part of it free is full */
 
@@ -26,7 +27,8 @@ struct copies {
     int folder;
     char (*names)[BACKUP_NAME_MAX];
     size_t count;
-    const char *latest, *latest_good; /* backups among them; NULL if there is none */
+    /* These are backups among them, or NULL. The node worked before the good one, and was not known to be stuck before the usable one. */
+    const char *latest, *latest_usable, *latest_good;
 };
 
 bool backup_is_full(const char *folder)
@@ -35,12 +37,16 @@ bool backup_is_full(const char *folder)
     return statvfs(folder, &about) == 0 && about.f_bavail * FULL_PART < about.f_blocks;
 }
 
-static bool was_node_working(const struct copies *copies, const char *name)
+static void note_backup(struct copies *copies, const char *name)
 {
     char path[PATH_MAX + BACKUP_NAME_MAX];
     snprintf(path, sizeof path, "%s/%s", copies->path, name);
     enum backup_health health = backup_facts_read(path).health;
-    return health == BACKUP_SIGNING || health == BACKUP_IN_SYNC;
+    copies->latest = name;
+    if (health != BACKUP_STUCK)
+        copies->latest_usable = name;
+    if (health == BACKUP_SIGNING || health == BACKUP_IN_SYNC)
+        copies->latest_good = name;
 }
 
 /* Leaves out what is not stagger's, which therefore does not count towards process.backups. */
@@ -53,16 +59,14 @@ static void keep_removable(struct copies *copies)
             continue;
         const char *name = memmove(copies->names[kept++], copies->names[i], BACKUP_NAME_MAX);
         if (backup_is_ours(name))
-            copies->latest = name;
-        if (backup_is_ours(name) && was_node_working(copies, name))
-            copies->latest_good = name;
+            note_backup(copies, name);
     }
     copies->count = kept;
 }
 
 static bool is_spared(const struct copies *copies, const char *name)
 {
-    return name == copies->latest || name == copies->latest_good ||
+    return name == copies->latest || name == copies->latest_usable || name == copies->latest_good ||
            (copies->backup->spared && strcmp(name, copies->backup->spared) == 0);
 }
 
@@ -80,14 +84,16 @@ static const char *choose_for_room(const struct copies *copies)
     for (size_t i = 0; i < copies->count; i++)
         if (is_given_up(copies, copies->names[i]))
             return copies->names[i];
-    if (copies->backup->keeps_backups)
+    if (copies->backup->sacrifice == BACKUP_SACRIFICE_FAILED)
         return NULL;
     for (size_t i = 0; i < copies->count; i++)
         if (backup_is_ours(copies->names[i]) && !is_spared(copies, copies->names[i]))
             return copies->names[i];
-    if (copies->backup->asked)
+    if (copies->backup->sacrifice == BACKUP_SACRIFICE_OLDER)
         return NULL;
-    return copies->latest != copies->latest_good ? copies->latest : copies->latest_good;
+    if (copies->latest != copies->latest_usable)
+        return copies->latest;
+    return copies->latest_usable;
 }
 
 static bool is_disk_full_at(const struct backup *backup, const char *path)
@@ -105,6 +111,7 @@ static bool tidy_folder(const struct backup *backup, const char *path, uint32_t 
 {
     if (access(path, F_OK) != 0)
         return true;
+    backup_remove_parts(backup, path, false);
     int OPENED folder = disk_folder(path, fault);
     struct copies copies = {.backup = backup, .path = path, .folder = folder};
     bool good = folder >= 0 && backup_names_find(backup, path, backup_is_copy, &copies.names,
@@ -124,50 +131,29 @@ static bool tidy_folder(const struct backup *backup, const char *path, uint32_t 
     return good;
 }
 
-static bool tidy_store(const struct backup *backup, const char *folder, uint32_t count,
-                       struct fault *fault)
+struct tidying {
+    const struct backup *backup;
+    uint32_t count;
+    struct fault *fault;
+};
+
+/* Tidies what restores have replaced in a folder other than data/. */
+static bool tidy_store(void *owner, const char *folder)
 {
+    const struct tidying *tidying = owner;
     char path[PLACE_MAX + sizeof TREE_STORE];
     snprintf(path, sizeof path, "%s/" TREE_STORE, folder);
-    return tidy_folder(backup, path, count, fault);
-}
-
-static bool tidy_mounts(const struct backup *backup, const char *folder, uint32_t count,
-                        struct fault *fault)
-{
-    char mount[PATH_MAX];
-    bool good = true;
-    FILE *STREAMED mounts = place_open_mounts();
-    while (place_next_mount(mounts, mount))
-        if (place_is_within(mount, folder) && strcmp(mount, folder) != 0)
-            good = tidy_store(backup, mount, count, fault) && good;
-    return good;
-}
-
-/* Tidies what restores have replaced outside of the data folder. */
-static bool tidy_outside(const struct backup *backup, uint32_t count, struct fault *fault)
-{
-    static const char *const in_home[] = {"config", "cosmovisor"};
-    struct place_outside place;
-    char path[COSMOVISOR_PATH_MAX];
-    bool good = tidy_mounts(backup, backup->data, count, fault);
-    for (unsigned i = 0; i < PLACES_OUTSIDE; i++)
-        if (place_outside(backup->tree.home, backup->data, i, &place))
-            good = tidy_store(backup, place.path, count, fault) && good;
-    for (size_t i = 0; i < sizeof in_home / sizeof *in_home; i++) {
-        snprintf(path, sizeof path, "%s/%s", backup->tree.home, in_home[i]);
-        good = tidy_store(backup, path, count, fault) && good;
-    }
-    return good;
+    return tidy_folder(tidying->backup, path, tidying->count, tidying->fault);
 }
 
 bool backup_tidy(const struct backup *backup, uint32_t count, struct fault *fault)
 {
     char above[COSMOVISOR_PATH_MAX];
-    if (count == 0 || swap_is_pending(backup->tree.home))
+    if (count == 0 || swap_has_record(backup->tree.home))
         return true; /* none is made any more, or an unfinished restore can need any of them */
     backup_find_above(backup, above);
-    bool good = tidy_outside(backup, count, fault);
+    version_copy_tidy(&backup->tree);
+    bool good = backup_visit_places(backup, tidy_store, &(struct tidying){backup, count, fault});
     if (strcmp(above, backup->folder) != 0)
         good = tidy_folder(backup, above, count, fault) && good;
     return backup_remove_aheads(backup, fault) &&

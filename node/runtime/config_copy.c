@@ -1,6 +1,7 @@
 #include "node/runtime/config_copy.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -12,6 +13,8 @@
 
 #include "node/base/disk.h"
 #include "node/base/file.h"
+#include "node/runtime/places.h"
+#include "node/runtime/signing_state.h"
 #include "proto/base/node_config.h"
 
 #define ENDING ".toml"
@@ -19,20 +22,32 @@
 #define SHOWN_LINES 2 /* of each text */
 #define SHOWN_BYTES 60
 
-/* A line that stays as it is now. */
+#define BOM "\xEF\xBB\xBF"
+
+/* What becomes of a saved line if the present file has none for its key. */
+enum if_absent {
+    ABSENT_DROPS,
+    ABSENT_RETURNS, /* a node that waits for its signer in vain is safer than two that sign */
+    ABSENT_RETURNS_IF_FILE,  /* if the file that it names exists */
+    ABSENT_RETURNS_IF_STATE, /* if the signing state that it names is not lower than the usual one */
+};
+
+/* A line whose value stays as it is now. */
 struct staying_key {
     const char *file, *key;
-    /* If the present file lacks it, the saved line returns. A node that waits for its signer in vain is safer than two that sign. */
-    bool is_never_dropped;
+    enum if_absent if_absent;
 };
 
 static const struct staying_key staying_keys[] = {
-    {"config.toml", "priv_validator_laddr", true},
-    {"config.toml", "priv_validator_key_file", true},
-    {"config.toml", "priv_validator_state_file", true},
-    {"config.toml", "mempool.size", true},
-    {"app.toml", "halt-height", false},
-    {"app.toml", "halt-time", false},
+    {"config.toml", "priv_validator_laddr", ABSENT_RETURNS},
+    {"config.toml", "priv_validator_key_file", ABSENT_RETURNS_IF_FILE},
+    {"config.toml", "priv_validator_state_file", ABSENT_RETURNS_IF_STATE},
+    {"config.toml", "priv-validator.laddr", ABSENT_RETURNS}, /* as Sei has them */
+    {"config.toml", "priv-validator.key-file", ABSENT_RETURNS_IF_FILE},
+    {"config.toml", "priv-validator.state-file", ABSENT_RETURNS_IF_STATE},
+    {"config.toml", "mempool.size", ABSENT_RETURNS},
+    {"app.toml", "halt-height", ABSENT_DROPS},
+    {"app.toml", "halt-time", ABSENT_DROPS},
 };
 
 bool config_is_settings_file(const char *name)
@@ -58,6 +73,15 @@ char *config_read(const char *folder, const char *name)
     return NULL;
 }
 
+bool config_is_unreadable(const char *folder, const char *name)
+{
+    int OPENED opened = disk_folder(folder, NULL);
+    char *text = config_read(folder, name);
+    bool is_unreadable = !text && faccessat(opened, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+    free(text);
+    return is_unreadable;
+}
+
 bool config_save(const char *home, int to, struct fault *fault)
 {
     char folder[PATH_MAX];
@@ -75,57 +99,154 @@ bool config_save(const char *home, int to, struct fault *fault)
 
 /* --- lines that stay --- */
 
-/* A line of a text, without its line break. */
+/* A piece of one line of a text. */
 struct line {
     const char *begin; /* NULL: there is none */
     size_t length;
 };
 
-static struct line find_line(const char *text, const char *key)
+static const char *skip_bom(const char *text)
 {
-    const char *begin = node_config_find(text, key);
-    while (begin && begin > text && begin[-1] != '\n')
-        begin--;
+    return strncmp(text, BOM, strlen(BOM)) == 0 ? text + strlen(BOM) : text;
+}
+
+/* Finds the value of a key, with the comment after it. */
+static struct line find_value(const char *text, const char *key)
+{
+    const char *begin = node_config_find(skip_bom(text), key);
     return (struct line){begin, begin ? strcspn(begin, "\r\n") : 0};
 }
 
-/* Returns where a line for this key can be added: at the top, or after the heading of its table. Returns NULL without that table. */
-static const char *find_place_for(const char *text, const char *key)
+/* Writes a value without its quotation marks, or "" if there is none. */
+static void copy_string(struct line value, char out[PATH_MAX])
 {
-    char heading[40];
-    const char *dot = strchr(key, '.');
-    if (!dot)
-        return text + (strncmp(text, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0);
-    snprintf(heading, sizeof heading, "[%.*s]", (int)(dot - key), key);
-    const char *found = strstr(text, heading), *end = found ? strchr(found, '\n') : NULL;
-    return end ? end + 1 : NULL;
+    *out = '\0';
+    if (value.begin && (*value.begin == '"' || *value.begin == '\'')) {
+        const char ends[] = {*value.begin, '\r', '\n', '\0'};
+        snprintf(out, PATH_MAX, "%.*s", (int)strcspn(value.begin + 1, ends), value.begin + 1);
+    }
 }
 
-/* Returns `text`, which it frees, with the line of `present` for this key. */
-static char *keep_line(char *text, const char *present, const struct staying_key *staying)
+bool config_is_value_different(const char *home, const char *saved_in, const char *key)
 {
-    struct line old = find_line(text, staying->key), now = find_line(present, staying->key);
-    bool adds = !old.begin;
-    if (adds)
-        old.begin = find_place_for(text, staying->key);
-    if (!old.begin || (!now.begin && (adds || staying->is_never_dropped)))
-        return text;
-    size_t room = strlen(text) + now.length + 2;
+    char folder[PATH_MAX], saved_value[PATH_MAX], present_value[PATH_MAX];
+    snprintf(folder, sizeof folder, "%s/config", home);
+    char *saved = config_read(saved_in, "config.toml"),
+         *present = config_read(folder, "config.toml");
+    copy_string(find_value(saved ? saved : "", key), saved_value);
+    copy_string(find_value(present ? present : "", key), present_value);
+    bool differs = saved && strcmp(saved_value, present_value) != 0;
+    free(saved);
+    free(present);
+    return differs;
+}
+
+bool config_has_staying_lines(const char *name)
+{
+    for (size_t i = 0; i < sizeof staying_keys / sizeof *staying_keys; i++)
+        if (strcmp(name, staying_keys[i].file) == 0)
+            return true;
+    return false;
+}
+
+static bool is_state_outdated(const char *home, const char *path)
+{
+    char usual[PLACE_MAX];
+    struct signing_state named, present;
+    snprintf(usual, sizeof usual, "%s/data/" PLACE_STATE, home);
+    (void)!signing_state_read(path, &named);
+    (void)!signing_state_read(usual, &present);
+    bool is_lower = signing_is_lower(named.point, present.point);
+    signing_state_clear(&named);
+    signing_state_clear(&present);
+    return is_lower;
+}
+
+/* The line can be missing because a version has rewritten the file, or because the operator has gone back to the usual place. */
+static bool does_saved_line_return(const char *home, struct line saved, enum if_absent if_absent)
+{
+    char value[PATH_MAX], path[PLACE_MAX];
+    copy_string(saved, value);
+    snprintf(path, sizeof path, "%s/%s", *value == '/' ? "" : home, value);
+    if (if_absent == ABSENT_RETURNS_IF_FILE)
+        return access(path, F_OK) == 0 || errno != ENOENT;
+    if (if_absent == ABSENT_RETURNS_IF_STATE)
+        return !is_state_outdated(home, path);
+    return if_absent == ABSENT_RETURNS;
+}
+
+/* Returns the end of the line that begins the table `name`, or NULL. */
+static const char *find_heading_end(const char *text, const char *name, size_t length)
+{
+    for (const char *at = text; *at; at += strcspn(at, "\n"), at += *at == '\n') {
+        const char *word = at + strspn(at, " \t");
+        if (*word++ != '[')
+            continue;
+        word += strspn(word, " \t");
+        if (strncmp(word, name, length) == 0 && word[length + strspn(word + length, " \t")] == ']')
+            return at + strcspn(at, "\r\n");
+    }
+    return NULL;
+}
+
+/* Returns `text`, which it frees, with three pieces in place of `old`. */
+static char *replace_piece(char *text, struct line old, const char *before, struct line piece,
+                           const char *after)
+{
+    size_t room = strlen(text) + strlen(before) + piece.length + strlen(after) + 1;
     char *merged = malloc(room);
     assert(merged);
-    snprintf(merged, room, "%.*s%.*s%s%s", (int)(old.begin - text), text, (int)now.length,
-             now.begin ? now.begin : "", adds ? "\n" : "", old.begin + old.length);
+    snprintf(merged, room, "%.*s%s%.*s%s%s", (int)(old.begin - text), text, before,
+             (int)piece.length, piece.begin, after, old.begin + old.length);
     free(text);
     return merged;
 }
 
-char *config_merge(const char *name, const char *saved, const char *present)
+/* Adds a line after the heading of its table, or else with its full key at the top. */
+static char *add_line(char *text, const char *key, struct line value)
+{
+    char before[80];
+    const char *dot = strchr(key, '.'), *line_break = strstr(text, "\r\n") ? "\r\n" : "\n";
+    const char *heading_end =
+        dot ? find_heading_end(skip_bom(text), key, (size_t)(dot - key)) : NULL;
+    if (heading_end) {
+        snprintf(before, sizeof before, "%s%s = ", line_break, dot + 1);
+        return replace_piece(text, (struct line){heading_end, 0}, before, value, "");
+    }
+    snprintf(before, sizeof before, "%s = ", key);
+    return replace_piece(text, (struct line){skip_bom(text), 0}, before, value, line_break);
+}
+
+static char *drop_line(char *text, struct line value)
+{
+    const char *begin = value.begin;
+    while (begin > skip_bom(text) && begin[-1] != '\n')
+        begin--;
+    const struct line whole = {begin, (size_t)(value.begin - begin) + value.length};
+    return replace_piece(text, whole, "", (struct line){"", 0}, "");
+}
+
+/* Returns `text`, which it frees, with the value of `present` for this key. The key keeps the spelling that the previous version knows. */
+static char *keep_value(const char *home, char *text, const char *present,
+                        const struct staying_key *staying)
+{
+    struct line old = find_value(text, staying->key), now = find_value(present, staying->key);
+    if (old.begin && now.begin)
+        return replace_piece(text, old, "", now, "");
+    if (now.begin)
+        return add_line(text, staying->key, now);
+    if (old.begin && !does_saved_line_return(home, old, staying->if_absent))
+        return drop_line(text, old);
+    return text;
+}
+
+char *config_merge(const char *home, const char *name, const char *saved, const char *present)
 {
     char *text = strdup(saved);
     assert(text);
     for (size_t i = 0; i < sizeof staying_keys / sizeof *staying_keys; i++)
         if (strcmp(name, staying_keys[i].file) == 0)
-            text = keep_line(text, present, &staying_keys[i]);
+            text = keep_value(home, text, present, &staying_keys[i]);
     return text;
 }
 
@@ -170,6 +291,6 @@ static void describe_extra_lines(const char *text, const char *other, char sign,
 
 void config_describe_change(const char *present, const char *restored, char *out, size_t room)
 {
-    describe_extra_lines(present, restored, '-', out, room);
-    describe_extra_lines(restored, present, '+', out, room);
+    describe_extra_lines(skip_bom(present), skip_bom(restored), '-', out, room);
+    describe_extra_lines(skip_bom(restored), skip_bom(present), '+', out, room);
 }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -22,10 +23,11 @@
 
 #define MIB ((int64_t)1 << 20)
 #define START_MAX (16 * MIB) /* a longer file is moved to node.log.1 when the node starts */
-#define LONGEST (120 * MIB)  /* leaves room for what is written until the next check */
-#define KEPT (64 * MIB)
+#define LONGEST (80 * MIB)   /* leaves room for what is written until the next check */
+#define KEPT (48 * MIB)
 #define KEPT_BY_COPY (4 * MIB)
 #define CHECK_MS 1000
+#define AFTER_WRITE_MS 5 /* so that many lines share one check */
 #define BACKLOG_MS 20
 #define PIECE_BYTES 65536
 #define PIECES_AT_ONCE 8
@@ -33,7 +35,9 @@
 
 struct node_output {
     char path[PATH_MAX];
+    zloop_t *loop;
     struct wake *check;
+    int writes; /* inotify; -1 without, and then only the timer checks */
     bool forwards;
     int64_t sent;  /* up to where */
     int64_t begun; /* where the output of the latest start begins */
@@ -121,12 +125,32 @@ static void check_file(void *owner)
 {
     struct node_output *output = owner;
     struct stat about;
+    /* Before the size is read, so that no write goes unnoticed. */
+    (void)inotify_add_watch(output->writes, output->path, IN_MODIFY | IN_ONESHOT | IN_DONT_FOLLOW);
     int OPENED file = open(output->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     bool is_there = file >= 0 && fstat(file, &about) == 0 && S_ISREG(about.st_mode);
     bool has_backlog = is_there && output->forwards && forward_lines(output, file, about.st_size);
     if (is_there && about.st_size > LONGEST)
         shorten(output, file, about.st_size);
     wake_set(output->check, has_backlog ? BACKLOG_MS : CHECK_MS);
+}
+
+static int on_write(zloop_t *loop, zmq_pollitem_t *item, void *argument)
+{
+    const struct node_output *output = argument;
+    char events[1024];
+    (void)loop;
+    if (read(item->fd, events, sizeof events) > 0)
+        wake_set(output->check, AFTER_WRITE_MS);
+    return 0;
+}
+
+static void watch_writes(struct node_output *output)
+{
+    output->writes = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    zmq_pollitem_t item = {.fd = output->writes, .events = ZMQ_POLLIN};
+    if (output->writes >= 0 && zloop_poller(output->loop, &item, on_write, output) != 0)
+        loop_close(output->loop, &output->writes);
 }
 
 /* --- for the driver --- */
@@ -138,6 +162,7 @@ int node_output_open(struct node_output *output, struct fault *fault)
     output->begun = file < 0 ? 0 : lseek(file, 0, SEEK_END);
     if (file >= 0 && output->begun < output->sent)
         set_sent(output, 0);
+    wake_set(output->check, 0); /* it can be a new file, which is not watched yet */
     return file;
 }
 
@@ -166,6 +191,8 @@ struct node_output *node_output_create(zloop_t *loop, const char *dir)
         free(output);
         return NULL;
     }
+    output->loop = loop;
+    watch_writes(output);
     if (output->forwards)
         recall_sent(output);
     wake_set(output->check, 0);
@@ -177,6 +204,7 @@ void node_output_destroy(struct node_output **output)
     if (!*output)
         return;
     check_file(*output);
+    loop_close((*output)->loop, &(*output)->writes);
     wake_destroy(&(*output)->check);
     free(*output);
     *output = NULL;

@@ -1,7 +1,7 @@
 /* Looks after node.log, to which the driver `process` sends the node's output. The node writes to a file, so that nothing can block or
  * break its output while the agent is away, and so that the agent can read its last lines.
  *
- * The file is kept below 128 MiB. If the agent's own output is the journal of systemd, new lines are passed on to it; node.log.sent says how
+ * The file is looked at shortly after each write, and kept below 128 MiB while the agent runs. If the agent's own output is the journal of systemd, new lines are passed on to it; node.log.sent says how
  * far, for the next agent.
  */
 #ifndef STAGGER_NODE_RUNTIME_NODE_OUTPUT_H

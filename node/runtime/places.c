@@ -20,6 +20,7 @@
 #include "proto/base/json_file.h"
 #include "node/base/marked.h"
 #include "node/base/disk.h"
+#include "node/base/file.h"
 
 #define STATE_BYTES_MAX 65536
 bool place_is_within(const char *path, const char *folder)
@@ -161,6 +162,63 @@ static bool is_reachable(const char *home, const char *path)
     return true;
 }
 
+static bool check_reachable(const char *home, const char *key, struct fault *fault)
+{
+    char path[PLACE_MAX];
+    return !said_value(home, key, path) || is_reachable(home, path) ||
+           fault_set(fault,
+                     "%s is %.100s, which is not there: mount that disk, or correct "
+                     "%.100s/config/config.toml",
+                     key, path, home);
+}
+
+bool places_are_reachable(const char *home, struct fault *fault)
+{
+    return check_reachable(home, place_name(DB_DIR), fault) &&
+           check_reachable(home, place_name(WAL_FILE), fault);
+}
+
+bool place_create(const char *home, unsigned index, struct fault *fault)
+{
+    struct place_outside place = {.index = index};
+    char value[PLACE_MAX], path[PATH_MAX + PLACE_MAX];
+    assert(index <= WAL_FILE);
+    if (index < FOLDERS)
+        snprintf(value, sizeof value, "%s", folders[index]);
+    else if (!said_value(home, place_name(index), value))
+        return true;
+    else if (!check_reachable(home, place_name(index), fault))
+        return false;
+    place_set_path(&place, value);
+    snprintf(path, sizeof path, "%s/%s", *place.path == '/' ? "" : home, place.path);
+    return folder_make(path, fault);
+}
+
+bool place_find_wal(const char *home, char folder[PATH_MAX])
+{
+    struct place_outside place = {.index = WAL_FILE};
+    char value[PLACE_MAX];
+    place_set_path(&place,
+                   said_value(home, place_name(WAL_FILE), value) ? value : "data/cs.wal/wal");
+    return resolve(home, place.path, folder);
+}
+
+/* A backup without one of these would look whole, and push a good one out. */
+static bool check_links(const char *data, struct fault *fault)
+{
+    static const char *const needed[] = {"application.db", "blockstore.db", "state.db"};
+    char text[PATH_MAX];
+    int OPENED folder = disk_folder(data, NULL);
+    for (size_t i = 0; i < sizeof needed / sizeof *needed; i++)
+        if (disk_link(folder, needed[i], text, sizeof text) &&
+            faccessat(folder, needed[i], F_OK, 0) != 0)
+            return fault_set(
+                fault,
+                "data/%s points to %.200s, which is not there: mount that disk, or remove the link",
+                needed[i], text);
+    return true;
+}
+
 /* --- what was signed last --- */
 
 bool place_signs_remotely(const char *home)
@@ -263,23 +321,10 @@ static bool is_in_backups(const char *home, const char *data)
     return within;
 }
 
-bool places_are_reachable(const char *home, struct fault *fault)
-{
-    static const char *const named[] = {"db_dir", "wal_file"};
-    char path[PLACE_MAX];
-    for (size_t i = 0; i < sizeof named / sizeof *named; i++)
-        if (said_value(home, named[i], path) && !is_reachable(home, path))
-            return fault_set(fault,
-                             "%s is %.100s, which is not there: mount that disk, or correct "
-                             "%.100s/config/config.toml",
-                             named[i], path, home);
-    return true;
-}
-
 bool places_check(const char *home, const char *data, struct fault *fault)
 {
     char path[PLACE_MAX];
-    if (!places_are_reachable(home, fault))
+    if (!places_are_reachable(home, fault) || !check_links(data, fault))
         return false;
     place_signed(home, path);
     return !is_in_backups(home, data) ||

@@ -47,6 +47,12 @@ const char *place_name(unsigned index);
 /* Sets where a part is, as its setting would say it: a folder, or the file of the WAL. */
 void place_set_path(struct place_outside *place, const char *path);
 
+/* Creates the folder of a part in the home, or of one that a setting names, unless its disk might not be mounted. */
+MUST_CHECK bool place_create(const char *home, unsigned index, struct fault *fault);
+
+/* Finds the folder of the node's WAL, without links. Returns false if there is none. */
+bool place_find_wal(const char *home, char folder[PATH_MAX]);
+
 /* Checks that the folders which the node's settings name exist, or can be made in the home. */
 MUST_CHECK bool places_are_reachable(const char *home, struct fault *fault);
 

@@ -16,12 +16,13 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/marked.h"
-#include "node/runtime/backup_facts.h"
 #include "node/runtime/backup_folder.h"
 #include "node/runtime/backup_outside.h"
+#include "node/runtime/backup_reserve.h"
 #include "node/runtime/config_copy.h"
 #include "node/runtime/copy.h"
 #include "node/runtime/places.h"
+#include "node/runtime/restore_earlier.h"
 #include "node/runtime/restore_plan.h"
 #include "node/runtime/tree.h"
 #include "node/runtime/tree_compare.h"
@@ -39,47 +40,6 @@ static struct swap swap_of(const struct backup *backup)
 
 /* --- the data --- */
 
-/* Finds where a part of the backup belongs: where the node has it now, or else where it was, as the settings that return will say. */
-static bool find_place(const struct plan *plan, unsigned index, struct place_outside *place,
-                       struct fault *fault)
-{
-    const struct backup *backup = plan->backup;
-    if (place_outside(backup->tree.home, backup->data, index, place))
-        return true;
-    if (place->is_setting && !plan->request->settings && !plan->request->takes_backup_settings)
-        return fault_set(fault,
-                         "the backup has %s outside of the data, and the node's settings no "
-                         "longer do; pass --settings to restore those too",
-                         place->name);
-    return (backup_facts_find_place(plan->source, place) &&
-            (mkdir(place->path, S_IRWXU) == 0 || errno == EEXIST)) ||
-           fault_set(fault, "the backup has %s, and its folder is missing; is its disk mounted?",
-                     place->name);
-}
-
-/* A backup can lack a part: cosmovisor's have only the data folder, and the contracts of a newer version are in nobody's way. */
-static bool plan_outside(struct plan *plan, struct fault *fault)
-{
-    static const char *const without[] = {MARK_NAME, NULL};
-    char source[LONG_PATH];
-    struct place_outside place;
-    for (unsigned i = 0; i < PLACES_OUTSIDE; i++) {
-        snprintf(source, sizeof source, "%s/" BACKUP_OUTSIDE "/%s", plan->source, place_name(i));
-        if (access(source, F_OK) != 0 && errno == ENOENT)
-            continue;
-        if (!find_place(plan, i, &place, fault))
-            return false;
-        const struct plan_folder folder = {.live = place.path,
-                                           .source = source,
-                                           .without = without,
-                                           .only = place.only[0] ? place.only : NULL,
-                                           .has_contracts = place.has_contracts};
-        if (!plan_replace_folder(plan, &folder, NULL, fault))
-            return false;
-    }
-    return true;
-}
-
 static bool plan_data(struct plan *plan, struct fault *fault)
 {
     const struct backup *backup = plan->backup;
@@ -90,9 +50,9 @@ static bool plan_data(struct plan *plan, struct fault *fault)
                                      .store = backup->apart ? NULL : above,
                                      .is_data = true};
     backup_find_above(backup, above);
-    backup_remove_parts(backup, above);
+    backup_remove_parts(backup, above, true);
     memcpy(plan->result->replaced, plan->replaced, sizeof plan->replaced);
-    if (!plan_replace_folder(plan, &data, NULL, fault) || !plan_outside(plan, fault))
+    if (!plan_replace_folder(plan, &data, NULL, fault) || !plan_replace_places(plan, fault))
         return false;
     if (plan->result->is_used_up) {
         snprintf(retired, sizeof retired, "%s" BACKUP_PART, plan->source);
@@ -124,7 +84,8 @@ static bool stage_settings_file(const struct settings_plan *work, const char *na
            disk_fault(name, fault);
 }
 
-/* `present` is NULL for a file that is missing now, and `restored` for one that the previous version did not have. */
+/* `present` is NULL for a file that is missing now, and `restored` for one that the previous version did not have. A file is never missing
+ * in between, because a node that is started then would write a new one, without its remote signer. */
 static bool replace_settings_file(struct settings_plan *work, const char *name, const char *present,
                                   const char *restored, struct fault *fault)
 {
@@ -138,7 +99,7 @@ static bool replace_settings_file(struct settings_plan *work, const char *name, 
     snprintf(live, sizeof live, "%s/%s", work->config, name);
     snprintf(other, sizeof other, "%s/%s", work->site.aside, name);
     if (present)
-        swap_add(&work->plan->swap, SWAP_OUT, live, other);
+        swap_add(&work->plan->swap, restored ? SWAP_SHARE : SWAP_OUT, live, other);
     snprintf(other, sizeof other, "%s/%s", work->site.staged, name);
     if (restored)
         swap_add(&work->plan->swap, SWAP_IN, other, live);
@@ -152,12 +113,14 @@ static bool plan_settings_files(struct settings_plan *work, const char *saved_in
     DIR *LISTED list = opendir(listed);
     bool good = true;
     for (const char *name; good && (name = disk_next(list)) != NULL;) {
-        if (!config_is_settings_file(name))
+        if (!config_is_settings_file(name) || config_is_unreadable(work->config, name))
             continue;
         char *saved = config_read(saved_in, name), *present = config_read(work->config, name);
-        char *restored = saved ? config_merge(name, saved, present ? present : "") : NULL;
+        char *restored =
+            saved ? config_merge(work->plan->backup->tree.home, name, saved, present ? present : "")
+                  : NULL;
         bool differs = listed == saved_in ? restored && (!present || strcmp(present, restored) != 0)
-                                          : present && !saved;
+                                          : present && !saved && !config_has_staying_lines(name);
         good = !differs || replace_settings_file(work, name, present, restored, fault);
         free(saved);
         free(present);
@@ -166,21 +129,26 @@ static bool plan_settings_files(struct settings_plan *work, const char *saved_in
     return good;
 }
 
+static bool find_settings(struct plan *plan, struct fault *fault)
+{
+    const struct restore_request *request = plan->request;
+    if (request->takes_backup_settings)
+        snprintf(plan->settings, sizeof plan->settings, "%s/" BACKUP_SETTINGS, plan->source);
+    else if (request->settings)
+        snprintf(plan->settings, sizeof plan->settings, "%s", request->settings);
+    if (access(plan->settings, F_OK) != 0)
+        plan->settings[0] = '\0';
+    return *plan->settings || !request->takes_backup_settings ||
+           fault_set(fault, "%s has no settings; leave out --settings", request->name);
+}
+
 static bool plan_settings(struct plan *plan, struct fault *fault)
 {
-    char of_backup[LONG_PATH];
-    const char *saved_in = plan->request->settings;
+    const char *saved_in = plan->settings;
     struct settings_plan work = {.plan = plan};
     char *said = plan->result->settings;
     snprintf(work.config, sizeof work.config, "%s/config", plan->backup->tree.home);
-    snprintf(of_backup, sizeof of_backup, "%s/" BACKUP_SETTINGS, plan->source);
-    if (plan->request->takes_backup_settings) {
-        saved_in = of_backup;
-        if (access(saved_in, F_OK) != 0)
-            return fault_set(fault, "%s has no settings; leave out --settings",
-                             plan->request->name);
-    }
-    if (!saved_in || access(saved_in, F_OK) != 0)
+    if (!*saved_in)
         return true;
     if (!plan_settings_files(&work, saved_in, saved_in, fault) ||
         !plan_settings_files(&work, saved_in, work.config, fault))
@@ -212,7 +180,9 @@ static bool plan_version_folder(struct plan *plan, const char *version, const ch
         return cosmovisor_binary(tree, version, named, fault);
     if (tree_equals(&(struct tree_part){named, without, NULL}, source))
         return true;
-    if ((mkdir(named, S_IRWXU) != 0 && errno != EEXIST) || !realpath(named, live))
+    if (!folder_make(named, fault))
+        return false;
+    if (!realpath(named, live))
         return disk_fault(named, fault);
     const struct plan_folder folder = {.live = live,
                                        .source = source,
@@ -283,8 +253,9 @@ static bool open_backup(struct plan *plan, struct fault *fault)
         (!request->settings && !request->takes_backup_settings &&
          !places_are_reachable(backup->tree.home, fault)))
         return false;
-    (void)marked_read(AT_FDCWD, plan->source, &mark);
-    if (!request->takes_foreign && backup_is_anothers(backup, AT_FDCWD, plan->source))
+    plan->is_marked = marked_read(AT_FDCWD, plan->source, &mark);
+    plan->is_foreign = backup_is_anothers(backup, AT_FDCWD, plan->source);
+    if (plan->is_foreign && !request->is_forced)
         return fault_set(fault,
                          "%s is a backup of a different node, whose data are %.150s; --force "
                          "restores it all the same",
@@ -294,30 +265,60 @@ static bool open_backup(struct plan *plan, struct fault *fault)
     return true;
 }
 
+static void announce_wal(const struct plan *plan)
+{
+    char path[PLACE_MAX];
+    if (!plan->request->announce_wal)
+        return;
+    plan_find_replaced_wal(plan, path);
+    plan->request->announce_wal(path);
+}
+
+/* Files that vanish during a copy are not noticed, so a backup that someone is removing by hand is looked for once more. */
 static bool build_plan(struct plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
-    if (request->name && !open_backup(plan, fault))
-        return false;
     if (request->version)
         snprintf(plan->result->version, sizeof plan->result->version, "%s", request->version);
     backup_name_replaced(plan->backup, request->name ? request->name : "", plan->replaced);
     plan_find_kept(plan);
+    backup_release_room(plan->backup);
+    if (request->name && !plan_find_places(plan, fault))
+        return false;
+    announce_wal(plan);
     return plan_version(plan, fault) && plan_settings(plan, fault) &&
            (!request->name || plan_data(plan, fault)) && plan_check_room(plan, fault) &&
+           (!request->name || access(plan->source, F_OK) == 0 || disk_fault(plan->source, fault)) &&
            backup_is_still_down(plan->backup, fault);
 }
 
-/* A person who restores a backup has decided what to do about a restore that cannot be finished. */
-static bool clear_earlier_change(const struct backup *backup, const struct restore_request *request,
-                                 struct fault *fault)
+static bool settle_earlier_change(const struct backup *backup, struct swap *swap, bool is_urgent,
+                                  struct fault *fault)
 {
-    struct swap swap = swap_of(backup);
-    char source[PATH_MAX];
-    if (!swap_has_record(backup->tree.home) || swap_settle(&swap, false, fault))
+    return (!swap_has_record(backup->tree.home) || swap_settle(swap, is_urgent, fault)) &&
+           restore_earlier_finish(backup, swap, fault);
+}
+
+/* A person who restores a backup has decided what to do about a restore that cannot be finished. */
+static bool restore_with_plan(struct plan *plan, struct fault *fault)
+{
+    const struct restore_request *request = plan->request;
+    struct swap earlier = swap_of(plan->backup);
+    bool is_settled = settle_earlier_change(plan->backup, &earlier, false, fault);
+    if (!is_settled && (request->is_rollback || !request->name))
+        return false;
+    if (is_settled && request->name && *request->name &&
+        strcmp(earlier.used_up, request->name) == 0) {
+        plan->result->is_used_up = plan->result->was_interrupted = true;
         return true;
-    return !request->is_rollback && request->name && backup_name_check(request->name, NULL) &&
-           backup_find(backup, request->name, source, NULL) && swap_supersede(&swap, fault);
+    }
+    if ((request->name && !open_backup(plan, fault)) || !find_settings(plan, fault))
+        return false;
+    int OPENED in_use = request->name ? backup_open_in_use(AT_FDCWD, plan->source, fault) : -1;
+    if ((request->name && in_use < 0) ||
+        (!is_settled && !swap_supersede(&earlier, plan->source, fault)))
+        return false;
+    return build_plan(plan, fault) && swap_commit(&plan->swap, fault);
 }
 
 bool restore_run(const struct backup *backup, const struct restore_request *request,
@@ -325,7 +326,7 @@ bool restore_run(const struct backup *backup, const struct restore_request *requ
 {
     *result = (struct restore_result){.is_used_up = false};
     int OPENED lock = backup_lock(backup, fault);
-    if (lock < 0 || !clear_earlier_change(backup, request, fault))
+    if (lock < 0)
         return false;
     struct plan *plan = calloc(1, sizeof *plan);
     assert(plan);
@@ -333,7 +334,7 @@ bool restore_run(const struct backup *backup, const struct restore_request *requ
     plan->request = request;
     plan->result = result;
     plan->swap = swap_of(backup);
-    bool good = build_plan(plan, fault) && swap_commit(&plan->swap, fault);
+    bool good = restore_with_plan(plan, fault);
     swap_cancel(&plan->swap);
     free(plan);
     return good;
@@ -342,14 +343,16 @@ bool restore_run(const struct backup *backup, const struct restore_request *requ
 bool restore_settle(const struct backup *backup, bool is_urgent, struct fault *fault)
 {
     struct swap swap = swap_of(backup);
-    if (!swap_has_record(backup->tree.home))
+    if (!swap_has_record(backup->tree.home) && !restore_earlier_is_unfinished(backup))
         return true;
     int OPENED lock = backup_lock(backup, fault);
-    return lock >= 0 && swap_settle(&swap, is_urgent, fault);
+    return lock >= 0 && settle_earlier_change(backup, &swap, is_urgent, fault);
 }
 
+/* A restore that is still at work has the lock. */
 bool restore_abandon(const struct backup *backup, struct fault *fault)
 {
     struct swap swap = swap_of(backup);
-    return swap_abandon(&swap, fault);
+    int OPENED lock = backup_lock_home(backup, fault);
+    return lock >= 0 && swap_abandon(&swap, fault);
 }

@@ -19,9 +19,11 @@ struct restore_request {
     const char *version;  /* to be made current; NULL: the backup's, if it names one */
     const char *settings; /* a folder with the settings that return; NULL: they stay */
     bool takes_backup_settings;
-    bool is_rollback;   /* the agent gives up a version, whose data can go when the disk is full */
-    bool may_discard;   /* the present data can be removed first if there is no room for both */
-    bool takes_foreign; /* even a backup of a different node */
+    bool is_rollback; /* the agent gives up a version, whose data can go when the disk is full */
+    bool may_discard; /* the present data can be removed first if there is no room for both */
+    bool is_forced; /* even a backup of a different node, or one without the databases in db_dir */
+    /* Is told where the present WAL will be, before anything is copied. The path can end with "*". Can be NULL. */
+    void (*announce_wal)(const char *path);
 };
 
 struct restore_result {
@@ -31,6 +33,8 @@ struct restore_result {
         [FAULT_MAX]; /* what has changed in them and where the replaced files are; "" for nothing */
     char folder[FAULT_MAX]; /* likewise for the version's folder */
     bool is_used_up;        /* the backup no longer exists */
+    bool
+        was_interrupted; /* and an earlier restore, which is finished now, has used it up; nothing else is known */
 };
 
 /* Takes the node's lock, and settles an earlier change first. After a fault nothing has changed, unless swap_is_pending(). */

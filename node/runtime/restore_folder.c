@@ -43,11 +43,17 @@ static bool join_path(char out[PATH_MAX], const char *folder, const char *name, 
 
 /* --- files that never move --- */
 
+void plan_keep_entry(struct plan *plan, const char *path)
+{
+    if (plan->kept_count < PLAN_KEPT_MAX)
+        snprintf(plan->kept[plan->kept_count++], PATH_MAX, "%s", path);
+}
+
 static void add_kept(struct plan *plan, const char *folder, const char *rest)
 {
-    if (plan->kept_count < PLAN_KEPT_MAX &&
-        join_path(plan->kept[plan->kept_count], folder, rest, NULL))
-        plan->kept_count++;
+    char path[PATH_MAX];
+    if (join_path(path, folder, rest, NULL))
+        plan_keep_entry(plan, path);
 }
 
 /* Notes a path by its deepest folder that exists, without links, and also as it is written below HOME/data. */
@@ -113,16 +119,19 @@ static bool except_way_to(struct exceptions *all, const struct plan_folder *fold
     return add_exception(all, name, length, is_folder && (is_mount || name[length] == '/'));
 }
 
-/* A database that has moved to a different disk since the backup stays there: its present link is kept. */
-static bool except_moved_links(struct exceptions *all, const struct plan_folder *folder)
+/* A database that has moved since the backup stays where it is now: its present link is kept, or its present folder is entered. */
+static bool except_moved_links(const struct plan *plan, struct exceptions *all,
+                               const struct plan_folder *folder)
 {
     char path[PATH_MAX], present[PATH_MAX], saved[PATH_MAX];
     bool fits = true;
     for (const char *const *name = place_links; *name && fits; name++)
-        if (join_path(path, folder->live, *name, NULL) &&
-            disk_link(AT_FDCWD, path, present, sizeof present) &&
-            join_path(path, folder->source, *name, NULL) &&
-            disk_link(AT_FDCWD, path, saved, sizeof saved) && strcmp(present, saved) != 0)
+        if (plan_unlinks_entry(plan, *name, path))
+            fits = add_exception(all, *name, strlen(*name), true);
+        else if (join_path(path, folder->live, *name, NULL) &&
+                 disk_link(AT_FDCWD, path, present, sizeof present) &&
+                 join_path(path, folder->source, *name, NULL) &&
+                 disk_link(AT_FDCWD, path, saved, sizeof saved) && strcmp(present, saved) != 0)
             fits = add_exception(all, *name, strlen(*name), false);
     return fits;
 }
@@ -140,7 +149,7 @@ static bool find_exceptions(const struct plan *plan, const struct plan_folder *f
     FILE *STREAMED mounts = place_open_mounts();
     while (fits && place_next_mount(mounts, mount))
         fits = except_way_to(all, folder, mount, true);
-    return (fits && (!folder->is_data || except_moved_links(all, folder))) ||
+    return (fits && (!folder->is_data || except_moved_links(plan, all, folder))) ||
            fault_set(fault, "%.250s has too many file systems mounted in it", folder->live);
 }
 
@@ -204,33 +213,14 @@ static bool make_inner_folder(char out[PATH_MAX], const char *above, const char 
 
 /* --- the ways --- */
 
-/* Adds a step for each entry of `listed` that is replaced: from there to the folder `other`, or with `other` itself if it discards. */
-static bool add_steps(struct plan *plan, enum swap_kind kind, const struct tree_part *listed,
-                      const char *other, struct fault *fault)
-{
-    char from[PATH_MAX], to[PATH_MAX];
-    DIR *LISTED list = opendir(listed->path);
-    if (!list)
-        return errno == ENOENT || disk_fault(listed->path, fault);
-    for (const char *name; (name = disk_next(list)) != NULL;) {
-        if (tree_is_foreign(name) || strcmp(name, MARK_NAME) == 0 ||
-            !tree_takes(listed->without, listed->only, name))
-            continue;
-        if (!join_path(from, listed->path, name, fault) || !join_path(to, other, name, fault))
-            return false;
-        swap_add(&plan->swap, kind, from, kind == SWAP_DISCARD ? other : to);
-    }
-    return errno == 0 || disk_fault(listed->path, fault);
-}
-
 /* Moves the node's entries aside, and those of `replacement` into their place. */
 static bool add_moves(struct plan *plan, const struct plan_folder *folder, const char *aside,
                       const char *replacement, struct fault *fault)
 {
     const struct tree_part present = {folder->live, folder->without, folder->only};
     const struct tree_part coming = {replacement, folder->without, folder->only};
-    return add_steps(plan, SWAP_OUT, &present, aside, fault) &&
-           add_steps(plan, SWAP_IN, &coming, folder->live, fault);
+    return swap_add_entries(&plan->swap, SWAP_OUT, &present, aside, fault) &&
+           swap_add_entries(&plan->swap, SWAP_IN, &coming, folder->live, fault);
 }
 
 static struct tree_copy describe_copy(const struct plan *plan, const struct plan_folder *folder,
@@ -246,17 +236,23 @@ static struct tree_copy describe_copy(const struct plan *plan, const struct plan
                               .is_exact = folder->is_version};
 }
 
+enum thrift {
+    THRIFT_NONE,
+    THRIFT_TIGHT, /* the node's spare room can be used */
+    THRIFT_LINKS, /* and all files are hard links, so a patch in place would change the copy too */
+};
+
 /* Copies the replacement to the site. What is left of a copy that fails goes, since the next way needs its room. */
 static bool copy_to_site(const struct plan *plan, const struct plan_folder *folder,
-                         const char *staged, bool is_tight, struct fault *fault)
+                         const char *staged, enum thrift thrift, struct fault *fault)
 {
     int OPENED from = disk_folder(folder->source, fault);
     if (from < 0)
         return errno == ENOENT;
     int OPENED to = disk_folder(staged, fault);
     struct tree_copy copy = describe_copy(plan, folder, from, to);
-    copy.is_tight = is_tight;
-    copy.shares_all = is_tight && folder->is_version;
+    copy.is_tight = thrift != THRIFT_NONE;
+    copy.shares_all = thrift == THRIFT_LINKS;
     if (to < 0 || tree_copy(&copy, fault))
         return to >= 0;
     DIR *LISTED list = disk_list(to);
@@ -266,10 +262,21 @@ static bool copy_to_site(const struct plan *plan, const struct plan_folder *fold
     return false;
 }
 
-static bool can_move_out_of_backup(const struct plan_folder *folder)
+static bool can_move_out_of_backup(const struct plan *plan, const struct plan_folder *folder)
 {
-    return !folder->is_version && place_is_same_mount(folder->source, folder->live) &&
+    return !folder->is_version && !plan->is_foreign &&
+           place_is_same_mount(folder->source, folder->live) &&
            faccessat(AT_FDCWD, folder->source, W_OK | X_OK, AT_EACCESS) == 0;
+}
+
+/* A copy that has failed for a different reason, such as a backup that cannot be read, would fail again when the present data are gone. */
+static bool lacks_room(const struct plan *plan, const struct plan_folder *folder)
+{
+    int OPENED from = disk_folder(folder->source, NULL);
+    int OPENED to = disk_folder(folder->live, NULL);
+    struct tree_copy copy = describe_copy(plan, folder, from, to);
+    copy.is_tight = true;
+    return !tree_look(&copy, NULL);
 }
 
 /* Counts what the folder's disk gains and loses, for plan_check_room(), and adds the steps. */
@@ -294,8 +301,8 @@ static bool discard_and_copy(struct plan *plan, const struct plan_folder *folder
     disk->needed += needed;
     disk->freed += tree_freed_bytes(&present);
     snprintf(disk->path, sizeof disk->path, "%s", folder->live);
-    return add_steps(plan, SWAP_DISCARD, &present, folder->source, fault) &&
-           add_steps(plan, SWAP_COPY, &coming, folder->live, fault);
+    return swap_add_entries(&plan->swap, SWAP_DISCARD, &present, folder->source, fault) &&
+           swap_add_entries(&plan->swap, SWAP_COPY, &coming, folder->live, fault);
 }
 
 bool plan_check_room(const struct plan *plan, struct fault *fault)
@@ -325,23 +332,26 @@ static bool is_cancelled(const struct backup *backup)
 static bool replace_entries(struct plan *plan, const struct plan_folder *folder,
                             const struct plan_site *site, struct fault *fault)
 {
-    if (copy_to_site(plan, folder, site->staged, false, fault))
+    if (copy_to_site(plan, folder, site->staged, THRIFT_NONE, fault))
         return add_moves(plan, folder, site->aside, site->staged, fault);
     if (is_cancelled(plan->backup))
         return false;
-    if (can_move_out_of_backup(folder)) {
+    if (can_move_out_of_backup(plan, folder)) {
         plan->result->is_used_up = true;
         return add_moves(plan, folder, site->aside, folder->source, fault);
     }
-    if (copy_to_site(plan, folder, site->staged, true, fault))
+    if (copy_to_site(plan, folder, site->staged, THRIFT_TIGHT, fault) ||
+        (folder->is_version && copy_to_site(plan, folder, site->staged, THRIFT_LINKS, fault)))
         return add_moves(plan, folder, site->aside, site->staged, fault);
     if (folder->has_contracts &&
         tree_is_contained(&(struct tree_part){folder->source, folder->without, NULL}, folder->live))
         return true;
-    if (folder->is_version || !plan->request->may_discard || is_cancelled(plan->backup))
+    if (folder->is_version || !plan->request->may_discard || is_cancelled(plan->backup) ||
+        !lacks_room(plan, folder))
         return fault_within(fault, folder->live);
     if (folder->is_data)
         plan->result->replaced[0] = '\0';
+    swap_add(&plan->swap, SWAP_DROP, site->aside, "");
     return discard_and_copy(plan, folder, fault);
 }
 
@@ -360,8 +370,13 @@ static bool enter_folder(struct plan *plan, const struct plan_folder *outer,
                                       .without = (const char *const[]){MARK_NAME, NULL},
                                       .is_version = outer->is_version};
     struct plan_site site;
-    if (!make_inner_folder(live, outer->live, name, fault) ||
+    char target[PATH_MAX];
+    if (!(outer->is_data && plan_unlinks_entry(plan, name, source)) &&
         !join_path(source, outer->source, name, fault))
+        return false;
+    if (disk_link(AT_FDCWD, source, target, sizeof target))
+        return true; /* the backup does not have what its link points to */
+    if (!make_inner_folder(live, outer->live, name, fault))
         return false;
     if (!place_is_same_mount(live, outer->live))
         return plan_replace_folder(plan, &inner, NULL, fault);
@@ -405,7 +420,7 @@ static bool exchange_folder(struct plan *plan, const struct plan_folder *folder)
         !join_path(mark, folder->live, MARK_NAME, NULL) || (unlink(mark) != 0 && errno != ENOENT) ||
         !create_folder(plan, site.aside_part, NULL))
         return false;
-    if (!copy_to_site(plan, folder, site.aside_part, false, NULL)) {
+    if (!copy_to_site(plan, folder, site.aside_part, THRIFT_NONE, NULL)) {
         (void)!marked_remove(AT_FDCWD, site.aside_part, NULL,
                              &(struct mark_owner){.data = plan->backup->data}, NULL);
         return false;

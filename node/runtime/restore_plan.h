@@ -1,14 +1,16 @@
-/* The plan of a restore while it is built. restore.c says which folders are replaced, and restore_folder.c how each one is. */
+/* The plan of a restore while it is built. restore.c and restore_places.c say which folders are replaced, and
+ * restore_folder.c how each one is. */
 #ifndef STAGGER_NODE_RUNTIME_RESTORE_PLAN_H
 #define STAGGER_NODE_RUNTIME_RESTORE_PLAN_H
 
 #include <limits.h>
 #include <sys/types.h>
 
+#include "node/runtime/places.h"
 #include "node/runtime/restore.h"
 #include "node/runtime/swap.h"
 
-#define PLAN_KEPT_MAX 24
+#define PLAN_KEPT_MAX (24 + PLACES_OUTSIDE)
 #define PLAN_DISKS_MAX 16
 
 /* What removing and copying will do to the free room of one disk. */
@@ -23,7 +25,11 @@ struct plan {
     const struct restore_request *request;
     struct restore_result *result;
     struct swap swap;
-    char source[PATH_MAX];              /* the backup */
+    char source[PATH_MAX];      /* the backup */
+    bool is_marked, is_foreign; /* stagger has made it; for a different node */
+    char settings[PLACE_MAX];   /* the folder with the settings that return; "": they stay */
+    struct place_outside places[PLACES_OUTSIDE]; /* where its parts go */
+    size_t place_count;
     char replaced[BACKUP_NAME_MAX];     /* how the names of the folders for replaced files begin */
     unsigned sites;                     /* so far */
     char kept[PLAN_KEPT_MAX][PATH_MAX]; /* files that never move */
@@ -51,6 +57,21 @@ struct plan_folder {
 
 /* Notes the files that never move: the signing state and the key, and the targets of links on the way to them. */
 void plan_find_kept(struct plan *plan);
+
+/* Notes that an entry stays where it is. */
+void plan_keep_entry(struct plan *plan, const char *path);
+
+/* Returns whether the entry `name` of the data was a link at the backup, and gets the files themselves now. Writes where the backup has them. */
+bool plan_unlinks_entry(const struct plan *plan, const char *name, char source[PATH_MAX]);
+
+/* Finds where the backup's parts outside of the data belong, and creates the folders that are missing. */
+MUST_CHECK bool plan_find_places(struct plan *plan, struct fault *fault);
+
+/* Builds the replacement of each of those places. */
+MUST_CHECK bool plan_replace_places(struct plan *plan, struct fault *fault);
+
+/* Writes where the present WAL will be after the restore. */
+void plan_find_replaced_wal(const struct plan *plan, char path[PLACE_MAX]);
 
 /* Creates a site in the folder `store`. `is_first` gives it the plain name, which people are told. */
 MUST_CHECK bool plan_open_site(struct plan *plan, const char *store, bool is_first,

@@ -12,6 +12,7 @@
 #include "node/base/marked.h"
 #include "node/base/wake.h"
 #include "node/runtime/ahead.h"
+#include "node/runtime/backup_reserve.h"
 #include "node/runtime/backup_run.h"
 #include "node/runtime/places.h"
 #include "node/runtime/restore.h"
@@ -92,9 +93,8 @@ static bool forget_copies(struct rollback *rollback)
 {
     char part[PLACE_MAX + 8];
     snprintf(part, sizeof part, "%s.part", rollback->saved_settings);
-    if (has_saved_settings(rollback) &&
-        marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL) &&
-        rename(rollback->saved_settings, part) == 0)
+    if (marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL) &&
+        has_saved_settings(rollback) && rename(rollback->saved_settings, part) == 0)
         (void)!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL);
     return !*rollback->name || save_name(rollback, "");
 }
@@ -176,9 +176,10 @@ static void on_tidied(void *owner, bool ok, const char *text)
 }
 
 /* Old backups go while the node runs, as large files take a while. */
-static void tidy_backups(struct rollback *rollback)
+static void tidy_backups(struct rollback *rollback, enum backup_sacrifice sacrifice)
 {
-    const struct backup_run_config config = describe_run(rollback, on_tidied);
+    struct backup_run_config config = describe_run(rollback, on_tidied);
+    config.sacrifice = sacrifice;
     if (!rollback->tidy && are_backups_wanted(rollback))
         (void)!backup_run(&rollback->tidy, &config, BACKUP_TIDY, rollback->name, NULL);
 }
@@ -196,7 +197,17 @@ static void make_room(struct rollback *rollback)
         runtime_note(rollback->runtime, "the disk is full: the oldest backup of the data, if there "
                                         "is one, is removed");
     if (rollback->is_disk_full)
-        tidy_backups(rollback);
+        tidy_backups(rollback, BACKUP_SACRIFICE_ANY);
+}
+
+/* A restore has used the reserve, or the backups are from cosmovisor or an earlier release. */
+static void renew_reserve(const struct rollback *rollback)
+{
+    struct backup backup;
+    if (are_backups_wanted(rollback) &&
+        backup_open_home(&backup, rollback->config->settings, NULL) &&
+        !backup_has_reserve(&backup) && !swap_has_record(backup.tree.home))
+        backup_reserve_room(&backup);
 }
 
 /* If the copy cannot be made, a rollback finds the previous version by its name. */
@@ -219,6 +230,8 @@ static void on_upkeep(void *owner)
 {
     struct rollback *rollback = owner;
     wake_set(rollback->upkeep, UPKEEP_MS);
+    if (rollback->is_idle)
+        renew_reserve(rollback);
     if (!rollback->is_idle || rollback->config->facts->trial)
         return;
     refresh_version_copy(rollback);
@@ -379,7 +392,8 @@ static void restore_copies(struct rollback *rollback)
     }
     config.progress = on_progress;
     rollback->is_copying = false;
-    config.saved_settings = has_saved_settings(rollback) ? rollback->saved_settings : NULL;
+    if (has_saved_settings(rollback) || !rollback->config->facts->at_height)
+        config.saved_settings = rollback->saved_settings;
     config.version =
         rollback->returns && rollback->driver->keeps_tree && *job->previous ? job->previous : NULL;
     config.is_only_if_changed = *job->previous && !runtime_leads_back(rollback->runtime);
@@ -432,7 +446,7 @@ bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
     if (ok)
         snprintf(text + strlen(text), room - strlen(text), "%s", rollback->said);
     if (ok && (step == STEP_RESTORE || (step == STEP_START && *rollback->name)))
-        tidy_backups(rollback);
+        tidy_backups(rollback, BACKUP_SACRIFICE_OLDER);
     return false;
 }
 
@@ -442,8 +456,7 @@ bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
 static void settle_restore(const struct rollback *rollback)
 {
     struct backup backup;
-    if (home_of(rollback) && swap_has_record(home_of(rollback)) &&
-        backup_open_home(&backup, rollback->config->settings, NULL))
+    if (home_of(rollback) && backup_open_home(&backup, rollback->config->settings, NULL))
         (void)!restore_settle(&backup, false, NULL);
 }
 

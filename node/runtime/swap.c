@@ -1,6 +1,8 @@
 /* The record of a change is a list of texts that each end with a zero byte, since a path can hold any other one:
  *
- *     stagger-restore-1  SIGNED_HEIGHT  KIND FROM TO  KIND FROM TO ...
+ *     stagger-restore-1  SIGNED_HEIGHT  KIND FROM TO  KIND FROM TO  ""  NAME ...
+ *
+ * The short form repeats the previous step for a different entry. A database on a disk of its own can have a million of them.
  */
 #include "node/runtime/swap.h"
 
@@ -17,38 +19,87 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/marked.h"
+#include "node/base/secret.h"
 #include "node/runtime/places.h"
 #include "node/runtime/swap_step.h"
+#include "node/runtime/tree.h"
 
 #define RECORD ".stagger-restore"
+#define RECORD_DRAFT RECORD ".part"
 #define RECORD_DONE RECORD ".done"
-#define RECORD_MIXED                                                                               \
-    RECORD ".mixed" /* it cannot be finished, and a further restore is to replace it */
+/* This one cannot be finished, and a further restore is to replace it. */
+#define RECORD_MIXED RECORD ".mixed"
 #define RECORD_FORMAT "stagger-restore-1"
-#define RECORD_MAX ((off_t)16 << 20)
-#define RESERVE ".stagger-reserve"
-#define RESERVE_BYTES ((off_t)256 << 10)
+#define RECORD_MAX ((off_t)1 << 30)
+#define REMAINS "remains-of-"
 
 static const char *const kind_names[SWAP_KIND_COUNT] = {
-    "open", "out", "in", "exchange", "discard", "copy", "link", "retire", "drop"};
+    "open", "out", "share", "in", "exchange", "discard", "copy", "link", "retire", "drop"};
 
 /* --- the list of steps --- */
-
-/* Entries move out and in by turns, so these two kinds keep the order in which they were added. */
-static int rank_of(enum swap_kind kind)
-{
-    return kind == SWAP_IN ? SWAP_OUT : (int)kind;
-}
 
 void swap_add(struct swap *swap, enum swap_kind kind, const char *from, const char *to)
 {
     const struct swap_step step = {kind, strdup(from), strdup(to)};
-    swap->steps = realloc(swap->steps, (swap->count + 1) * sizeof step);
+    if (swap->count == swap->room) {
+        swap->room = 2 * swap->room + 16;
+        swap->steps = realloc(swap->steps, swap->room * sizeof step);
+    }
     assert(step.from && step.to && swap->steps);
-    size_t at = swap->count++;
-    for (; at > 0 && rank_of(swap->steps[at - 1].kind) > rank_of(kind); at--)
-        swap->steps[at] = swap->steps[at - 1];
-    swap->steps[at] = step;
+    swap->steps[swap->count++] = step;
+}
+
+static bool add_entry(struct swap *swap, enum swap_kind kind, const char *folder, const char *name,
+                      const char *other)
+{
+    char from[PATH_MAX], to[PATH_MAX];
+    if (snprintf(from, sizeof from, "%s/%s", folder, name) >= PATH_MAX ||
+        snprintf(to, sizeof to, "%s/%s", other, name) >= PATH_MAX)
+        return false;
+    swap_add(swap, kind, from, kind == SWAP_DISCARD ? other : to);
+    return true;
+}
+
+bool swap_add_entries(struct swap *swap, enum swap_kind kind, const struct tree_part *listed,
+                      const char *other, struct fault *fault)
+{
+    DIR *LISTED list = opendir(listed->path);
+    if (!list)
+        return errno == ENOENT || disk_fault(listed->path, fault);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        bool counts = !tree_is_foreign(name) && strcmp(name, MARK_NAME) != 0 &&
+                      tree_takes(listed->without, listed->only, name);
+        if (counts && !add_entry(swap, kind, listed->path, name, other))
+            return fault_set(fault, "%.200s: the path is too long", listed->path);
+    }
+    return errno == 0 || disk_fault(listed->path, fault);
+}
+
+/* Entries move out and in by turns, so these kinds keep the order in which they were added. */
+static enum swap_kind rank_of(enum swap_kind kind)
+{
+    return kind == SWAP_SHARE || kind == SWAP_IN ? SWAP_OUT : kind;
+}
+
+static void sort_steps(struct swap *swap)
+{
+    struct swap_step *sorted = calloc(swap->room, sizeof *sorted), *next = sorted;
+    assert(sorted);
+    for (enum swap_kind rank = SWAP_OPEN; rank < SWAP_KIND_COUNT; rank++)
+        for (size_t i = 0; i < swap->count; i++)
+            if (rank_of(swap->steps[i].kind) == rank)
+                *next++ = swap->steps[i];
+    free(swap->steps);
+    swap->steps = sorted;
+}
+
+/* Returns how many steps from this one on are like it. */
+static size_t count_alike(const struct swap *swap, const struct swap_step *step)
+{
+    size_t count = 1;
+    while (step + count < swap->steps + swap->count && swap_step_is_like(step, step + count))
+        count++;
+    return count;
 }
 
 static void free_steps(struct swap *swap)
@@ -59,17 +110,23 @@ static void free_steps(struct swap *swap)
     }
     free(swap->steps);
     swap->steps = NULL;
-    swap->count = 0;
+    swap->count = swap->room = 0;
 }
 
 /* --- the record --- */
 
-void swap_reserve_room(const char *home)
+/* The draft has a fixed name, so that swap_settle() finds the one that a killed process has left. */
+static bool put_record(int home, const char *text, size_t size)
 {
-    int OPENED folder = disk_folder(home, NULL);
-    int OPENED file = openat(folder, RESERVE, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (file >= 0 && (!file_give(file, folder) || posix_fallocate(file, 0, RESERVE_BYTES) != 0))
-        (void)unlinkat(folder, RESERVE, 0);
+    (void)unlinkat(home, RECORD_DRAFT, 0);
+    int OPENED file = openat(home, RECORD_DRAFT, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (file >= 0 && file_give(file, home) && secret_show(file, text, size) && fsync(file) == 0 &&
+        renameat(home, RECORD_DRAFT, home, RECORD) == 0)
+        return fsync(home) == 0;
+    int why = errno;
+    (void)unlinkat(home, RECORD_DRAFT, 0);
+    errno = why;
+    return false;
 }
 
 /* Records the steps from the kind `least` on. */
@@ -83,15 +140,21 @@ static bool write_record(const struct swap *swap, enum swap_kind least, struct f
     FILE *out = open_memstream(&text, &size);
     assert(out);
     fprintf(out, RECORD_FORMAT "%c%" PRIu64 "%c", 0, swap->signed_height, 0);
-    for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++)
-        if (step->kind >= least)
+    for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++) {
+        if (step->kind < least)
+            continue;
+        if (step > swap->steps && swap_step_is_like(step - 1, step))
+            fprintf(out, "%c%s%c", 0, strrchr(step->from, '/') + 1, 0);
+        else
             fprintf(out, "%s%c%s%c%s%c", kind_names[step->kind], 0, step->from, 0, step->to, 0);
+    }
     int closed = fclose(out);
     assert(closed == 0);
-    (void)unlinkat(home, RESERVE, 0); /* the record and the folders of the change get its room */
-    bool good = file_put(home, RECORD, text, size, true, fault) == FILE_PUT;
+    bool good =
+        put_record(home, text, size) ||
+        fault_set(fault, "%.250s/" RECORD " cannot be written: %s", swap->home, strerror(errno));
     free(text);
-    return good || (fault_within(fault, RECORD) || fault_within(fault, swap->home));
+    return good;
 }
 
 /* Returns the text at *at and moves on to the next one. Returns NULL at the end. */
@@ -104,6 +167,19 @@ static const char *next_text(const char **at, const char *end)
     return text;
 }
 
+/* Reads the short form of a step. */
+static bool repeat_last_step(struct swap *swap, const char *name)
+{
+    char folder[PATH_MAX], other[PATH_MAX];
+    if (!name || swap->count == 0 || swap->steps[swap->count - 1].kind == SWAP_DROP)
+        return false;
+    const struct swap_step last = swap->steps[swap->count - 1];
+    const char *end = last.kind == SWAP_DISCARD ? strchr(last.to, '\0') : strrchr(last.to, '/');
+    snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(last.from, '/') - last.from), last.from);
+    snprintf(other, sizeof other, "%.*s", (int)(end - last.to), last.to);
+    return *name && last.kind != SWAP_EXCHANGE && add_entry(swap, last.kind, folder, name, other);
+}
+
 static bool parse_record(struct swap *swap, const char *at, const char *end)
 {
     const char *format = next_text(&at, end), *height = next_text(&at, end);
@@ -111,6 +187,11 @@ static bool parse_record(struct swap *swap, const char *at, const char *end)
         return false;
     swap->signed_height = strtoull(height, NULL, 10);
     for (const char *name; (name = next_text(&at, end)) != NULL;) {
+        if (!*name) {
+            if (!repeat_last_step(swap, next_text(&at, end)))
+                return false;
+            continue;
+        }
         const char *from = next_text(&at, end), *to = next_text(&at, end);
         enum swap_kind kind = SWAP_OPEN;
         while (kind < SWAP_KIND_COUNT && strcmp(name, kind_names[kind]) != 0)
@@ -155,7 +236,7 @@ bool swap_is_pending(const char *home)
 
 bool swap_has_record(const char *home)
 {
-    return swap_is_pending(home) || has_file(home, RECORD_DONE);
+    return swap_is_pending(home) || has_file(home, RECORD_DONE) || has_file(home, RECORD_DRAFT);
 }
 
 /* --- carrying it out --- */
@@ -178,7 +259,7 @@ static bool close_record(const struct swap *swap, int home, const char *name, en
 
 static bool sync_steps(const struct swap *swap, struct fault *fault)
 {
-    for (size_t i = 0; i < swap->count; i++)
+    for (size_t i = 0; i < swap->count; i += count_alike(swap, &swap->steps[i]))
         if (!swap_step_sync(&swap->steps[i], fault))
             return false;
     return true;
@@ -204,12 +285,24 @@ static bool can_undo_at(const struct swap *swap, const struct swap_step *failed)
     return true;
 }
 
+/* Does the steps up to SWAP_LINK, and returns the first one that is not done. */
+static const struct swap_step *do_live_steps(const struct swap *swap, struct fault *fault)
+{
+    const struct swap_step *step = swap->steps, *end = swap->steps + swap->count;
+    while (step < end && step->kind <= SWAP_LINK) {
+        bool copies = step->kind == SWAP_COPY;
+        size_t count = copies ? count_alike(swap, step) : 1;
+        if (!(copies ? swap_steps_copy(swap, step, count, fault) : swap_step_do(swap, step, fault)))
+            break;
+        step += count;
+    }
+    return step;
+}
+
 /* `is_first_try`: no earlier process has got further than this one, so a failure can be undone. */
 static bool carry_out(const struct swap *swap, int home, bool is_first_try, struct fault *fault)
 {
-    const struct swap_step *step = swap->steps, *end = swap->steps + swap->count;
-    while (step < end && step->kind <= SWAP_LINK && swap_step_do(swap, step, fault))
-        step++;
+    const struct swap_step *step = do_live_steps(swap, fault), *end = swap->steps + swap->count;
     if (step < end && step->kind <= SWAP_LINK) {
         if (is_first_try && can_undo_at(swap, step))
             (void)undo_steps(swap, home, NULL);
@@ -247,8 +340,9 @@ bool swap_commit(struct swap *swap, struct fault *fault)
         return true;
     int OPENED home = disk_folder(swap->home, fault);
     swap->signed_height = place_signed_height(swap->home);
+    sort_steps(swap);
     bool recorded = home >= 0 && write_record(swap, SWAP_OPEN, fault);
-    bool good = recorded && carry_out(swap, home, true, fault);
+    bool good = recorded && carry_out(swap, home, !swap->is_resumed, fault);
     /* The record with the steps might be in place although its writing has failed. */
     if (!recorded && home >= 0 && unlinkat(home, RECORD, 0) == 0)
         swap_cancel(swap);
@@ -282,14 +376,48 @@ static bool is_touched(const struct swap *swap, struct timespec written)
     return false;
 }
 
+/* Returns the backup whose entries move to the node, or NULL. */
+static const char *find_used_backup(const struct swap *swap)
+{
+    for (size_t i = 0; i < swap->count; i++)
+        if (swap->steps[i].kind == SWAP_RETIRE)
+            return swap->steps[i].from;
+    return NULL;
+}
+
+static void note_used_backup(struct swap *swap)
+{
+    const char *backup = find_used_backup(swap);
+    if (backup)
+        snprintf(swap->used_up, sizeof swap->used_up, "%s", strrchr(backup, '/') + 1);
+}
+
+static bool reads_backup(const struct swap *swap, const char *backup)
+{
+    for (size_t i = 0; i < swap->count; i++)
+        if (place_is_within(swap->steps[i].from, backup))
+            return true;
+    return false;
+}
+
+static bool has_emptied_backup(const struct swap *swap, const char *backup)
+{
+    for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++)
+        if (step->kind == SWAP_IN && place_is_within(step->from, backup) && swap_step_is_done(step))
+            return true;
+    return false;
+}
+
 /* A backup that has lost entries to the node must not look whole, but what is left of it is kept. */
 static bool retire_used_backup(const struct swap *swap, struct fault *fault)
 {
-    bool has_begun = count_progress(swap).done > 0;
-    for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++)
-        if (step->kind == SWAP_RETIRE && has_begun && !swap_step_do(swap, step, fault))
-            return false;
-    return true;
+    char remains[PATH_MAX + sizeof REMAINS];
+    const char *backup = find_used_backup(swap);
+    if (!backup || !has_emptied_backup(swap, backup))
+        return true;
+    const char *name = strrchr(backup, '/') + 1;
+    snprintf(remains, sizeof remains, "%.*s" REMAINS "%s", (int)(name - backup), backup, name);
+    return rename(backup, remains) == 0 || errno == ENOENT || disk_fault(backup, fault);
 }
 
 /* A validator that has signed with the mixture shows that its node works. */
@@ -302,15 +430,17 @@ static bool accept_if_signed(const struct swap *swap, int home, const char *name
                      "the node's files were changed since, and might be a mixture of two states");
 }
 
-static bool settle_steps(const struct swap *swap, int home, struct timespec written, bool is_urgent,
+static bool settle_steps(struct swap *swap, int home, struct timespec written, bool is_urgent,
                          struct fault *fault)
 {
     const struct progress progress = count_progress(swap);
     bool touched = progress.done < progress.live && is_touched(swap, written);
     if (!touched && progress.copies && is_urgent)
         return fault_set(fault, "its data are not copied back yet");
-    if (!touched)
+    if (!touched) {
+        note_used_backup(swap);
         return carry_out(swap, home, false, fault);
+    }
     if (progress.done == 0 && !progress.copies)
         return undo_steps(swap, home, fault);
     return accept_if_signed(swap, home, RECORD, fault);
@@ -321,9 +451,11 @@ bool swap_settle(struct swap *swap, bool is_urgent, struct fault *fault)
     struct timespec written;
     int OPENED home = disk_folder(swap->home, fault);
     bool good = home >= 0;
+    (void)unlinkat(home, RECORD_DRAFT, 0);
     if (good && has_file(swap->home, RECORD_DONE))
         good = read_record(swap, home, RECORD_DONE, &written, fault) &&
                close_record(swap, home, RECORD_DONE, SWAP_RETIRE, fault);
+    note_used_backup(swap);
     free_steps(swap);
     if (good && has_file(swap->home, RECORD))
         good = read_record(swap, home, RECORD, &written, fault) &&
@@ -336,23 +468,43 @@ bool swap_settle(struct swap *swap, bool is_urgent, struct fault *fault)
     return good || fault_within(fault, "a restore was interrupted and cannot be finished");
 }
 
-bool swap_supersede(struct swap *swap, struct fault *fault)
+/* Gives the record `name` up, and with it the backup that it has used. The node stays down. */
+static bool mark_as_mixed(const struct swap *swap, int home, const char *name, struct fault *fault)
+{
+    return retire_used_backup(swap, fault) &&
+           ((renameat(home, name, home, RECORD_MIXED) == 0 && fsync(home) == 0) ||
+            disk_fault(name, fault));
+}
+
+bool swap_supersede(struct swap *swap, const char *source, struct fault *fault)
 {
     struct timespec written;
     int OPENED home = disk_folder(swap->home, fault);
-    if (home < 0 || !has_file(swap->home, RECORD))
-        return home >= 0;
+    if (home < 0 || has_file(swap->home, RECORD_DONE))
+        return false; /* an emptied backup might still have its name */
+    if (!has_file(swap->home, RECORD))
+        return true;
     if (!read_record(swap, home, RECORD, &written, NULL))
         free_steps(swap); /* a damaged record can be given up too */
-    bool good = retire_used_backup(swap, fault) &&
-                ((renameat(home, RECORD, home, RECORD_MIXED) == 0 && fsync(home) == 0) ||
-                 disk_fault(RECORD, fault));
+    bool is_only_way = has_emptied_backup(swap, source) ||
+                       (reads_backup(swap, source) && !is_touched(swap, written));
+    bool good = !is_only_way && mark_as_mixed(swap, home, RECORD, fault);
     free_steps(swap);
     return good;
 }
 
 bool swap_abandon(struct swap *swap, struct fault *fault)
 {
+    static const char *const names[] = {RECORD_DONE, RECORD};
+    struct timespec written;
     int OPENED home = disk_folder(swap->home, fault);
-    return home >= 0 && swap_supersede(swap, fault) && remove_record(home, RECORD_MIXED, fault);
+    bool good = home >= 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names && good; i++) {
+        if (!read_record(swap, home, names[i], &written, NULL))
+            free_steps(swap);
+        good = !has_file(swap->home, names[i]) || mark_as_mixed(swap, home, names[i], fault);
+        free_steps(swap);
+    }
+    return good && remove_record(home, RECORD_DRAFT, fault) &&
+           remove_record(home, RECORD_MIXED, fault);
 }

@@ -14,21 +14,26 @@
  *     some, and the validator signed  the node works with these files: the change is dropped, and every piece is kept
  *     some                            nobody can tell what is whole: the record stays until a person decides
  *
+ * If a change is dropped after entries have moved out of a backup, the rest of it is kept as remains-of-data-backup-....
+ *
  * All of it happens while the caller holds the node's lock (backup_lock()).
  */
 #ifndef STAGGER_NODE_RUNTIME_SWAP_H
 #define STAGGER_NODE_RUNTIME_SWAP_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#include "node/runtime/tree_compare.h"
 #include "proto/base/fault.h"
 
 /* Steps are carried out in the order of their kinds, and otherwise in the order in which they were added. */
 enum swap_kind {
     SWAP_OPEN,     /* the folder for what is replaced gets its final name */
     SWAP_OUT,      /* an entry of the node moves to that folder */
+    SWAP_SHARE,    /* or it gets a second name there, so that it is never missing */
     SWAP_IN,       /* its replacement moves to the node */
     SWAP_EXCHANGE, /* NAME.part and the data folder change places at once, but for the signing state; NAME holds the old data then */
     SWAP_DISCARD, /* an entry of the node is removed, because the folder `to` has its replacement and there is no room for both */
@@ -50,17 +55,23 @@ struct swap {
     bool (*progress)(void *owner, uint64_t done, uint64_t all);
     void *owner;
     struct swap_step *steps;
-    size_t count;
+    size_t count, room;
     uint64_t signed_height; /* when the steps were recorded */
+    bool is_resumed; /* the files are a mixture already, so a step that fails is not undone */
+    char used_up
+        [NAME_MAX +
+         1]; /* the backup that became the data in a change that swap_settle() has finished; or "" */
 };
-
-/* Sets room aside in the home, so that a change can be recorded when the disk is full. */
-void swap_reserve_room(const char *home);
 
 /* Creates a marked folder that is removed at the end of the change, and returns it open. Returns -1 with a fault. */
 int swap_create_folder(struct swap *swap, const char *path, const char *label, struct fault *fault);
 
 void swap_add(struct swap *swap, enum swap_kind kind, const char *from, const char *to);
+
+/* Adds a step for each entry of `listed`: from there to the folder `other`, or with `other` itself if it discards. */
+MUST_CHECK bool swap_add_entries(struct swap *swap, enum swap_kind kind,
+                                 const struct tree_part *listed, const char *other,
+                                 struct fault *fault);
 
 /* Records the steps and carries them out. After a fault the node's files are as before, unless swap_is_pending(). Frees the steps. */
 MUST_CHECK bool swap_commit(struct swap *swap, struct fault *fault);
@@ -77,8 +88,9 @@ bool swap_has_record(const char *home);
 /* Finishes or drops a change that was interrupted; `swap` has no steps. If it `is_urgent`, a change that has to copy data is left pending. */
 MUST_CHECK bool swap_settle(struct swap *swap, bool is_urgent, struct fault *fault);
 
-/* Makes way for a further change in place of one that cannot be finished. The node stays down until that one is complete. */
-MUST_CHECK bool swap_supersede(struct swap *swap, struct fault *fault);
+/* Makes way for a restore of the backup at `source`, after swap_settle() has failed. The node stays down until that restore is complete. It
+ * refuses, and leaves `fault` as it is, if finishing the interrupted change is the only way to that backup's data. */
+MUST_CHECK bool swap_supersede(struct swap *swap, const char *source, struct fault *fault);
 
 /* Drops an unfinished change, and leaves the node's files and everything that was moved aside as they are. */
 MUST_CHECK bool swap_abandon(struct swap *swap, struct fault *fault);

@@ -4,9 +4,11 @@
 
 #include "node/runtime/swap_step.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -19,21 +21,26 @@
 
 static const char *const signing_state[] = {PLACE_STATE, PLACE_HELD, NULL};
 
-/* A path as its folder and a pattern (fnmatch) that matches its last name alone. */
 struct split_path {
-    char folder[PATH_MAX], pattern[2 * NAME_MAX + 1];
+    char folder[PATH_MAX]; /* ends with a slash */
+    const char *name;      /* within the path */
 };
+
+static const char *last_name(const char *path)
+{
+    return strrchr(path, '/') + 1;
+}
 
 static void split(const char *path, struct split_path *out)
 {
-    const char *name = strrchr(path, '/') + 1;
-    size_t length = 0;
-    snprintf(out->folder, sizeof out->folder, "%.*s", (int)(name - path), path);
-    for (; *name && length + 2 < sizeof out->pattern; name++) {
-        out->pattern[length++] = '\\';
-        out->pattern[length++] = *name;
-    }
-    out->pattern[length] = '\0';
+    out->name = last_name(path);
+    snprintf(out->folder, sizeof out->folder, "%.*s", (int)(out->name - path), path);
+}
+
+static bool are_in_same_folder(const char *path, const char *other)
+{
+    size_t length = (size_t)(last_name(path) - path);
+    return strncmp(path, other, length) == 0 && last_name(other) == other + length;
 }
 
 static bool exists(const char *path)
@@ -62,6 +69,29 @@ static bool check_folder_of(const char *path, struct fault *fault)
     split(path, &parts);
     return exists(parts.folder) ||
            fault_set(fault, "%.200s is missing; is its disk mounted?", parts.folder);
+}
+
+/* --- entries that move --- */
+
+/* Where there are no hard links, a shared entry moves like any other. */
+static bool put_entry_aside(const struct swap_step *step, struct fault *fault)
+{
+    if (!check_folder_of(step->to, fault))
+        return false;
+    if (exists(step->to) || !exists(step->from))
+        return true;
+    if (step->kind == SWAP_SHARE && linkat(AT_FDCWD, step->from, AT_FDCWD, step->to, 0) == 0)
+        return true;
+    if (step->kind == SWAP_SHARE && (errno == ENOSPC || errno == EDQUOT))
+        return disk_fault(step->to, fault);
+    return rename_entry(step->from, step->to, fault);
+}
+
+static bool are_same_entry(const char *path, const char *other)
+{
+    struct stat one, two;
+    return lstat(path, &one) == 0 && lstat(other, &two) == 0 && one.st_dev == two.st_dev &&
+           one.st_ino == two.st_ino;
 }
 
 /* --- the exchange of the data folder --- */
@@ -145,23 +175,40 @@ static bool discard_entry(const struct swap_step *step, struct fault *fault)
     return marked_remove(AT_FDCWD, step->from, NULL, &marked_duplicate, fault);
 }
 
-static bool copy_entry(const struct swap *swap, const struct swap_step *step, struct fault *fault)
+/* What a killed process has copied goes first, since the room was counted without it. */
+static bool copy_entries(const struct swap *swap, const struct swap_step *steps, size_t count,
+                         const char **names, struct fault *fault)
 {
     struct split_path source, target;
-    split(step->from, &source);
-    split(step->to, &target);
-    int OPENED from = exists(step->from) || disk_fault(step->from, fault)
-                          ? disk_folder(source.folder, fault)
-                          : -1;
+    for (size_t i = 0; i < count; i++) {
+        names[i] = last_name(steps[i].from);
+        if (!exists(steps[i].from))
+            return disk_fault(steps[i].from, fault);
+        if (!marked_remove(AT_FDCWD, steps[i].to, NULL, &marked_duplicate, fault))
+            return false;
+    }
+    split(steps->from, &source);
+    split(steps->to, &target);
+    int OPENED from = disk_folder(source.folder, fault);
     int OPENED to = from < 0 ? -1 : disk_folder(target.folder, fault);
     const struct tree_copy copy = {.from = from,
                                    .to = to,
-                                   .only = (const char *const[]){source.pattern, NULL},
+                                   .names = names,
                                    .links = place_links,
                                    .progress = swap->progress,
                                    .owner = swap->owner,
                                    .is_tight = true};
     return to >= 0 && tree_copy(&copy, fault);
+}
+
+bool swap_steps_copy(const struct swap *swap, const struct swap_step *steps, size_t count,
+                     struct fault *fault)
+{
+    const char **names = calloc(count + 1, sizeof *names);
+    assert(names);
+    bool good = copy_entries(swap, steps, count, names, fault);
+    free(names);
+    return good;
 }
 
 /* --- all kinds --- */
@@ -171,10 +218,22 @@ bool swap_step_is_live(const struct swap_step *step)
     return step->kind >= SWAP_OUT && step->kind <= SWAP_LINK;
 }
 
+bool swap_step_is_like(const struct swap_step *step, const struct swap_step *next)
+{
+    if (step->kind != next->kind || step->kind == SWAP_DROP ||
+        !are_in_same_folder(step->from, next->from))
+        return false;
+    if (step->kind == SWAP_DISCARD)
+        return strcmp(step->to, next->to) == 0;
+    return are_in_same_folder(step->to, next->to) &&
+           strcmp(last_name(next->from), last_name(next->to)) == 0;
+}
+
 bool swap_step_is_done(const struct swap_step *step)
 {
     switch (step->kind) {
     case SWAP_OUT:
+    case SWAP_SHARE:
         return exists(step->to);
     case SWAP_EXCHANGE:
         return is_exchanged(step) || !exists(step->to);
@@ -189,7 +248,7 @@ bool swap_step_is_done(const struct swap_step *step)
 bool swap_step_is_touched(const struct swap_step *step, struct timespec moment)
 {
     struct split_path live, source;
-    bool leaves = step->kind == SWAP_OUT || step->kind == SWAP_DISCARD;
+    bool leaves = step->kind == SWAP_OUT || step->kind == SWAP_SHARE || step->kind == SWAP_DISCARD;
     const char *original = NULL;
     if (!swap_step_is_live(step))
         return false;
@@ -202,22 +261,21 @@ bool swap_step_is_touched(const struct swap_step *step, struct timespec moment)
         original = source.folder;
     if (step->kind == SWAP_DISCARD)
         original = step->to;
-    const struct tree_part part = {live.folder, NULL, (const char *const[]){live.pattern, NULL}};
-    return tree_has_changed_since(&part, moment, original);
+    return tree_entry_has_changed_since(live.folder, live.name, moment, original);
 }
 
 bool swap_step_do(const struct swap *swap, const struct swap_step *step, struct fault *fault)
 {
     switch (step->kind) {
     case SWAP_OUT:
-        return check_folder_of(step->to, fault) && (exists(step->to) || !exists(step->from) ||
-                                                    rename_entry(step->from, step->to, fault));
+    case SWAP_SHARE:
+        return put_entry_aside(step, fault);
     case SWAP_EXCHANGE:
         return exchange_data(step, fault);
     case SWAP_DISCARD:
         return discard_entry(step, fault);
     case SWAP_COPY:
-        return copy_entry(swap, step, fault);
+        return swap_steps_copy(swap, step, 1, fault);
     case SWAP_DROP:
         return marked_remove(AT_FDCWD, step->from, NULL, &(struct mark_owner){.data = swap->data},
                              fault);
@@ -231,6 +289,8 @@ bool swap_step_undo(const struct swap_step *step, struct fault *fault)
 {
     if (step->kind > SWAP_IN || !swap_step_is_done(step))
         return true;
+    if (step->kind == SWAP_SHARE && are_same_entry(step->from, step->to))
+        return unlink(step->to) == 0 || disk_fault(step->to, fault);
     if (exists(step->from))
         return fault_set(fault, "%.250s cannot be put back: its name is taken", step->from);
     return rename_entry(step->to, step->from, fault);

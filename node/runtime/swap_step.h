@@ -15,6 +15,13 @@ bool swap_step_is_done(const struct swap_step *step);
 /* Returns whether anyone but this change has written to the node's side of the step since that moment. */
 bool swap_step_is_touched(const struct swap_step *step, struct timespec moment);
 
+/* Returns whether `next` does the same as `step` for a different entry of the same folders. */
+bool swap_step_is_like(const struct swap_step *step, const struct swap_step *next);
+
+/* Does `count` steps of the kind SWAP_COPY that are like each other. They are made durable together, which is much faster. */
+MUST_CHECK bool swap_steps_copy(const struct swap *swap, const struct swap_step *steps,
+                                size_t count, struct fault *fault);
+
 /* Does what is left of the step. */
 MUST_CHECK bool swap_step_do(const struct swap *swap, const struct swap_step *step,
                              struct fault *fault);

@@ -145,6 +145,18 @@ static bool each_entry(void *owner, int from, int to, visit_entry *visit, struct
     return errno == 0 || fault_set(fault, "cannot be read: %s", strerror(errno));
 }
 
+static bool each_top_entry(struct copying *c, int to, visit_entry *visit)
+{
+    const struct tree_copy *copy = c->copy;
+    if (!copy->names)
+        return each_entry(c, copy->from, to, visit, c->fault);
+    uint64_t newest = newest_log(copy->from);
+    for (const char *const *name = copy->names; *name; name++)
+        if (!visit(c, copy->from, to, *name, newest))
+            return fault_within(c->fault, *name);
+    return true;
+}
+
 /* --- one file --- */
 
 static bool on_more(void *owner, uint64_t bytes)
@@ -258,7 +270,7 @@ static bool look(void *owner, int from, int to, const char *name, uint64_t newes
 static bool room_check(const struct copying *c)
 {
     struct statvfs about;
-    if (c->files.clones || fstatvfs(c->copy->to, &about) != 0)
+    if (c->files.clones || (c->copy->is_tight && c->all == 0) || fstatvfs(c->copy->to, &about) != 0)
         return true;
     uint64_t free_bytes = (uint64_t)about.f_bavail * about.f_frsize;
     uint64_t needed = c->all + (c->copy->is_tight ? TREE_TIGHT_BYTES : disk_spare_bytes(&about));
@@ -372,7 +384,7 @@ static bool begin(struct copying *c, const struct tree_copy *copy, struct stat *
         return fault_set(fault, "cannot be looked at: %s", strerror(errno));
     c->device = to.st_dev;
     c->linkable = from->st_dev == to.st_dev && mount_of(copy->from, "") == mount_of(copy->to, "");
-    return each_entry(c, copy->from, -1, look, fault);
+    return each_top_entry(c, -1, look);
 }
 
 bool tree_look(const struct tree_copy *copy, struct fault *fault)
@@ -398,7 +410,8 @@ bool tree_copy(const struct tree_copy *copy, struct fault *fault)
     bool changed = false;
     bool good =
         begin(&c, copy, &from, fault) && room_check(&c) &&
-        entries_copy(&c, copy->from, copy->to, true) &&
+        each_top_entry(&c, copy->to, entry_copy) &&
+        (copy->names || each_entry(&c, copy->to, copy->from, entry_gone, fault)) &&
         (copy_rights(copy->to, &from, &changed) || fault_set(fault, "%s", strerror(errno))) &&
         all_sync(&c);
     copy_close(&c.files);

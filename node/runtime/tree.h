@@ -38,10 +38,11 @@ struct tree_copy {
         *only; /* patterns (fnmatch) of the names at the top that are copied; NULL: all */
     const char *const *
         links; /* names at the top that may be links to anywhere, which are copied as links; may be NULL */
-    bool is_exact;   /* files keep their times, and every link is copied as a link */
+    const char *const *names; /* the entries at the top, so that it need not be listed; NULL: all */
+    bool is_exact;            /* files keep their times, and every link is copied as a link */
     bool shares_all; /* nothing is ever changed in place, so every file can be a hard link */
-    bool
-        is_tight; /* only TREE_TIGHT_BYTES have to stay free: the node cannot run without this copy */
+    /* The node cannot run without this copy, so only TREE_TIGHT_BYTES have to stay free, and none if no byte is copied. */
+    bool is_tight;
 };
 
 /* Opens TREE_STORE in a folder, and creates it for the folder's owner if it is missing. Returns -1 with a fault. */

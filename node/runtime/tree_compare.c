@@ -35,25 +35,33 @@ struct walk {
     char path[PATH_MAX];
 };
 
+static bool walk_folder(struct walk *walk, int folder, int depth);
+
+static bool walk_entry(struct walk *walk, int folder, const char *name, int depth)
+{
+    struct entry entry = {.top = walk->top, .path = walk->path};
+    size_t length = strlen(walk->path);
+    bool goes_on = true;
+    if (statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &entry.about))
+        return true;
+    snprintf(walk->path + length, sizeof walk->path - length, "%s%s", depth ? "/" : "", name);
+    if (S_ISDIR(entry.about.stx_mode) && depth < DEPTH_MAX) {
+        int OPENED inner = openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        goes_on = inner < 0 || walk_folder(walk, inner, depth + 1);
+    } else if (S_ISREG(entry.about.stx_mode) || S_ISLNK(entry.about.stx_mode)) {
+        goes_on = walk->visit(walk->owner, &entry);
+    }
+    walk->path[length] = '\0';
+    return goes_on;
+}
+
 static bool walk_folder(struct walk *walk, int folder, int depth)
 {
-    size_t length = strlen(walk->path);
     DIR *LISTED list = disk_list(folder);
     for (const char *name; (name = disk_next(list)) != NULL;) {
-        struct entry entry = {.top = walk->top, .path = walk->path};
-        if (tree_is_foreign(name) ||
-            (depth == 0 && !tree_takes(walk->part->without, walk->part->only, name)) ||
-            statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &entry.about))
-            continue;
-        snprintf(walk->path + length, sizeof walk->path - length, "%s%s", depth ? "/" : "", name);
-        if (S_ISDIR(entry.about.stx_mode) && depth < DEPTH_MAX) {
-            int OPENED inner =
-                openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-            if (inner >= 0 && !walk_folder(walk, inner, depth + 1))
-                return false;
-        }
-        bool counts = S_ISREG(entry.about.stx_mode) || S_ISLNK(entry.about.stx_mode);
-        if (counts && !walk->visit(walk->owner, &entry))
+        bool counts = !tree_is_foreign(name) &&
+                      (depth > 0 || tree_takes(walk->part->without, walk->part->only, name));
+        if (counts && !walk_entry(walk, folder, name, depth))
             return false;
     }
     return true;
@@ -178,13 +186,15 @@ static bool is_later(struct statx_timestamp time, struct timespec moment)
 }
 
 /* Files out of an archive keep their old modification times, so the time of creation counts too. Where the file system has none, that of
- * the last change stands in, except at the top, where stagger itself renames files. */
+ * the last change stands in, except at the top, where stagger itself renames files. A modification time from the future proves nothing. */
 static bool is_unchanged(void *owner, const struct entry *entry)
 {
     const struct change_search *search = owner;
     const struct statx *about = &entry->about;
     struct stat original;
-    bool changed = is_later(about->stx_mtime, search->moment);
+    bool changed = is_later(about->stx_mtime, search->moment) &&
+                   is_later(about->stx_ctime, search->moment) &&
+                   about->stx_mtime.tv_sec <= about->stx_ctime.tv_sec;
     if (about->stx_mask & STATX_BTIME)
         changed |= is_later(about->stx_btime, search->moment);
     else if (strchr(entry->path, '/'))
@@ -200,4 +210,14 @@ bool tree_has_changed_since(const struct tree_part *part, struct timespec moment
     int OPENED original = source ? disk_folder(source, NULL) : -1;
     struct change_search search = {moment, original};
     return !walk_tree(part, is_unchanged, &search);
+}
+
+bool tree_entry_has_changed_since(const char *folder, const char *name, struct timespec moment,
+                                  const char *source)
+{
+    int OPENED top = disk_folder(folder, NULL);
+    int OPENED original = source ? disk_folder(source, NULL) : -1;
+    struct change_search search = {moment, original};
+    struct walk walk = {.visit = is_unchanged, .owner = &search, .top = top};
+    return top >= 0 && !walk_entry(&walk, top, name, 0);
 }

@@ -25,9 +25,13 @@ bool tree_is_contained(const struct tree_part *part, const char *other);
 /* Returns how many bytes its removal would free. Files with further hard links free none. */
 uint64_t tree_freed_bytes(const struct tree_part *part);
 
-/* Returns whether a file was written or created after that moment; renaming does not count. If `source` is not NULL, files that can be
- * unfinished copies of those in that folder do not count either. */
+/* Returns whether a file was written or created after that moment; renaming does not count. */
 bool tree_has_changed_since(const struct tree_part *part, struct timespec moment,
                             const char *source);
+
+/* Returns the same for one entry of a folder. In both, if `source` is not NULL, files that can be unfinished copies of those in that folder
+ * do not count either. */
+bool tree_entry_has_changed_since(const char *folder, const char *name, struct timespec moment,
+                                  const char *source);
 
 #endif

@@ -111,3 +111,11 @@ bool version_copy_make(const struct backup *backup, struct fault *fault)
     (void)!marked_remove(store, good ? COPY_OLD : COPY_PART, NULL, &marked_duplicate, NULL);
     return good;
 }
+
+void version_copy_tidy(const struct cosmovisor *tree)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/cosmovisor/" TREE_STORE "/" COPY_OLD, tree->home);
+    if (access(path, F_OK) == 0)
+        (void)!marked_remove(AT_FDCWD, path, NULL, &marked_duplicate, NULL);
+}

@@ -31,4 +31,7 @@ bool version_has_run(const struct cosmovisor *tree, int64_t least_ms);
 /* Copies the current version's folder, in place of the copy that there is. */
 MUST_CHECK bool version_copy_make(const struct backup *backup, struct fault *fault);
 
+/* Removes the earlier copy, if a killed process has left it. */
+void version_copy_tidy(const struct cosmovisor *tree);
+
 #endif
