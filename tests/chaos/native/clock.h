@@ -9,8 +9,8 @@
  *
  * Both sides map CLOCK_FILE. A story has a pid namespace of its own, so the ids of its threads are small enough to be indices.
  */
-#ifndef STAGGER_TESTS_CHAOS_CLOCK_H
-#define STAGGER_TESTS_CHAOS_CLOCK_H
+#ifndef STAGGER_TESTS_CHAOS_NATIVE_CLOCK_H
+#define STAGGER_TESTS_CHAOS_NATIVE_CLOCK_H
 
 #include <signal.h>
 #include <stdint.h>
