@@ -49,7 +49,10 @@ class Debian(unittest.TestCase):
         self.assertIn("upgrades.json", names)
         with Scratch() as root:
             root.run("dpkg", "-i", self.deb)
-            root.run("sh", "-ec", 'cd /var/lib/stagger; runuser -u stagger -- touch "$@"', "sh", *names)
+            folders = [name for name in names if name.endswith("/")]
+            files = [name + "app.toml" if name in folders else name for name in names]
+            root.run("sh", "-ec", 'cd /var/lib/stagger; runuser -u stagger -- mkdir "$@"', "sh", *folders)
+            root.run("sh", "-ec", 'cd /var/lib/stagger; runuser -u stagger -- touch "$@"', "sh", *files)
             root.run("touch", "/etc/stagger/agent.conf.before-2026-12-18T150402Z")  # by `stagger setup`
             root.run("dpkg", "-P", "stagger")
             self.assertEqual(left(root), [])
