@@ -13,10 +13,10 @@
 #include "proto/base/shown.h"
 #include "node/guard/guard.h"
 
-#define SILENT_MS 15000 /* the blocks that a restart costs are no news, */
-#define SETTLE_MS 30000 /* nor are those until a version signs that has just been installed */
-#define NEAR_JAIL 4 /* jail is near when one in so many of the forgiven blocks is left */
-#define RATE_BLOCKS 24 /* fewer blocks than these show no rate */
+#define SILENT_MS 15000  /* the blocks that a restart costs are no news, */
+#define SETTLE_MS 30000  /* nor are those until a version signs that has just been installed */
+#define NEAR_JAIL 4      /* jail is near when one in so many of the forgiven blocks is left */
+#define RATE_BLOCKS 24   /* fewer blocks than these show no rate */
 #define MISSED_SHARE 10  /* of the blocks that the view keeps, one in so many is worth a word, */
 #define MISSED_LATELY 8  /* while one of the latest is among them */
 #define AROUND_BLOCKS 12 /* of a turn, beside its work */
@@ -409,7 +409,8 @@ static bool is_bound_for_jail(const struct agent *agent, const struct missed *mi
     if (left < 0 || left == INT64_MAX || missed->lately == 0)
         return false;
     return (uint64_t)left * NEAR_JAIL < forgiven ||
-           (missed->blocks >= RATE_BLOCKS && missed->times > 1 && missed->count * limit->window > missed->blocks * forgiven);
+           (missed->blocks >= RATE_BLOCKS && missed->times > 1 &&
+            missed->count * limit->window > missed->blocks * forgiven);
 }
 
 /* One outage that is over is no news: who misses blocks now and then has done so twice. */
