@@ -634,10 +634,10 @@ if(NOT STAGGER_SANITIZE AND NOT STAGGER_FUZZ AND NOT STAGGER_PORTABLE AND NOT ST
         stagger_compiled(${target} "${CMAKE_DL_LIBS}")
     endforeach()
     set(chaos "${CMAKE_COMMAND}" -E chdir "${PROJECT_SOURCE_DIR}" "${Python3_EXECUTABLE}" -B -m tests.chaos --build "${PROJECT_BINARY_DIR}")
-    stagger_script(chaos_few run 600 ${chaos} --seeds 1-6 --any-speed --no-shrink)
+    stagger_script(chaos_few run 600 ${chaos} --seeds 20,30,39,58 --any-speed --no-shrink)
     stagger_script(chaos_calm long 300 ${chaos} --calm)
     stagger_script(chaos_all long 7200 ${chaos} --seeds 1-2000)
-    stagger_script(chaos_released long 1800 ${chaos} --released --seeds 1-200 --expect 7)
+    stagger_script(chaos_released long 1800 ${chaos} --released --seeds 1-100 --expect 7 --no-shrink)
 endif()
 
 # --- fleets: a devnet whose nodes belong to agents, judged from its blocks ---

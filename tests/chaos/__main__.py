@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shlex
+import signal
 import sys
 import tempfile
 import time
@@ -148,6 +149,7 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
 
 def main() -> int:
     options = parse_options()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))  # so that the temporary folders are removed
     try:
         with tempfile.TemporaryDirectory(prefix="stagger-chaos-") as scratch:
             return run_stories(options, Path(scratch))

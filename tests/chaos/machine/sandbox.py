@@ -128,6 +128,7 @@ class Sandbox:
         result: object
         try:
             try:
+                signal.signal(signal.SIGTERM, signal.SIG_DFL)
                 libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
                 enter_namespaces()
                 if first := os.fork():
