@@ -59,6 +59,7 @@ add_library(stagger_node STATIC
     stand/concern_node.c
     stand/concern_ours.c
     stand/advice.c
+    base/rights.c
     base/shell.c
     agent/refusal.c
     agent/signing.c

@@ -76,6 +76,11 @@ int disk_folder(const char *path, struct fault *fault)
     return disk_folder_at(AT_FDCWD, path, fault);
 }
 
+bool disk_allows(const char *path, int mode)
+{
+    return faccessat(AT_FDCWD, path, mode, getuid() == geteuid() ? 0 : AT_EACCESS) == 0;
+}
+
 bool disk_same(const char *one, const char *other)
 {
     struct stat a, b;

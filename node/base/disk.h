@@ -40,6 +40,9 @@ bool disk_fault(const char *what, struct fault *fault);
 int disk_folder(const char *path, struct fault *fault);
 int disk_folder_at(int above, const char *path, struct fault *fault);
 
+/* Asks as access(2) does, but for the user that this thread acts as (rights.h). False with errno. */
+bool disk_allows(const char *path, int mode);
+
 /* Whether both paths lead to one file or folder. */
 bool disk_same(const char *one, const char *other);
 

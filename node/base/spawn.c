@@ -21,6 +21,8 @@
 #include <unistd.h>
 
 #include "node/base/secret.h"
+#include "node/base/rights.h"
+#include "node/base/disk.h"
 
 #define PATH_USUAL "/usr/local/bin:/usr/bin:/bin"
 #define HELD_FD 3
@@ -80,6 +82,8 @@ __attribute__((noreturn)) static void child(const struct spawn *spawn, const cha
         (void)setsid();
     else
         (void)setpgid(0, 0);
+    bool sealed =
+        rights_seal_child(); /* before the next line, whose signal a change of user clears */
     if (spawn->tied)
         (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (!descriptors_place(spawn, input, output, held, way))
@@ -90,7 +94,8 @@ __attribute__((noreturn)) static void child(const struct spawn *spawn, const cha
     mode_t own = umask(022);
     if (own != OWN_MASK)
         (void)umask(own);
-    if (!spawn->dir || chdir(spawn->dir) == 0)
+    errno = EPERM;
+    if (sealed && (!spawn->dir || chdir(spawn->dir) == 0))
         (void)execve(path, spawn->argv, spawn->environment);
     wrong = errno;
     (void)!write(WAY_FD, &wrong, sizeof wrong);
@@ -136,7 +141,7 @@ bool spawn_find(const char *name, char path[PATH_MAX])
         int needed = snprintf(path, PATH_MAX, "%.*s/%s", length ? (int)length : 1,
                               length ? folders : ".", name);
         if (needed < PATH_MAX && stat(path, &about) == 0 && S_ISREG(about.st_mode) &&
-            access(path, X_OK) == 0)
+            disk_allows(path, X_OK))
             return true;
         folders += length;
     }
@@ -212,7 +217,10 @@ char **spawn_environment(char *const *extra)
                                        "LISTEN_FDS=",
                                        "LISTEN_FDNAMES=",
                                        NULL};
+    char *const *of_user = rights_list_variables();
     size_t count = 1, used = 0;
+    for (char *const *at = of_user; *at; at++)
+        count++;
     for (char **at = environ; at && *at; at++)
         count++;
     for (char *const *at = extra; at && *at; at++)
@@ -221,7 +229,10 @@ char **spawn_environment(char *const *extra)
     if (!all)
         return NULL;
     for (char **at = environ; at && *at; at++)
-        if (!among(*at, ours_alone) && !among(*at, extra))
+        if (!among(*at, ours_alone) && !among(*at, of_user) && !among(*at, extra))
+            all[used++] = *at;
+    for (char *const *at = of_user; *at; at++)
+        if (!among(*at, extra))
             all[used++] = *at;
     for (char *const *at = extra; at && *at; at++)
         all[used++] = *at;

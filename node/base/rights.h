@@ -1,0 +1,68 @@
+/* The one place where stagger ceases to be root. The node talks to strangers, so its user is not trusted: whatever that user can
+ * replace is read, written and run with that user's rights. The kernel then refuses what a link or a binary tries beyond them.
+ *
+ *     rights_drop(owner, fault)        the whole process, for good: a command that needs root no longer
+ *     rights_lower(owner, fault)       this thread and those that it starts, until a scope says otherwise: an agent that is root
+ *     { RIGHTS_FOR(path); ... }        to the end of the block, as the user who controls the path
+ *     { RIGHTS_AS(uid); ... }          to the end of the block, as that user; RIGHTS_AS(0) is root again
+ *
+ * A child of spawn_run() keeps for good what its thread is at that moment. In a process that was not started as root, or that has
+ * dropped its rights, all of this does nothing. A scope that cannot be entered ends the process with a message, as nothing may go
+ * on with the wrong rights.
+ *
+ * While a thread is lowered, its real user stays root, so that the other user cannot signal or trace it. access(2) asks about the
+ * real user: use disk_allows().
+ */
+#ifndef STAGGER_NODE_BASE_RIGHTS_H
+#define STAGGER_NODE_BASE_RIGHTS_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "proto/base/fault.h"
+
+struct rights_owner {
+    uid_t uid; /* 0: root */
+    gid_t gid; /* counts only for a user that the system does not list */
+};
+
+/* Returns the user who decides what a path holds: the owner of the first link on the way that is not root's, or else of what the
+ * path leads to, or else of the deepest folder that exists. NULL and "" are root's. */
+struct rights_owner rights_find_controller(const char *path);
+
+/* Returns whether the process was started as root and can still act as root. */
+bool rights_can_be_root(void);
+
+/* Returns whether the process was started as root and acts as another user now, for a while or for good. */
+bool rights_are_reduced(void);
+
+/* Makes the whole process that user's for good, with the user's groups and HOME. No other thread may be lowered. Root as the owner
+ * changes nothing. */
+MUST_CHECK bool rights_drop(struct rights_owner owner, struct fault *fault);
+
+/* Lets this thread act as that user from now on, outside of scopes. */
+MUST_CHECK bool rights_lower(struct rights_owner owner, struct fault *fault);
+
+/* Makes permanent what the thread is now, and leaves root's terminal. It is safe between fork and exec. False with errno. */
+MUST_CHECK bool rights_seal_child(void);
+
+/* Returns HOME=, USER= and LOGNAME= of the user that this thread was reduced to, and then NULL; only NULL if it was not. */
+char *const *rights_list_variables(void);
+
+/* Returns the user's name, or else the number, for a message. */
+const char *rights_name_user(struct rights_owner owner);
+
+struct rights_scope {
+    const struct rights_user *before;
+};
+
+struct rights_scope rights_enter_scope(struct rights_owner owner);
+void rights_leave_scope(const struct rights_scope *scope);
+
+#define RIGHTS_OF(owner)                                                                           \
+    const struct rights_scope rights_scope __attribute__((cleanup(rights_leave_scope), unused)) =  \
+        rights_enter_scope(owner)
+#define RIGHTS_FOR(path) RIGHTS_OF(rights_find_controller(path))
+#define RIGHTS_AS(user) RIGHTS_OF(((struct rights_owner){(user), (user)}))
+
+#endif
