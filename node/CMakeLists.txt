@@ -59,7 +59,11 @@ add_library(stagger_node STATIC
     stand/concern_node.c
     stand/concern_ours.c
     stand/advice.c
+    base/named.c
     base/rights.c
+    base/rights_owner.c
+    command/rights.c
+    runtime/home_owner.c
     base/shell.c
     agent/refusal.c
     agent/signing.c

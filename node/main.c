@@ -22,51 +22,61 @@ static int command_help(int argc, char **argv);
 static int command_version(int argc, char **argv);
 static int command_sim(int argc, char **argv);
 
+/* A row has one of three ways to work. The first two have their rights set by command_do(), as the command's input says. */
 static const struct row {
     const char *name;
     const char *about;
     const struct command *command;
-    int (*run)(int argc, char **argv); /* or this; argv[0] is its own name */
+    int (*run)(
+        int argc,
+        char **argv); /* looks at the line, and calls command_do(); argv[0] is its own name */
+    int (*run_as_caller)(int argc, char **argv); /* touches nothing of a node or an agent */
 } rows[] = {
-    {"chain", "inspect a network: status, validators, upgrade plan, properties", &command_chain,
-     NULL},
-    {"setup", "find the node on this host and write the agent's configuration", &command_setup,
-     NULL},
-    {"run", "run the agent, next to one validator's node", NULL, command_run},
-    {"status", "what is wrong, what to type, and what the agent is doing", NULL, command_status},
-    {"ok-to-stop", "check whether a turn could start now", &command_ok_to_stop, NULL},
-    {"pause", "take this validator out of the set for maintenance", &command_pause, NULL},
-    {"unpause", "end the maintenance and return the validator to the set", &command_unpause, NULL},
-    {"reboot", "restart the node (not the host) when its turn comes", &command_reboot, NULL},
-    {"cancel", "cancel a restart, or a pause that is waiting for its turn", &command_cancel, NULL},
-    {"hold", "start no turns until `stagger unhold`", &command_hold, NULL},
-    {"unhold", "allow turns again", &command_unhold, NULL},
-    {"unfreeze", "allow turns although other validators are overdue", &command_unfreeze, NULL},
-    {"forget", "start from scratch, for a different chain or validator key", &command_forget, NULL},
+    {"chain", "inspect a network: status, validators, upgrade plan, properties",
+     .command = &command_chain},
+    {"setup", "find the node on this host and write the agent's configuration",
+     .command = &command_setup},
+    {"run", "run the agent, next to one validator's node", .run = command_run},
+    {"status", "what is wrong, what to type, and what the agent is doing", .run = command_status},
+    {"ok-to-stop", "check whether a turn could start now", .command = &command_ok_to_stop},
+    {"pause", "take this validator out of the set for maintenance", .command = &command_pause},
+    {"unpause", "end the maintenance and return the validator to the set",
+     .command = &command_unpause},
+    {"reboot", "restart the node (not the host) when its turn comes", .command = &command_reboot},
+    {"cancel", "cancel a restart, or a pause that is waiting for its turn",
+     .command = &command_cancel},
+    {"hold", "start no turns until `stagger unhold`", .command = &command_hold},
+    {"unhold", "allow turns again", .command = &command_unhold},
+    {"unfreeze", "allow turns although other validators are overdue", .command = &command_unfreeze},
+    {"forget", "start from scratch, for a different chain or validator key",
+     .command = &command_forget},
     {"signing-state", "choose the signing state, after a snapshot or a reset",
-     &command_signing_state, NULL},
-    {"explain", "what the agent has decided, and why", &command_explain, NULL},
-    {"wait", "wait until this validator is out, back, done or idle", &command_wait, NULL},
-    {"notify", "show who gets which alerts; --test sends a test message", &command_notify, NULL},
-    {"gossip-key", "print what other agents need to connect to this one", &command_gossip_key,
-     NULL},
-    {"keys", "create, import, list and delete account keys", NULL, command_keys},
-    {"backup", "list, make and restore backups of the node's data", &command_backup, NULL},
+     .command = &command_signing_state},
+    {"explain", "what the agent has decided, and why", .command = &command_explain},
+    {"wait", "wait until this validator is out, back, done or idle", .command = &command_wait},
+    {"notify", "show who gets which alerts; --test sends a test message",
+     .command = &command_notify},
+    {"gossip-key", "print what other agents need to connect to this one",
+     .command = &command_gossip_key},
+    {"keys", "create, import, list and delete account keys", .run = command_keys},
+    {"backup", "list, make and restore backups of the node's data", .command = &command_backup},
     {"upgrade", "upgrades that halt the chain: what comes, who is ready, what to do",
-     &command_upgrade, NULL},
-    {"genesis", "make, check and compare genesis files", &command_genesis, NULL},
-    {"update-genesis", "the same as `stagger genesis update`", &genesis_update, NULL},
-    {"rollback-genesis", "the same as `stagger genesis rollback`", &genesis_rollback, NULL},
-    {"tx", "send one transaction, or sign it offline", NULL, command_tx},
-    {"replay", "repeat an agent's decisions from its journal, to check them", &command_replay,
-     NULL},
-    {"turns", "whose turn it is, computed from a node's blocks", &command_turns, NULL},
-    {"watch", "show a network on a live page; needs no agent", NULL, command_watch},
-    {"sim", "simulate the upgrade of a whole network", NULL, command_sim},
-    {"devnet", "run a whole network on this machine", NULL, devnet_main},
-    {"demo", "watch a network install a new version, one node after another", NULL, demo_main},
-    {"--help", "show this list", NULL, command_help},
-    {"--version", "the version and its commit; --json adds the libraries", NULL, command_version},
+     .command = &command_upgrade},
+    {"genesis", "make, check and compare genesis files", .command = &command_genesis},
+    {"update-genesis", "the same as `stagger genesis update`", .command = &genesis_update},
+    {"rollback-genesis", "the same as `stagger genesis rollback`", .command = &genesis_rollback},
+    {"tx", "send one transaction, or sign it offline", .run = command_tx},
+    {"replay", "repeat an agent's decisions from its journal, to check them",
+     .command = &command_replay},
+    {"turns", "whose turn it is, computed from a node's blocks", .command = &command_turns},
+    {"watch", "show a network on a live page; needs no agent", .run = command_watch},
+    {"sim", "simulate the upgrade of a whole network", .run_as_caller = command_sim},
+    {"devnet", "run a whole network on this machine", .run_as_caller = devnet_main},
+    {"demo", "watch a network install a new version, one node after another",
+     .run_as_caller = demo_main},
+    {"--help", "show this list", .run_as_caller = command_help},
+    {"--version", "the version and its commit; --json adds the libraries",
+     .run_as_caller = command_version},
 };
 
 #define ROW_COUNT (sizeof rows / sizeof rows[0])
@@ -131,6 +141,13 @@ static int status_of(int status)
     return status == 1 && input_was_late() ? 3 : status;
 }
 
+static int run_row(const struct row *row, int argc, char **argv)
+{
+    if (row->command)
+        return command_do(row->command, argc, argv);
+    return row->run ? row->run(argc, argv) : row->run_as_caller(argc, argv);
+}
+
 int main(int argc, char **argv)
 {
     char quoted[INPUT_QUOTE_MAX];
@@ -147,8 +164,7 @@ int main(int argc, char **argv)
     struct input_nearest nearest = {name, NULL, 0};
     for (size_t i = 0; i < ROW_COUNT; i++) {
         if (strcmp(name, rows[i].name) == 0)
-            return status_of(rows[i].command ? command_do(rows[i].command, argc - 1, argv + 1)
-                                             : rows[i].run(argc - 1, argv + 1));
+            return status_of(run_row(&rows[i], argc - 1, argv + 1));
         input_nearest_offer(&nearest, rows[i].name);
     }
     fprintf(stderr, "stagger: there is no command '%s'%s; `stagger --help` lists them\n",

@@ -214,7 +214,7 @@ static bool open_all(struct agent *agent, struct fault *fault)
         !wake_open(&agent->turn.wake, agent->loop, agent_time, agent, fault) ||
         !wake_open(&agent->follow.again, agent->loop, agent_follow_again, agent, fault) ||
         !take_limits(agent, agent->settings, fault) ||
-        !(folder_make(dir, fault) || fault_within(fault, "agent.dir")) ||
+        !(folder_make_for_agent(dir, fault) || fault_within(fault, "agent.dir")) ||
         !open_account(agent, fault) || !agent_file_read(agent, fault) ||
         !open_network(agent, fault) || !agent_control_start(agent, fault) ||
         !agent_web_start(agent, fault))

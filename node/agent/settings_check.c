@@ -32,6 +32,7 @@
 #include "node/surface/web.h"
 #include "node/upgrade/attempt.h"
 #include "node/upgrade/upgrade.h"
+#include "node/base/rights.h"
 
 #define CHAIN_ID_GUESS "unknown" /* where the node is to say */
 #define SYSTEMCTL_MS 10000
@@ -83,8 +84,9 @@ static bool given(const struct check *check, enum setting setting)
 
 static bool check_readable(struct check *check, enum setting setting)
 {
+    RIGHTS_FOR(text_of(check, setting));
     const char *path = text_of(check, setting);
-    bool good = !path || access(path, R_OK) == 0;
+    bool good = !path || disk_allows(path, R_OK);
     if (!good)
         refuse(check, setting, "%.200s cannot be read: %s", path, strerror(errno));
     return good;
@@ -144,6 +146,7 @@ static void go_up(char path[PATH_MAX])
 /* False: there is none yet, or it cannot be the agent's. */
 static bool check_folder(struct check *check)
 {
+    RIGHTS_OF_AGENT(text_of(check, SETTING_AGENT_DIR));
     const char *dir = text_of(check, SETTING_AGENT_DIR);
     char above[PATH_MAX];
     struct stat about;
@@ -155,7 +158,7 @@ static bool check_folder(struct check *check)
         refuse(check, SETTING_AGENT_DIR, "%.200s is not a directory", dir);
     else if (folder < 0 && !missing)
         refuse(check, SETTING_AGENT_DIR, "%s", check->fault.text);
-    else if (access(above, W_OK | X_OK) != 0)
+    else if (!disk_allows(above, W_OK | X_OK))
         refuse(check, SETTING_AGENT_DIR, "%.200s cannot be written to: %s", above, strerror(errno));
     return folder >= 0;
 }
@@ -342,11 +345,12 @@ static void check_process(struct check *check)
 
 static void check_engine(struct check *check, enum setting setting)
 {
+    RIGHTS_AS(0);
     const char *socket = text_of(check, setting);
     struct stat about;
     if (stat(socket, &about) != 0 || !S_ISSOCK(about.st_mode))
         refuse(check, setting, "%.200s is not a socket: is the Docker Engine running?", socket);
-    else if (access(socket, R_OK | W_OK) != 0)
+    else if (!disk_allows(socket, R_OK | W_OK))
         refuse(check, setting, "%.200s: %s; add the agent's user to the group docker", socket,
                strerror(errno));
 }
@@ -393,7 +397,7 @@ static void check_runtime(struct check *check)
     expect(check, resource_settings_good(settings, &check->fault) &&
                       resource_ways_good(settings, &check->fault));
     const char *home = place_home(settings);
-    if (driver->starts && (!home || access(home, R_OK) != 0))
+    if (driver->starts && (!home || !disk_allows(home, R_OK)))
         note(check, "process.home: not set, or it cannot be read: two agents, or an agent and "
                     "`stagger backup`, could work on this node at the same time");
     struct backup backup;

@@ -18,6 +18,7 @@
 #include "node/base/secret.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
 
 #define DRAFT_MARK_SIZE 8 /* random bytes in the name of a file that is not complete yet */
 #define DRAFT_NAME_MAX (8 + HEX_TEXT(DRAFT_MARK_SIZE))
@@ -51,7 +52,7 @@ bool file_give(int made, int folder)
 }
 
 /* So that a folder which was just made is its owner's, and outlives a crash, as the key in it shall. */
-static void parent_tell(const char *path)
+static void parent_tell(const char *path, bool gives)
 {
     char parent[FILE_PATH_MAX];
     const char *slash = strrchr(path, '/');
@@ -63,21 +64,21 @@ static void parent_tell(const char *path)
         return; /* a folder in which we may make others but not read */
     int OPENED made =
         openat(fd, slash ? slash + 1 : path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    if (made >= 0)
+    if (made >= 0 && gives)
         (void)file_give(made, fd);
     (void)fsync(fd);
 }
 
-static bool one_make(const char *path, struct fault *fault)
+static bool one_make(const char *path, bool gives, struct fault *fault)
 {
     if (mkdir(path, S_IRWXU) == 0)
-        parent_tell(path);
+        parent_tell(path, gives);
     else if (errno != EEXIST)
         return fault_set(fault, "%s: cannot be made: %s", text_brief(path).text, strerror(errno));
     return true;
 }
 
-bool folder_make(const char *path, struct fault *fault)
+static bool make_all(const char *path, bool gives, struct fault *fault)
 {
     char part[FILE_PATH_MAX];
     size_t size = strlen(path);
@@ -88,10 +89,21 @@ bool folder_make(const char *path, struct fault *fault)
             continue;
         memcpy(part, path, i);
         part[i] = '\0';
-        if (!one_make(part, fault))
+        if (!one_make(part, gives, fault))
             return false;
     }
     return true;
+}
+
+bool folder_make(const char *path, struct fault *fault)
+{
+    return make_all(path, true, fault);
+}
+
+bool folder_make_for_agent(const char *path, struct fault *fault)
+{
+    RIGHTS_OF_AGENT(path);
+    return make_all(path, false, fault);
 }
 
 /* --- reading --- */
@@ -182,6 +194,7 @@ enum file_put file_put(int folder, const char *name, const char *text, size_t si
 bool file_load(const char *folder, const char *name, char *text, size_t room, size_t *size,
                bool *missing, struct fault *fault)
 {
+    RIGHTS_OF_AGENT(folder);
     int OPENED fd = folder_open(folder, missing, fault);
     return fd >= 0 && file_get(fd, name, text, room, size, missing, fault);
 }
@@ -189,6 +202,7 @@ bool file_load(const char *folder, const char *name, char *text, size_t room, si
 bool file_save(const char *folder, const char *name, const char *text, size_t size,
                struct fault *fault)
 {
+    RIGHTS_OF_AGENT(folder);
     bool missing;
     int OPENED fd = folder_open(folder, &missing, fault);
     return fd >= 0 && file_put(fd, name, text, size, true, fault) == FILE_PUT;
@@ -211,6 +225,7 @@ bool file_hash(int fd, uint8_t hash[HASH_SIZE], struct fault *fault)
 
 bool file_remove(const char *folder, const char *name)
 {
+    RIGHTS_OF_AGENT(folder);
     int OPENED opened = disk_folder(folder, NULL);
     return opened >= 0 && unlinkat(opened, name, 0) == 0 && fsync(opened) == 0;
 }

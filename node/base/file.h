@@ -27,6 +27,9 @@ bool file_give(int made, int folder);
 /* Makes the folder and those above it where they are missing, with permission for the owner only. */
 MUST_CHECK bool folder_make(const char *path, struct fault *fault);
 
+/* The same for the agent's own folder, which stays root's if the agent is root. */
+MUST_CHECK bool folder_make_for_agent(const char *path, struct fault *fault);
+
 /* At most `room` bytes of a file, which holds more when *size is room. Links are not followed; a file that others can
  * read is a fault, one that is not there too (*missing). No fault of files names them. */
 MUST_CHECK bool file_get(int folder, const char *name, char *text, size_t room, size_t *size,
@@ -38,7 +41,7 @@ enum file_put { FILE_PUT, FILE_TAKEN, FILE_FAILED };
 enum file_put file_put(int folder, const char *name, const char *text, size_t size, bool replace,
                        struct fault *fault);
 
-/* Both by the folder's path. *missing: the folder or the file is not there. */
+/* Both by the path of an agent's folder, and with that agent's rights. *missing: the folder or the file is not there. */
 MUST_CHECK bool file_load(const char *folder, const char *name, char *text, size_t room,
                           size_t *size, bool *missing, struct fault *fault);
 MUST_CHECK bool file_save(const char *folder, const char *name, const char *text, size_t size,

@@ -9,6 +9,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/file.h"
+#include "node/base/rights.h"
 
 #define DEPTH_MAX 200
 
@@ -54,10 +55,32 @@ bool marked_write(int folder, const char *label, const char *data, struct fault 
            fault_within(fault, MARK_NAME);
 }
 
+/* Makes a folder for the present user, also where only root can make names. */
+static bool make_folder(int above, const char *name)
+{
+    const struct rights_owner user = rights_find_present();
+    RIGHTS_OF(rights_find_namer(above));
+    return mkdirat(above, name, S_IRWXU) == 0 &&
+           (geteuid() == user.uid ||
+            fchownat(above, name, user.uid, user.gid, AT_SYMLINK_NOFOLLOW) == 0);
+}
+
+static bool remove_name(int above, const char *name, int flags)
+{
+    RIGHTS_OF(rights_find_namer(above));
+    return unlinkat(above, name, flags) == 0 || errno == ENOENT;
+}
+
+bool marked_rename(int above, const char *name, const char *new_name)
+{
+    RIGHTS_OF(rights_find_namer(above));
+    return renameat(above, name, above, new_name) == 0;
+}
+
 int marked_create(int above, const char *name, const char *label, const char *data,
                   struct fault *fault)
 {
-    if (mkdirat(above, name, S_IRWXU) != 0) {
+    if (!make_folder(above, name)) {
         (void)fault_set(fault, "%.200s: cannot be made: %s", name, strerror(errno));
         return -1;
     }
@@ -67,7 +90,7 @@ int marked_create(int above, const char *name, const char *label, const char *da
         (void)file_give(folder, model);
     if (folder < 0 ? disk_fault(name, fault) : marked_write(folder, label, data, fault))
         return disk_folder_at(folder, ".", fault);
-    (void)unlinkat(above, name, AT_REMOVEDIR);
+    (void)remove_name(above, name, AT_REMOVEDIR);
     return -1;
 }
 
@@ -117,7 +140,7 @@ static bool remove_contents(int folder, int depth, struct fault *fault)
 static bool remove_folder(int above, const char *name, int depth, struct fault *fault)
 {
     struct stat outer, inner;
-    if (unlinkat(above, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
+    if (remove_name(above, name, AT_REMOVEDIR))
         return true;
     if (errno == EBUSY)
         return fault_set(fault, "a file system is mounted there, and is left alone");
@@ -129,13 +152,13 @@ static bool remove_folder(int above, const char *name, int depth, struct fault *
     if (depth > DEPTH_MAX)
         return fault_set(fault, "lies too deep");
     return remove_contents(folder, depth + 1, fault) &&
-           (unlinkat(above, name, AT_REMOVEDIR) == 0 || errno == ENOENT ||
+           (remove_name(above, name, AT_REMOVEDIR) ||
             fault_set(fault, "cannot be removed: %s", strerror(errno)));
 }
 
 static bool remove_entry(int above, const char *name, int depth, struct fault *fault)
 {
-    if (unlinkat(above, name, 0) == 0 || errno == ENOENT)
+    if (remove_name(above, name, 0))
         return true;
     bool good = errno == EISDIR || errno == EPERM
                     ? remove_folder(above, name, depth, fault)

@@ -55,4 +55,7 @@ bool marked_is_removable(int above, const char *name, const struct mark_owner *o
 MUST_CHECK bool marked_remove(int above, const char *name, const char *within,
                               const struct mark_owner *owner, struct fault *fault);
 
+/* Gives a folder a different name in the same place. False with errno. */
+MUST_CHECK bool marked_rename(int above, const char *name, const char *new_name);
+
 #endif

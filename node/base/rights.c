@@ -8,7 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
-#include <limits.h>
+#include <linux/capability.h>
 #include <pthread.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -16,16 +16,15 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
 
-#define LINKS_MAX 40 /* as many as the kernel follows */
 #define GROUPS_MAX 1024
 #define ENTRY_BYTES 4096
 #define UNCHANGED (-1)
+#define SEARCH_RIGHT (1U << CAP_DAC_READ_SEARCH)
 
 /* What the system lists about a user. It is looked up once and stays until the process ends. */
 struct rights_user {
@@ -40,62 +39,6 @@ struct rights_user {
 static pthread_mutex_t users_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct rights_user *users;
 static bool dropped;
-
-/* --- who controls a path --- */
-
-static struct rights_owner read_owner(const struct stat *about)
-{
-    return (struct rights_owner){about->st_uid, about->st_gid ? about->st_gid : about->st_uid};
-}
-
-/* Puts a link's target in place of its name, in front of the rest of the path. */
-static bool expand_link(int link, char path[PATH_MAX], const char *rest)
-{
-    char target[PATH_MAX], expanded[PATH_MAX];
-    if (!disk_link(link, "", target, sizeof target) ||
-        snprintf(expanded, sizeof expanded, "%s/%s", target, rest) >= (int)sizeof expanded)
-        return false;
-    memcpy(path, expanded, sizeof expanded);
-    return true;
-}
-
-static void replace_descriptor(int *fd, int next)
-{
-    disk_close(fd);
-    *fd = next;
-}
-
-/* The walk goes by descriptors, so that nothing can be exchanged between the look at a name and the step into it. */
-struct rights_owner rights_find_controller(const char *path)
-{
-    struct rights_owner owner = {0, 0};
-    char remaining[PATH_MAX], *rest = remaining;
-    struct stat about;
-    if (!path || !*path)
-        return owner;
-    snprintf(remaining, sizeof remaining, "%s", path);
-    int OPENED here = open(*path == '/' ? "/" : ".", O_PATH | O_CLOEXEC);
-    for (int links = 0; links < LINKS_MAX;) {
-        const char *name = strtok_r(rest, "/", &rest);
-        int OPENED next = name ? openat(here, name, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1;
-        if (next < 0 || fstat(next, &about) != 0)
-            break;
-        if (!S_ISLNK(about.st_mode)) {
-            replace_descriptor(&here, next);
-            next = -1;
-            continue;
-        }
-        if (about.st_uid != 0)
-            return read_owner(&about);
-        if (!expand_link(next, remaining, rest))
-            break;
-        rest = remaining;
-        links++;
-        if (*rest == '/')
-            replace_descriptor(&here, open("/", O_PATH | O_CLOEXEC));
-    }
-    return fstat(here, &about) == 0 && about.st_uid != 0 ? read_owner(&about) : owner;
-}
 
 /* --- users --- */
 
@@ -152,10 +95,31 @@ static const struct rights_user *find_user(struct rights_owner owner)
     return user;
 }
 
-/* A thread inherits its rights from the one that has started it, so the kernel is asked and nothing is remembered. */
-static const struct rights_user *find_present_user(void)
+/* The kernel's record of a thread's capabilities. */
+struct capabilities {
+    struct __user_cap_header_struct header;
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
+};
+
+static struct capabilities read_capabilities(void)
 {
-    return find_user((struct rights_owner){geteuid(), getegid()});
+    struct capabilities own = {.header = {.version = _LINUX_CAPABILITY_VERSION_3}};
+    (void)syscall(SYS_capget, &own.header, own.sets);
+    return own;
+}
+
+/* A thread inherits its rights from the one that has started it, so the kernel is asked and nothing is remembered. */
+struct rights_owner rights_find_present(void)
+{
+    struct rights_owner present = {.uid = geteuid(), .gid = getegid()};
+    if (rights_can_be_root() && present.uid != 0)
+        present.is_shut_out = (read_capabilities().sets[0].effective & SEARCH_RIGHT) != 0;
+    return present;
+}
+
+uid_t rights_find_caller(void)
+{
+    return dropped ? 0 : getuid();
 }
 
 const char *rights_name_user(struct rights_owner owner)
@@ -166,7 +130,7 @@ const char *rights_name_user(struct rights_owner owner)
 char *const *rights_list_variables(void)
 {
     static char *const none[] = {NULL};
-    return rights_are_reduced() ? find_present_user()->variables : none;
+    return rights_are_reduced() ? find_user(rights_find_present())->variables : none;
 }
 
 bool rights_can_be_root(void)
@@ -181,25 +145,43 @@ bool rights_are_reduced(void)
 
 /* --- changes --- */
 
+static bool keep_search_right(void)
+{
+    struct capabilities own = read_capabilities();
+    own.sets[0].effective |= SEARCH_RIGHT;
+    return syscall(SYS_capset, &own.header, own.sets) == 0;
+}
+
 /* Changes the effective user of this thread alone: the C library's functions would change every thread. The kernel forgets the
  * signal for the parent's death at each change, so that is set again. */
-static bool switch_thread(const struct rights_user *user)
+static bool switch_thread(struct rights_owner owner)
 {
     int death_signal = 0;
+    (void)find_user(
+        rights_find_present()); /* root's groups can be read only before they are given up */
+    const struct rights_user *user = find_user(owner);
     (void)prctl(PR_GET_PDEATHSIG, &death_signal);
     bool good = syscall(SYS_setresuid, UNCHANGED, 0, UNCHANGED) == 0 &&
                 syscall(SYS_setgroups, user->group_count, user->groups) == 0 &&
                 syscall(SYS_setresgid, UNCHANGED, user->gid, UNCHANGED) == 0 &&
-                syscall(SYS_setresuid, UNCHANGED, user->uid, UNCHANGED) == 0;
+                syscall(SYS_setresuid, UNCHANGED, user->uid, UNCHANGED) == 0 &&
+                (!owner.is_shut_out || keep_search_right());
     if (good && death_signal)
         (void)prctl(PR_SET_PDEATHSIG, death_signal);
     return good;
 }
 
-static bool refuse_change(const struct rights_user *user, struct fault *fault)
+static bool needs_switch(struct rights_owner owner)
 {
-    const char *why = strerror(errno);
-    const char *name = rights_name_user((struct rights_owner){user->uid, user->gid});
+    if (!rights_can_be_root())
+        return false;
+    const struct rights_owner present = rights_find_present();
+    return owner.uid != present.uid || owner.is_shut_out != present.is_shut_out;
+}
+
+static bool refuse_change(struct rights_owner owner, struct fault *fault)
+{
+    const char *why = strerror(errno), *name = rights_name_user(owner);
     return fault_set(fault,
                      "cannot change from root to the user %s (%s), and root must not work in that "
                      "user's files: run this as %s",
@@ -208,11 +190,7 @@ static bool refuse_change(const struct rights_user *user, struct fault *fault)
 
 bool rights_lower(struct rights_owner owner, struct fault *fault)
 {
-    if (!rights_can_be_root() || owner.uid == geteuid())
-        return true;
-    (void)find_present_user(); /* root's groups can be read only before they are given up */
-    const struct rights_user *user = find_user(owner);
-    return switch_thread(user) || refuse_change(user, fault);
+    return !needs_switch(owner) || switch_thread(owner) || refuse_change(owner, fault);
 }
 
 /* The user's programs must not look for root's files: root's own folder for temporary files may be closed to them. */
@@ -230,13 +208,15 @@ bool rights_drop(struct rights_owner owner, struct fault *fault)
     int death_signal = 0;
     if (!rights_can_be_root() || owner.uid == 0)
         return true;
+    if (owner.is_shut_out)
+        return rights_lower(owner, fault);
     const struct rights_user *user = find_user(owner);
     (void)prctl(PR_GET_PDEATHSIG, &death_signal);
     if (syscall(SYS_setresuid, UNCHANGED, 0, UNCHANGED) != 0 ||
         setgroups((size_t)user->group_count, user->groups) != 0 ||
         setresgid(user->gid, user->gid, user->gid) != 0 ||
         setresuid(user->uid, user->uid, user->uid) != 0)
-        return refuse_change(user, fault);
+        return refuse_change(owner, fault);
     if (death_signal)
         (void)prctl(PR_SET_PDEATHSIG, death_signal);
     /* What root has read is still in memory, where the user must not find it. */
@@ -254,24 +234,26 @@ static void leave_terminal(void)
         (void)ioctl(terminal, TIOCNOTTY);
 }
 
+/* The right to search lets execve(2) reach a program below a closed folder, and ends there. */
 bool rights_seal_child(void)
 {
-    uid_t uid = geteuid();
-    gid_t gid = getegid();
     if (!rights_are_reduced())
         return true;
+    const struct rights_owner user = rights_find_present();
     leave_terminal();
-    return syscall(SYS_setresgid, gid, gid, gid) == 0 && syscall(SYS_setresuid, uid, uid, uid) == 0;
+    return (!user.is_shut_out || prctl(PR_SET_KEEPCAPS, 1) == 0) &&
+           syscall(SYS_setresgid, user.gid, user.gid, user.gid) == 0 &&
+           syscall(SYS_setresuid, user.uid, user.uid, user.uid) == 0 &&
+           (!user.is_shut_out || keep_search_right());
 }
 
 /* --- scopes --- */
 
-static void switch_or_exit(const struct rights_user *user)
+static void switch_or_exit(struct rights_owner owner)
 {
     struct fault fault;
     int before = errno;
-    if (user->uid != geteuid() && !switch_thread(user)) {
-        (void)refuse_change(user, &fault);
+    if (!rights_lower(owner, &fault)) {
         fprintf(stderr, "stagger: %s\n", fault.text);
         _exit(1);
     }
@@ -280,16 +262,15 @@ static void switch_or_exit(const struct rights_user *user)
 
 struct rights_scope rights_enter_scope(struct rights_owner owner)
 {
-    struct rights_scope scope = {NULL};
-    if (!rights_can_be_root() || owner.uid == geteuid())
-        return scope;
-    scope.before = find_present_user();
-    switch_or_exit(find_user(owner));
+    if (!needs_switch(owner))
+        return (struct rights_scope){.has_changed = false};
+    const struct rights_scope scope = {.has_changed = true, .before = rights_find_present()};
+    switch_or_exit(owner);
     return scope;
 }
 
 void rights_leave_scope(const struct rights_scope *scope)
 {
-    if (scope->before && rights_can_be_root())
+    if (scope->has_changed)
         switch_or_exit(scope->before);
 }

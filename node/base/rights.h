@@ -5,6 +5,10 @@
  *     rights_lower(owner, fault)       this thread and those that it starts, until a scope says otherwise: an agent that is root
  *     { RIGHTS_FOR(path); ... }        to the end of the block, as the user who controls the path
  *     { RIGHTS_AS(uid); ... }          to the end of the block, as that user; RIGHTS_AS(0) is root again
+ *     { RIGHTS_OF_AGENT(dir); ... }    to the end of the block, as the user of the agent that has this folder
+ *
+ * RIGHTS_FOR() makes a lowered thread root again for a path of root's. So it is for paths that the operator has named, and never for
+ * one that a file of the node names.
  *
  * A child of spawn_run() keeps for good what its thread is at that moment. In a process that was not started as root, or that has
  * dropped its rights, all of this does nothing. A scope that cannot be entered ends the process with a message, as nothing may go
@@ -24,11 +28,32 @@
 struct rights_owner {
     uid_t uid; /* 0: root */
     gid_t gid; /* counts only for a user that the system does not list */
+    /* The path lies below a folder that is closed to its owner, as a container's volume does. The thread then keeps the right to search
+     * and read, and loses the right to write. */
+    bool is_shut_out;
 };
 
 /* Returns the user who decides what a path holds: the owner of the first link on the way that is not root's, or else of what the
  * path leads to, or else of the deepest folder that exists. NULL and "" are root's. */
 struct rights_owner rights_find_controller(const char *path);
+
+/* Returns the same for a file that is to be written or replaced, where its folder counts and not its present owner. */
+struct rights_owner rights_find_writer(const char *path);
+
+/* Returns the user of the agent that has this folder: the folder's owner, unless it is missing or root keeps a journal there. */
+struct rights_owner rights_find_agent(const char *dir);
+
+/* Returns the user that this thread acts as. */
+struct rights_owner rights_find_present(void);
+
+/* Returns the user who has started the process. */
+uid_t rights_find_caller(void);
+
+/* Notes a folder of root's that the operator has named for the node's files, such as that of the backups. */
+void rights_admit_folder(const char *path);
+
+/* Returns who makes, renames and removes names in an open folder: root in the admitted one, and otherwise the present user. */
+struct rights_owner rights_find_namer(int folder);
 
 /* Returns whether the process was started as root and can still act as root. */
 bool rights_can_be_root(void);
@@ -37,7 +62,7 @@ bool rights_can_be_root(void);
 bool rights_are_reduced(void);
 
 /* Makes the whole process that user's for good, with the user's groups and HOME. No other thread may be lowered. Root as the owner
- * changes nothing. */
+ * changes nothing, and an owner who is shut out is only lowered to. */
 MUST_CHECK bool rights_drop(struct rights_owner owner, struct fault *fault);
 
 /* Lets this thread act as that user from now on, outside of scopes. */
@@ -53,16 +78,20 @@ char *const *rights_list_variables(void);
 const char *rights_name_user(struct rights_owner owner);
 
 struct rights_scope {
-    const struct rights_user *before;
+    bool has_changed;
+    struct rights_owner before;
 };
 
 struct rights_scope rights_enter_scope(struct rights_owner owner);
 void rights_leave_scope(const struct rights_scope *scope);
 
+#define RIGHTS_JOIN(word, line) word##line
+#define RIGHTS_NAME_SCOPE(line) RIGHTS_JOIN(rights_scope_, line)
 #define RIGHTS_OF(owner)                                                                           \
-    const struct rights_scope rights_scope __attribute__((cleanup(rights_leave_scope), unused)) =  \
-        rights_enter_scope(owner)
+    const struct rights_scope RIGHTS_NAME_SCOPE(__LINE__)                                          \
+        __attribute__((cleanup(rights_leave_scope), unused)) = rights_enter_scope(owner)
 #define RIGHTS_FOR(path) RIGHTS_OF(rights_find_controller(path))
-#define RIGHTS_AS(user) RIGHTS_OF(((struct rights_owner){(user), (user)}))
+#define RIGHTS_AS(user) RIGHTS_OF(((struct rights_owner){.uid = (user), .gid = (user)}))
+#define RIGHTS_OF_AGENT(dir) RIGHTS_OF(rights_find_agent(dir))
 
 #endif

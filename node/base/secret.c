@@ -17,6 +17,7 @@
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
+#include "node/base/rights.h"
 
 #define HEAP_SIZE ((size_t)1 << 17) /* powers of two; a few texts of SECRET_TEXT_MAX at a time */
 #define HEAP_PIECE_MIN 64
@@ -187,6 +188,7 @@ static void writer_await(int fd)
 bool secret_read_file(const char *option, const char *path, size_t limit, enum secret_form form,
                       struct secret *secret, struct fault *fault)
 {
+    RIGHTS_FOR(path);
     struct fault name;
     struct stat about;
     file_name(option, path, &name);

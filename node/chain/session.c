@@ -10,6 +10,7 @@
 #include "node/chain/internal.h"
 #include "node/base/stderr.h"
 #include "proto/base/json_file.h"
+#include "node/base/rights.h"
 
 #define AGENT_PATH_MAX 4200
 #define AGENT_FILE_MAX 4000
@@ -99,6 +100,7 @@ const char *session_chain_id(const struct settings *settings, char id[CHAIN_ID_M
     if (!given || settings_source(settings, SETTING_CHAIN_ID) == SETTING_FROM_FLAG)
         return given;
     snprintf(path, sizeof path, "%s/agent.json", settings_text(settings, SETTING_AGENT_DIR));
+    RIGHTS_OF_AGENT(settings_text(settings, SETTING_AGENT_DIR));
     json_t *agent = json_file_read(path, AGENT_FILE_MAX, error);
     const char *before = json_string_value(json_object_get(agent, "before"));
     const char *configured = json_string_value(json_object_get(agent, "configured"));

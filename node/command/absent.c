@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "node/runtime/remedy.h"
+#include "node/base/rights.h"
 
 #define SYSTEMD "org.freedesktop.systemd1"
 #define ANSWER_US UINT64_C(2000000)
@@ -85,6 +86,7 @@ static bool means_service(const struct settings *settings, const char *file,
                           char installed[SETTINGS_PATH_MAX], int why,
                           char service[SETTINGS_SERVICE_MAX])
 {
+    RIGHTS_AS(0);
     char known[SETTINGS_PATH_MAX];
     (void)snprintf(known, sizeof known, "%.4000s/agent.json",
                    settings_text(settings, SETTING_AGENT_DIR));
@@ -105,7 +107,7 @@ static bool is_one_of(const char *word, const char *one, const char *other)
 static bool service_explain(const struct service *service, const char *command, const char *file,
                             struct fault *fault)
 {
-    const char *sudo = geteuid() == 0 ? "" : "sudo ";
+    const char *sudo = rights_find_caller() == 0 ? "" : "sudo ";
     if (is_one_of(service->active, "inactive", "deactivating"))
         (void)fault_set(fault,
                         "the service %s is not running: start it with `%ssystemctl start %s`",
@@ -125,9 +127,11 @@ static bool service_explain(const struct service *service, const char *command, 
 /* Whose folder it is; "": ours, nobody's whom this host knows by name, or it is not there. */
 static void owner_find(const struct settings *settings, char out[WORD_MAX])
 {
+    RIGHTS_AS(0);
     struct stat about;
     *out = '\0';
-    if (stat(settings_text(settings, SETTING_AGENT_DIR), &about) != 0 || about.st_uid == geteuid())
+    if (stat(settings_text(settings, SETTING_AGENT_DIR), &about) != 0 ||
+        about.st_uid == rights_find_caller())
         return;
     const struct passwd *user = getpwuid(about.st_uid);
     (void)snprintf(out, WORD_MAX, "%s", user ? user->pw_name : "");
@@ -140,7 +144,7 @@ static void run_write(const struct settings *settings, const char *command, char
     const char *file = settings_file(settings, &unnamed);
     char owner[WORD_MAX];
     owner_find(settings, owner);
-    bool other = *owner && geteuid() == 0, names = file && !unnamed;
+    bool other = *owner && rights_find_caller() == 0, names = file && !unnamed;
     (void)snprintf(out, FAULT_MAX, "%s%s%sstagger %s%s%s", other ? "runuser -u " : "",
                    other ? owner : "", other ? " -- " : "", command, names ? " --config " : "",
                    names ? file : "");
@@ -160,7 +164,7 @@ static void explain(const struct settings *settings, const char *command, int wh
     bool known = meant && service_ask(&service);
     if (meant && !file && settings_is_example(installed, installed) &&
         (!known || strcmp(service.config, installed) == 0)) {
-        const char *sudo = geteuid() == 0 ? "" : "sudo ";
+        const char *sudo = rights_find_caller() == 0 ? "" : "sudo ";
         if (settings_beside(0, installed))
             (void)fault_set(
                 fault, "several agents run on this host: name one, with `%sstagger %s --config %s`",
@@ -180,7 +184,7 @@ static void explain(const struct settings *settings, const char *command, int wh
             fault,
             "%s, and the service %s is running: `%ssystemctl restart %s` makes it read its "
             "configuration again",
-            fact.text, service.name, geteuid() == 0 ? "" : "sudo ", service.name);
+            fact.text, service.name, rights_find_caller() == 0 ? "" : "sudo ", service.name);
     else
         (void)fault_set(
             fault, "%s: start it with `%s`%s", fact.text, run,
@@ -205,7 +209,7 @@ bool absent_may_run(const struct settings *settings, const char *command, struct
     const char *file = settings_file(settings, &unnamed);
     char owner[WORD_MAX], run[FAULT_MAX];
     owner_find(settings, owner);
-    if (!unnamed || geteuid() != 0 || !*owner)
+    if (!unnamed || rights_find_caller() != 0 || !*owner)
         return true;
     run_write(settings, command, run);
     return fault_set(

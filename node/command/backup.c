@@ -153,7 +153,7 @@ static bool check_databases(const struct backup *backup, const char *name, struc
 {
     char path[PATH_MAX];
     struct mark mark;
-    if (!backup_find(backup, name, path, NULL) || access(path, R_OK) != 0 ||
+    if (!backup_find(backup, name, path, NULL) || !disk_allows(path, R_OK) ||
         marked_read(AT_FDCWD, path, &mark) || has_database(path) || !has_database(backup->data))
         return true;
     return fault_set(fault,
@@ -302,12 +302,20 @@ static const struct command_option options[] = {
      .at = offsetof(struct wishes, force), .only = FOR_RESTORE},
     {0}};
 
+static struct command_needs list_needs(const struct command_call *call)
+{
+    (void)call;
+    return (struct command_needs){.backups = true};
+}
+
 static const struct command_input input = {
     .options = options,
     .settings =
         (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME, SETTING_PROCESS_BACKUPS,
                                SETTING_PROCESS_BACKUP_DIR, SETTING_COUNT},
-    .wishes = sizeof(struct wishes)};
+    .wishes = sizeof(struct wishes),
+    .rights = COMMAND_AS_HOME_OWNER,
+    .list_needs = list_needs};
 
 static const struct command commands[] = {
     {"backup list",

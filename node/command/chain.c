@@ -113,7 +113,8 @@ static const struct command_input input = {
     .settings = (const enum setting[]){SETTING_CHAIN_KIND, UP_TO, SETTING_CHAIN_IN_FLIGHT,
                                        SETTING_CHARTER_MIN_VALIDATORS, SETTING_COUNT},
     .wishes = sizeof(bool),
-    .for_all = true};
+    .for_all = true,
+    .rights = COMMAND_LOWERED};
 
 static const struct command topics[] = {
     {"chain status",

@@ -5,10 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <errno.h>
 
 #include "node/genesis/scratch.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
 
 #define LINE_BYTES 4096
 
@@ -16,8 +18,13 @@
 static int command_end(const struct command_call *call, int status)
 {
     const char *name = call->command->name;
+    bool is_denied = rights_are_reduced() && strstr(call->fault.text, strerror(EACCES));
     if (status != COMMAND_DONE && *call->fault.text)
         stderr_say(name, "%s", call->fault.text);
+    if (status != COMMAND_DONE && is_denied)
+        stderr_say(name,
+                   "note: root works here as the user %s, who owns the node's or the agent's files",
+                   rights_name_user(rights_find_present()));
     if (status != COMMAND_DONE || (fflush(stdout) == 0 && !ferror(stdout)))
         return status;
     stderr_say(name, "standard output cannot be written to");
@@ -100,10 +107,12 @@ int command_do(const struct command *command, int argc, char **argv)
     const struct command_input *input = command->input;
     struct command_call call = {
         .command = command, .argc = argc, .argv = argv, .wishes = calloc(1, input->wishes + 1)};
-    assert(call.wishes);
-    int status = command_read(&call) ? command->run(&call)
-                 : *call.fault.text  ? COMMAND_USAGE
-                                     : COMMAND_DONE;
+    assert(call.wishes && input->rights != COMMAND_RIGHTS_UNSET);
+    int status = COMMAND_DONE; /* after the help */
+    if (command_read(&call) && command_settle_rights(&call))
+        status = command->run(&call);
+    else if (*call.fault.text)
+        status = COMMAND_USAGE;
     status = command_end(&call, status);
     settings_destroy(&call.settings);
     if (input->clear)

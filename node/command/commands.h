@@ -5,7 +5,7 @@
  *         {"json", NULL, "print JSON", .at = offsetof(struct wishes, json)},
  *         {"to", "NAME", "who gets it", .at = offsetof(struct wishes, to)},
  *         {0}};
- *     static const struct command_input input = {.options = options, .wishes = sizeof(struct wishes)};
+ *     static const struct command_input input = {.options = options, .wishes = sizeof(struct wishes), .rights = COMMAND_AS_CALLER};
  *     const struct command command_greet = {"greet", "Greets people.", greet, .input = &input};
  *
  * Errors are one line on standard error, "stagger COMMAND: ...".
@@ -39,6 +39,30 @@ struct command_option {
     struct value_rule rule;
 };
 
+/* As whom a command works when root has typed it. Whatever is chosen, a configuration that another user can write is obeyed as that user.
+ * There is no default: command_do() stops at a command that leaves this out. */
+enum command_rights {
+    COMMAND_RIGHTS_UNSET,
+    COMMAND_AS_CALLER, /* it touches nothing of a node but the files that the caller names */
+    COMMAND_AS_ROOT,   /* it installs things, and lowers itself for each file of a user */
+    COMMAND_LOWERED, /* as the home's owner, and root only for what the configuration names: keys, sockets, commands */
+    COMMAND_AS_AGENT,      /* as the agent's user for good; where that is root, COMMAND_LOWERED */
+    COMMAND_AS_HOME_OWNER, /* as the home's owner for good */
+    COMMAND_AS_PROGRAM_OWNER, /* as the user who controls the program that it runs, and root only for the files that the caller names */
+};
+
+/* What a command needs beyond its rights. Zeros are nothing. */
+struct command_needs {
+    const char *file;    /* named by the caller, and opened first (node/base/named.h) */
+    const char *program; /* for COMMAND_AS_PROGRAM_OWNER */
+    bool root;           /* a driver's command needs it, so the rights are only lowered */
+    bool backups;        /* it writes to process.backup_dir */
+    bool binaries;       /* it writes to cosmovisor's folders */
+    bool no_data;        /* it changes no data, so it makes no difference as whom the node runs */
+};
+
+struct command_call;
+
 /* What is read before a command begins; several may share it. */
 struct command_input {
     const struct command_option *options;
@@ -49,6 +73,8 @@ struct command_input {
     /* Who may not read the installed configuration does without it: the command is about a network, or files of his own. */
     bool for_all;
     bool writes_config; /* --config names a file that it writes, and that is not read */
+    enum command_rights rights;
+    struct command_needs (*list_needs)(const struct command_call *call); /* or NULL */
 };
 
 #define UP_TO ((enum setting)(SETTING_COUNT + 1)) /* all from the one before to the one after */
@@ -85,6 +111,10 @@ int command_do(const struct command *command, int argc, char **argv);
 /* The first part of it, also for who reads the same options again: command, line and wishes of the
  * call are given. False with a fault; without one it has shown the help. Then there are no settings. */
 MUST_CHECK bool command_read(struct command_call *call);
+
+/* The step between reading and working: gives the process the rights that the command's input names. False with a fault: they cannot be
+ * had, and the command must not begin. */
+MUST_CHECK bool command_settle_rights(struct command_call *call);
 
 /* Takes the value of an option, as it was given on the command line, into wishes. */
 MUST_CHECK bool options_take(const struct command_option *option, void *wishes, const char *value,

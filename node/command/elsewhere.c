@@ -103,7 +103,7 @@ bool elsewhere_may_start(const struct settings *settings, struct fault *fault)
         return refuse(mark, fault);
     if (!signs_on(settings, home, address))
         return true;
-    if (!folder_make(dir, &unused) || !file_save(dir, MARK, "", 0, &unused))
+    if (!folder_make_for_agent(dir, &unused) || !file_save(dir, MARK, "", 0, &unused))
         return fault_set(fault, "%s", unused.text); /* it would start with the next try */
     return refuse(mark, fault);
 }

@@ -14,8 +14,10 @@ struct wishes {
 
 static const struct command_option options[] = {
     {"json", NULL, "print JSON", .at = offsetof(struct wishes, json)}, {0}};
-static const struct command_input input = {
-    .options = options, .settings = control_settings, .wishes = sizeof(struct wishes)};
+static const struct command_input input = {.options = options,
+                                           .settings = control_settings,
+                                           .wishes = sizeof(struct wishes),
+                                           .rights = COMMAND_LOWERED};
 
 /* Where nobody can be paused the open draw decides, once there is one. */
 static void print_terms(const json_t *object)

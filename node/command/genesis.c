@@ -1,6 +1,8 @@
 /* `stagger genesis COMMAND`: the table of its commands. */
 #include "node/command/genesis.h"
 
+#include "node/base/rights.h"
+
 static const struct command_family family = {
     .begin = "usage: stagger genesis COMMAND [OPTIONS]\n\nTakes the state of a network to the next "
              "version or chain id.\n",
@@ -15,3 +17,21 @@ static const struct command_family family = {
              {&genesis_digest, "print the SHA-256 of a genesis file and of its contents"}}};
 
 const struct command command_genesis = {"genesis", .family = &family};
+
+struct state *genesis_open_named(const char *path, struct fault *fault)
+{
+    RIGHTS_FOR(path);
+    return state_open(path, fault);
+}
+
+bool genesis_read_named_plan(const char *path, struct genesis_plan_file *plan, struct fault *fault)
+{
+    RIGHTS_FOR(path);
+    return plan_read(path, plan, fault);
+}
+
+bool genesis_load_named_rules(struct rules *rules, const char *folder, struct fault *fault)
+{
+    RIGHTS_FOR(folder);
+    return rules_load(rules, folder, fault);
+}

@@ -3,10 +3,20 @@
 #define STAGGER_NODE_COMMAND_GENESIS_H
 
 #include "node/command/commands.h"
+#include "node/genesis/plan.h"
+#include "node/genesis/rules.h"
+#include "proto/genesis/state.h"
 
 extern const struct command genesis_check, genesis_diff, genesis_digest, genesis_rehearse;
 
 /* The option --drop, into a struct update_wishes. */
 bool genesis_take_drop(void *at, const char *value, struct fault *fault);
+
+/* These read what the caller has named, with the rights of the user who controls it. */
+struct state *genesis_open_named(const char *path, struct fault *fault);
+MUST_CHECK bool genesis_read_named_plan(const char *path, struct genesis_plan_file *plan,
+                                        struct fault *fault);
+MUST_CHECK bool genesis_load_named_rules(struct rules *rules, const char *folder,
+                                         struct fault *fault);
 
 #endif

@@ -23,7 +23,7 @@ static bool update_write_to(const char *path, const struct wishes *wishes, struc
 {
     struct rules rules = {0};
     uint8_t hash[HASH_SIZE];
-    bool good = rules_load(&rules, wishes->rules, fault) &&
+    bool good = genesis_load_named_rules(&rules, wishes->rules, fault) &&
                 update_save(export, example, &rules, &wishes->update, path, NULL, hash, fault);
     rules_clear(&rules);
     return good;
@@ -34,7 +34,7 @@ static struct state *updated_open(struct command_call *call, const char *scratch
 {
     const struct wishes *wishes = call->wishes;
     char program[PROGRAM_PATH_MAX], file[PROGRAM_PATH_MAX], *words[] = {program, NULL};
-    struct state *export = state_open(call->words[0], &call->fault), *example = NULL,
+    struct state *export = genesis_open_named(call->words[0], &call->fault), *example = NULL,
                  *genesis = NULL;
     if (export && program_find(wishes->program, program, &call->fault) &&
         program_example(words, REHEARSAL_ID, scratch, file, &call->fault))
@@ -72,7 +72,7 @@ static int work(struct command_call *call, const char *scratch)
                           : rehearse         ? TRIAL_NODES_MAX
                                              : 1;
     struct state *genesis =
-        rehearse ? updated_open(call, scratch) : state_open(call->words[0], &call->fault);
+        rehearse ? updated_open(call, scratch) : genesis_open_named(call->words[0], &call->fault);
     bool good = genesis &&
                 trial_begin(&trial, scratch, genesis, wishes->program, validators, &call->fault) &&
                 trial_wait(&trial, WAIT_MS, &call->fault);
@@ -108,8 +108,16 @@ static const struct command_option options[] = {
     {"drop", "PLACE", "as for `genesis update`", offsetof(struct wishes, update), genesis_take_drop,
      REHEARSE, .many = true},
     {0}};
-static const struct command_input input = {
-    .options = options, .wishes = sizeof(struct wishes), .bare = true};
+static struct command_needs list_needs(const struct command_call *call)
+{
+    return (struct command_needs){.program = ((const struct wishes *)call->wishes)->program};
+}
+
+static const struct command_input input = {.options = options,
+                                           .wishes = sizeof(struct wishes),
+                                           .bare = true,
+                                           .rights = COMMAND_AS_PROGRAM_OWNER,
+                                           .list_needs = list_needs};
 
 const struct command genesis_check = {
     "genesis check",

@@ -11,8 +11,8 @@ static int run(struct command_call *call)
 {
     const bool *all = call->wishes;
     struct diff diff = {.out = stdout, .lines_max = *all ? UINT64_MAX : SCREEN};
-    struct state *a = state_open(call->words[0], &call->fault),
-                 *b = a ? state_open(call->words[1], &call->fault) : NULL;
+    struct state *a = genesis_open_named(call->words[0], &call->fault),
+                 *b = a ? genesis_open_named(call->words[1], &call->fault) : NULL;
     bool good = b && diff_states(&diff, a, b, &call->fault);
     state_close(&a);
     state_close(&b);
@@ -31,7 +31,8 @@ static const struct command_input input = {
         (const struct command_option[]){
             {"all", NULL, "print every difference, not only the first ones", .at = 0}, {0}},
     .wishes = sizeof(bool),
-    .bare = true};
+    .bare = true,
+    .rights = COMMAND_AS_CALLER};
 
 const struct command genesis_diff = {
     "genesis diff",

@@ -8,6 +8,7 @@
 #include "node/command/genesis.h"
 #include "node/genesis/output.h"
 #include "proto/base/encoding.h"
+#include "node/base/rights.h"
 
 /* Takes the file. */
 static bool contents_hash(const char *path, int fd, uint8_t hash[HASH_SIZE], struct fault *fault)
@@ -24,6 +25,7 @@ static bool contents_hash(const char *path, int fd, uint8_t hash[HASH_SIZE], str
 
 static bool file_print(const char *path, bool json, struct fault *fault)
 {
+    RIGHTS_FOR(path);
     uint8_t file[HASH_SIZE], contents[HASH_SIZE];
     char file_text[HEX_TEXT(HASH_SIZE)], contents_text[HEX_TEXT(HASH_SIZE)];
     int fd = state_file(path, fault);
@@ -61,7 +63,8 @@ static const struct command_input input = {
         (const struct command_option[]){
             {"json", NULL, "print one JSON object for each file", .at = 0}, {0}},
     .wishes = sizeof(bool),
-    .bare = true};
+    .bare = true,
+    .rights = COMMAND_AS_CALLER};
 
 const struct command genesis_digest = {
     "genesis digest",

@@ -8,6 +8,7 @@
 #include "node/genesis/update.h"
 #include "proto/base/encoding.h"
 #include "proto/base/utc.h"
+#include "node/base/rights.h"
 
 #define ATTEMPT_MAX 1000
 
@@ -22,7 +23,7 @@ static bool write_one(struct wishes *wishes, const char *from, const char *path,
                       char hash_text[HEX_TEXT(HASH_SIZE)], struct fault *fault)
 {
     uint8_t hash[HASH_SIZE];
-    struct state *state = state_open(from, fault);
+    struct state *state = genesis_open_named(from, fault);
     struct output *output = state ? output_begin(path, fault) : NULL;
     const struct state_sink sink = output_sink(output);
     bool good = output && rollback_write(state, &wishes->rollback, &sink, fault);
@@ -47,7 +48,9 @@ static int run(struct command_call *call)
             "pass either the exported state, or --announce with the chain's present genesis");
     wishes->rollback.plan = &wishes->plan;
     wishes->rollback.attempt = (uint32_t)wishes->attempt;
-    if ((wishes->plan_path && !plan_read(wishes->plan_path, &wishes->plan, &call->fault)) ||
+    RIGHTS_OF(out ? rights_find_writer(out) : rights_find_controller(wishes->announce));
+    if ((wishes->plan_path &&
+         !genesis_read_named_plan(wishes->plan_path, &wishes->plan, &call->fault)) ||
         !(export ? write_one(wishes, export, out ? out : "-", hash, &call->fault)
                  : rollback_checksum(wishes->announce, &wishes->plan, out, hash, &call->fault)))
         return COMMAND_USAGE;
@@ -96,7 +99,7 @@ static const struct command_option options[] = {
      .at = offsetof(struct wishes, out)},
     {0}};
 static const struct command_input input = {
-    .options = options, .wishes = sizeof(struct wishes), .bare = true};
+    .options = options, .wishes = sizeof(struct wishes), .bare = true, .rights = COMMAND_AS_CALLER};
 
 const struct command genesis_rollback = {
     "genesis rollback",

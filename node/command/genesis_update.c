@@ -8,6 +8,7 @@
 #include "node/genesis/program.h"
 #include "node/genesis/update.h"
 #include "proto/base/encoding.h"
+#include "node/base/rights.h"
 
 struct wishes {
     const char *program, *example, *plan_path, *rules, *out, *report_path;
@@ -23,7 +24,7 @@ static struct state *example_open(const struct wishes *wishes, const char *chain
 {
     char program[PROGRAM_PATH_MAX], path[PROGRAM_PATH_MAX], *words[] = {program, NULL};
     if (wishes->example)
-        return state_open(wishes->example, fault);
+        return genesis_open_named(wishes->example, fault);
     return program_find(wishes->program, program, fault) &&
                    program_example(words, chain_id, scratch, path, fault)
                ? state_open(path, fault)
@@ -34,6 +35,7 @@ static struct state *example_open(const struct wishes *wishes, const char *chain
 static bool report_save(const struct wishes *wishes, const struct changes *report,
                         struct fault *fault)
 {
+    RIGHTS_OF(rights_find_writer(wishes->report_path));
     char *text = NULL;
     size_t size = 0;
     uint8_t hash[HASH_SIZE];
@@ -75,6 +77,7 @@ static void rules_unused(const struct rules *rules, const struct state *example)
 static bool genesis_make(const struct wishes *wishes, struct state *export, struct state *example,
                          const struct rules *rules, struct fault *fault)
 {
+    RIGHTS_OF(rights_find_writer(wishes->out));
     struct changes report = {0};
     uint8_t hash[HASH_SIZE];
     char text[HEX_TEXT(HASH_SIZE)];
@@ -97,11 +100,12 @@ static int update(struct command_call *call, const char *scratch)
     struct rules rules = {0};
     struct update_chain chain;
     struct state *example = NULL, *export = NULL;
-    if (wishes->plan_path && !plan_read(wishes->plan_path, &wishes->plan, &call->fault))
+    if (wishes->plan_path &&
+        !genesis_read_named_plan(wishes->plan_path, &wishes->plan, &call->fault))
         return COMMAND_USAGE;
     wishes->update.plan = wishes->plan_path ? &wishes->plan : NULL;
-    bool good = rules_load(&rules, wishes->rules, &call->fault) &&
-                (export = state_open(call->words[0], &call->fault)) &&
+    bool good = genesis_load_named_rules(&rules, wishes->rules, &call->fault) &&
+                (export = genesis_open_named(call->words[0], &call->fault)) &&
                 update_chain(export, &wishes->update, &chain, &call->fault) &&
                 (example = example_open(wishes, chain.id, scratch, &call->fault)) &&
                 genesis_make(wishes, export, example, &rules, &call->fault);
@@ -155,8 +159,16 @@ static const struct command_option options[] = {
      .at = offsetof(struct wishes, report_path)},
     {"json", NULL, "print the report as JSON; needs --out", .at = offsetof(struct wishes, json)},
     {0}};
-static const struct command_input input = {
-    .options = options, .wishes = sizeof(struct wishes), .bare = true};
+static struct command_needs list_needs(const struct command_call *call)
+{
+    return (struct command_needs){.program = ((const struct wishes *)call->wishes)->program};
+}
+
+static const struct command_input input = {.options = options,
+                                           .wishes = sizeof(struct wishes),
+                                           .bare = true,
+                                           .rights = COMMAND_AS_PROGRAM_OWNER,
+                                           .list_needs = list_needs};
 
 const struct command genesis_update = {
     "genesis update",

@@ -24,7 +24,8 @@ static int print(struct command_call *call)
 }
 
 static const struct command_input input = {
-    .settings = (const enum setting[]){SETTING_AGENT_DIR, SETTING_GOSSIP_ADVERTISE, SETTING_COUNT}};
+    .settings = (const enum setting[]){SETTING_AGENT_DIR, SETTING_GOSSIP_ADVERTISE, SETTING_COUNT},
+    .rights = COMMAND_AS_CALLER};
 
 const struct command command_gossip_key = {
     "gossip-key",

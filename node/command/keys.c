@@ -223,9 +223,9 @@ static const enum setting settings_secret[] = {
 
 /* With a key that is opened, and without one. */
 static const struct command_input secret = {options, settings_secret, sizeof(struct keys_call),
-                                            .for_all = true};
+                                            .for_all = true, .rights = COMMAND_AS_CALLER};
 static const struct command_input public = {options, settings_public, sizeof(struct keys_call),
-                                            .for_all = true};
+                                            .for_all = true, .rights = COMMAND_AS_CALLER};
 
 static const struct command commands[] = {
     {"keys add",

@@ -156,7 +156,8 @@ static const struct command_input input = {
     .settings = (const enum setting[]){SETTING_NOTIFY_WEBHOOK, UP_TO, SETTING_NOTIFY_CA_FILE,
                                        SETTING_COUNT},
     .wishes = sizeof(struct notify_run),
-    .clear = run_clear};
+    .clear = run_clear,
+    .rights = COMMAND_AS_AGENT};
 
 const struct command command_notify = {
     "notify",

@@ -237,8 +237,10 @@ static int say(struct command_call *call)
     return (int)status;
 }
 
-static const struct command_input input = {
-    .options = options, .settings = control_settings, .wishes = sizeof(struct wishes)};
+static const struct command_input input = {.options = options,
+                                           .settings = control_settings,
+                                           .wishes = sizeof(struct wishes),
+                                           .rights = COMMAND_LOWERED};
 
 const struct command command_pause = {
     "pause",

@@ -12,6 +12,7 @@
 #include "node/program/info.h"
 #include "node/program/resource.h"
 #include "proto/base/shown.h"
+#include "node/base/disk.h"
 
 #define MS_PER_S 1000
 #define VOTE_YES 1
@@ -210,7 +211,7 @@ bool plan_rollback(const char *home, int64_t time_s, char digits[HEX_TEXT(HASH_S
     char genesis[PATH_MAX];
     struct fault fault;
     snprintf(genesis, sizeof genesis, "%.4000s/config/genesis.json", home ? home : "");
-    return home && time_s > 0 && access(genesis, R_OK) == 0 &&
+    return home && time_s > 0 && disk_allows(genesis, R_OK) &&
            rollback_checksum(genesis, &plan, NULL, digits, &fault);
 }
 

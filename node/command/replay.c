@@ -7,6 +7,7 @@
 #include "node/feed/turns.h"
 #include "node/journal/replay.h"
 #include "proto/base/encoding.h"
+#include "node/base/rights.h"
 
 #define PATH_LENGTH_MAX 4096
 #define SENTENCE_MAX 300
@@ -225,6 +226,7 @@ static int run(struct command_call *call)
     const char *given = call->words[0];
     char path[PATH_LENGTH_MAX];
     struct stat about;
+    RIGHTS_OF_AGENT(given);
     const struct journal_disk disk = journal_disk_here();
     if (call->word_count != 1)
         return command_fail(call, COMMAND_USAGE,
@@ -250,7 +252,7 @@ static const struct command_option options[] = {
      .at = offsetof(struct wishes, all)},
     {0}};
 static const struct command_input input = {
-    .options = options, .wishes = sizeof(struct wishes), .bare = true};
+    .options = options, .wishes = sizeof(struct wishes), .bare = true, .rights = COMMAND_AS_CALLER};
 
 const struct command command_replay = {
     "replay",

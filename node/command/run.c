@@ -319,10 +319,18 @@ static const struct command_option options[] = {
     {"print-config", NULL, "print each setting and where it comes from, without secrets, and exit",
      .at = offsetof(struct wishes, print)},
     {0}};
+static struct command_needs list_needs(const struct command_call *call)
+{
+    const struct wishes *wishes = call->wishes;
+    return (struct command_needs){.backups = true, .binaries = !wishes->check && !wishes->print};
+}
+
 static const struct command_input input = {
     .options = options,
     .settings = (const enum setting[]){0, UP_TO, SETTING_COUNT - 1, SETTING_COUNT},
-    .wishes = sizeof(struct wishes)};
+    .wishes = sizeof(struct wishes),
+    .rights = COMMAND_AS_AGENT,
+    .list_needs = list_needs};
 
 static const struct command command = {
     COMMAND,

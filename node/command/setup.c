@@ -392,7 +392,8 @@ static const struct command_input input = {
     .settings = (const enum setting[]){0, UP_TO, SETTING_COUNT - 1, SETTING_COUNT},
     .wishes = sizeof(struct setup),
     .clear = setup_clear,
-    .writes_config = true};
+    .writes_config = true,
+    .rights = COMMAND_AS_ROOT};
 
 const struct command command_setup = {
     SETUP,

@@ -168,8 +168,10 @@ static const struct command_option options[] = {
      "for monitoring: one line, and exit status 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
      .at = offsetof(struct wishes, check)},
     {0}};
-static const struct command_input input = {
-    .options = options, .settings = control_settings, .wishes = sizeof(struct wishes)};
+static const struct command_input input = {.options = options,
+                                           .settings = control_settings,
+                                           .wishes = sizeof(struct wishes),
+                                           .rights = COMMAND_LOWERED};
 static const struct command command = {
     "status",
     "Shows what is wrong and what to type, what the agent is doing and why, whose turn it is, who "

@@ -429,7 +429,8 @@ static const struct command_input input = {
                                SETTING_CHARTER_MIN_VALIDATORS, UP_TO, SETTING_CHARTER_BLOCK_TIME,
                                SETTING_AGENT_DIR, SETTING_AGENT_CONTROL, SETTING_COUNT},
     .wishes = sizeof(struct wishes),
-    .for_all = true};
+    .for_all = true,
+    .rights = COMMAND_LOWERED};
 
 const struct command command_turns = {
     COMMAND,

@@ -186,5 +186,5 @@ static const enum setting settings_used[] = {
     SETTING_TX_GAS,      UP_TO, SETTING_TX_WAIT_MAX,
     SETTING_COUNT};
 
-struct command_input tx_input = {options, settings_used, sizeof(struct tx_wish), wish_clear,
-                                 .for_all = true};
+struct command_input tx_input = {options,    settings_used,   sizeof(struct tx_wish),
+                                 wish_clear, .for_all = true, .rights = COMMAND_LOWERED};

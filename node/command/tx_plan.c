@@ -6,6 +6,7 @@
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
 #include "proto/base/value.h"
+#include "node/base/rights.h"
 
 #define PLAN_FILE_MAX ((size_t)256 << 10)
 
@@ -199,6 +200,12 @@ static bool file_take(struct command_call *call, struct fault *fault)
     return good;
 }
 
+static json_t *read_plan_file(const char *path, char error[INPUT_ERROR_MAX])
+{
+    RIGHTS_FOR(path);
+    return json_file_read(path, PLAN_FILE_MAX, error);
+}
+
 bool tx_plan_read(struct command_call *call)
 {
     struct tx_wish *wish = call->wishes;
@@ -212,7 +219,7 @@ bool tx_plan_read(struct command_call *call)
         return (wish->file = tx_plan_back(wish, call->settings, fault)) && file_take(call, fault);
     if (!wish->plan_file)
         return true;
-    wish->file = json_file_read(wish->plan_file, PLAN_FILE_MAX, error);
+    wish->file = read_plan_file(wish->plan_file, error);
     if (!wish->file)
         fault_set(fault, "%.250s", error);
     if (wish->file && file_take(call, fault))

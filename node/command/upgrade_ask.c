@@ -383,12 +383,12 @@ static const struct command_option options[] = {
      offsetof(struct wishes, nodes), take_node, STATUS, .many = true},
     {0}};
 static const struct command_input order = {options, control_settings, sizeof(struct wishes),
-                                           .clear = wishes_clear};
+                                           .clear = wishes_clear, .rights = COMMAND_LOWERED};
 static const struct command_input question = {
     options,
     (const enum setting[]){SETTING_AGENT_DIR, SETTING_AGENT_CONTROL, SETTING_CHAIN_KIND,
                            SETTING_CHAIN_CA_FILE, SETTING_CHAIN_TIMEOUT, SETTING_COUNT},
-    sizeof(struct wishes), .clear = wishes_clear};
+    sizeof(struct wishes), .clear = wishes_clear, .rights = COMMAND_LOWERED};
 
 const struct command upgrade_status = {
     "upgrade status",

@@ -15,6 +15,7 @@
 #include "proto/genesis/state.h"
 #include "proto/base/utc.h"
 #include "proto/base/versions.h"
+#include "node/base/disk.h"
 
 #define COMMAND "upgrade history"
 #define SHOWN_MAX 64    /* of a name that is drawn */
@@ -101,7 +102,7 @@ static void add_genesis(json_t *list, const struct settings *settings)
     struct fault ignored;
     size_t size;
     snprintf(path, sizeof path, "%.4000s/config/genesis.json", home ? home : "");
-    struct state *genesis = home && access(path, R_OK) == 0 ? state_open(path, &ignored) : NULL;
+    struct state *genesis = home && disk_allows(path, R_OK) ? state_open(path, &ignored) : NULL;
     const struct state_part *part =
         genesis ? state_find(state_root(genesis), "rollback_times") : NULL;
     char *text = part ? state_text(genesis, part, TIMES_MAX, &size, &ignored) : NULL;
@@ -211,7 +212,8 @@ static const struct command_input input = {
                                        SETTING_CHAIN_NODE, SETTING_CHAIN_OTHERS,
                                        SETTING_CHAIN_CA_FILE, SETTING_CHAIN_TIMEOUT, SETTING_COUNT},
     .wishes = sizeof(bool),
-    .for_all = true};
+    .for_all = true,
+    .rights = COMMAND_LOWERED};
 
 const struct command upgrade_history = {
     COMMAND,

@@ -1,18 +1,12 @@
 /* `stagger upgrade prepare`: the program of a plan, or one that the operator brings, verified and put into its place before it is
  * needed. A container's image gets the name under which an upgrade looks for it. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* initgroups */
-#endif
-
 #include <fcntl.h>
-#include <grp.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <unistd.h>
+#include <sys/stat.h>
 
 #include "node/base/file.h"
 #include "node/chain/session.h"
@@ -28,6 +22,7 @@
 #include "node/runtime/program.h"
 #include "proto/base/encoding.h"
 #include "node/base/shell.h"
+#include "node/base/rights.h"
 
 #define COMMAND "upgrade prepare"
 #define VERSION_MS 20000
@@ -42,7 +37,6 @@ struct wishes {
     char latest[128]; /* upgrade that the chain has carried out */
     struct resource resource;
     char path[COSMOVISOR_PATH_MAX];
-    char home[2048];  /* of the node */
     const char *from; /* the image that the plan names, or the operator */
     char docker[PROGRAM_PATH_MAX], host[PROGRAM_PATH_MAX], tag[IMAGE_MAX];
     struct fetch sources; /* that it is built from; url NULL: it is not */
@@ -151,24 +145,9 @@ static bool source_take(struct wishes *wishes, const struct settings *settings, 
 
 /* --- what came of it --- */
 
-/* The agent runs it as the node's user, and so does this process from now on. */
-static void become_user(const char *home, const char *folder)
-{
-    struct stat about;
-    if (geteuid() != 0 || stat(home, &about) != 0 || about.st_uid == 0)
-        return;
-    const struct passwd *user = getpwuid(about.st_uid);
-    int grouped = user ? initgroups(user->pw_name, about.st_gid) : setgroups(0, NULL);
-    if (grouped != 0 || chown(folder, about.st_uid, about.st_gid) != 0 ||
-        setgid(about.st_gid) != 0 || setuid(about.st_uid) != 0 ||
-        (user && setenv("HOME", user->pw_dir, 1) != 0))
-        perror("stagger " COMMAND ": it is tried as root");
-}
-
 static int try_out(struct command_call *call, const char *folder)
 {
     const struct wishes *wishes = call->wishes;
-    become_user(wishes->home, folder);
     const char *const argv[] = {wishes->path, "version", NULL};
     char log[SCRATCH_MAX + 16], line[200];
     struct fault fault;
@@ -264,6 +243,7 @@ static void sources_take(struct wishes *wishes, const struct settings *settings)
 
 static int prepare_image(struct command_call *call)
 {
+    RIGHTS_AS(0); /* for the Engine; nothing here touches the home */
     struct wishes *wishes = call->wishes;
     const struct settings *settings = call->settings;
     int status;
@@ -321,7 +301,6 @@ static int prepare(struct command_call *call)
     fetch.name = name_find(call, &tree, &status);
     if (!fetch.name)
         return status;
-    memcpy(wishes->home, tree.home, sizeof wishes->home);
     if (source_take(wishes, settings, &fetch, fault) && fetch_program(&fetch, wishes->path, fault))
         return tell(call);
     if (!wishes->file && !strchr(fault->text, '`')) {
@@ -358,7 +337,17 @@ static const enum setting settings_used[] = {
     SETTING_UPGRADE_CHECKSUM, SETTING_UPGRADE_RESOURCES, SETTING_UPGRADE_BUILD,
     SETTING_DOCKER_SOCKET,    SETTING_DOCKER_UPGRADES,   SETTING_COUNT,
 };
-static const struct command_input input = {options, settings_used, .wishes = sizeof(struct wishes)};
+static struct command_needs list_needs(const struct command_call *call)
+{
+    const struct wishes *wishes = call->wishes;
+    bool is_image = wishes->image || runtime_driver(call->settings)->takes_image;
+    return (struct command_needs){
+        .file = wishes->file, .root = is_image, .binaries = !is_image, .no_data = true};
+}
+
+static const struct command_input input = {options, settings_used, .wishes = sizeof(struct wishes),
+                                           .rights = COMMAND_AS_HOME_OWNER,
+                                           .list_needs = list_needs};
 
 const struct command upgrade_prepare = {
     COMMAND,

@@ -206,6 +206,12 @@ static int run(struct command_call *call)
                : COMMAND_FAILED;
 }
 
+static struct command_needs list_needs(const struct command_call *call)
+{
+    (void)call;
+    return (struct command_needs){.no_data = true};
+}
+
 static const struct command_input input = {
     .options =
         (const struct command_option[]){{"name", "NAME",
@@ -214,7 +220,9 @@ static const struct command_input input = {
                                          offsetof(struct rehearsal, name), .take = take_filled},
                                         {0}},
     .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME, SETTING_COUNT},
-    .wishes = sizeof(struct rehearsal)};
+    .wishes = sizeof(struct rehearsal),
+    .rights = COMMAND_AS_HOME_OWNER,
+    .list_needs = list_needs};
 
 const struct command upgrade_rehearse = {
     "upgrade rehearse",

@@ -19,6 +19,7 @@
 #include "node/upgrade/upgrade.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
 
 #define BEAT_MS 200
 #define SHOWN_MAX 900
@@ -49,6 +50,7 @@ static bool take_digest(void *at, const char *value, struct fault *fault)
 /* What root writes there the service could not read any more. */
 static bool is_our_folder(const struct settings *settings, struct fault *fault)
 {
+    RIGHTS_AS(0);
     const char *dir = settings_text(settings, SETTING_AGENT_DIR);
     struct stat about;
     if (stat(dir, &about) != 0 || about.st_uid == geteuid())
@@ -305,10 +307,18 @@ static const struct command_option options[] = {
      "SHA-256 of the next chain's genesis, as others have it; without it you are asked, if too few agents can compare it",
      offsetof(struct lead, digest), .take = take_digest},
     {0}};
+static struct command_needs list_needs(const struct command_call *call)
+{
+    (void)call;
+    return (struct command_needs){.backups = true, .binaries = true};
+}
+
 static const struct command_input input = {
     .options = options,
     .wishes = sizeof(struct lead),
-    .settings = (const enum setting[]){0, UP_TO, SETTING_COUNT - 1, SETTING_COUNT}};
+    .settings = (const enum setting[]){0, UP_TO, SETTING_COUNT - 1, SETTING_COUNT},
+    .rights = COMMAND_AS_AGENT,
+    .list_needs = list_needs};
 
 const struct command upgrade_run = {
     "upgrade run",

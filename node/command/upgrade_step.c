@@ -8,6 +8,7 @@
 #include "node/command/upgrade.h"
 #include "node/upgrade/attempt.h"
 #include "proto/base/encoding.h"
+#include "node/genesis/program.h"
 
 #define HOME_MAX 200         /* scratch.h */
 #define GENESIS_TIMEOUT "5m" /* for 16 MB of it, which another node sends */
@@ -68,6 +69,8 @@ static int run(struct command_call *call)
     attempt->settings = call->settings;
     if (strlen(home) < HOME_MAX)
         (void)setenv("TMPDIR", home, 1); /* programs in containers see nothing else */
+    if (attempt->programs_need_root)
+        program_keep_root();
     if (!install)
         return command_scratch(call, make, COMMAND_FAILED);
     return attempt_install(attempt, &call->fault) ? COMMAND_DONE : COMMAND_FAILED;
@@ -99,6 +102,8 @@ static const struct command_option options[] = {
      .take = take_words},
     {"next", "WORDS", "how the new one is run", offsetof(struct wishes, attempt.next),
      .take = take_words},
+    {"programs-need-root", NULL, "both are commands of a driver",
+     .at = offsetof(struct wishes, attempt.programs_need_root)},
     {"kind", "N", "as coord/upgrade.h numbers them", offsetof(struct wishes, kind), .rule = NUMBER},
     {"last", "N", "the last block before the halt", offsetof(struct wishes, last), .rule = NUMBER},
     {"attempt", "N", "which one it is", offsetof(struct wishes, number), .rule = NUMBER},
@@ -106,11 +111,19 @@ static const struct command_option options[] = {
     {"signed", "H/R/S", "what the validator has signed last there",
      offsetof(struct wishes, attempt.own), .take = take_signed},
     {0}};
+static struct command_needs list_needs(const struct command_call *call)
+{
+    return (struct command_needs){
+        .root = ((const struct wishes *)call->wishes)->attempt.programs_need_root};
+}
+
 static const struct command_input input = {
     .options = options,
     .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_CHAIN_OTHERS,
                                        SETTING_CHAIN_CA_FILE, SETTING_COUNT},
-    .wishes = sizeof(struct wishes)};
+    .wishes = sizeof(struct wishes),
+    .rights = COMMAND_AS_HOME_OWNER,
+    .list_needs = list_needs};
 
 const struct command upgrade_step = {"upgrade step",
                                      "A step of the agent's work during an upgrade.",

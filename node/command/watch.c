@@ -342,7 +342,8 @@ static const struct command_input input = {
                                SETTING_WEB_LISTEN, SETTING_WEB_TOKEN_FILE, SETTING_COUNT},
     .wishes = sizeof(struct watch),
     .clear = watch_clear,
-    .for_all = true};
+    .for_all = true,
+    .rights = COMMAND_LOWERED};
 
 static const struct command command = {
     COMMAND,

@@ -16,6 +16,7 @@
 #include "node/base/json_value.h"
 #include "node/rpc/http.h"
 #include "node/rpc/rpc.h"
+#include "node/base/rights.h"
 
 #define HOST "http://docker"
 #define CONNECTIONS 4
@@ -48,6 +49,7 @@ struct docker {
 /* curl does not say what was wrong with the socket, so it is tried once more. */
 static void explain_silence(const char *path, const char *error, struct fault *fault)
 {
+    RIGHTS_AS(0);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct stat about;
     struct group group, *found = NULL;

@@ -19,6 +19,7 @@
 #include "node/base/spawn.h"
 #include "node/genesis/text.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
 
 #define INIT_MS 120000
 #define LOG "run.log"
@@ -30,7 +31,7 @@ bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *f
     char found[PATH_MAX];
     struct stat about;
     bool good = spawn_find(name, found) && realpath(found, path) && stat(path, &about) == 0;
-    if (good && (!S_ISREG(about.st_mode) || access(path, X_OK) != 0)) {
+    if (good && (!S_ISREG(about.st_mode) || !disk_allows(path, X_OK))) {
         errno = EACCES;
         good = false;
     }
@@ -41,6 +42,13 @@ bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *f
 }
 
 /* --- processes --- */
+
+static bool keeps_root;
+
+void program_keep_root(void)
+{
+    keeps_root = true;
+}
 
 /* Also a script that does not begin with #!, as a shell runs it. */
 static int any_run(struct spawn spawn, struct identity *started)
@@ -66,11 +74,15 @@ pid_t program_start(const char *const *argv, const char *home, const char *log, 
             snprintf(values[i], PROGRAM_PATH_MAX, "%s=%s", kept[i], value) < PROGRAM_PATH_MAX)
             environment[count++] = values[i];
     }
+    /* Root must not take its settings from a folder of the node's user. */
+    bool as_root = keeps_root && rights_are_reduced();
+    home = as_root ? "/" : home;
     snprintf(home_text, sizeof home_text, "HOME=%s", home);
     environment[count++] = home_text;
     environment[count] = NULL;
     struct identity started;
     int OPENED output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    RIGHTS_OF(as_root ? (struct rights_owner){.uid = 0} : rights_find_present());
     const struct spawn spawn = {.argv = (char *const *)argv,
                                 .environment = environment,
                                 .dir = home,
@@ -152,7 +164,7 @@ bool program_example(char *const *program, const char *chain_id, const char *scr
     const char *const words[] = {"init", "example", "--chain-id", chain_id, "--home", home, NULL};
     if (!program_run_with(program, words, scratch, log, INIT_MS, fault))
         return false;
-    return access(path, R_OK) == 0 ||
+    return disk_allows(path, R_OK) ||
            fault_set(fault,
                      "%.150s init wrote no config/genesis.json; pass the model with --example FILE",
                      *program);

@@ -37,4 +37,7 @@ MUST_CHECK bool program_run_with(char *const *program, const char *const *words,
 MUST_CHECK bool program_example(char *const *program, const char *chain_id, const char *scratch,
                                 char path[PROGRAM_PATH_MAX], struct fault *fault);
 
+/* Lets the programs of this process run as root, if it was started so: they are a driver's commands, and not the node's binaries. */
+void program_keep_root(void);
+
 #endif

@@ -12,6 +12,7 @@
 #include "node/gossip/transport_zmq.h"
 #include "proto/base/encoding.h"
 #include "proto/base/text.h"
+#include "node/base/rights.h"
 
 #define FIRST_LINE "stagger gossip key 1\n"
 #define TEXT_MAX 2048
@@ -158,6 +159,7 @@ static bool file_take(int folder, struct gossip_key *key, bool *missing, struct 
 
 bool gossip_key_read(const char *folder, struct gossip_key *key, bool *missing, struct fault *fault)
 {
+    RIGHTS_OF_AGENT(folder);
     int fd = folder_open(folder, missing, fault);
     if (fd < 0)
         return false;
@@ -179,6 +181,7 @@ static bool keys_make(struct gossip_key *key, struct fault *fault)
 static enum file_put key_put(const char *folder, const struct gossip_key *key, bool replace,
                              struct fault *fault)
 {
+    RIGHTS_OF_AGENT(folder);
     struct page PAGE_WIPED page;
     bool missing;
     int fd = folder_open(folder, &missing, fault);
@@ -197,6 +200,7 @@ bool gossip_key_open(const char *folder, struct gossip_key *key, struct fault *f
     bool missing;
     if (gossip_key_read(folder, key, &missing, fault))
         return true;
+    RIGHTS_FOR(folder);
     if (!missing || !folder_make(folder, fault) || !keys_make(key, fault))
         return false;
     enum file_put put = key_put(folder, key, false, fault);

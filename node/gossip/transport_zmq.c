@@ -9,6 +9,7 @@
 #include "node/gossip/parts.h"
 #include "node/gossip/resolve.h"
 #include "node/gossip/tunnel.h"
+#include "node/base/rights.h"
 
 #define IN_EVENTS "inproc://in-events"
 #define OUT_EVENTS "inproc://out-events"
@@ -579,6 +580,7 @@ static bool start(struct transport *t, struct fault *fault)
                    "binding");
     if (!open_sockets(t) || !open_rest(t) || !enter_loop(t))
         return fault_set(fault, "gossip sockets: %s", zmq_strerror(zmq_errno()));
+    RIGHTS_AS(0); /* for a port below 1024 */
     if (t->config.listen && zmq_bind(t->in, t->config.listen) != 0)
         return fault_set(fault, "gossip listen %s: %s; %s", t->config.listen,
                          zmq_strerror(zmq_errno()), bind_remedy(zmq_errno()));

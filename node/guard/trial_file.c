@@ -7,6 +7,7 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/base/rights.h"
 
 #define NAME "trial.json"
 #define RESERVE                                                                                    \
@@ -83,6 +84,7 @@ void guard_load_trial(struct agent *agent)
 
 static void set_room_aside(const struct agent *agent)
 {
+    RIGHTS_OF_AGENT(agent_dir(agent));
     int OPENED folder = disk_folder(agent_dir(agent), NULL);
     int OPENED file = openat(folder, RESERVE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (file >= 0)

@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "node/base/rights.h"
+
 #define LOCK_NAME "journal.lock"
 
 static int outcome(int result)
@@ -19,6 +21,7 @@ static int outcome(int result)
 
 static int posix_open(const struct journal_disk *disk, const char *name, enum disk_use use)
 {
+    RIGHTS_OF(disk->user);
     static const int flags[] = {[DISK_READ] = O_RDONLY,
                                 [DISK_CHANGE] = O_RDWR | O_NOFOLLOW,
                                 [DISK_CREATE] = O_RDWR | O_NOFOLLOW | O_CREAT | O_TRUNC};
@@ -77,16 +80,19 @@ static void posix_close(const struct journal_disk *disk, int file)
 
 static int posix_rename(const struct journal_disk *disk, const char *from, const char *to)
 {
+    RIGHTS_OF(disk->user);
     return outcome(renameat(disk->folder, from, disk->folder, to));
 }
 
 static int posix_remove(const struct journal_disk *disk, const char *name)
 {
+    RIGHTS_OF(disk->user);
     return outcome(unlinkat(disk->folder, name, 0));
 }
 
 static int posix_link(const struct journal_disk *disk, const char *from, const char *to)
 {
+    RIGHTS_OF(disk->user);
     int removed = posix_remove(disk, to);
     if (removed < 0 && removed != -ENOENT)
         return removed;
@@ -101,6 +107,7 @@ static int posix_sync_names(const struct journal_disk *disk)
 /* The lock lies in a file of its own, since the journal's is replaced at a rotation. */
 static int posix_lock(const struct journal_disk *disk, char holder[80])
 {
+    RIGHTS_OF(disk->user);
     int flags = O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
     int file = openat(disk->folder, LOCK_NAME, flags, 0600);
     holder[0] = '\0';
@@ -134,6 +141,7 @@ static struct journal_disk posix_disk(int folder)
 {
     return (struct journal_disk){
         .folder = folder,
+        .user = rights_find_present(),
         .open = posix_open,
         .size = posix_size,
         .read = posix_read,
@@ -152,6 +160,7 @@ static struct journal_disk posix_disk(int folder)
 
 bool journal_disk_open(const char *dir, struct journal_disk *disk, struct fault *fault)
 {
+    RIGHTS_OF_AGENT(dir);
     if (mkdir(dir, 0700) < 0 && errno != EEXIST)
         return fault_set(fault, "%s: cannot be created (%s); create it for the user of the agent",
                          dir, strerror(errno));

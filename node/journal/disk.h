@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "proto/base/fault.h"
+#include "node/base/rights.h"
 
 enum disk_use {
     DISK_READ,
@@ -22,6 +23,7 @@ enum disk_use {
 struct journal_disk {
     void *owner; /* one of the two is for the functions */
     int folder;
+    struct rights_owner user; /* who has opened the folder, and works in it */
     int (*open)(const struct journal_disk *disk, const char *name, enum disk_use use);
     int64_t (*size)(const struct journal_disk *disk, int file);
     int64_t (*read)(const struct journal_disk *disk, int file, void *bytes, size_t size,

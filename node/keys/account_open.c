@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/keys/keys.h"
+#include "node/base/rights.h"
 
 static const enum setting ways[] = {SETTING_ACCOUNT_KEY, SETTING_ACCOUNT_KEY_FILE,
                                     SETTING_ACCOUNT_SIGNER};
@@ -78,6 +79,9 @@ static struct signer *command_open(const struct settings *settings, struct fault
         (void)fault_within(fault, "account.signer");
         return NULL;
     }
+    /* The agent's signer runs as the agent would run it, whoever asks. */
+    bool is_agents = settings_source(settings, SETTING_ACCOUNT_SIGNER) < SETTING_FROM_ENVIRONMENT;
+    RIGHTS_OF_AGENT(is_agents ? settings_text(settings, SETTING_AGENT_DIR) : NULL);
     struct signer *signer =
         signer_from_command(words, settings_ms(settings, SETTING_ACCOUNT_SIGNER_TIMEOUT), fault);
     free(words);

@@ -13,6 +13,7 @@
 #include "node/base/file.h"
 #include "proto/base/text.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
 
 #define SUFFIX ".key"
 #define SUFFIX_SIZE (sizeof SUFFIX - 1)
@@ -116,6 +117,7 @@ bool keys_load(const char *directory, const char *name, struct sealed_key *seale
     if (!directory && !keys_directory(usual, fault))
         return false;
     directory = directory ? directory : usual;
+    RIGHTS_FOR(directory);
     int OPENED folder = key_folder(directory, name, file, fault);
     if (folder < 0)
         return false;
@@ -133,6 +135,7 @@ static bool taken_say(const char *name, struct fault *fault)
 
 bool keys_vacant(const char *directory, const char *name, struct fault *fault)
 {
+    RIGHTS_FOR(directory);
     char file[FILE_NAME_MAX];
     struct stat about;
     bool missing;
@@ -157,6 +160,7 @@ static bool sealed_put(int folder, const struct sealed_key *sealed, struct fault
 
 bool keys_save(const char *directory, const struct sealed_key *sealed, struct fault *fault)
 {
+    RIGHTS_FOR(directory);
     bool missing;
     if (!keys_name_check(sealed->name, fault) || !folder_make(directory, fault))
         return false;
@@ -167,6 +171,7 @@ bool keys_save(const char *directory, const struct sealed_key *sealed, struct fa
 
 bool keys_delete(const char *directory, const char *name, struct fault *fault)
 {
+    RIGHTS_FOR(directory);
     char file[FILE_NAME_MAX];
     int OPENED folder = key_folder(directory, name, file, fault);
     if (folder < 0)
@@ -214,6 +219,7 @@ static void entries_read(DIR *entries, char (**names)[KEYS_NAME_MAX + 1], size_t
 bool keys_names(const char *directory, char (**names)[KEYS_NAME_MAX + 1], size_t *count,
                 struct fault *fault)
 {
+    RIGHTS_FOR(directory);
     bool missing;
     *names = NULL;
     *count = 0;

@@ -12,6 +12,7 @@
 #include "node/keys/keys.h"
 #include "proto/base/text.h"
 #include "proto/base/encoding.h"
+#include "node/base/rights.h"
 
 #define KEY_FILE "key file"
 #define WORDS_MAX 64 /* of the external command */
@@ -22,6 +23,7 @@ struct signer {
     char **command; /* ends with NULL and room for one more word, in one allocation; NULL: none */
     size_t words;
     int64_t timeout_ms;
+    struct rights_owner user; /* who has opened it, and runs the command */
 };
 
 static struct signer *signer_new(void)
@@ -105,6 +107,7 @@ struct signer *signer_from_store(const char *directory, const char *name, const 
 static bool command_ask(const struct signer *signer, char *word, const char *input,
                         const char *member, uint8_t *bytes, size_t size, struct fault *fault)
 {
+    RIGHTS_OF(signer->user);
     char output[SIGNER_ANSWER_MAX];
     struct filter filter = {.argv = signer->command,
                             .input = input,
@@ -142,6 +145,7 @@ struct signer *signer_from_command(char *const argv[], int64_t timeout_ms, struc
     struct signer *signer = signer_new();
     signer->command = argv_copy(argv);
     signer->words = words;
+    signer->user = rights_find_present();
     signer->timeout_ms = timeout_ms;
     bool good = command_ask(signer, show, "", "public_key", signer->public_key,
                             sizeof signer->public_key, fault);

@@ -10,6 +10,7 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "proto/base/encoding.h"
+#include "node/base/rights.h"
 
 #define NAME "agent.json"
 #define SIZE_LIMIT 2000
@@ -58,6 +59,7 @@ static bool read_text(struct agent *agent, const char *text, size_t size, struct
 
 bool agent_file_read(struct agent *agent, struct fault *fault)
 {
+    RIGHTS_OF_AGENT(agent_dir(agent));
     const char *dir = agent_dir(agent);
     char text[SIZE_LIMIT];
     size_t size;
@@ -91,6 +93,7 @@ bool agent_file_write(struct agent *agent, struct fault *fault)
 
 bool agent_file_remove(struct agent *agent, struct fault *fault)
 {
+    RIGHTS_OF_AGENT(agent_dir(agent));
     const char *dir = agent_dir(agent);
     bool missing = false;
     int OPENED folder = folder_open(dir, &missing, fault);

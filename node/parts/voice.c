@@ -103,6 +103,7 @@ struct errand *agent_errand(struct agent *agent, struct errand_config config, co
     config.loop = agent->loop;
     config.dir = agent_dir(agent);
     config.output = output;
+    config.as_agent = true;
     return errand_run(&config, fault);
 }
 

@@ -21,6 +21,7 @@
 #include "node/program/internal.h"
 #include "proto/base/trust.h"
 #include "proto/base/encoding.h"
+#include "node/base/named.h"
 
 #define TEXT_MAX ((size_t)1 << 20)
 #define TELL_S 10
@@ -173,7 +174,7 @@ static bool get(struct transfer *transfer, const char *url, bool open, struct fa
         {CURLOPT_LOW_SPEED_LIMIT, 1024}, /* without as many bytes a second it is given up */
     };
     const char *protocols = open ? "http,https" : "https";
-    const char *trusted = trust_file(transfer->fetch->ca_file);
+    const char *trusted = trust_file(named_find_readable(transfer->fetch->ca_file));
     char words[CURL_ERROR_SIZE] = "";
     CURL *easy = curl_easy_init();
     if (!easy)
@@ -199,7 +200,7 @@ static bool copy(struct transfer *transfer, const char *path, struct fault *faul
 {
     static char piece[65536];
     struct stat about;
-    int OPENED fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int OPENED fd = named_open_file(path);
     if (fd < 0 || fstat(fd, &about) != 0 || !S_ISREG(about.st_mode))
         return fault_set(fault, "%s", fd < 0 ? strerror(errno) : "is not a file");
     ssize_t size;

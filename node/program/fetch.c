@@ -18,6 +18,7 @@
 #include "node/runtime/program.h"
 #include "node/runtime/tree.h"
 #include "node/base/marked.h"
+#include "node/base/disk.h"
 
 #define DRAFT ".fetched.stagger" /* in HOME/cosmovisor, while it is being made */
 #define FILE_NAME ".download"
@@ -98,7 +99,7 @@ bool fetch_outdated(const struct fetch *fetch)
     snprintf(file, sizeof path - (size_t)(file - path), NOTE);
     disk_line(path, known, sizeof known);
     /* Without a note somebody has put it there without us. */
-    return access(path, R_OK) == 0 && strcmp(known, BROUGHT) != 0 &&
+    return disk_allows(path, R_OK) && strcmp(known, BROUGHT) != 0 &&
            *key_of(&fetch->source, wanted) && strcmp(known, wanted) != 0;
 }
 
@@ -122,21 +123,6 @@ static bool remove_draft(int tree, const char *within, struct fault *fault)
     return marked_remove(tree, DRAFT, within, &(struct mark_owner){.data = ""}, fault);
 }
 
-/* The folder of the version. What root makes, or has made there by hand, belongs to the node's user. */
-static void give(const struct work *work)
-{
-    const char *home = work->fetch->tree->home;
-    char path[COSMOVISOR_PATH_MAX];
-    struct stat heir, above;
-    if (geteuid() != 0 || stat(home, &heir) != 0)
-        return;
-    snprintf(path, sizeof path, "%s/cosmovisor/%s", home, work->folder);
-    tree_give(AT_FDCWD, path, &heir);
-    *strrchr(path, '/') = '\0';
-    if (stat(path, &above) == 0 && above.st_uid == 0)
-        (void)!chown(path, heir.st_uid, heir.st_gid);
-}
-
 /* A folder of the version that is there already, for its upgrade-info.json for example, gets the part that it lacks; or another one for
  * it. */
 static bool settle(const struct work *work, struct fault *fault)
@@ -154,7 +140,6 @@ static bool settle(const struct work *work, struct fault *fault)
         ((errno != ENOTEMPTY && errno != EEXIST) ||
          renameat2(work->draft, "bin", work->tree, bin, there ? RENAME_EXCHANGE : 0) != 0))
         return disk_fault(bin, fault);
-    give(work);
     int OPENED upgrades = openat(work->tree, "upgrades", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return (upgrades >= 0 && fsync(upgrades) == 0) || disk_fault("upgrades", fault);
 }
@@ -227,10 +212,8 @@ bool fetch_program(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX], st
     struct fault missing, ignored;
     bool named = cosmovisor_folder(fetch->tree, fetch->name, work.folder);
     *path = '\0';
-    if (cosmovisor_binary(fetch->tree, fetch->name, path, &missing) && !work.replace) {
-        give(&work);
+    if (cosmovisor_binary(fetch->tree, fetch->name, path, &missing) && !work.replace)
         return true;
-    }
     if (!named || (access(path, F_OK) == 0 && !work.replace))
         return *fault = missing, false;
     if (!fetch->anew && work.replace && cosmovisor_is_current(fetch->tree, fetch->name))

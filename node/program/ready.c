@@ -64,8 +64,8 @@ static void on_line(void *owner, const char *text)
         text_fit(ready->line, sizeof ready->line, "%s", text);
 }
 
-static bool begin(struct ready *ready, char *const *argv, int64_t timeout_ms, ended *done,
-                  struct fault *fault)
+static bool begin(struct ready *ready, char *const *argv, bool as_agent, int64_t timeout_ms,
+                  ended *done, struct fault *fault)
 {
     const struct errand_config config = {
         .loop = ready->config.loop,
@@ -73,6 +73,7 @@ static bool begin(struct ready *ready, char *const *argv, int64_t timeout_ms, en
         .timeout_ms = timeout_ms,
         .dir = settings_text(ready->config.settings, SETTING_AGENT_DIR),
         .output = "upgrade.log",
+        .as_agent = as_agent,
         .owner = ready,
         .line = on_line,
         .done = done};
@@ -110,7 +111,7 @@ static bool prepare(struct ready *ready, const struct fetch_source *source, ende
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (options[i].value)
             argv_add(&words, "--%s=%s", options[i].name, options[i].value);
-    return begin(ready, words.list, source ? FETCH_MS : DIGEST_MS, done, fault);
+    return begin(ready, words.list, true, source ? FETCH_MS : DIGEST_MS, done, fault);
 }
 
 static void say_there(struct ready *ready)
@@ -166,7 +167,7 @@ static void look_at_file(struct ready *ready)
     ready->plain = false;
     if (program_fits(ready->path, &fault) && cosmovisor_is_ours(ready->config.tree, &fault) &&
         cosmovisor_executable(ready->config.tree, ready->name, ready->path, &fault) &&
-        begin(ready, argv, VERSION_MS, on_version, &fault))
+        begin(ready, argv, false, VERSION_MS, on_version, &fault))
         ready->state = READY_LOOKING;
     else
         say(ready, READY_UNFIT,
@@ -255,7 +256,7 @@ static bool run_beside(struct ready *ready, struct runtime_beside *beside, int64
                        ended *done, struct fault *fault)
 {
     char **argv = settings_words(beside->command, fault);
-    bool good = argv && begin(ready, argv, timeout_ms, done, fault);
+    bool good = argv && begin(ready, argv, beside->needs_root, timeout_ms, done, fault);
     snprintf(ready->path, sizeof ready->path, "%s", beside->name);
     free(argv);
     return good;

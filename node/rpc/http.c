@@ -7,6 +7,8 @@
 
 #include "node/base/wake.h"
 #include "proto/base/trust.h"
+#include "node/base/rights.h"
+#include "node/base/named.h"
 
 #define AFTER_MAX_S 86400
 #define CONNECT_MS 3000
@@ -204,11 +206,19 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
     keep_idle(http, transfer);
 }
 
-static void step(struct rpc_http *http, curl_socket_t fd, int events)
+/* A socket in the file system is the Docker Engine's, which an agent that is root reaches as root. */
+static void advance_transfers(struct rpc_http *http, curl_socket_t fd, int events)
 {
-    int running, left;
+    int running;
+    RIGHTS_OF(http->config.unix_socket ? (struct rights_owner){.uid = 0} : rights_find_present());
     CURLMcode code = curl_multi_socket_action(http->multi, fd, events, &running);
     assert(code == CURLM_OK);
+}
+
+static void step(struct rpc_http *http, curl_socket_t fd, int events)
+{
+    int left;
+    advance_transfers(http, fd, events);
     for (CURLMsg *message; (message = curl_multi_info_read(http->multi, &left)) != NULL;)
         if (message->msg == CURLMSG_DONE)
             finish(http, message->easy_handle, message->data.result);
@@ -303,7 +313,7 @@ static void set_common(const struct rpc_http *http, struct rpc_transfer *transfe
     SET(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     SET(easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
     SET(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    const char *trusted = trust_file(http->config.ca_file);
+    const char *trusted = trust_file(named_find_readable(http->config.ca_file));
     if (trusted != NULL)
         SET(easy, CURLOPT_CAINFO, trusted);
     SET(easy, CURLOPT_TCP_KEEPALIVE, 1L);

@@ -14,6 +14,8 @@
 #include "node/rpc/pace.h"
 #include "node/rpc/refusal.h"
 #include "node/rpc/reply.h"
+#include "node/base/named.h"
+#include "node/base/disk.h"
 
 #define TIMEOUT_MS 10000
 #define IN_FLIGHT_MAX 16
@@ -578,7 +580,7 @@ static bool configure(struct rpc *rpc, const struct rpc_config *config, struct f
     for (uint32_t i = 0; i < config->url_count; i++)
         if (!add_endpoint(rpc, config->urls[i], fault))
             return false;
-    if (config->ca_file != NULL && access(config->ca_file, R_OK) != 0)
+    if (config->ca_file != NULL && !disk_allows(named_find_readable(config->ca_file), R_OK))
         return fault_set(fault, "%s: cannot be read: %s", config->ca_file, strerror(errno));
     rpc->ca_file = config->ca_file == NULL ? NULL : strdup(config->ca_file);
     assert(rpc->ca_file != NULL || config->ca_file == NULL);

@@ -23,6 +23,7 @@
 #include "node/runtime/tree.h"
 #include "node/runtime/restore.h"
 #include "node/runtime/swap.h"
+#include "node/base/rights.h"
 
 #define AHEAD_MAX (UINT64_C(64) << 20) /* more is not copied twice */
 
@@ -57,6 +58,11 @@ static bool data_find(struct backup *backup, struct fault *fault)
 static bool folder_take(struct backup *backup, const char *given, struct fault *fault)
 {
     struct stat about;
+    if (rights_are_reduced() && !disk_allows(given, R_OK | X_OK) && errno == EACCES)
+        return fault_set(
+            fault,
+            "process.backup_dir: %.200s is closed to the user %s, as whom root reads the node's data: name a folder that this user can read",
+            given, rights_name_user(rights_find_present()));
     return (realpath(given, backup->folder) && stat(backup->folder, &about) == 0 &&
             S_ISDIR(about.st_mode) && !place_is_within(backup->folder, backup->data)) ||
            fault_set(fault,
@@ -65,11 +71,17 @@ static bool folder_take(struct backup *backup, const char *given, struct fault *
                      given);
 }
 
-static bool folder_find(struct backup *backup, const struct settings *settings, struct fault *fault)
+const char *backup_named_folder(const struct settings *settings)
 {
     const char *given = settings_text(settings, SETTING_PROCESS_BACKUP_DIR);
-    const char *usual = getenv("DAEMON_DATA_BACKUP_DIR");
-    return !(given || (usual && *usual)) || folder_take(backup, given ? given : usual, fault);
+    const char *folder = given ? given : getenv("DAEMON_DATA_BACKUP_DIR");
+    return folder && *folder ? folder : NULL;
+}
+
+static bool folder_find(struct backup *backup, const struct settings *settings, struct fault *fault)
+{
+    const char *folder = backup_named_folder(settings);
+    return !folder || folder_take(backup, folder, fault);
 }
 
 /* Which need not have cosmovisor's tree. */
@@ -258,7 +270,7 @@ static int copy_into(const struct backup *backup, int from, int beside, const ch
 
 static bool settle(int folder, const char *part, const char *name, struct fault *fault)
 {
-    return (renameat(folder, part, folder, name) == 0 && fsync(folder) == 0) ||
+    return (marked_rename(folder, part, name) && fsync(folder) == 0) ||
            fault_set(fault, "%s: cannot be renamed: %s", name, strerror(errno));
 }
 
@@ -279,7 +291,7 @@ static int finish(const struct backup *backup, int data, int beside, const char 
         return -1;
     int to = backup_open_in_use(beside, ahead, NULL);
     const struct tree_copy copy = copy_of(backup, data, to);
-    bool is_taken = to >= 0 && renameat(beside, ahead, beside, part) == 0;
+    bool is_taken = to >= 0 && marked_rename(beside, ahead, part);
     if (is_taken && places_check(backup->tree.home, backup->data, NULL) && tree_copy(&copy, NULL) &&
         outside_copy(backup, version, to, NULL))
         return to;
@@ -357,6 +369,12 @@ bool backup_ahead(const struct backup *backup, const char *name, struct fault *f
     return false;
 }
 
+static bool can_make_names(int folder)
+{
+    RIGHTS_OF(rights_find_namer(folder));
+    return faccessat(folder, ".", W_OK | X_OK, AT_EACCESS) == 0;
+}
+
 bool backup_look(const struct backup *backup, struct fault *fault)
 {
     if (!*backup->data)
@@ -364,7 +382,7 @@ bool backup_look(const struct backup *backup, struct fault *fault)
     int OPENED data = disk_folder(backup->data, fault);
     int OPENED beside = data < 0 ? -1 : backups_open(backup, data, fault);
     const struct tree_copy copy = copy_of(backup, data, beside);
-    if (beside >= 0 && faccessat(beside, ".", W_OK | X_OK, AT_EACCESS) != 0)
+    if (beside >= 0 && !can_make_names(beside))
         return fault_set(fault, "%.250s cannot be written to: %s", backup->folder, strerror(errno));
     return beside >= 0 && places_check(backup->tree.home, backup->data, fault) &&
            ((tree_look(&copy, fault) && outside_look(backup, beside, fault)) ||

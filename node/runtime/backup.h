@@ -62,6 +62,9 @@ MUST_CHECK bool backup_open(struct backup *backup, const struct settings *settin
 MUST_CHECK bool backup_open_home(struct backup *backup, const struct settings *settings,
                                  struct fault *fault);
 
+/* Returns process.backup_dir, or cosmovisor's variable for it; NULL if neither is set. */
+const char *backup_named_folder(const struct settings *settings);
+
 /* How many are kept; 0: none is made. */
 MUST_CHECK bool backup_count(const struct settings *settings, uint32_t *count, struct fault *fault);
 

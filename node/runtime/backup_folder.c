@@ -296,7 +296,7 @@ bool backup_drop(const struct backup *backup, const char *path, const char *name
     int OPENED copy = disk_folder_at(folder, name, NULL);
     if (copy < 0 || is_locked_by_other(copy, LOCK_EX))
         return true;
-    if (renameat(folder, name, folder, part) != 0 || fsync(folder) != 0)
+    if (!marked_rename(folder, name, part) || fsync(folder) != 0)
         return fault_set(fault, "%s: cannot be renamed: %s", name, strerror(errno));
     return marked_remove(folder, part, NULL, &owner, fault);
 }

@@ -24,6 +24,7 @@
 #include "node/runtime/restore.h"
 #include "node/runtime/swap.h"
 #include "node/runtime/version_copy.h"
+#include "node/base/rights.h"
 
 #define STACK_BYTES ((size_t)512 << 10) /* what is not used takes no memory */
 #define MB ((uint64_t)1000000)
@@ -38,6 +39,7 @@ struct backup_run {
     char saved_settings[PATH_MAX], version[RUNTIME_TARGET_MAX];
     enum backup_work work;
     char name[BACKUP_NAME_MAX];
+    struct rights_owner agent_user; /* of the folder that holds saved_settings */
     pthread_t thread;
     int news; /* eventfd, to the loop */
     atomic_bool stop, ended;
@@ -65,20 +67,37 @@ static bool on_progress(void *owner, uint64_t done, uint64_t all)
     return !atomic_load(&run->stop);
 }
 
-/* They get their name when all are copied. */
+static bool copy_settings_as(struct rights_owner user, const char *home, int folder,
+                             struct fault *fault)
+{
+    RIGHTS_OF(user);
+    return config_save(home, folder, fault);
+}
+
+/* They get their name when all are copied. In the folder of an agent that is root they belong to the node's user, who cannot reach them
+ * there: the thread reads and writes them as that user, through the open folder. */
 static bool save_settings(const struct backup_run *run, struct fault *fault)
 {
     char part[PATH_MAX + 8];
+    const struct rights_owner user = rights_find_present();
+    RIGHTS_OF(run->agent_user);
     snprintf(part, sizeof part, "%s.part", run->saved_settings);
     if (!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, fault) || !folder_make(part, fault))
         return false;
     int OPENED folder = disk_folder(part, fault);
     int OPENED above = folder < 0 ? -1 : disk_folder_at(folder, "..", fault);
-    if (above >= 0 && config_save(run->backup.tree.home, folder, fault) &&
+    if (above >= 0 && (geteuid() == user.uid || fchown(folder, user.uid, user.gid) == 0) &&
+        copy_settings_as(user, run->backup.tree.home, folder, fault) &&
         ((rename(part, run->saved_settings) == 0 && fsync(above) == 0) || disk_fault(part, fault)))
         return true;
     (void)!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL);
     return false;
+}
+
+static int open_saved_settings(const struct backup_run *run)
+{
+    RIGHTS_OF(run->agent_user);
+    return disk_folder(run->saved_settings, NULL);
 }
 
 /* Only the data are worth failing for: a version can return by its name, and the backup has the settings too. Once that exists, the
@@ -113,15 +132,18 @@ static void say_restored(struct backup_run *run, const struct restore_request *r
 }
 
 /* The backup has the same settings as the agent's folder, which might have had no room for them. Returns NULL if there are none. */
-static const char *find_saved_settings(const struct backup_run *run, const char *backup,
+static const char *find_saved_settings(const struct backup_run *run, int saved, const char *backup,
                                        char path[PLACE_MAX])
 {
     if (!*run->saved_settings)
         return NULL;
-    if (access(run->saved_settings, F_OK) == 0)
+    if (saved >= 0 && disk_allows(run->saved_settings, X_OK))
         return run->saved_settings;
-    snprintf(path, PLACE_MAX, "%s/" BACKUP_SETTINGS, backup);
-    return *backup && access(path, F_OK) == 0 ? path : NULL;
+    if (saved >= 0)
+        snprintf(path, PLACE_MAX, "/proc/self/fd/%d", saved);
+    else
+        snprintf(path, PLACE_MAX, "%s/" BACKUP_SETTINGS, backup);
+    return saved >= 0 || (*backup && access(path, F_OK) == 0) ? path : NULL;
 }
 
 static bool can_write_settings(const char *home)
@@ -157,7 +179,8 @@ static bool put_back(struct backup_run *run, struct fault *fault)
                      "the data stay as the other version has left them: %s", fault->text);
         request.name = NULL;
     }
-    request.settings = find_saved_settings(run, request.name ? path : "", settings);
+    int OPENED saved = open_saved_settings(run);
+    request.settings = find_saved_settings(run, saved, request.name ? path : "", settings);
     bool is_unchanged = request.name && backup_facts_are_current(backup, path);
     if (is_unchanged && run->config.is_only_if_changed)
         request.name = NULL;
@@ -288,6 +311,7 @@ bool backup_run(struct backup_run **own, const struct backup_run_config *config,
     snprintf(run->name, sizeof run->name, "%s", name ? name : "");
     snprintf(run->saved_settings, sizeof run->saved_settings, "%s",
              config->saved_settings ? config->saved_settings : "");
+    run->agent_user = rights_find_agent(config->agent_dir);
     snprintf(run->version, sizeof run->version, "%s", config->version ? config->version : "");
     if (!take_settings(run, fault)) {
         free(run);

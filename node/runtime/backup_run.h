@@ -31,7 +31,8 @@ struct backup_run_config {
     /* The rest is for the kinds of work that change files, and is copied. */
     /* The folder in which the node's settings are kept; NULL: they are not. If it is missing at a restore, the backup's return. */
     const char *saved_settings;
-    const char *version; /* of cosmovisor's tree, that returns; NULL: none */
+    const char *agent_dir; /* which holds that folder */
+    const char *version;   /* of cosmovisor's tree, that returns; NULL: none */
     struct backup_node node;
     enum backup_sacrifice sacrifice; /* for BACKUP_TIDY */
     bool precedes_patch;             /* as in struct backup */

@@ -96,6 +96,7 @@ bool beside_image(struct runtime_beside *beside, const struct beside_image *abou
     if (!place_data(about->home, data, sizeof data, fault))
         return false;
     *strrchr(data, '/') = '\0';
+    beside->needs_root = true;
     snprintf(beside->name, sizeof beside->name, "the image %.280s", about->image);
     beside_word(beside, "%s", beside_engine());
     beside_word(beside, "--host=unix://%s", about->socket);
@@ -118,7 +119,7 @@ bool beside_pull(struct runtime_beside *beside, const struct settings *settings,
 {
     char image[DOCKER_IMAGE_MAX];
     beside_upgrade(settings, name, image, sizeof image);
-    *beside = (struct runtime_beside){.bad = false};
+    *beside = (struct runtime_beside){.needs_root = true};
     snprintf(beside->name, sizeof beside->name, "the image %.250s", url);
     beside_text(beside, "sh -c");
     beside_word(beside, "\"$3\" --host=\"$0\" pull --quiet \"$1\" && "

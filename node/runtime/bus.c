@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "node/base/wake.h"
+#include "node/base/rights.h"
 
 #define SYSTEM_BUS "unix:path=/run/dbus/system_bus_socket"
 
@@ -126,6 +127,7 @@ void bus_flush(struct bus *bus)
 
 void bus_connect(struct bus *bus)
 {
+    RIGHTS_AS(0); /* the bus knows its client by who has connected */
     assert(bus->now == NULL);
     int result = sd_bus_new(&bus->now);
     assert(result >= 0);

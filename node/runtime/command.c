@@ -330,6 +330,7 @@ static bool beside(void *driver, const char *version, struct runtime_beside *bes
     if (settings_bool(settings, SETTING_COMMAND_REBOOTS_HOST))
         return fault_set(fault, "command.reboots_host is yes: an upgrade cannot reboot the host; "
                                 "do it by hand (upgrade.mode = off)");
+    beside->needs_root = true;
     beside_word(beside, "env");
     beside_word(beside, "STAGGER_TURN_TARGET=%s", version);
     beside_text(beside, settings_text(settings, SETTING_COMMAND_PROGRAM));

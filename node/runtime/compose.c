@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "node/base/filter.h"
+#include "node/base/rights.h"
 
 #define FIND_MS 10000
 #define CONTAINER "container "
@@ -75,6 +76,7 @@ void compose_command(const struct compose *service, const char *step, struct arg
 
 bool compose_find(const char *way, const char *socket, struct fault *fault)
 {
+    RIGHTS_AS(0);
     const struct compose service = {way, "", "", "", NULL};
     char said[1000], *line = said;
     struct argv words = {.count = 0};
@@ -98,6 +100,7 @@ bool compose_find(const char *way, const char *socket, struct fault *fault)
 
 void compose_forget(const struct compose *service)
 {
+    RIGHTS_OF_AGENT(service->dir);
     char path[COMPOSE_PATH_MAX];
     snprintf(path, sizeof path, "%s/%s.json.before", service->dir, name_of(service));
     (void)unlink(path);

@@ -340,7 +340,7 @@ static bool binary_at(const struct cosmovisor *tree, const char *folder,
                              : strerror(errno));
     if (!S_ISREG(about.st_mode))
         return fault_set(fault, "%.250s: is not a file", path);
-    if (access(path, X_OK) != 0 && about.st_uid != geteuid() && geteuid() != 0)
+    if (!disk_allows(path, X_OK) && about.st_uid != geteuid() && geteuid() != 0)
         return fault_set(fault, "%.250s: cannot be executed: %s; chmod a+x it", path,
                          strerror(errno));
     return true;
@@ -373,7 +373,7 @@ bool cosmovisor_binary(const struct cosmovisor *tree, const char *version,
 static bool executable_make(const char *path, struct fault *fault)
 {
     struct stat about;
-    return access(path, X_OK) == 0 ||
+    return disk_allows(path, X_OK) ||
            (stat(path, &about) == 0 && chmod(path, (about.st_mode & 07777) | 0111) == 0) ||
            fault_set(fault, "%.250s: cannot be made executable: %s", path, strerror(errno));
 }

@@ -24,6 +24,7 @@
 #include "node/base/wake.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
 
 #define BACKLOG_MAX                                                                                \
     65536 /* bytes of output that are read in one go; of more the beginning is passed over */
@@ -33,6 +34,7 @@
 
 struct errand {
     struct errand_config config;
+    struct rights_owner files_user; /* of the folder with its output and mark */
     struct wake *deadline;
     pid_t pid;
     int process, output, news; /* news: inotify, -1 without */
@@ -45,6 +47,13 @@ struct errand {
     size_t line_length;
     bool line_cut;
 };
+
+/* A hook can have started processes of other users. */
+static void signal_group(const struct errand *errand, int number)
+{
+    RIGHTS_AS(0);
+    (void)kill(-errand->pid, number);
+}
 
 /* --- lines --- */
 
@@ -72,13 +81,19 @@ static void line_take(struct errand *errand, char c)
         errand->line_cut = true;
 }
 
+static bool empty_output(const struct errand *errand)
+{
+    RIGHTS_OF(errand->files_user);
+    return truncate(errand->config.output, 0) == 0;
+}
+
 /* A command that prints without end shall fill neither the disk nor our time. */
 static void output_bound(struct errand *errand)
 {
     struct stat about;
     if (fstat(errand->output, &about) != 0)
         return;
-    if (about.st_size > ERRAND_OUTPUT_MAX * 2 && truncate(errand->config.output, 0) == 0)
+    if (about.st_size > ERRAND_OUTPUT_MAX * 2 && empty_output(errand))
         about.st_size = 0;
     if (errand->read_to > about.st_size)
         errand->read_to = about.st_size;
@@ -117,6 +132,7 @@ static int on_news(zloop_t *loop, zmq_pollitem_t *item, void *argument)
  * lines come at the end. */
 static bool output_open(struct errand *errand, struct fault *fault)
 {
+    RIGHTS_OF(errand->files_user);
     struct stat about;
     const char *path = errand->config.output;
     errand->output = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -180,7 +196,7 @@ static void on_ended(struct errand *errand)
 {
     char text[ERRAND_TEXT_MAX];
     if (errand->late)
-        (void)kill(-errand->pid, SIGKILL); /* what is left of the group */
+        signal_group(errand, SIGKILL); /* what is left of the group */
     int status = spawn_status(errand->pid);
     output_take(errand);
     line_end(errand);
@@ -208,17 +224,25 @@ static bool mark_write(void *owner, const struct identity *identity)
     const struct errand *errand = owner;
     if (!errand->config.mark)
         return true;
+    RIGHTS_OF(errand->files_user);
     int OPENED fd = open(errand->config.mark, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     return fd >= 0 && identity_write(identity, fd);
+}
+
+static int open_output_for_child(const struct errand *errand, struct fault *fault)
+{
+    RIGHTS_OF(errand->files_user);
+    return spawn_output(errand->config.output, ERRAND_OUTPUT_MAX, fault);
 }
 
 /* Starts the command itself. */
 static bool begin(struct errand *errand, struct fault *fault)
 {
     struct identity identity;
-    int OPENED output = spawn_output(errand->config.output, ERRAND_OUTPUT_MAX, fault);
+    int OPENED output = open_output_for_child(errand, fault);
     if (output < 0)
         return false;
+    RIGHTS_OF(errand->config.as_agent ? (struct rights_owner){.uid = 0} : rights_find_present());
     char **environment = spawn_environment(errand->config.environment);
     struct spawn spawn = {.argv = errand->config.argv,
                           .environment = environment,
@@ -247,7 +271,7 @@ static void begin_after(struct errand *errand)
     errand->waiting = errand->late = false;
     watch_end(errand, &errand->process);
     if (late)
-        (void)kill(-errand->pid, SIGKILL);
+        signal_group(errand, SIGKILL);
     if (!begin(errand, &fault))
         finish(errand, false, fault.text);
 }
@@ -278,7 +302,7 @@ static void on_deadline(void *owner)
     struct errand *errand = owner;
     if (is_spared(errand))
         return;
-    (void)kill(-errand->pid, errand->late ? SIGKILL : SIGTERM);
+    signal_group(errand, errand->late ? SIGKILL : SIGTERM);
     if (!errand->late)
         wake_set(errand->deadline, ERRAND_GRACE_MS);
     errand->late = true;
@@ -287,6 +311,7 @@ static void on_deadline(void *owner)
 /* True when there is one: then it is waited for. */
 static bool left_behind(struct errand *errand)
 {
+    RIGHTS_OF(errand->files_user);
     struct identity identity;
     int OPENED fd =
         errand->config.mark ? open(errand->config.mark, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
@@ -318,6 +343,8 @@ struct errand *errand_run(const struct errand_config *config, struct fault *faul
     struct errand *errand = calloc(1, sizeof *errand);
     assert(errand && config->argv[0] && config->timeout_ms > 0 && config->done);
     *errand = (struct errand){.config = *config, .process = -1, .output = -1, .news = -1};
+    errand->files_user =
+        config->dir ? rights_find_agent(config->dir) : rights_find_controller(config->output);
     errand->config.argv = argv_copy(config->argv);
     errand->config.environment = argv_copy(config->environment);
     errand->config.output = path_make(config->dir, config->output);
@@ -343,7 +370,7 @@ void errand_cancel(struct errand **errand)
     if (!*errand)
         return;
     struct pollfd item = {(*errand)->process, POLLIN, 0};
-    (void)kill(-(*errand)->pid, SIGKILL);
+    signal_group(*errand, SIGKILL);
     if (!(*errand)->waiting && poll(&item, 1, REAP_MS) > 0)
         (void)spawn_status((*errand)->pid);
     errand_leave(errand);

@@ -37,6 +37,9 @@ struct errand_config {
     const char *output; /* the file */
     const char *mark;   /* NULL: none */
     bool tied;          /* it does not outlive us: SIGTERM, however we end */
+    /* It has the rights that the agent was started with, and not those of the node's user: it is a command of the operator's, a driver's
+     * tool, or stagger itself. */
+    bool as_agent;
     void *owner;
     void (*line)(void *owner, const char *text); /* may be NULL */
     char *

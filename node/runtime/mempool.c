@@ -108,7 +108,7 @@ static bool replace(const struct config *config, size_t from, size_t to, const c
     (void)fwrite(config->text, 1, from, out);
     (void)fputs(text, out);
     (void)fwrite(config->text + to, 1, config->size - to, out);
-    bool good = fclose(out) == 0 && access(config->path, W_OK) == 0 &&
+    bool good = fclose(out) == 0 && disk_allows(config->path, W_OK) &&
                 stat(config->path, &about) == 0 && draft_write(draft, &about, all, size) &&
                 rename(draft, config->path) == 0 && folder_settle(config->path);
     int why = errno;

@@ -12,6 +12,7 @@
 #include "node/docker/words.h"
 #include "node/runtime/errand.h"
 #include "node/runtime/runtime.h"
+#include "node/base/rights.h"
 
 #define TAIL_BYTES ((int64_t)256 << 10)
 #define TAIL_LINES "1000"
@@ -33,14 +34,22 @@ struct log_position node_log_end(const struct node_log *log)
 {
     char path[PATH_MAX];
     struct stat about;
-    bool exists = find_file(log, path) && stat(path, &about) == 0;
+    bool is_file = find_file(log, path);
+    RIGHTS_FOR(path);
+    bool exists = is_file && stat(path, &about) == 0;
     return (struct log_position){exists ? about.st_size : 0, zclock_time()};
+}
+
+static int open_log(const char *path)
+{
+    RIGHTS_FOR(path);
+    return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
 
 /* A file that is shorter than it was has been cut or replaced, and all of its end is new. */
 static void read_file(struct node_log *log, const char *path, int64_t since)
 {
-    int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int OPENED file = open_log(path);
     int64_t size = file < 0 ? -1 : lseek(file, 0, SEEK_END);
     int64_t from = since <= size ? since : 0;
     if (size - from > TAIL_BYTES)
@@ -83,6 +92,7 @@ static void read_journal(struct node_log *log, int64_t since_ms)
                                          .dir = log->dir,
                                          .output = JOURNAL_OUTPUT,
                                          .tied = true,
+                                         .as_agent = true,
                                          .owner = log,
                                          .line = on_line,
                                          .done = on_journal_read};

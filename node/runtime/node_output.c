@@ -20,6 +20,7 @@
 #include "node/base/spawn.h"
 #include "node/base/stderr.h"
 #include "node/base/wake.h"
+#include "node/base/rights.h"
 
 #define MIB ((int64_t)1 << 20)
 #define START_MAX (16 * MIB) /* a longer file is moved to node.log.1 when the node starts */
@@ -37,7 +38,8 @@ struct node_output {
     char path[PATH_MAX];
     zloop_t *loop;
     struct wake *check;
-    int writes; /* inotify; -1 without, and then only the timer checks */
+    int writes;               /* inotify; -1 without, and then only the timer checks */
+    struct rights_owner user; /* of the agent's folder */
     bool forwards;
     int64_t sent;  /* up to where */
     int64_t begun; /* where the output of the latest start begins */
@@ -47,6 +49,7 @@ struct node_output {
 
 static int open_sent(const struct node_output *output, int flags)
 {
+    RIGHTS_OF(output->user);
     char path[PATH_MAX + 8];
     snprintf(path, sizeof path, "%s.sent", output->path);
     return open(path, flags | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
@@ -64,6 +67,7 @@ static void set_sent(struct node_output *output, int64_t sent)
 /* Without a note of how far, the file is from a time when the output went elsewhere. */
 static void recall_sent(struct node_output *output)
 {
+    RIGHTS_OF(output->user);
     char text[24] = "";
     struct stat about;
     int OPENED file = open_sent(output, O_RDONLY);
@@ -124,6 +128,7 @@ static void shorten(struct node_output *output, int file, int64_t size)
 static void check_file(void *owner)
 {
     struct node_output *output = owner;
+    RIGHTS_OF(output->user);
     struct stat about;
     /* Before the size is read, so that no write goes unnoticed. */
     (void)inotify_add_watch(output->writes, output->path, IN_MODIFY | IN_ONESHOT | IN_DONT_FOLLOW);
@@ -157,6 +162,7 @@ static void watch_writes(struct node_output *output)
 
 int node_output_open(struct node_output *output, struct fault *fault)
 {
+    RIGHTS_OF(output->user);
     check_file(output);
     int file = spawn_output(output->path, START_MAX, fault);
     output->begun = file < 0 ? 0 : lseek(file, 0, SEEK_END);
@@ -168,6 +174,7 @@ int node_output_open(struct node_output *output, struct fault *fault)
 
 void node_output_find_reason(struct node_output *output, char *line, size_t room)
 {
+    RIGHTS_OF(output->user);
     char *text = calloc(1, PIECE_BYTES + 1);
     assert(text);
     check_file(output); /* the node's last lines come before the agent's about its exit */
@@ -185,6 +192,7 @@ struct node_output *node_output_create(zloop_t *loop, const char *dir)
     struct node_output *output = calloc(1, sizeof *output);
     assert(output);
     snprintf(output->path, sizeof output->path, "%s/node.log", dir);
+    output->user = rights_find_agent(dir);
     output->forwards = stderr_is_journal();
     output->check = wake_create(loop, check_file, output);
     if (!output->check) {

@@ -10,6 +10,7 @@
 #include "node/base/spawn.h"
 #include "node/runtime/runtime.h"
 #include "proto/base/input.h"
+#include "node/base/rights.h"
 
 #define SCRIPT_MAX 65536
 
@@ -73,6 +74,7 @@ static const char *sudo_in(char **words)
 
 bool order_good(const struct settings *settings, enum setting setting, struct fault *fault)
 {
+    RIGHTS_AS(0);
     char quoted[INPUT_QUOTE_MAX];
     char **words = settings_given(settings, setting)
                        ? settings_words(settings_text(settings, setting), fault)

@@ -81,7 +81,7 @@ void preupgrade_settle(const struct cosmovisor *tree)
 static bool may_settle(const struct cosmovisor *tree, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
-    return noted(tree, path) < 0 || access(path, W_OK) == 0 ||
+    return noted(tree, path) < 0 || disk_allows(path, W_OK) ||
            fault_set(fault,
                      "%.200s says " NOTE_RUNS " and cannot be written, so the next upgrade would "
                      "be refused: give it to the node's user",
@@ -228,7 +228,7 @@ static bool script_find(const struct cosmovisor *tree, char path[COSMOVISOR_PATH
     snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/%.250s", tree->home, name);
     if (stat(path, &about) != 0 || !S_ISREG(about.st_mode))
         return fault_set(fault, SCRIPT " in the environment: %.250s is not a file", path);
-    return access(path, X_OK) == 0 || about.st_uid == geteuid() ||
+    return disk_allows(path, X_OK) || about.st_uid == geteuid() ||
            fault_set(fault, SCRIPT " in the environment: %.250s cannot be run: chmod a+x it", path);
 }
 

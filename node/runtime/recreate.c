@@ -151,6 +151,7 @@ static bool ask(struct recreate *r)
                                          .timeout_ms = ASK_MS,
                                          .dir = r->folder,
                                          .output = "commands.log",
+                                         .as_agent = true,
                                          .owner = r,
                                          .last = r->hash,
                                          .done = on_hash};

@@ -19,6 +19,7 @@
 #include "node/runtime/swap.h"
 #include "node/runtime/version_copy.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
 
 #define NOTE "turn-backup"
 #define SAVED_SETTINGS "previous-settings"
@@ -85,12 +86,14 @@ bool rollback_has_backup(const struct rollback *rollback)
 
 static bool has_saved_settings(const struct rollback *rollback)
 {
+    RIGHTS_OF_AGENT(rollback->config->dir);
     return access(rollback->saved_settings, F_OK) == 0;
 }
 
 /* The settings lose their name first, so that half of them never look like all. */
 static bool forget_copies(struct rollback *rollback)
 {
+    RIGHTS_OF_AGENT(rollback->config->dir);
     char part[PLACE_MAX + 8];
     snprintf(part, sizeof part, "%s.part", rollback->saved_settings);
     if (marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL) &&
@@ -326,6 +329,7 @@ static void make_copies(struct rollback *rollback)
         return;
     }
     config.progress = on_progress;
+    config.agent_dir = rollback->config->dir;
     config.saved_settings = facts->at_height ? NULL : rollback->saved_settings;
     config.node = (struct backup_node){facts->shown, facts->health};
     config.precedes_patch = true;
@@ -392,6 +396,7 @@ static void restore_copies(struct rollback *rollback)
     }
     config.progress = on_progress;
     rollback->is_copying = false;
+    config.agent_dir = rollback->config->dir;
     if (has_saved_settings(rollback) || !rollback->config->facts->at_height)
         config.saved_settings = rollback->saved_settings;
     config.version =

@@ -83,6 +83,7 @@ static struct errand *run_begin(struct run *run, char **words, const struct runt
         .dir = runtime->dir,
         .output = "commands.log",
         .mark = job ? "command.pid" : NULL,
+        .as_agent = true,
         .owner = run,
         .line = job ? on_run_line : NULL,
         .done = on_run_done,

@@ -202,6 +202,8 @@ struct runtime_beside {
     char command[RUNTIME_COMMAND_MAX];
     char name[300]; /* what people call it: its path, its image */
     bool bad;       /* the command did not fit */
+    bool
+        needs_root; /* it is the operator's or the Engine's command, which an agent that is root runs as root */
 };
 
 /* False with a fault: what is missing, and what to do. */

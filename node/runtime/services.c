@@ -16,6 +16,7 @@
 #include "node/runtime/compose.h"
 #include "node/runtime/errand.h"
 #include "node/runtime/variables.h"
+#include "node/base/rights.h"
 
 #define KEPT "services"
 #define KEPT_MAX 262144
@@ -198,6 +199,7 @@ void services_plan(struct services *services, const struct services_plan *plan)
 
 bool services_way_good(const char *way, struct fault *fault)
 {
+    RIGHTS_AS(0);
     char path[PATH_ROOM];
     if (compose_does(way))
         return spawn_find("docker", path) ||
@@ -279,6 +281,7 @@ static struct errand *run(struct services *services, const json_t *service, cons
                                          .dir = services->config.dir,
                                          .output = "commands.log",
                                          .mark = "service.pid",
+                                         .as_agent = true,
                                          .owner = services,
                                          .last = services->line,
                                          .done = done};
@@ -425,6 +428,7 @@ static void boot_host(struct services *services)
                                          .timeout_ms = BOOT_MS,
                                          .dir = services->config.dir,
                                          .output = "commands.log",
+                                         .as_agent = true,
                                          .owner = services,
                                          .last = services->line,
                                          .done = on_boot};

@@ -50,7 +50,7 @@ bool signing_state_read(const char *path, struct signing_state *state)
 {
     char error[INPUT_ERROR_MAX];
     *state = signing_state_take(json_file_read(path, STATE_BYTES_MAX, error));
-    return state->content || access(path, R_OK) == 0 || errno != EACCES;
+    return state->content || disk_allows(path, R_OK) || errno != EACCES;
 }
 
 bool signing_state_write(const char *path, const json_t *content, struct fault *fault)

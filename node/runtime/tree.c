@@ -417,27 +417,3 @@ bool tree_copy(const struct tree_copy *copy, struct fault *fault)
     copy_close(&c.files);
     return good;
 }
-
-/* --- owners --- */
-
-static bool entry_give(void *owner, int from, int to, const char *name, uint64_t newest)
-{
-    const struct stat *heir = owner;
-    struct stat about;
-    (void)to, (void)newest;
-    if (fstatat(from, name, &about, AT_SYMLINK_NOFOLLOW) != 0)
-        return true;
-    if (about.st_uid == 0)
-        (void)!fchownat(from, name, heir->st_uid, heir->st_gid, AT_SYMLINK_NOFOLLOW);
-    int OPENED folder = S_ISDIR(about.st_mode) ? folder_at(from, name) : -1;
-    if (folder >= 0)
-        (void)!each_entry(owner, folder, -1, entry_give, NULL);
-    return true;
-}
-
-void tree_give(int folder, const char *name, const struct stat *heir)
-{
-    struct stat copy = *heir;
-    if (geteuid() == 0 && heir->st_uid != 0)
-        (void)entry_give(&copy, folder, -1, name, 0);
-}

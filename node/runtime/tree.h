@@ -72,8 +72,4 @@ MUST_CHECK bool tree_count(const struct tree_copy *copy, uint64_t *bytes, struct
 /* One file within, without holes, links or clones: for what must be there at any price. Missing: nothing to do. */
 MUST_CHECK bool tree_copy_file(int from, int to, const char *name, struct fault *fault);
 
-/* What root has made in a tree of another user is that user's from now on, as whom the agent runs: the file or folder `name` with all
- * that is in it, if it belongs to root and `heir` does not. Links are not followed. */
-void tree_give(int folder, const char *name, const struct stat *heir);
-
 #endif

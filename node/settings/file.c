@@ -15,6 +15,8 @@
 #include "proto/base/text.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
+#include "node/base/disk.h"
 
 #define PREFIX "STAGGER_"
 #define BLANKS " \t"
@@ -278,14 +280,46 @@ bool settings_read_text(struct settings *settings, const char *name, const char 
 
 /* --- files --- */
 
+/* Notes who else than root can write a file of the configuration. */
+static void note_writer(struct settings *settings, const char *path, struct rights_owner writer)
+{
+    struct stat about;
+    bool is_shared =
+        stat(path, &about) == 0 && S_ISREG(about.st_mode) &&
+        ((about.st_mode & S_IWOTH) || ((about.st_mode & S_IWGRP) && about.st_gid != 0));
+    if (writer.uid == 0 && is_shared)
+        (void)fault_set(
+            &settings->unsafe,
+            "%.150s can be written by other users, who could have root run their commands: `chmod go-w %.150s`",
+            path, path);
+    else if (writer.uid != 0 && settings->writer.uid != 0 && writer.uid != settings->writer.uid)
+        (void)fault_set(
+            &settings->unsafe,
+            "the files of the configuration belong to two users, who could run commands as each other: `chown root %.150s`",
+            path);
+    else if (writer.uid != 0)
+        settings->writer = writer;
+}
+
+bool settings_find_writer(const struct settings *settings, struct rights_owner *writer,
+                          struct fault *fault)
+{
+    *writer = settings->writer;
+    return !*settings->unsafe.text || fault_set(fault, "%s", settings->unsafe.text);
+}
+
+/* The file is looked at before and after it is read, since the owner of its folder can exchange it. */
 static bool file_read(struct settings *settings, const char *path, struct fault *fault)
 {
+    RIGHTS_FOR(path);
+    note_writer(settings, path, rights_find_controller(path));
     char error[INPUT_ERROR_MAX], *text = NULL;
     size_t size;
     if (!input_file(path, SETTINGS_FILE_MAX, false, &text, &size, error)) {
-        settings->denied = access(path, R_OK) != 0 && errno == EACCES;
+        settings->denied = !disk_allows(path, R_OK) && errno == EACCES;
         return fault_set(fault, "%s: %.200s", text_brief(path).text, error);
     }
+    note_writer(settings, path, rights_find_controller(path));
     bool good = settings_read_text(settings, path, text, size, fault);
     free(text);
     return good;
@@ -307,6 +341,7 @@ static bool fragments_read(struct settings *settings, const char *folder, struct
 {
     char path[SETTINGS_PATH_MAX + NAME_MAX + 2];
     struct dirent **list = NULL;
+    RIGHTS_FOR(folder);
     int count = scandir(folder, &list, is_fragment, by_bytes);
     if (count < 0) {
         settings->denied = errno == EACCES;
@@ -355,6 +390,8 @@ static bool has_room_beside(const char *path)
 
 bool settings_place_agent(struct settings *settings, const char *config, struct fault *fault)
 {
+    RIGHTS_AS(
+        0); /* it only looks, and has to find the same folder when the settings are read again */
     char beside[SETTINGS_PATH_MAX + sizeof ".agent"];
     size_t length = strlen(config);
     if (!settings_is_default(settings, SETTING_AGENT_DIR))

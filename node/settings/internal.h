@@ -24,6 +24,8 @@ struct settings {
     char *file;                    /* read last; owned */
     bool unnamed;                  /* by settings_read_installed() */
     bool denied;                   /* a file was not read, since this user may not */
+    struct rights_owner writer;    /* who can write one of the files besides root; root: nobody */
+    struct fault unsafe;           /* why root can obey them as no one user; "": it can */
 };
 
 /* The lines of node/agent.conf, up to a NULL. */

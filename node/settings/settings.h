@@ -33,6 +33,7 @@
 
 #include <stdio.h>
 
+#include "node/base/rights.h"
 #include "coord/charter.h"
 #include "proto/chain/chain.h"
 #include "proto/base/fault.h"
@@ -112,6 +113,10 @@ MUST_CHECK bool settings_read_text(struct settings *settings, const char *name, 
 /* A file and its fragments: DIRECTORY/conf.d/NAME.conf. */
 MUST_CHECK bool settings_read_file(struct settings *settings, const char *path,
                                    struct fault *fault);
+
+/* Finds the user besides root who can write the files that were read; root if there is none. False with a fault: there are several. */
+MUST_CHECK bool settings_find_writer(const struct settings *settings, struct rights_owner *writer,
+                                     struct fault *fault);
 
 /* agent.dir where nothing names it: NAME.agent beside the configuration NAME.conf, so that two of them never share
  * one. Where that cannot be made, or ./stagger holds an agent already, the default for no configuration stays. */

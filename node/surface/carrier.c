@@ -323,6 +323,7 @@ static void run(struct carrier *carrier, struct parcel *parcel, const struct mes
                                          .environment = environment,
                                          .timeout_ms = COMMAND_MS,
                                          .output = carrier->config.output,
+                                         .as_agent = true,
                                          .owner = parcel,
                                          .last = parcel->line,
                                          .done = on_ended};

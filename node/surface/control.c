@@ -14,6 +14,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/wake.h"
+#include "node/base/rights.h"
 
 #define BACKLOG 16
 #define BEAT_MS 1000
@@ -337,7 +338,7 @@ static bool is_operator(int descriptor)
     socklen_t size = sizeof who;
     if (getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &who, &size) != 0)
         return false;
-    return who.uid == 0 || who.uid == geteuid();
+    return who.uid == 0 || who.uid == getuid();
 }
 
 static int on_listener(zloop_t *loop, zmq_pollitem_t *item, void *argument);
@@ -430,6 +431,7 @@ static bool make_way(const struct sockaddr_un *address, struct fault *fault)
 /* The mode of a socket before bind() is the mode of its file. */
 static bool bind_listener(struct control *control, struct fault *fault)
 {
+    RIGHTS_AS(0);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct stat about;
     memcpy(address.sun_path, control->path, strlen(control->path));
@@ -480,6 +482,7 @@ void control_destroy(struct control **control)
         return;
     while (c->clients)
         destroy_client(c->clients);
+    RIGHTS_AS(0);
     if (c->inode != 0 && lstat(c->path, &about) == 0 && about.st_dev == c->device &&
         about.st_ino == c->inode)
         unlink(c->path);

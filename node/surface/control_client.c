@@ -14,6 +14,7 @@
 
 #include "node/surface/control.h"
 #include "proto/base/process.h"
+#include "node/base/rights.h"
 
 #define LINE_MAX_BYTES ((size_t)64 << 20) /* no answer is as long */
 #define LOOK_BYTES 65536
@@ -68,6 +69,7 @@ static bool send_all(int descriptor, const char *text, size_t size)
 
 static int connect_to(const char *path, struct fault *fault)
 {
+    RIGHTS_FOR(path);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const struct timeval patience = {.tv_sec = CONNECT_S};
     assert(strlen(path) < sizeof address.sun_path);

@@ -14,6 +14,7 @@
 
 #include "node/surface/web_internal.h"
 #include "proto/base/shown.h"
+#include "node/base/rights.h"
 
 #define BACKLOG 128
 #define ACCEPTED_PER_TURN 16
@@ -147,6 +148,7 @@ static int on_listener(zloop_t *loop, zmq_pollitem_t *item, void *context)
 
 static void open_listener(struct web *web)
 {
+    RIGHTS_AS(0); /* for a port below 1024 */
     const struct web_gate *gate = &web->gate;
     int on = 1;
     int descriptor = socket(gate->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -40,6 +40,7 @@ struct attempt {
     char before[RUNTIME_TARGET_MAX]; /* the version that ran: noted with the first attempt */
     char chain_id[CHAIN_ID_MAX];     /* of the chain that it makes */
     char **program, **next;          /* how it is run, and the new one; only to make a genesis */
+    bool programs_need_root;         /* as in struct runtime_beside */
     struct ladder_rung rung;
     struct height last; /* the block at which the old chain stands */
     uint64_t time;      /* of the plan, Unix */

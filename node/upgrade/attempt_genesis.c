@@ -17,6 +17,7 @@
 #include "node/upgrade/attempt.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
+#include "node/runtime/home_owner.h"
 
 #define EXPORT_MS (12 * 3600 * 1000)
 #define SMALL 4096
@@ -63,6 +64,15 @@ static bool is_whole(const struct attempt_work *work, struct state *export)
 }
 
 /* --- the genesis --- */
+
+/* A program that has run as root leaves a folder that the node's user cannot read or remove. */
+static bool make_example(const struct attempt_work *work, char *const *program,
+                         char path[PROGRAM_PATH_MAX])
+{
+    bool good = program_example(program, work->attempt->chain_id, work->scratch, path, work->fault);
+    home_reclaim_folders(work->scratch, rights_find_present());
+    return good;
+}
 
 /* The returned one of an export; or one that nodes show: they leave out what they do not know, and that are the times of the plans that
  * were given up. */
@@ -120,11 +130,10 @@ static bool convert(const struct attempt_work *work, struct state *export, const
     char *const *program = attempt->rung.new_program ? attempt->next : attempt->program;
     char example_path[PROGRAM_PATH_MAX];
     struct state *example = NULL;
-    bool good =
-        program_example(program, attempt->chain_id, work->scratch, example_path, work->fault) &&
-        (example = state_open(example_path, work->fault)) &&
-        (attempt->rung.form == FORM_UPDATED ? save_updated : save_returned)(work, export, example,
-                                                                            path, genesis);
+    bool good = make_example(work, program, example_path) &&
+                (example = state_open(example_path, work->fault)) &&
+                (attempt->rung.form == FORM_UPDATED ? save_updated : save_returned)(
+                    work, export, example, path, genesis);
     state_close(&example);
     return good;
 }

@@ -8,6 +8,7 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/rights.h"
 
 #define VERSION 1
 #define SIZE_LIMIT ((size_t)4 << 20)
@@ -126,6 +127,7 @@ static bool merge(json_t *list, json_t *entry)
 
 bool history_put(const char *dir, json_t *entry, struct fault *fault)
 {
+    RIGHTS_OF_AGENT(dir);
     bool missing = false, damaged = false;
     json_t *file = file_read(dir, &damaged, fault);
     int OPENED folder = damaged ? folder_open(dir, &missing, fault) : -1;

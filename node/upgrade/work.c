@@ -138,6 +138,8 @@ static bool programs_add(const struct halt *halt, const char *before, struct arg
         return true;
     if (!runtime_beside(halt->agent->runtime, before, &old, fault))
         return false;
+    if (old.needs_root)
+        argv_add(words, "--programs-need-root");
     argv_add(words, "--program=%s", old.command);
     if (attempt->new_program)
         argv_add(words, "--next=%s", new.command);

@@ -1,0 +1,158 @@
+/* Finds out whose rights a path needs (rights.h). Only a process that can be root asks, since no other has a choice. */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* O_PATH */
+#endif
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/rights.h"
+
+#define LINKS_MAX 40 /* as many as the kernel follows */
+#define JOURNAL_LOCK "journal.lock"
+
+/* Where the walk along a path has ended. */
+enum walk_end {
+    WALK_ARRIVED,
+    WALK_MISSING,      /* the owner is that of the deepest folder that exists */
+    WALK_FOREIGN_LINK, /* the owner is that of a link which is not root's */
+};
+
+struct walk {
+    enum walk_end end;
+    struct rights_owner owner;
+};
+
+static struct stat admitted_folder;
+
+/* Root's group is never given to another user. */
+static struct rights_owner read_owner(const struct stat *about)
+{
+    return (struct rights_owner){.uid = about->st_uid,
+                                 .gid = about->st_gid ? about->st_gid : about->st_uid};
+}
+
+/* Puts a link's target in place of its name, in front of the rest of the path. */
+static bool expand_link(int link, char path[PATH_MAX], const char *rest)
+{
+    char target[PATH_MAX], expanded[PATH_MAX];
+    if (!disk_link(link, "", target, sizeof target) ||
+        snprintf(expanded, sizeof expanded, "%s/%s", target, rest) >= (int)sizeof expanded)
+        return false;
+    memcpy(path, expanded, sizeof expanded);
+    return true;
+}
+
+static void replace_descriptor(int *fd, int next)
+{
+    disk_close(fd);
+    *fd = next;
+}
+
+/* The walk goes by descriptors, so that nothing can be exchanged between the look at a name and the step into it. */
+static struct walk walk_path(const char *path)
+{
+    RIGHTS_AS(0);
+    char remaining[PATH_MAX], *rest = remaining;
+    const char *name;
+    struct stat about;
+    int links = 0;
+    snprintf(remaining, sizeof remaining, "%s", path);
+    int OPENED here = open(*path == '/' ? "/" : ".", O_PATH | O_CLOEXEC);
+    while ((name = strtok_r(rest, "/", &rest)) != NULL) {
+        int OPENED next = openat(here, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        if (next < 0 || fstat(next, &about) != 0)
+            break;
+        if (!S_ISLNK(about.st_mode)) {
+            replace_descriptor(&here, next);
+            next = -1;
+            continue;
+        }
+        if (about.st_uid != 0)
+            return (struct walk){WALK_FOREIGN_LINK, read_owner(&about)};
+        if (++links > LINKS_MAX || !expand_link(next, remaining, rest))
+            break;
+        rest = remaining;
+        if (*rest == '/')
+            replace_descriptor(&here, open("/", O_PATH | O_CLOEXEC));
+    }
+    struct walk walk = {.end = name ? WALK_MISSING : WALK_ARRIVED};
+    if (fstat(here, &about) == 0)
+        walk.owner = read_owner(&about);
+    return walk;
+}
+
+/* A user that root cannot become is not shut out: the attempt to act as that user says what is wrong. */
+static bool is_shut_out(struct rights_owner owner, const char *path)
+{
+    const struct rights_scope scope = {.has_changed = true, .before = rights_find_present()};
+    struct fault unused;
+    struct stat about;
+    bool is_denied = rights_lower(owner, &unused) && stat(path, &about) != 0 && errno == EACCES;
+    rights_leave_scope(&scope);
+    return is_denied;
+}
+
+static struct walk find_owner(const char *path)
+{
+    int before = errno;
+    if (!rights_can_be_root() || !path || !*path)
+        return (struct walk){.end = WALK_MISSING};
+    struct walk walk = walk_path(path);
+    if (walk.owner.uid != 0 && walk.end != WALK_FOREIGN_LINK)
+        walk.owner.is_shut_out = is_shut_out(walk.owner, path);
+    errno = before;
+    return walk;
+}
+
+struct rights_owner rights_find_controller(const char *path)
+{
+    return find_owner(path).owner;
+}
+
+struct rights_owner rights_find_writer(const char *path)
+{
+    char folder[PATH_MAX];
+    const struct walk walk = find_owner(path);
+    if (walk.end != WALK_ARRIVED)
+        return walk.owner;
+    const char *slash = strrchr(path, '/');
+    snprintf(folder, sizeof folder, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
+    return rights_find_controller(folder);
+}
+
+struct rights_owner rights_find_agent(const char *dir)
+{
+    char lock[PATH_MAX];
+    const struct walk walk = find_owner(dir);
+    if (walk.end == WALK_MISSING || walk.owner.uid == 0)
+        return (struct rights_owner){.uid = 0};
+    snprintf(lock, sizeof lock, "%s/" JOURNAL_LOCK, dir);
+    if (walk.end == WALK_ARRIVED && find_owner(lock).owner.uid == 0)
+        return (struct rights_owner){.uid = 0};
+    return walk.owner;
+}
+
+void rights_admit_folder(const char *path)
+{
+    RIGHTS_AS(0);
+    if (stat(path, &admitted_folder) != 0 || admitted_folder.st_uid != 0)
+        admitted_folder.st_ino = 0;
+}
+
+struct rights_owner rights_find_namer(int folder)
+{
+    struct stat about;
+    int before = errno;
+    bool is_admitted = admitted_folder.st_ino != 0 && fstat(folder, &about) == 0 &&
+                       about.st_dev == admitted_folder.st_dev &&
+                       about.st_ino == admitted_folder.st_ino;
+    errno = before;
+    return is_admitted ? (struct rights_owner){.uid = 0} : rights_find_present();
+}
