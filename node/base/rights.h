@@ -49,6 +49,10 @@ struct rights_owner rights_find_present(void);
 /* Returns the user who has started the process. */
 uid_t rights_find_caller(void);
 
+/* Checks an open file before its contents go where the user can read them. A thread that is shut out can open any file, so it takes only
+ * the user's own, and those that everybody can read in the user's open `folder` (-1: it lies elsewhere). False with errno. */
+MUST_CHECK bool rights_may_copy(int folder, int file);
+
 /* Notes a folder of root's that the operator has named for the node's files, such as that of the backups. */
 void rights_admit_folder(const char *path);
 

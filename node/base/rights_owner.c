@@ -139,6 +139,21 @@ struct rights_owner rights_find_agent(const char *dir)
     return walk.owner;
 }
 
+bool rights_may_copy(int folder, int file)
+{
+    struct stat above, about;
+    const struct rights_owner user = rights_find_present();
+    if (!user.is_shut_out)
+        return true;
+    if (fstat(file, &about) != 0)
+        return false;
+    if (about.st_uid == user.uid ||
+        ((about.st_mode & S_IROTH) && fstat(folder, &above) == 0 && above.st_uid == user.uid))
+        return true;
+    errno = EACCES;
+    return false;
+}
+
 void rights_admit_folder(const char *path)
 {
     RIGHTS_AS(0);

@@ -16,6 +16,7 @@
 #include "node/runtime/places.h"
 #include "node/runtime/signing_state.h"
 #include "proto/base/node_config.h"
+#include "node/base/rights.h"
 
 #define ENDING ".toml"
 #define FILE_BYTES_MAX ((off_t)4 << 20)
@@ -58,11 +59,13 @@ bool config_is_settings_file(const char *name)
 
 char *config_read(const char *folder, const char *name)
 {
-    char path[PATH_MAX + NAME_MAX];
     struct stat about;
-    snprintf(path, sizeof path, "%s/%s", folder, name);
-    int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (file < 0 || fstat(file, &about) != 0 || !S_ISREG(about.st_mode) ||
+    int OPENED opened = disk_folder(folder, NULL);
+    int OPENED file = openat(opened, name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+    bool is_linked = file < 0 && errno == ELOOP;
+    if (is_linked)
+        file = openat(opened, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (file < 0 || !rights_may_copy(is_linked ? -1 : opened, file) || fstat(file, &about) != 0 || !S_ISREG(about.st_mode) ||
         about.st_size > FILE_BYTES_MAX)
         return NULL;
     char *text = calloc(1, (size_t)about.st_size + 1);

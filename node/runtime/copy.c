@@ -15,6 +15,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/thread.h"
+#include "node/base/rights.h"
 
 #define SYNCS 8
 #define SYNC_STACK ((size_t)64 << 10)
@@ -233,7 +234,7 @@ bool copy_file(struct copy *copy, int from, int to, const char *name, struct fau
     int OPENED in = openat(from, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
     if (in < 0 && errno == ENOENT)
         return true;
-    int out = in < 0 ? -1 : copy_open(copy, in, to, name, &changed);
+    int out = in < 0 || !rights_may_copy(from, in) ? -1 : copy_open(copy, in, to, name, &changed);
     bool good = out >= 0 && contents_copy(copy, in, out, &changed);
     if (good && changed)
         return written(copy, out, fault);
