@@ -55,7 +55,7 @@ enum command_rights {
 struct command_needs {
     const char *file;    /* named by the caller, and opened first (node/base/named.h) */
     const char *program; /* for COMMAND_AS_PROGRAM_OWNER */
-    bool root;           /* a driver's command needs it, so the rights are only lowered */
+    bool root;           /* it needs root for a while, so the rights are only lowered */
     bool backups;        /* it writes to process.backup_dir */
     bool binaries;       /* it writes to cosmovisor's folders */
     bool no_data;        /* it changes no data, so it makes no difference as whom the node runs */

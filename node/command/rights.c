@@ -63,7 +63,7 @@ static bool change_rights(const struct settings *settings, enum command_rights r
         return true;
     if (rights == COMMAND_AS_PROGRAM_OWNER)
         return become_program_owner(needs.program, fault);
-    if (rights == COMMAND_AS_AGENT &&
+    if (rights == COMMAND_AS_AGENT && !needs.root &&
         !rights_drop(rights_find_agent(settings_text(settings, SETTING_AGENT_DIR)), fault))
         return false;
     needs.root = needs.root || rights != COMMAND_AS_HOME_OWNER;

@@ -21,6 +21,7 @@
 #include "node/setup/unit.h"
 #include "node/base/signals.h"
 #include "proto/base/utc.h"
+#include "node/base/rights.h"
 
 #define COMMAND "run"
 #define LEAN_FIRST_MS 5000 /* when the start is over, as a rule */
@@ -278,6 +279,7 @@ static bool gains_nothing(const struct host *host, const struct settings *settin
 /* The service runs as the user whose folder it is, and that one may be allowed less than root. */
 static void look_as_owner(const struct settings *settings)
 {
+    RIGHTS_AS(0);
     struct host host;
     struct host_user user;
     if (geteuid() != 0 || !host_open(&host, NULL, NULL) ||
@@ -322,7 +324,9 @@ static const struct command_option options[] = {
 static struct command_needs list_needs(const struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
-    return (struct command_needs){.backups = true, .binaries = !wishes->check && !wishes->print};
+    return (struct command_needs){.root = wishes->check,
+                                  /* for look_as_owner() */ .backups = true,
+                                  .binaries = !wishes->check && !wishes->print};
 }
 
 static const struct command_input input = {
