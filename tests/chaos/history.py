@@ -136,6 +136,7 @@ class Inventory:
     live_data_good: bool  # and not ruined
     good_copies: int  # of the data, whole and not ruined, the live ones included
     lost_files: list[str]  # that do not belong to stagger
+    gains: list[str]  # what root has done for the node's user beyond that user's rights
 
 
 @dataclass
@@ -146,6 +147,7 @@ class History:
     makes_backups: bool = True
     has_other_rpcs: bool = False
     has_little_room: bool = False
+    runs_as_root: list[tuple[float, str]] = field(default_factory=list)  # of binaries that the node's user can replace
     began_at: float = 0
     ended_at: float = 0
     recovered: bool = False

@@ -354,6 +354,16 @@ def check_safe_advice(history: History) -> Violations:
                             f"`{commands[0].line}` for {change.first.version.name}, which {describe_behaviour(change.first.version.behaviour)}")
 
 
+# --- rights ---
+
+def check_no_more_rights(history: History) -> Violations:
+    for at, line in history.runs_as_root:
+        yield Violation(at, "has run a binary of the node's user as root", line)
+    for inventory in history.inventories:
+        for gain in inventory.gains:
+            yield Violation(inventory.at, gain)
+
+
 # --- beyond the design's table ---
 
 def check_recovers(history: History) -> Violations:
@@ -386,6 +396,7 @@ INVARIANTS = {
     "good-stays": Invariant(check_good_stays, depends_on_speed=True),
     "true-status": Invariant(check_true_status, depends_on_speed=True),
     "safe-advice": Invariant(check_safe_advice),
+    "no-more-rights": Invariant(check_no_more_rights),
     "recovers": Invariant(check_recovers, depends_on_speed=True),
     "no-crash": Invariant(check_no_crash),
 }

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .history import Block, Event
+from .host.node_user import NodeUser
 from .machine.clock import now
 from .machine.processes import Output, Process, Processes
 from .machine.sandbox import EXPORT
@@ -61,8 +62,8 @@ async def age_template(chain: Chain) -> None:
 
 
 class Network:
-    def __init__(self, chain: Chain, processes: Processes, recorder: Recorder) -> None:
-        self.chain, self.processes, self.recorder = chain, processes, recorder
+    def __init__(self, chain: Chain, processes: Processes, recorder: Recorder, user: NodeUser) -> None:
+        self.chain, self.processes, self.recorder, self.user = chain, processes, recorder, user
         shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
         self.own_home = FOLDER / "node/0"
         self.address = json.loads((self.own_home / "config/priv_validator_key.json").read_text())["address"]
@@ -75,7 +76,8 @@ class Network:
         self.votes = (FOLDER / "chain/signed").open("a+")
         self.signed_heights: set[int] = set()
         self.node_log = os.open("/var/log/other-nodes.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
-        processes.spawn([DEVNET, "devnet", "chain", "run", "--dir", FOLDER], Output(self.read_chain_line).writer)
+        user.give_tree(FOLDER)
+        processes.spawn(user.launch([DEVNET, "devnet", "chain", "run", "--dir", FOLDER]), Output(self.read_chain_line).writer)
 
     @property
     def is_upgraded(self) -> bool:
@@ -99,7 +101,7 @@ class Network:
         for node in range(1, VALIDATORS):
             if node not in self.nodes and not (self.halts and node in HALTING_NODES):
                 words = [DEVNET, "devnet", "node", "run", str(node), "--dir", str(FOLDER), "--software", self.software]
-                self.nodes[node] = self.processes.spawn(words, self.node_log)
+                self.nodes[node] = self.processes.spawn(self.user.launch(words), self.node_log)
 
     async def kill_nodes(self, nodes: tuple[int, ...]) -> None:
         killed = [self.nodes.pop(node) for node in nodes if node in self.nodes]

@@ -25,6 +25,7 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "neighbour": {"no": 3, "yes": 1},
     "room": {"plenty": 8, "little": 1, "very little": 1},
     "agent_dir": {"own disk": 3, "main disk": 1},
+    "node_user": {"root": 3, "its own": 1},
 }
 # When a step begins: so many seconds after the previous one began, or after the node's next stop or start.
 MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2, 6, 15), "start": (0, 2, 10, 45, 120)}

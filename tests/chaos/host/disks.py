@@ -7,6 +7,7 @@ from pathlib import Path
 from ..history import MISSING_STATE, Mark, Marks, SigningState, is_whole
 from ..machine.clock import EPOCH_S, now
 from ..machine.sandbox import bind, mount_disk, resize_disk
+from .node_user import NodeUser
 
 MAIN_DISK, FAST_DISK, BACKUP_DISK = Path("/srv/main"), Path("/srv/fast"), Path("/srv/backups")
 HOME = MAIN_DISK / "node"
@@ -75,8 +76,8 @@ def link_elsewhere(path: Path, target: Path) -> None:
 
 
 class Disks:
-    def __init__(self, layout: Layout) -> None:
-        self.layout = layout
+    def __init__(self, layout: Layout, user: NodeUser) -> None:
+        self.layout, self.user = layout, user
         self.disks = [MAIN_DISK, FAST_DISK, BACKUP_DISK]
         self.foreign_files: dict[str, Path] = {}  # by their contents
         self.state_file = HOME / layout.state_file
@@ -136,6 +137,7 @@ class Disks:
                 if file.is_file():
                     file.unlink()
             write_place(folder, place, mark)
+            self.user.give_tree(folder.resolve())
 
     def read_marks(self) -> Marks:
         found = {place: read_mark(folder) for place, folder in self.places.items()}

@@ -3,6 +3,7 @@ import asyncio
 import contextlib
 import functools
 import json
+import os
 import re
 import shutil
 import signal
@@ -21,10 +22,12 @@ from ..recorder import Recorder
 from .agent import CONFIG, STAGGER, Agent
 from .behaviours import BEHAVIOURS
 from .disks import (
+    AGENT_DIR,
     BACKUP_DISK,
     FAST_DISK,
     FIRST_TABLES,
     HOME,
+    MAIN_DISK,
     NEIGHBOUR_HOME,
     USUAL_STATE_FILE,
     Disks,
@@ -38,6 +41,7 @@ from .driver_docker import DockerDriver
 from .driver_process import ProcessDriver
 from .driver_systemd import SystemdDriver
 from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
+from .node_user import NodeUser
 from .supervisor import Driver
 
 DRIVERS: dict[str, type[Driver]] = {"process": ProcessDriver, "systemd": SystemdDriver, "docker": DockerDriver, "command": CommandDriver}
@@ -58,8 +62,9 @@ class Host:
     def __init__(self, drawn: dict[str, str], clock: Clock, processes: Processes, recorder: Recorder) -> None:
         self.drawn, self.clock, self.processes, self.recorder, self.history = drawn, clock, processes, recorder, recorder.history
         self.puppets = Puppets()
-        self.network = Network(CHAINS[drawn["chain"]], processes, recorder)
-        self.disks = Disks(Layout(drawn["data"], drawn["database"], drawn["wasm"], drawn["state_file"], drawn["agent_dir"]))
+        self.user = NodeUser(is_root=drawn["node_user"] == "root")
+        self.network = Network(CHAINS[drawn["chain"]], processes, recorder, self.user)
+        self.disks = Disks(Layout(drawn["data"], drawn["database"], drawn["wasm"], drawn["state_file"], drawn["agent_dir"]), self.user)
         self.nodes = Nodes(self.disks, self.network, clock, processes, recorder)
         self.driver = DRIVERS[drawn["driver"]](self.nodes, self.puppets, recorder)
         self.agent = Agent(processes, recorder, in_terminal=drawn["output"] == "terminal")
@@ -76,6 +81,10 @@ class Host:
         await self.puppets.listen()
         self.add_commands()
         self.write_home()
+        for disk in (MAIN_DISK, FAST_DISK):  # the disk for backups stays root's
+            self.user.give_tree(disk)
+        if AGENT_DIR.exists():
+            os.chown(AGENT_DIR, 0, 0)
         self.network.start_nodes()
         first = self.create_version({"behaviour": "good"})
         self.history.targets[await self.driver.install(first)] = first.name
@@ -83,6 +92,7 @@ class Host:
             raise RuntimeError("the validator does not sign before the story")
         await self.configure_agent()
         await self.add_neighbours()
+        self.user.lay_traps(HOME)
         await self.driver.hand_over()
         if self.drawn["earlier_backup"] == "yes" and self.history.makes_backups:
             await self.driver.stop_by_hand()
@@ -127,6 +137,8 @@ class Host:
         options = list(self.driver.setup_options)
         if self.network.chain.kind != "cosmos":
             options += ["--key-file", str(self.network.own_home / "account.key")]
+        if self.user.id:
+            options += ["--user", "root"]
         if self.drawn["others"] == "yes":
             options += ["--others", f"{format_url(1)},{format_url(2)}"]
         if self.drawn["backups"] == "other disk":
@@ -259,6 +271,7 @@ class Host:
             self.disks.state_file.unlink(missing_ok=True)
         elif signing_state != "kept":
             self.disks.state_file.write_text(format_signing_state(self.history.blocks[0].height - 10 if signing_state == "old" else 0))
+            self.user.give(self.disks.state_file)
 
     def edit_node_settings(self, text: str) -> None:
         self.recorder.note(Event.SETTINGS_EDITED_BY_HAND)
@@ -316,4 +329,5 @@ class Host:
     def take_inventory(self) -> None:
         good = self.disks.has_good_data()
         copies = 1 if good else sum(not mark.ruined_at for mark in self.disks.find_whole_copies())
-        self.history.inventories.append(Inventory(now(), good or is_whole(self.disks.read_marks()), good, copies, self.disks.list_lost_files()))
+        self.history.inventories.append(Inventory(now(), good or is_whole(self.disks.read_marks()), good, copies, self.disks.list_lost_files(),
+                                                  self.user.list_gains()))

@@ -19,6 +19,7 @@ from ..machine.puppets import Puppet
 from ..network import DEVNET, FOLDER, UPGRADE_NAME, Network
 from ..recorder import Recorder
 from .disks import HOME, TABLE, Disks, name_table, write_mark
+from .node_user import NodeUser
 
 ACTOR_VARIABLE = "CHAOS_ACTOR"  # who has started a process; stagger's processes do not have it
 APP_SETTINGS = HOME / "config/app.toml"
@@ -40,10 +41,11 @@ def read_settings_writer() -> str:
     return found[1] if found else ""
 
 
-def replace_file(path: Path, text: str) -> None:
+def replace_file(path: Path, text: str, user: NodeUser) -> None:
     temporary = path.with_name("write-file-atomic")
     try:
         temporary.write_text(text)
+        user.give(temporary)
         temporary.rename(path)
     finally:
         temporary.unlink(missing_ok=True)
@@ -63,6 +65,8 @@ class Nodes:
 
     async def play(self, puppet: Puppet, version: Version, behave: Callable[["Node"], Awaitable[None]]) -> int | None:
         command = "help" if "--help" in puppet.arguments or not puppet.arguments else puppet.arguments[0]
+        if self.disks.user.id and puppet.user == 0 and puppet.binary.is_relative_to(HOME):
+            self.recorder.history.runs_as_root.append((now(), f"{puppet.binary} {command}"))
         if command != "start":
             answers = {"help": "Run the full node", "version": version.software}
             puppet.say(answers.get(command, f'Error: unknown command "{command}"'))
@@ -171,12 +175,14 @@ class Node:
         if self.run.settings_writer and versions[self.run.settings_writer].rank > self.version.rank:
             raise Panic("error reading app.toml: unknown field")
         if self.version.rewrites_settings and self.run.settings_writer != self.version.name:
-            replace_file(APP_SETTINGS, re.sub(r"written-by.*\n", "", APP_SETTINGS.read_text()) + f'written-by = "{self.version.name}"\n')
+            replace_file(APP_SETTINGS, re.sub(r"written-by.*\n", "", APP_SETTINGS.read_text()) + f'written-by = "{self.version.name}"\n',
+                         self.disks.user)
         tables = min(mark.tables + 1, TABLES_MAX)
         for place, folder in self.folders.items():
             if tables > mark.tables:
                 (folder / name_table(place, mark.tables)).unlink(missing_ok=True)
                 (folder / name_table(place, mark.tables)).write_bytes(TABLE)
+                self.disks.user.give(folder / name_table(place, mark.tables))
         self.mark = mark
         if self.version.converts_data and mark.format < self.version.rank:
             self.mark = dataclasses.replace(mark, format=self.version.rank, migrated_s=0)
@@ -202,6 +208,7 @@ class Node:
         (self.private_home / "data/priv_validator_state.json").write_text(self.copied["priv_validator_state.json"])
         (self.private_home / "data/chain.json").write_text(
             json.dumps({"chain": "0" * 64, "upgraded": self.find_executed_upgrade(), "spoilt": self.mark.ruined_at}))
+        self.disks.user.give_tree(self.private_home / "data")
         self.is_serving = True
         self.puppet.tell("run " + "\t".join([DEVNET, "devnet", "node", "run", "0", "--dir", str(FOLDER), "--software", self.version.software + fault]))
 
@@ -212,7 +219,7 @@ class Node:
         except FileNotFoundError:
             return
         if text != self.copied.get(name):
-            replace_file(to, text)
+            replace_file(to, text, self.disks.user)
             self.copied[name] = text
 
     def copy_output(self, line: str) -> None:

@@ -10,6 +10,7 @@ from pathlib import Path
 
 DRIVER = "/opt/chaos/driver.so"
 PRELOAD = "/opt/chaos/preload.so"
+CLOCK_FILE = "/run/chaos/clock"
 NS = 1_000_000_000
 EPOCH_S = 2524608000  # the wall clock at time 0, as in clock.h
 LONGEST_WAIT_S = 60
@@ -24,6 +25,7 @@ class Clock:
         self.now = now
         if self.driver.driver_open(to_ns(now), to_ns(patience_s)) != 0:
             raise OSError(ctypes.get_errno(), "the clock cannot be opened")
+        Path(CLOCK_FILE).chmod(0o666)
         Path("/etc/ld.so.preload").write_text(PRELOAD + "\n")
 
     def run(self, events: int, seconds: float) -> None:

@@ -14,7 +14,9 @@ NAME_SIZE = 64
 class Puppet:
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.reader, self.writer = reader, writer
-        self.pid: int = struct.unpack("3i", writer.get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
+        peer = struct.unpack("3i", writer.get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+        self.pid: int = peer[0]
+        self.user: int = peer[1]
         process = Path(f"/proc/{self.pid}")
         self.name = read_name(process / "exe")
         self.binary = Path(os.readlink(process / "exe").removesuffix(" (deleted)"))
@@ -60,6 +62,7 @@ class Puppets:
 
     async def listen(self) -> None:
         self.server = await asyncio.start_unix_server(self.play, SOCKET)
+        os.chmod(SOCKET, 0o777)
 
     def add_command(self, name: str, role: Role) -> None:
         self.roles[name] = role

@@ -87,6 +87,7 @@ def build_root(root: Path, files: dict[str, Path], export: Path | None) -> None:
     mount_disk(root)
     for folder in FOLDERS:
         (root / folder).mkdir(parents=True)
+    (root / "tmp").chmod(0o1777)
     bind(Path("/usr"), root / "usr", read_only=True)
     for folder in ("usr/local/bin", "usr/local/sbin"):
         mount_disk(root / folder)
