@@ -361,6 +361,8 @@ class RootsUsualWork(Case):
         self.make_users_home()
         give(self.home / "data", 0)
         self.check_backup_and_restore(self.home)
+        self.write_config(agent=self.private / "agent")
+        self.assertIn("the node runs as root", self.expect_success("run", "--check-config"))
 
     def test_a_volume_below_a_closed_folder_is_backed_up(self):
         self.make_users_home()
@@ -389,6 +391,17 @@ class RootsUsualWork(Case):
         self.expect_success("genesis", "update", self.folder / "export.json", "--program", program, "--chain-id", "test-2", "--out", self.private / "out")
         self.assertEqual(json.loads((self.private / "out").read_text())["chain_id"], "test-2")
         self.assertEqual(self.list_runs(), {f"{USER} {USER}"})
+
+    def test_an_agent_that_is_root_runs_commands_as_root_unless_they_lie_in_the_home(self):
+        self.make_users_home()
+        outside = write(self.home.parent / "hook", self.program, 0o755)
+        give(outside)
+        for command, user in ((outside, 0), (self.home / "hook", USER), (f"sh {self.home}/hook", USER)):
+            self.ran.write_text("")
+            self.write_config(agent=self.private / "agent", more=f"[notify]\ncommand = {command}\n")
+            self.expect_success("notify", "--test")
+            self.assertEqual({int(run.split()[0]) for run in self.list_runs()}, {user})
+            self.assertEqual("notify.command runs as root" in self.expect_success("run", "--check-config"), user == 0)
 
     def test_an_agent_that_is_root_keeps_its_folder_and_runs_the_node_as_the_user(self):
         self.make_users_home()

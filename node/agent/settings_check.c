@@ -33,6 +33,7 @@
 #include "node/upgrade/attempt.h"
 #include "node/upgrade/upgrade.h"
 #include "node/base/rights.h"
+#include "node/runtime/home_owner.h"
 
 #define CHAIN_ID_GUESS "unknown" /* where the node is to say */
 #define SYSTEMCTL_MS 10000
@@ -422,6 +423,37 @@ static void check_runtime(struct check *check)
 
 /* --- all of it --- */
 
+/* Notes the ways in which an agent that is root gives another user its rights. */
+static void note_ways_to_root(const struct check *check)
+{
+    char line[FAULT_MAX];
+    const char *home = place_home(check->settings);
+    const struct rights_owner owner = home_find_owner(home);
+    if (owner.uid != 0 && home_has_root_node(home)) {
+        snprintf(
+            line, sizeof line,
+            "the node runs as root in %.200s, so its owner %s can become root: run the node as that user, or give root the home",
+            home, rights_name_user(owner));
+        note(check, line);
+    }
+    for (enum setting i = 0; i < SETTING_COUNT && rights_can_be_root(); i++) {
+        const struct setting_row *row = setting_row(i);
+        bool is_run = row->kind == SETTING_IS_COMMAND && settings_given(check->settings, i);
+        char **words = is_run ? settings_words(text_of(check, i), NULL) : NULL;
+        const struct rights_owner writer =
+            rights_find_controller(words && words[0] && *words[0] == '/' ? words[0] : NULL);
+        if (writer.uid != 0 &&
+            rights_find_runner(words, (struct rights_owner){.uid = 0}).uid == 0) {
+            snprintf(
+                line, sizeof line,
+                "%s.%s runs as root, and the user %s can change %.200s: move it to /usr/local/bin, as root's",
+                row->section, row->key, rights_name_user(writer), words[0]);
+            note(check, line);
+        }
+        free(words);
+    }
+}
+
 uint32_t settings_check(const struct settings *settings,
                         void (*tell)(void *owner, bool is_fault, const char *line), void *owner)
 {
@@ -434,6 +466,7 @@ uint32_t settings_check(const struct settings *settings,
     expect(&check, limits_policy(settings, &policy, &check.fault));
     expect(&check, settings_charter(settings, chain_id ? chain_id : CHAIN_ID_GUESS, 1, &charter,
                                     &check.fault));
+    note_ways_to_root(&check);
     check_network(&check);
     check_self(&check, watches, gossips);
     check_socket(&check);

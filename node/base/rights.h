@@ -53,6 +53,12 @@ uid_t rights_find_caller(void);
  * the user's own, and those that everybody can read in the user's open `folder` (-1: it lies elsewhere). False with errno. */
 MUST_CHECK bool rights_may_copy(int folder, int file);
 
+/* Notes the node's home and its owner, for rights_find_runner(). */
+void rights_note_home(const char *home, struct rights_owner owner);
+
+/* Returns as whom a command of the operator's runs: `usual`, or the home's owner if its program or script lies in the home. */
+struct rights_owner rights_find_runner(char *const *argv, struct rights_owner usual);
+
 /* Notes a folder of root's that the operator has named for the node's files, such as that of the backups. */
 void rights_admit_folder(const char *path);
 

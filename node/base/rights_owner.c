@@ -13,6 +13,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/rights.h"
+#include "node/base/launch.h"
 
 #define LINKS_MAX 40 /* as many as the kernel follows */
 #define JOURNAL_LOCK "journal.lock"
@@ -29,7 +30,8 @@ struct walk {
     struct rights_owner owner;
 };
 
-static struct stat admitted_folder;
+static struct stat admitted_folder, home_folder;
+static struct rights_owner home_owner;
 
 /* Root's group is never given to another user. */
 static struct rights_owner read_owner(const struct stat *about)
@@ -152,6 +154,39 @@ bool rights_may_copy(int folder, int file)
         return true;
     errno = EACCES;
     return false;
+}
+
+void rights_note_home(const char *home, struct rights_owner owner)
+{
+    RIGHTS_AS(0);
+    if (stat(home, &home_folder) == 0)
+        home_owner = owner;
+}
+
+/* Each folder on the way counts, since a link in the home can lead anywhere. */
+static bool passes_through_home(const char *path)
+{
+    RIGHTS_AS(0);
+    char folder[PATH_MAX];
+    struct stat about;
+    snprintf(folder, sizeof folder, "%s%s", *path == '/' ? "" : "./", path);
+    for (char *slash; (slash = strrchr(folder, '/')) != NULL;) {
+        *slash = '\0';
+        if (stat(folder, &about) == 0 && about.st_dev == home_folder.st_dev &&
+            about.st_ino == home_folder.st_ino)
+            return true;
+    }
+    return false;
+}
+
+struct rights_owner rights_find_runner(char *const *argv, struct rights_owner usual)
+{
+    bool runs_script = launch_is_shell(argv[0]) && argv[1] && *argv[1] != '-';
+    const char *program = argv[runs_script ? 1 : 0];
+    bool is_path = runs_script || strchr(program, '/');
+    return usual.uid == 0 && home_owner.uid != 0 && is_path && passes_through_home(program)
+               ? home_owner
+               : usual;
 }
 
 void rights_admit_folder(const char *path)

@@ -42,6 +42,7 @@ static bool become_home_owner(const struct settings *settings, struct command_ne
     snprintf(tree, sizeof tree, "%s/cosmovisor", home);
     if (home_has_root_node(home) && (!needs.no_data || rights_find_controller(tree).uid == 0))
         return true;
+    rights_note_home(home, owner);
     if (needs.binaries)
         home_reclaim_folders(tree, owner);
     if (needs.backups && admit_backup_folder(settings, owner))

@@ -145,7 +145,7 @@ struct signer *signer_from_command(char *const argv[], int64_t timeout_ms, struc
     struct signer *signer = signer_new();
     signer->command = argv_copy(argv);
     signer->words = words;
-    signer->user = rights_find_present();
+    signer->user = rights_find_runner(argv, rights_find_present());
     signer->timeout_ms = timeout_ms;
     bool good = command_ask(signer, show, "", "public_key", signer->public_key,
                             sizeof signer->public_key, fault);

@@ -82,6 +82,7 @@ set(pages
     node/guide/MOVE.md
     node/guide/OPERATOR.md
     node/guide/RUNTIME.md
+    node/guide/SECURITY.md
     node/guide/UPGRADE.md
     node/guide/WEB.md
     node/journal/code.h

@@ -242,7 +242,9 @@ static bool begin(struct errand *errand, struct fault *fault)
     int OPENED output = open_output_for_child(errand, fault);
     if (output < 0)
         return false;
-    RIGHTS_OF(errand->config.as_agent ? (struct rights_owner){.uid = 0} : rights_find_present());
+    const struct rights_owner root = {.uid = 0};
+    RIGHTS_OF(errand->config.as_agent ? rights_find_runner(errand->config.argv, root)
+                                      : rights_find_present());
     char **environment = spawn_environment(errand->config.environment);
     struct spawn spawn = {.argv = errand->config.argv,
                           .environment = environment,
