@@ -1,3 +1,4 @@
+/* Converts protobuf messages to JSON and back by walking their descriptors. */
 #include "proto/answer/json.h"
 
 #include <assert.h>
@@ -19,7 +20,9 @@
 #define KEY_MAX 64
 #define NUMBER_TEXT 24
 
-static const ProtobufCMessageDescriptor *descriptor_of(const char *type_url, size_t size)
+/* Returns the descriptor of the proposal content with this type URL, or NULL if the type is
+ * unknown. */
+static const ProtobufCMessageDescriptor *find_content_descriptor(const char *type_url, size_t size)
 {
     static const struct {
         const char *type_url;
@@ -34,7 +37,7 @@ static const ProtobufCMessageDescriptor *descriptor_of(const char *type_url, siz
     return NULL;
 }
 
-/* Of one element in a list. */
+/* Returns the size in memory of one element of a repeated field. */
 static size_t element_size(const ProtobufCFieldDescriptor *field)
 {
     switch (field->type) {
@@ -49,11 +52,12 @@ static size_t element_size(const ProtobufCFieldDescriptor *field)
     }
 }
 
-/* --- to JSON: texts, names, numbers of 64 bits, flags, messages of these, and lists of texts or messages --- */
+/* --- protobuf to JSON: strings, enums, 64-bit numbers, booleans, messages and lists --- */
 
-static json_t *message_json(const ProtobufCMessage *message);
+static json_t *message_to_json(const ProtobufCMessage *message);
 
-static json_t *value_json(const ProtobufCFieldDescriptor *field, const void *value)
+/* Converts one value of a protobuf field to JSON. 64-bit numbers become strings. */
+static json_t *field_value_to_json(const ProtobufCFieldDescriptor *field, const void *value)
 {
     char text[NUMBER_TEXT];
     const ProtobufCBinaryData *bytes = value;
@@ -71,28 +75,30 @@ static json_t *value_json(const ProtobufCFieldDescriptor *field, const void *val
         (void)snprintf(text, sizeof text, "%" PRIu64, *(const uint64_t *)value);
         return json_string(text);
     case PROTOBUF_C_TYPE_MESSAGE:
-        return *(ProtobufCMessage *const *)value ? message_json(*(ProtobufCMessage *const *)value)
-                                                 : json_null();
+        return *(ProtobufCMessage *const *)value
+                   ? message_to_json(*(ProtobufCMessage *const *)value)
+                   : json_null();
     default:
         return json_stringn_nocheck(bytes->len ? (const char *)bytes->data : "", bytes->len);
     }
 }
 
-static json_t *message_json(const ProtobufCMessage *message)
+static json_t *message_to_json(const ProtobufCMessage *message)
 {
     json_t *json = json_object();
     for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
         const char *at = (const char *)message + field->offset;
         if (field->label != PROTOBUF_C_LABEL_REPEATED) {
-            (void)json_object_set_new(json, field->name, value_json(field, at));
+            (void)json_object_set_new(json, field->name, field_value_to_json(field, at));
             continue;
         }
         json_t *list = json_array();
         size_t count = *(const size_t *)((const char *)message + field->quantifier_offset);
         for (size_t one = 0; one < count; one++)
             (void)json_array_append_new(
-                list, value_json(field, *(const char *const *)at + one * element_size(field)));
+                list,
+                field_value_to_json(field, *(const char *const *)at + one * element_size(field)));
         (void)json_object_set_new(json, field->name, list);
     }
     return json;
@@ -102,13 +108,13 @@ json_t *answer_content_json(struct tx_bytes type_url, struct tx_bytes content)
 {
     struct arena arena;
     const ProtobufCMessageDescriptor *descriptor =
-        descriptor_of((const char *)type_url.bytes, type_url.size);
+        find_content_descriptor((const char *)type_url.bytes, type_url.size);
     if (!descriptor)
         return NULL;
     arena_begin(&arena, BUDGET);
     const ProtobufCMessage *message =
         bounded_unpack(&arena, descriptor, content.bytes, content.size, "proposal", NULL);
-    json_t *json = message ? message_json(message) : NULL;
+    json_t *json = message ? message_to_json(message) : NULL;
     arena_end(&arena);
     if (json)
         (void)json_object_set_new(json, "@type",
@@ -116,21 +122,24 @@ json_t *answer_content_json(struct tx_bytes type_url, struct tx_bytes content)
     return json;
 }
 
-/* --- from JSON: what it does not name has its default --- */
+/* --- JSON to protobuf: a field that the JSON lacks keeps its default --- */
 
-static bool message_fill(struct arena *arena, const json_t *json, ProtobufCMessage *message);
+static bool fill_message(struct arena *arena, const json_t *json, ProtobufCMessage *message);
 
-static bool inner_fill(struct arena *arena, const ProtobufCMessageDescriptor *descriptor,
-                       const json_t *json, ProtobufCMessage **inner)
+/* Allocates a message of this type in the arena and sets its fields from JSON. */
+static bool create_message_from_json(struct arena *arena,
+                                     const ProtobufCMessageDescriptor *descriptor,
+                                     const json_t *json, ProtobufCMessage **inner)
 {
     *inner = arena_alloc(arena, descriptor->sizeof_message);
     if (!*inner)
         return false;
     descriptor->message_init(*inner);
-    return message_fill(arena, json, *inner);
+    return fill_message(arena, json, *inner);
 }
 
-static bool time_fill(const json_t *json, Cosmos__Timestamp *time)
+/* Parses a JSON string with a UTC time into a protobuf timestamp. */
+static bool fill_timestamp(const json_t *json, Cosmos__Timestamp *time)
 {
     struct utc_time read;
     if (!utc_read(json_string_value(json), json_string_length(json), &read))
@@ -140,23 +149,26 @@ static bool time_fill(const json_t *json, Cosmos__Timestamp *time)
     return true;
 }
 
-/* {"@type": "/cosmos.crypto.ed25519.PubKey", "key": BASE64}, or an account. */
-static bool any_fill(struct arena *arena, const json_t *json, Cosmos__Any *any)
+/* Packs JSON into a protobuf Any. The JSON is either a public key, {"@type":
+ * "/cosmos.crypto.ed25519.PubKey", "key": BASE64}, or an account. */
+static bool fill_any(struct arena *arena, const json_t *json, Cosmos__Any *any)
 {
     const json_t *text = json_object_get(json, "key");
     uint8_t bytes[KEY_MAX];
     Cosmos__PubKey key = COSMOS__PUB_KEY__INIT;
     ProtobufCMessage *inner = &key.base;
     any->type_url = bounded_text(json_string_value(json_object_get(json, "@type")));
-    bool good = text ? base64_decode(json_string_value(text), json_string_length(text), bytes,
-                                     sizeof bytes, &key.key.len)
-                     : inner_fill(arena, &cosmos__base_account__descriptor, json, &inner);
+    bool good =
+        text ? base64_decode(json_string_value(text), json_string_length(text), bytes, sizeof bytes,
+                             &key.key.len)
+             : create_message_from_json(arena, &cosmos__base_account__descriptor, json, &inner);
     key.key.data = bytes;
     any->value = good ? bounded_pack(arena, inner) : any->value;
     return any->value.len > 0;
 }
 
-static int enum_value(const ProtobufCEnumDescriptor *descriptor, const json_t *json)
+/* Returns the number of an enum value that JSON gives by name or by number. */
+static int parse_enum_value(const ProtobufCEnumDescriptor *descriptor, const json_t *json)
 {
     const char *text = json_string_value(json);
     const ProtobufCEnumValue *found =
@@ -164,14 +176,15 @@ static int enum_value(const ProtobufCEnumDescriptor *descriptor, const json_t *j
     return found ? found->value : (int)json_integer_value(json);
 }
 
-static bool value_fill(struct arena *arena, const ProtobufCFieldDescriptor *field,
-                       const json_t *json, void *value)
+/* Stores one JSON value at `value`, as the type of the protobuf field requires. */
+static bool fill_field_value(struct arena *arena, const ProtobufCFieldDescriptor *field,
+                             const json_t *json, void *value)
 {
     const char *text = json_string_value(json);
     if (field->type == PROTOBUF_C_TYPE_MESSAGE)
-        return inner_fill(arena, field->descriptor, json, value);
+        return create_message_from_json(arena, field->descriptor, json, value);
     if (field->type == PROTOBUF_C_TYPE_ENUM)
-        *(int *)value = enum_value(field->descriptor, json);
+        *(int *)value = parse_enum_value(field->descriptor, json);
     if (field->type == PROTOBUF_C_TYPE_BOOL)
         *(protobuf_c_boolean *)value = json_is_true(json);
     else if (field->type == PROTOBUF_C_TYPE_INT32)
@@ -186,13 +199,14 @@ static bool value_fill(struct arena *arena, const ProtobufCFieldDescriptor *fiel
     return json_is_string(json) || json_is_boolean(json) || json_is_integer(json);
 }
 
-static bool list_fill(struct arena *arena, const ProtobufCFieldDescriptor *field,
-                      const json_t *json, ProtobufCMessage *message)
+/* Sets a repeated field of the message from a JSON array. */
+static bool fill_repeated_field(struct arena *arena, const ProtobufCFieldDescriptor *field,
+                                const json_t *json, ProtobufCMessage *message)
 {
     size_t count = json_array_size(json), size = element_size(field);
     char *list = arena_alloc(arena, (count + 1) * size);
     for (size_t i = 0; list && i < count; i++) {
-        if (!value_fill(arena, field, json_array_get(json, i), list + i * size))
+        if (!fill_field_value(arena, field, json_array_get(json, i), list + i * size))
             return false;
     }
     *(char **)((char *)message + field->offset) = list;
@@ -200,33 +214,37 @@ static bool list_fill(struct arena *arena, const ProtobufCFieldDescriptor *field
     return list != NULL;
 }
 
-static bool message_fill(struct arena *arena, const json_t *json, ProtobufCMessage *message)
+/* Sets the fields of an initialized message from JSON. Returns false if the JSON does not fit
+ * it. */
+static bool fill_message(struct arena *arena, const json_t *json, ProtobufCMessage *message)
 {
     if (message->descriptor == &cosmos__timestamp__descriptor && json_is_string(json))
-        return time_fill(json, (Cosmos__Timestamp *)message);
+        return fill_timestamp(json, (Cosmos__Timestamp *)message);
     if (message->descriptor == &cosmos__any__descriptor && json_object_get(json, "@type"))
-        return any_fill(arena, json, (Cosmos__Any *)message);
+        return fill_any(arena, json, (Cosmos__Any *)message);
     for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
         const json_t *value = json_object_get(json, field->name);
         bool good = !value || json_is_null(value) ||
                     (field->label == PROTOBUF_C_LABEL_REPEATED
-                         ? list_fill(arena, field, value, message)
-                         : value_fill(arena, field, value, (char *)message + field->offset));
+                         ? fill_repeated_field(arena, field, value, message)
+                         : fill_field_value(arena, field, value, (char *)message + field->offset));
         if (!good)
             return false;
     }
     return json_is_object(json);
 }
 
-static uint8_t *message_bytes(const ProtobufCMessageDescriptor *descriptor, size_t budget,
-                              const json_t *json, size_t *size)
+/* Returns the protobuf encoding of the JSON, which the caller frees, or NULL on failure.
+ * `budget` limits the memory for the conversion. */
+static uint8_t *encode_json_as_protobuf(const ProtobufCMessageDescriptor *descriptor, size_t budget,
+                                        const json_t *json, size_t *size)
 {
     struct arena arena;
     ProtobufCMessage *message;
     uint8_t *bytes = NULL;
     arena_begin(&arena, budget);
-    if (inner_fill(&arena, descriptor, json, &message))
+    if (create_message_from_json(&arena, descriptor, json, &message))
         bytes = bounded_pack_owned(message, size);
     arena_end(&arena);
     return bytes;
@@ -236,8 +254,8 @@ uint8_t *answer_content_bytes(const json_t *json, size_t *size)
 {
     const json_t *type = json_object_get(json, "@type");
     const ProtobufCMessageDescriptor *descriptor =
-        type ? descriptor_of(json_string_value(type), json_string_length(type)) : NULL;
-    return descriptor ? message_bytes(descriptor, BUDGET, json, size) : NULL;
+        type ? find_content_descriptor(json_string_value(type), json_string_length(type)) : NULL;
+    return descriptor ? encode_json_as_protobuf(descriptor, BUDGET, json, size) : NULL;
 }
 
 uint8_t *answer_bytes(const char *type, const json_t *json, size_t *size)
@@ -276,7 +294,7 @@ uint8_t *answer_bytes(const char *type, const json_t *json, size_t *size)
     while (i < count && strcmp(types[i]->name, type) != 0)
         i++;
     assert(i < count);
-    uint8_t *bytes = message_bytes(types[i], REPLY_BUDGET, json, size);
+    uint8_t *bytes = encode_json_as_protobuf(types[i], REPLY_BUDGET, json, size);
     assert(bytes);
     return bytes;
 }

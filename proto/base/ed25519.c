@@ -1,3 +1,4 @@
+/* Verifies ed25519 signatures with libsodium, by RFC 8032 first and then by ZIP-215. */
 #include "proto/base/ed25519.h"
 
 #include <sodium.h>
@@ -8,8 +9,9 @@
 
 static const uint8_t identity[POINT] = {1};
 
-/* 8P, which has one encoding and lies in the group of B. False when the bytes are no point. */
-static bool times_eight(uint8_t out[POINT], const uint8_t point[POINT])
+/* Computes 8P, which has a unique encoding and lies in the group of the base point. Returns
+ * false if the bytes are not a point. */
+static bool multiply_by_cofactor(uint8_t out[POINT], const uint8_t point[POINT])
 {
     memcpy(out, point, POINT);
     for (int i = 0; i < 3; i++)
@@ -18,22 +20,25 @@ static bool times_eight(uint8_t out[POINT], const uint8_t point[POINT])
     return true;
 }
 
-/* libsodium refuses to give or take the identity here, so these cases are ours. */
-static bool times(uint8_t out[POINT], const uint8_t scalar[SCALAR], const uint8_t point[POINT])
+/* Multiplies a point by a scalar. Handles the identity itself, because libsodium refuses it as
+ * input and as result. */
+static bool multiply_point(uint8_t out[POINT], const uint8_t scalar[SCALAR],
+                           const uint8_t point[POINT])
 {
     memcpy(out, identity, POINT);
     return sodium_is_zero(scalar, SCALAR) || memcmp(point, identity, POINT) == 0 ||
            crypto_scalarmult_ed25519_noclamp(out, scalar, point) == 0;
 }
 
-static bool times_base(uint8_t out[POINT], const uint8_t scalar[SCALAR])
+static bool multiply_base_point(uint8_t out[POINT], const uint8_t scalar[SCALAR])
 {
     memcpy(out, identity, POINT);
     return sodium_is_zero(scalar, SCALAR) ||
            crypto_scalarmult_ed25519_base_noclamp(out, scalar) == 0;
 }
 
-static bool is_reduced(const uint8_t scalar[SCALAR])
+/* Returns whether the scalar is below the order of the group. */
+static bool is_scalar_reduced(const uint8_t scalar[SCALAR])
 {
     uint8_t wide[crypto_core_ed25519_NONREDUCEDSCALARBYTES] = {0}, reduced[SCALAR];
     memcpy(wide, scalar, SCALAR);
@@ -41,9 +46,9 @@ static bool is_reduced(const uint8_t scalar[SCALAR])
     return memcmp(reduced, scalar, SCALAR) == 0;
 }
 
-/* k = SHA-512(R, A, message) modulo the group's order. */
-static void challenge(uint8_t k[SCALAR], const uint8_t *key, const uint8_t *signature,
-                      const uint8_t *message, size_t size)
+/* Computes k = SHA-512(R, A, message) modulo the order of the group. */
+static void compute_challenge(uint8_t k[SCALAR], const uint8_t *key, const uint8_t *signature,
+                              const uint8_t *message, size_t size)
 {
     crypto_hash_sha512_state state;
     uint8_t hash[crypto_hash_sha512_BYTES];
@@ -55,14 +60,16 @@ static void challenge(uint8_t k[SCALAR], const uint8_t *key, const uint8_t *sign
     crypto_core_ed25519_scalar_reduce(k, hash);
 }
 
-static bool is_zip215(const uint8_t *key, const uint8_t *signature, const uint8_t *message,
-                      size_t size)
+/* Verifies a signature by the rule of ZIP-215: 8sB = 8R + 8kA. */
+static bool verify_zip215(const uint8_t *key, const uint8_t *signature, const uint8_t *message,
+                          size_t size)
 {
     const uint8_t *r = signature, *s = signature + POINT;
     uint8_t k[SCALAR], left[POINT], right[POINT], signer[POINT], part[POINT], sum[POINT];
-    challenge(k, key, signature, message, size);
-    return is_reduced(s) && times_base(left, s) && times_eight(left, left) &&
-           times_eight(right, r) && times_eight(signer, key) && times(part, k, signer) &&
+    compute_challenge(k, key, signature, message, size);
+    return is_scalar_reduced(s) && multiply_base_point(left, s) &&
+           multiply_by_cofactor(left, left) && multiply_by_cofactor(right, r) &&
+           multiply_by_cofactor(signer, key) && multiply_point(part, k, signer) &&
            crypto_core_ed25519_add(sum, right, part) == 0 && memcmp(sum, left, POINT) == 0;
 }
 
@@ -70,7 +77,7 @@ bool ed25519_verify(const uint8_t key[ED25519_KEY_SIZE],
                     const uint8_t signature[ED25519_SIGNATURE_SIZE], const uint8_t *message,
                     size_t size)
 {
-    /* The first is RFC 8032: all that honest signers make, and ten times as fast. */
+    /* RFC 8032 is tried first: it accepts what honest signers make, and is ten times as fast. */
     return crypto_sign_verify_detached(signature, message, size, key) == 0 ||
-           is_zip215(key, signature, message, size);
+           verify_zip215(key, signature, message, size);
 }

@@ -1,11 +1,12 @@
-/* Signatures of validators, judged as the chain judges them.
+/* Verifies the signatures of validators by the same rules as the chain.
  *
- * CometBFT 0.34 and 0.37 ask for sB = R + kA in RFC 8032's own encoding. From 0.38 on the rule is ZIP-215: 8sB = 8R + 8kA,
- * with points in any encoding, so that a signature is right or wrong alike for who checks it alone and in a batch. Whatever
- * is right by the first is right by the second, which is why the second is enough for all of them; an honest signer
- * makes none that tells the two apart.
+ * CometBFT 0.34 and 0.37 require sB = R + kA in the encoding of RFC 8032. From 0.38 the rule is
+ * ZIP-215: 8sB = 8R + 8kA, with points in any encoding, so that single and batch verification
+ * agree. ZIP-215 accepts everything that the first rule accepts, so it serves for all versions. An
+ * honest signer never makes a signature on which the two differ.
  *
- * Both want s below the group's order, so that nobody can make a second signature out of one.
+ * Both rules require s to be below the group's order, so that a second signature cannot be derived
+ * from a first.
  */
 #ifndef STAGGER_PROTO_ED25519_H
 #define STAGGER_PROTO_ED25519_H

@@ -1,3 +1,4 @@
+/* Reads hand-written JSON files, and tolerates the usual slips of editing and pasting. */
 #include "proto/base/json_file.h"
 
 #include <stdlib.h>
@@ -5,7 +6,7 @@
 
 #include "proto/base/text.h"
 
-/* Whether line `number` begins as comments do elsewhere. */
+/* Returns whether line `number` (from 1) starts like a comment of the shell or of C. */
 static bool line_is_comment(const char *text, int number)
 {
     for (; number > 1 && text; number--) {
@@ -16,8 +17,9 @@ static bool line_is_comment(const char *text, int number)
     return text && (*text == '#' || strncmp(text, "//", 2) == 0 || strncmp(text, "/*", 2) == 0);
 }
 
-/* Commas behind which a list or object ends become blanks, so that places in messages stay. */
-static void commas_drop(char *text, size_t size)
+/* Replaces each comma before a closing bracket or brace with a space, which keeps the positions
+ * in error messages right. */
+static void blank_trailing_commas(char *text, size_t size)
 {
     char *comma = NULL;
     bool quoted = false;
@@ -34,56 +36,61 @@ static void commas_drop(char *text, size_t size)
     }
 }
 
-/* --- values --- */
+/* --- normalizing values --- */
 
-static void text_tidy(json_t *text)
+/* Removes invisible characters and surrounding whitespace from a JSON string, in place. */
+static void trim_json_string(json_t *text)
 {
     char *copy = strdup(json_string_value(text));
     bool whole = copy && strlen(copy) == json_string_length(text);
-    if (whole) { /* with a zero byte it is refused later */
+    if (whole) { /* a string with a zero byte is refused later */
         text_plain(copy);
         json_string_set(text, text_trim(copy));
     }
     free(copy);
 }
 
-static void tidy(json_t *value)
+/* Trims all strings and deletes all object members that are null, recursively. */
+static void normalize_json(json_t *value)
 {
     const char *key;
     json_t *inner;
     void *next;
     size_t i;
     if (json_is_string(value))
-        text_tidy(value);
+        trim_json_string(value);
     json_object_foreach_safe(value, next, key, inner)
     {
         if (json_is_null(inner))
             json_object_del(value, key);
         else
-            tidy(inner);
+            normalize_json(inner);
     }
-    json_array_foreach(value, i, inner) tidy(inner);
+    json_array_foreach(value, i, inner) normalize_json(inner);
 }
 
-/* --- the file --- */
+/* --- parsing the file --- */
 
-static json_t *text_load(char *text, size_t size, char error[INPUT_ERROR_MAX])
+/* Parses the text, which it modifies. Returns NULL with a message that gives the line. */
+static json_t *parse_json_text(char *text, size_t size, char error[INPUT_ERROR_MAX])
 {
-    json_error_t wrong;
-    uint32_t odd = text_odd_line(text, size);
-    if (strlen(text) == size) { /* with a zero byte it is refused */
-        text_plain(text);       /* web pages indent with blanks that JSON does not have */
+    json_error_t parse_error;
+    uint32_t non_utf8_line = text_odd_line(text, size);
+    if (strlen(text) == size) { /* a text with a zero byte is refused below */
+        text_plain(text);       /* web pages indent with spaces that JSON does not allow */
         size = strlen(text);
     }
-    commas_drop(text, size);
-    json_t *json = odd ? NULL : json_loadb(text, size, JSON_REJECT_DUPLICATES, &wrong);
-    if (odd)
-        input_fail(error, "line %u: " TEXT_NOT_UTF8, odd);
-    else if (!json && line_is_comment(text, wrong.line))
-        input_fail(error, "line %d is a comment, which JSON does not allow; remove it", wrong.line);
+    blank_trailing_commas(text, size);
+    json_t *json =
+        non_utf8_line ? NULL : json_loadb(text, size, JSON_REJECT_DUPLICATES, &parse_error);
+    if (non_utf8_line)
+        input_fail(error, "line %u: " TEXT_NOT_UTF8, non_utf8_line);
+    else if (!json && line_is_comment(text, parse_error.line))
+        input_fail(error, "line %d is a comment, which JSON does not allow; remove it",
+                   parse_error.line);
     else if (!json)
-        input_fail(error, "it is not valid JSON in line %d, column %d: %.120s", wrong.line,
-                   wrong.column, wrong.text);
+        input_fail(error, "it is not valid JSON in line %d, column %d: %.120s", parse_error.line,
+                   parse_error.column, parse_error.text);
     return json;
 }
 
@@ -93,9 +100,9 @@ json_t *json_file_read(const char *path, size_t max, char error[INPUT_ERROR_MAX]
     size_t size;
     if (!input_text(path, max, false, &text, &size, error))
         return NULL;
-    json_t *json = text_load(text, size, error);
+    json_t *json = parse_json_text(text, size, error);
     free(text);
     if (json)
-        tidy(json);
+        normalize_json(json);
     return json;
 }

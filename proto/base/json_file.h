@@ -1,7 +1,6 @@
-/* Small JSON files that people write. A comma behind the last entry of a list or object is none, null is a key that is not
- * there, and texts lose the blanks at their ends and those that do not break: a name
- * that was copied with one is another name to a chain.
- */
+/* Reads small JSON files that people write. A trailing comma is ignored, and a key whose value
+ * is null counts as absent. Strings lose surrounding whitespace and non-breaking spaces, because
+ * to a chain a name that was copied with one is a different name. */
 #ifndef STAGGER_PROTO_JSON_FILE_H
 #define STAGGER_PROTO_JSON_FILE_H
 
@@ -9,7 +8,8 @@
 
 #include "proto/base/input.h"
 
-/* A new reference; or NULL, with the reason without the name of the file: "line 3: ...". */
+/* Reads a file of at most `max` bytes. Returns a new reference, or NULL with a reason that does
+ * not include the file's name: "line 3: ...". */
 json_t *json_file_read(const char *path, size_t max, char error[INPUT_ERROR_MAX]);
 
 #endif

@@ -1,3 +1,4 @@
+/* Looks up single keys in the node's TOML files, line by line. */
 #include "proto/base/node_config.h"
 
 #include <stdio.h>
@@ -11,8 +12,8 @@
 #define PATH_ROOM 4096
 #define BLANKS " \t"
 
-/* Names are compared without case, and "db-dir" is "db_dir". */
-static bool same(const char *one, const char *other, size_t length)
+/* Compares `length` characters of two key names. Ignores case, and treats '-' like '_'. */
+static bool key_names_equal(const char *one, const char *other, size_t length)
 {
     for (size_t i = 0; i < length; i++) {
         char a = one[i] == '-' ? '_' : one[i], b = other[i] == '-' ? '_' : other[i];
@@ -22,8 +23,9 @@ static bool same(const char *one, const char *other, size_t length)
     return true;
 }
 
-/* What stands behind `key =`, also `"key" =` and `table.key =`; NULL: the line has another key, or none. */
-static const char *value_find(const char *line, const char *key)
+/* Returns the text after `key =`, `"key" =` or `table.key =`, or NULL if the line does not set
+ * this key. */
+static const char *find_value_in_line(const char *line, const char *key)
 {
     const char *equals = line + strcspn(line, "=#[\n"), *end = equals;
     if (*equals != '=')
@@ -34,11 +36,12 @@ static const char *value_find(const char *line, const char *key)
     while (name > line && !strchr(BLANKS "\"'.", name[-1]))
         name--;
     size_t length = strlen(key);
-    bool found = (size_t)(end - name) == length && same(name, key, length);
+    bool found = (size_t)(end - name) == length && key_names_equal(name, key, length);
     return found ? equals + 1 + strspn(equals + 1, BLANKS) : NULL;
 }
 
-static void value_copy(const char *from, char value[NODE_CONFIG_VALUE_MAX])
+/* Copies the TOML value at `from` without its quotes, escapes and trailing comment. */
+static void copy_toml_value(const char *from, char value[NODE_CONFIG_VALUE_MAX])
 {
     char quote = *from == '"' || *from == '\'' ? *from++ : '\0';
     size_t used = 0;
@@ -47,17 +50,19 @@ static void value_copy(const char *from, char value[NODE_CONFIG_VALUE_MAX])
             break;
         if (quote == '"' && *from == '\\' && (from[1] == '"' || from[1] == '\\'))
             from++;
-        if (quote || *from != '_') /* 10_000 */
+        if (quote || *from != '_') /* numbers can be written as 10_000 */
             value[used++] = *from;
     }
     value[used] = '\0';
 }
 
-/* Whether the table `name`, of `length` bytes, begins here: "[ rpc ]", or "rpc.laddr = ..." of it. */
-static bool table_is(const char *line, const char *name, size_t length)
+/* Returns whether the line starts with the table `name` of `length` bytes, either as "[ rpc ]"
+ * or as "rpc.laddr = ...". */
+static bool line_starts_with_table(const char *line, const char *name, size_t length)
 {
     line += strspn(line, BLANKS "[\"'");
-    return same(line, name, length) && line[length] && strchr(BLANKS "].\"'", line[length]);
+    return key_names_equal(line, name, length) && line[length] &&
+           strchr(BLANKS "].\"'", line[length]);
 }
 
 const char *node_config_find(const char *text, const char *key)
@@ -68,15 +73,16 @@ const char *node_config_find(const char *text, const char *key)
     for (const char *line = text; line && !found; line = strchr(line, '\n')) {
         line += *line == '\n';
         if (dot && line[strspn(line, BLANKS)] == '[')
-            inside = table_is(line, key, table);
-        else if (inside || table_is(line, key, table))
-            found = value_find(line, name);
+            inside = line_starts_with_table(line, key, table);
+        else if (inside || line_starts_with_table(line, key, table))
+            found = find_value_in_line(line, name);
     }
     return found;
 }
 
-static bool value_of(const char *home, const char *file, const char *key,
-                     char value[NODE_CONFIG_VALUE_MAX])
+/* Reads a key from HOME/config/`file`. Returns false if it is missing or empty. */
+static bool read_config_value(const char *home, const char *file, const char *key,
+                              char value[NODE_CONFIG_VALUE_MAX])
 {
     char path[PATH_ROOM], error[INPUT_ERROR_MAX], *text;
     size_t size;
@@ -85,17 +91,17 @@ static bool value_of(const char *home, const char *file, const char *key,
         return false;
     const char *found = node_config_find(text, key);
     if (found)
-        value_copy(found, value);
+        copy_toml_value(found, value);
     free(text);
     return found && *value;
 }
 
 bool node_config_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
 {
-    return value_of(home, "config.toml", key, value);
+    return read_config_value(home, "config.toml", key, value);
 }
 
 bool node_config_app_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
 {
-    return value_of(home, "app.toml", key, value);
+    return read_config_value(home, "app.toml", key, value);
 }

@@ -1,3 +1,4 @@
+/* Parses command-line options, and prints their lines of the help text. */
 #include "proto/base/option.h"
 
 #include <assert.h>
@@ -8,8 +9,9 @@
 #define HELP_COLUMN 30
 #define HELP_COLUMNS 80
 
-static int refuse_unknown(const struct option_reader *reader, const char *word,
-                          char error[INPUT_ERROR_MAX])
+/* Writes the error for an unknown option, with the most similar name. Returns OPTION_WRONG. */
+static int refuse_unknown_option(const struct option_reader *reader, const char *word,
+                                 char error[INPUT_ERROR_MAX])
 {
     char shown[INPUT_QUOTE_MAX];
     input_quote(word, shown);
@@ -23,8 +25,9 @@ static int refuse_unknown(const struct option_reader *reader, const char *word,
     return OPTION_WRONG;
 }
 
-/* The option that the word names. */
-static int name_find(const struct option_reader *reader, const char *word)
+/* Returns the index of the option that the argument names, or OPTION_WRONG. Accepts a unique
+ * prefix if the reader allows that. */
+static int find_option(const struct option_reader *reader, const char *word)
 {
     const char *name = strcmp(word, "-h") == 0 ? "--help" : word;
     size_t length = strcspn(name, "=");
@@ -41,7 +44,7 @@ static int name_find(const struct option_reader *reader, const char *word)
     return reader->shortened && !several ? begins : OPTION_WRONG;
 }
 
-static bool bool_read(const char *text, bool *yes)
+static bool parse_bool(const char *text, bool *yes)
 {
     uint64_t number[2];
     bool good = text && value_read(&(struct value_rule){.kind = VALUE_BOOL}, text, number);
@@ -49,17 +52,18 @@ static bool bool_read(const char *text, bool *yes)
     return good;
 }
 
-/* "--json=false", as programs in Go are told to leave a switch alone. */
-static bool is_off(const struct option_row *row, const char *word)
+/* Returns whether the argument turns a flag off as Go programs do: "--json=false". */
+static bool is_flag_set_to_false(const struct option_row *row, const char *word)
 {
     const char *equals = strchr(word, '=');
     bool yes;
-    return !row->argument && equals && bool_read(equals + 1, &yes) && !yes;
+    return !row->argument && equals && parse_bool(equals + 1, &yes) && !yes;
 }
 
-/* What stands behind the '=', or is the next word. */
-static bool value_find(struct option_reader *reader, const struct option_row *row,
-                       const char **value, char error[INPUT_ERROR_MAX])
+/* Reads the current option's value, from after the '=' or from the next argument. Returns false
+ * with an error if the value is missing or not allowed. */
+static bool read_option_value(struct option_reader *reader, const struct option_row *row,
+                              const char **value, char error[INPUT_ERROR_MAX])
 {
     char quoted[INPUT_QUOTE_MAX];
     const char *equals = strchr(reader->argv[reader->at], '=');
@@ -68,10 +72,10 @@ static bool value_find(struct option_reader *reader, const struct option_row *ro
     bool yes;
     if (!row->argument) {
         *value = NULL;
-        return !equals || bool_read(equals + 1, &yes) ||
+        return !equals || parse_bool(equals + 1, &yes) ||
                input_fail(error, "--%s takes no value", row->name);
     }
-    if (!equals && strcmp(row->argument, OPTION_BOOL) == 0 && !bool_read(next, &yes)) {
+    if (!equals && strcmp(row->argument, OPTION_BOOL) == 0 && !parse_bool(next, &yes)) {
         *value = "yes";
         return true;
     }
@@ -103,18 +107,18 @@ int option_next(struct option_reader *reader, const char **value, char error[INP
     *value = word;
     if (reader->words_only || *word != '-' || !word[1])
         return OPTION_WORD;
-    int found = name_find(reader, word);
+    int found = find_option(reader, word);
     if (found < 0)
-        return refuse_unknown(reader, word, error);
+        return refuse_unknown_option(reader, word, error);
     const struct option_row *row = &reader->list[found];
     if (reader->given[found] && !row->many) {
         input_fail(error, "--%s was passed twice; keep one of them", row->name);
         return OPTION_WRONG;
     }
     reader->given[found] = true;
-    if (is_off(row, word))
+    if (is_flag_set_to_false(row, word))
         return option_next(reader, value, error);
-    return value_find(reader, row, value, error) ? found : OPTION_WRONG;
+    return read_option_value(reader, row, value, error) ? found : OPTION_WRONG;
 }
 
 void option_help(FILE *out, const char *name, const char *argument, const char *help)

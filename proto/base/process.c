@@ -1,3 +1,4 @@
+/* Parses /proc/PID/stat. */
 #include "proto/base/process.h"
 
 #include <inttypes.h>
@@ -16,7 +17,7 @@ bool process_stat(const char *path, struct process_stat *out)
         (void)fclose(file);
     line[size] = '\0';
     *out = (struct process_stat){.state = '\0'};
-    const char *name = strchr(line, '('), *end = strrchr(line, ')'); /* it may hold brackets */
+    const char *name = strchr(line, '('), *end = strrchr(line, ')'); /* it can hold ')' */
     if (!name || !end)
         return false;
     (void)snprintf(out->name, sizeof out->name, "%.*s", (int)(end - name - 1), name + 1);

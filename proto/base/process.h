@@ -1,4 +1,4 @@
-/* What the kernel tells of a process in one line: proc(5), /proc/PID/stat. */
+/* Reads the status of a process from /proc/PID/stat; see proc(5). */
 #ifndef STAGGER_PROTO_BASE_PROCESS_H
 #define STAGGER_PROTO_BASE_PROCESS_H
 
@@ -6,14 +6,15 @@
 #include <stdint.h>
 
 struct process_stat {
-    char name[65]; /* the program's, as far as the kernel keeps it */
+    char name[65]; /* of the executable, as truncated by the kernel */
     char state;    /* 'R' runs, 'S' sleeps, 'T' is stopped, 'D' waits for a disk ... */
     long parent, session;
-    uint64_t ticks; /* spent on a processor */
-    uint64_t start; /* likewise in clock ticks, since the boot */
+    uint64_t ticks; /* processor time, user plus system */
+    uint64_t start; /* start time, in clock ticks since boot */
 };
 
-/* Reads that file. False: there is no such process. What the line lacks is 0. */
+/* Reads the stat file at `path`. Returns false if the process does not exist. Missing fields are
+ * 0. */
 bool process_stat(const char *path, struct process_stat *out);
 
 #endif

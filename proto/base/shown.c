@@ -1,3 +1,4 @@
+/* Sanitizes and truncates untrusted text for display. */
 #include "proto/base/shown.h"
 
 #include <assert.h>
@@ -14,7 +15,7 @@ struct range {
     uint32_t from, to;
 };
 
-static bool within(const struct range *ranges, size_t count, uint32_t c)
+static bool is_in_ranges(const struct range *ranges, size_t count, uint32_t c)
 {
     for (size_t i = 0; i < count; i++)
         if (c >= ranges[i].from && c <= ranges[i].to)
@@ -22,10 +23,11 @@ static bool within(const struct range *ranges, size_t count, uint32_t c)
     return false;
 }
 
-#define WITHIN(ranges, c) within(ranges, sizeof(ranges) / sizeof(ranges)[0], c)
+#define IS_IN_RANGES(ranges, c) is_in_ranges(ranges, sizeof(ranges) / sizeof(ranges)[0], c)
 
-/* What steers a terminal, turns the direction of writing or cannot be seen. */
-static bool is_harmful(uint32_t c)
+/* Returns whether the code point controls a terminal, changes the writing direction or is
+ * invisible. */
+static bool is_unsafe_to_display(uint32_t c)
 {
     static const struct range harmful[] = {
         {0x00, 0x1f},     {0x7f, 0x9f},     {0xad, 0xad},       {0x34f, 0x34f},
@@ -34,10 +36,11 @@ static bool is_harmful(uint32_t c)
         {0xe000, 0xf8ff}, {0xfe00, 0xfe0f}, {0xfeff, 0xfeff},   {0xffa0, 0xffa0},
         {0xfff0, 0xfffb}, {0xfffe, 0xffff}, {0x1d173, 0x1d17a}, {0xe0000, 0x10ffff},
     };
-    return WITHIN(harmful, c);
+    return IS_IN_RANGES(harmful, c);
 }
 
-static uint32_t width_of(uint32_t c)
+/* Returns how many columns a code point takes on a terminal: 0, 1 or 2. */
+static uint32_t terminal_width(uint32_t c)
 {
     static const struct range combining[] = {
         {0x300, 0x36f},   {0x483, 0x489},   {0x591, 0x5bd},   {0x610, 0x61a},   {0x64b, 0x65f},
@@ -48,7 +51,9 @@ static uint32_t width_of(uint32_t c)
         {0xf900, 0xfaff},   {0xfe30, 0xfe6f},   {0xff00, 0xff60},   {0xffe0, 0xffe6},
         {0x1f300, 0x1f64f}, {0x1f680, 0x1f6ff}, {0x1f900, 0x1f9ff}, {0x20000, 0x3fffd},
     };
-    return WITHIN(combining, c) ? 0 : WITHIN(wide, c) ? 2 : 1;
+    if (IS_IN_RANGES(combining, c))
+        return 0;
+    return IS_IN_RANGES(wide, c) ? 2 : 1;
 }
 
 uint32_t text_columns(const char *text, uint32_t columns, char *out, size_t size)
@@ -58,9 +63,9 @@ uint32_t text_columns(const char *text, uint32_t columns, char *out, size_t size
     while (*text) {
         uint32_t c = '?';
         size_t length = text_character(text, strnlen(text, 4), &c);
-        bool good = length && !is_harmful(c);
+        bool good = length && !is_unsafe_to_display(c);
         size_t bytes = good ? length : 1;
-        uint32_t wide = good ? width_of(c) : 1;
+        uint32_t wide = good ? terminal_width(c) : 1;
         if (width + wide > columns || used + bytes >= size)
             break;
         if (good)
@@ -87,7 +92,7 @@ void text_mark_cut(char *text, size_t size)
 
 bool text_is_cut(const char *text, size_t size)
 {
-    static const size_t spare = 8; /* a character that did not fit, and the end */
+    static const size_t spare = 8; /* a character that did not fit, and the terminator */
     size_t length = strlen(text);
     return length + spare >= size && length > 3 && strcmp(text + length - 3, "...") == 0;
 }

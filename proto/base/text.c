@@ -1,28 +1,29 @@
+/* Detects text encodings, converts to UTF-8, and normalizes whitespace and line ends. */
 #include "proto/base/text.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define SAVE_AS_UTF8 "save the file as UTF-8"
-#define HIGH_FIRST 0xd800u /* halves of a pair, which stands for one character above U+FFFF */
+#define HIGH_FIRST 0xd800u /* UTF-16 surrogates; a pair encodes a character above U+FFFF */
 #define LOW_FIRST 0xdc00u
 #define LOW_LAST 0xdfffu
 #define REPLACEMENT 0xfffdu
 
-/* --- what it is --- */
+/* --- detecting the file type and encoding --- */
 
 #define BEGINS(bytes, what)                                                                        \
     {                                                                                              \
         bytes, sizeof bytes - 1, what                                                              \
     }
 
-#define TAR_AT 257 /* where tar has its mark */
+#define TAR_AT 257 /* offset of tar's magic string */
 
 static const struct {
     const char *bytes;
     size_t size;
     const char *what;
-} foreign[] = {
+} file_signatures[] = {
     BEGINS("\xff\xfe\0\0", "it is UTF-32; " SAVE_AS_UTF8),
     BEGINS("\0\0\xfe\xff", "it is UTF-32; " SAVE_AS_UTF8),
     BEGINS("\x1f\x8b", "it is packed with gzip; unpack it with gunzip"),
@@ -41,10 +42,11 @@ const char *text_foreign(const char *text, size_t size)
     if (size >= TAR_AT + 5 && memcmp(text + TAR_AT, "ustar", 5) == 0)
         return "it is a tar archive; unpack it with tar -xf, and name the file that was in it";
     if (size >= 10 && memcmp(text, "BZh", 3) == 0 && memcmp(text + 4, "1AY&SY", 6) == 0)
-        return "it is packed with bzip2; unpack it with bunzip2"; /* a passphrase may begin so */
-    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++)
-        if (size >= foreign[i].size && memcmp(text, foreign[i].bytes, foreign[i].size) == 0)
-            return foreign[i].what;
+        return "it is packed with bzip2; unpack it with bunzip2"; /* checked at length, as a passphrase can start with BZh */
+    for (size_t i = 0; i < sizeof file_signatures / sizeof file_signatures[0]; i++)
+        if (size >= file_signatures[i].size &&
+            memcmp(text, file_signatures[i].bytes, file_signatures[i].size) == 0)
+            return file_signatures[i].what;
     return NULL;
 }
 
@@ -63,14 +65,20 @@ enum text_encoding text_mark(const char *text, size_t size, size_t *mark)
     return TEXT_UTF8;
 }
 
-/* --- characters --- */
+/* --- decoding and encoding characters --- */
 
 size_t text_character(const char *text, size_t size, uint32_t *number)
 {
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
     const uint8_t *bytes = (const uint8_t *)text;
     uint8_t lead = size > 0 ? bytes[0] : 0xff;
-    size_t length = lead < 0x80 ? 1 : lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
+    size_t length = 2;
+    if (lead < 0x80)
+        length = 1;
+    else if (lead >= 0xf0)
+        length = 4;
+    else if (lead >= 0xe0)
+        length = 3;
     if ((lead >= 0x80 && lead < 0xc2) || lead > 0xf4 || length > size)
         return 0;
     uint32_t value = length == 1 ? lead : lead & (0x7fu >> length);
@@ -91,7 +99,11 @@ size_t text_character_write(uint32_t number, char *out)
         out[0] = (char)number;
         return 1;
     }
-    size_t length = number < 0x800 ? 2 : number < 0x10000 ? 3 : 4;
+    size_t length = 4;
+    if (number < 0x800)
+        length = 2;
+    else if (number < 0x10000)
+        length = 3;
     for (size_t i = length - 1; i > 0; i--) {
         out[i] = (char)(0x80 | (number & 0x3f));
         number >>= 6;
@@ -100,7 +112,7 @@ size_t text_character_write(uint32_t number, char *out)
     return length;
 }
 
-static uint32_t unit_read(enum text_encoding encoding, const char *text)
+static uint32_t read_utf16_unit(enum text_encoding encoding, const char *text)
 {
     uint8_t first = (uint8_t)text[0], second = (uint8_t)text[1];
     return encoding == TEXT_UTF16_BIG ? (uint32_t)first << 8 | second
@@ -112,11 +124,11 @@ size_t text_from_utf16(enum text_encoding encoding, const char *text, size_t siz
 {
     size_t used = 0, at = 0;
     while (size - at >= 2) {
-        uint32_t number = unit_read(encoding, text + at);
+        uint32_t number = read_utf16_unit(encoding, text + at);
         if (number >= HIGH_FIRST && number < LOW_FIRST) {
             if (size - at < 4)
                 break;
-            uint32_t low = unit_read(encoding, text + at + 2);
+            uint32_t low = read_utf16_unit(encoding, text + at + 2);
             bool pair = low >= LOW_FIRST && low <= LOW_LAST;
             number =
                 pair ? 0x10000 + ((number - HIGH_FIRST) << 10) + (low - LOW_FIRST) : REPLACEMENT;
@@ -131,10 +143,10 @@ size_t text_from_utf16(enum text_encoding encoding, const char *text, size_t siz
     return used;
 }
 
-/* --- the whole --- */
+/* --- checking and normalizing whole texts --- */
 
-/* CRLF and CR become '\n'; returns the new size. */
-static size_t lines_unify(char *text, size_t size)
+/* Replaces CRLF and CR with LF, in place. Returns the new size. */
+static size_t normalize_line_ends(char *text, size_t size)
 {
     size_t used = 0;
     for (size_t i = 0; i < size; i++) {
@@ -146,8 +158,9 @@ static size_t lines_unify(char *text, size_t size)
     return used;
 }
 
-/* Every second byte of what begins with two characters of ASCII is zero in UTF-16. */
-static bool zeros_alternate(const char *text, size_t size)
+/* Returns whether every second one of the first four bytes is zero, as in UTF-16 that starts
+ * with two ASCII characters. */
+static bool looks_like_utf16(const char *text, size_t size)
 {
     return size >= 4 && !text[0] != !text[1] && !text[0] == !text[2] && !text[1] == !text[3];
 }
@@ -175,13 +188,13 @@ uint32_t text_odd_line(const char *text, size_t size)
     return 0;
 }
 
-static bool is_blank(uint32_t c)
+static bool is_unicode_space(uint32_t c)
 {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == 0xa0 || c == 0x1680 ||
            (c >= 0x2000 && c <= 0x200a) || c == 0x202f || c == 0x205f || c == 0x3000;
 }
 
-static bool is_unseen(uint32_t c)
+static bool is_invisible(uint32_t c)
 {
     return c == 0xad || (c >= 0x200b && c <= 0x200f) || (c >= 0x202a && c <= 0x202e) ||
            (c >= 0x2060 && c <= 0x206f) || c == 0xfeff;
@@ -192,11 +205,11 @@ char *text_trim(char *text)
     uint32_t c;
     size_t length, end = 0;
     while ((length = text_character(text, strnlen(text, 4), &c)) > 0 && *text &&
-           (is_blank(c) || is_unseen(c)))
+           (is_unicode_space(c) || is_invisible(c)))
         text += length;
     for (size_t at = 0; text[at]; at += length ? length : 1) {
         length = text_character(text + at, strnlen(text + at, 4), &c);
-        if (length == 0 || (!is_blank(c) && !is_unseen(c)))
+        if (length == 0 || (!is_unicode_space(c) && !is_invisible(c)))
             end = at + (length ? length : 1);
     }
     text[end] = '\0';
@@ -209,8 +222,12 @@ void text_plain(char *text)
     uint32_t c;
     while (*text) {
         size_t length = text_character(text, strnlen(text, 4), &c);
-        bool blank = length > 1 && is_blank(c), unseen = length > 1 && is_unseen(c);
-        size_t kept = blank ? 1 : unseen ? 0 : length ? length : 1;
+        bool blank = length > 1 && is_unicode_space(c), unseen = length > 1 && is_invisible(c);
+        size_t kept = length;
+        if (blank || length == 0)
+            kept = 1;
+        else if (unseen)
+            kept = 0;
         memmove(out, blank ? " " : text, kept);
         out += kept;
         text += length ? length : 1;
@@ -218,16 +235,17 @@ void text_plain(char *text)
     *out = '\0';
 }
 
-/* What word processors and web pages put in the place of a character of ASCII; NULL: it is none of those. */
-static const char *looks_like(uint32_t c)
+/* Returns a phrase for an error message if the code point is one that word processors and web
+ * pages substitute for ASCII, and otherwise NULL. */
+static const char *describe_lookalike(uint32_t c)
 {
     if ((c >= 0x2018 && c <= 0x201f) || c == 0xab || c == 0xbb)
         return ", which only looks like a quotation mark";
     if ((c >= 0x2010 && c <= 0x2015) || c == 0x2212)
         return ", which only looks like a hyphen";
-    if (c > ' ' && is_blank(c))
+    if (c > ' ' && is_unicode_space(c))
         return ", which only looks like a blank";
-    return is_unseen(c) ? ", which cannot be seen" : NULL;
+    return is_invisible(c) ? ", which cannot be seen" : NULL;
 }
 
 size_t text_odd(const char *text, bool false_only, char what[TEXT_ODD_MAX])
@@ -241,7 +259,7 @@ size_t text_odd(const char *text, bool false_only, char what[TEXT_ODD_MAX])
             quote = *text == quote ? '\0' : quote;
         else if (*text == '"' || *text == '\'')
             quote = *text;
-        const char *like = looks_like(c);
+        const char *like = describe_lookalike(c);
         if (c > '~' && (!false_only || (!quote && like))) {
             (void)snprintf(what, TEXT_ODD_MAX, "character %zu of it is U+%04X%s", place, c,
                            like ? like : ", which is not ASCII");
@@ -267,9 +285,9 @@ const char *text_clean(const char *text, size_t size, char *out, size_t *out_siz
     }
     if (left > 0)
         return "it is UTF-16 and ends within a character; " SAVE_AS_UTF8;
-    if (zeros_alternate(out, *out_size))
+    if (looks_like_utf16(out, *out_size))
         return "it is UTF-16 without a byte-order mark; " SAVE_AS_UTF8;
-    *out_size = lines_unify(out, *out_size);
+    *out_size = normalize_line_ends(out, *out_size);
     out[*out_size] = '\0';
     return NULL;
 }
@@ -288,14 +306,15 @@ bool text_written(const char *text, size_t size, char *out, size_t *out_size)
     }
     while (used > 0 && strchr(" \t\n", out[used - 1]))
         used--;
-    out[used++] = '\n'; /* there is room for more than this */
+    out[used++] = '\n'; /* TEXT_ROOM() leaves space for this */
     out[used] = '\0';
     *out_size = used;
     return true;
 }
 
-/* A height, a hash, a time; not an address. */
-static bool is_number(const char *word, size_t length)
+/* Returns whether the word has a digit and no slash, like a height, hash or time but unlike a
+ * URL. */
+static bool is_numeric_word(const char *word, size_t length)
 {
     return strcspn(word, "0123456789") < length && strcspn(word, "/") >= length;
 }
@@ -304,7 +323,7 @@ uint32_t text_gist(const char *text)
 {
     uint32_t hash = 2166136261u;
     while (*text) {
-        size_t length = strcspn(text, " "), counts = is_number(text, length) ? 0 : length;
+        size_t length = strcspn(text, " "), counts = is_numeric_word(text, length) ? 0 : length;
         for (size_t i = 0; i < counts; i++)
             hash = (hash ^ (unsigned char)text[i]) * 16777619u;
         text += length + strspn(text + length, " ");

@@ -1,3 +1,4 @@
+/* Finds the system's bundle of CA certificates. */
 #include "proto/base/trust.h"
 
 #include <stdlib.h>
@@ -7,10 +8,10 @@ const char *trust_file(const char *named)
 {
     static const char *const places[] = {
         "/etc/ssl/certs/ca-certificates.crt", /* Debian, Ubuntu, Arch, Alpine; our image */
-        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora and its like */
-        "/etc/pki/tls/certs/ca-bundle.crt",                  /* and before 2015 */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora family */
+        "/etc/pki/tls/certs/ca-bundle.crt",                  /* the same before 2015 */
         "/etc/ssl/ca-bundle.pem",                            /* SUSE */
-        "/etc/ssl/cert.pem", /* BSD's place, which musl's take too */
+        "/etc/ssl/cert.pem",                                 /* BSD, and distributions with musl */
     };
     const char *usual = getenv("SSL_CERT_FILE"); /* as OpenSSL and Go read it */
     if (named != NULL)

@@ -1,3 +1,4 @@
+/* Parses and validates values by their kind, and words the error messages. */
 #include "proto/base/value.h"
 
 #include <assert.h>
@@ -8,10 +9,10 @@
 
 #include "proto/base/text.h"
 
-#define FRACTION_PART_MAX                                                                          \
-    1000000 /* so that a product with a size of a network stays far from overflow */
+#define FRACTION_PART_MAX 1000000 /* keeps a product with the size of a network far from overflow */
 
-static bool word_find(const char *const *words, const char *text, uint64_t *index)
+/* Looks up the text, ignoring case, in a list that ends with NULL. The list itself can be NULL. */
+static bool find_word(const char *const *words, const char *text, uint64_t *index)
 {
     for (*index = 0; words && words[*index]; ++*index)
         if (strcasecmp(text, words[*index]) == 0)
@@ -19,12 +20,13 @@ static bool word_find(const char *const *words, const char *text, uint64_t *inde
     return false;
 }
 
-static bool is_within(const struct value_rule *rule, uint64_t number)
+static bool is_within_bounds(const struct value_rule *rule, uint64_t number)
 {
     return number >= rule->min && number <= rule->max;
 }
 
-static bool duration_read(const char *text, int64_t step_ms, uint64_t *number)
+/* Parses a duration into milliseconds. It must be a multiple of `step_ms`. */
+static bool parse_duration(const char *text, int64_t step_ms, uint64_t *number)
 {
     int64_t ms;
     if (!input_duration(text, &ms) || ms % step_ms != 0)
@@ -33,29 +35,32 @@ static bool duration_read(const char *text, int64_t step_ms, uint64_t *number)
     return true;
 }
 
-static bool fraction_read(const struct value_rule *rule, const char *text, uint64_t number[2])
+/* Parses a fraction of at least min/max and below 1 into numerator and denominator. */
+static bool parse_fraction(const struct value_rule *rule, const char *text, uint64_t number[2])
 {
     return input_ratio(text, &number[0], &number[1]) && number[1] <= FRACTION_PART_MAX &&
            number[0] < number[1] && number[0] * rule->max >= number[1] * rule->min;
 }
 
-static bool bool_read(const char *text, uint64_t *number)
+static bool parse_bool(const char *text, uint64_t *number)
 {
     static const char *const words[] = {"no", "yes", "false", "true", "off", "on", "0", "1", NULL};
-    bool good = word_find(words, text, number);
+    bool good = find_word(words, text, number);
     *number %= 2;
     return good;
 }
 
-static bool name_is_good(const char *text)
+/* Returns whether the text has only letters, digits, '-', '_' and '.', and starts with none of
+ * the last three. */
+static bool is_valid_name(const char *text)
 {
     static const char letters[] =
         "-_.abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
     return strspn(text, "-_.") == 0 && text[strspn(text, letters)] == '\0';
 }
 
-/* No control characters, nothing above `last`, and not this one. */
-static bool is_clean(const char *text, unsigned char last, char refused)
+/* Returns whether the text has no control character, no byte above `last` and no `refused`. */
+static bool has_only_allowed_bytes(const char *text, unsigned char last, char refused)
 {
     for (; *text; text++)
         if ((unsigned char)*text < ' ' || (unsigned char)*text > last || *text == 0x7f ||
@@ -67,36 +72,36 @@ static bool is_clean(const char *text, unsigned char last, char refused)
 bool value_read(const struct value_rule *rule, const char *text, uint64_t number[2])
 {
     number[1] = 0;
-    if (rule->kind <= VALUE_SECONDS && word_find(rule->words, text, &number[0])) {
+    if (rule->kind <= VALUE_SECONDS && find_word(rule->words, text, &number[0])) {
         number[1] = 1;
         return true;
     }
     switch (rule->kind) {
     case VALUE_WHOLE:
-        return input_whole(text, number) && is_within(rule, *number);
+        return input_whole(text, number) && is_within_bounds(rule, *number);
     case VALUE_DURATION:
     case VALUE_SECONDS:
-        return duration_read(text, rule->kind == VALUE_SECONDS ? 1000 : 1, number) &&
-               is_within(rule, *number);
+        return parse_duration(text, rule->kind == VALUE_SECONDS ? 1000 : 1, number) &&
+               is_within_bounds(rule, *number);
     case VALUE_PART:
         return input_ratio(text, &number[0], &number[1]);
     case VALUE_FRACTION:
-        return fraction_read(rule, text, number);
+        return parse_fraction(rule, text, number);
     case VALUE_PAIR:
-        return input_pair(text, ",", number) && is_within(rule, number[0]) &&
-               is_within(rule, number[1]);
+        return input_pair(text, ",", number) && is_within_bounds(rule, number[0]) &&
+               is_within_bounds(rule, number[1]);
     case VALUE_BOOL:
-        return bool_read(text, number);
+        return parse_bool(text, number);
     case VALUE_CHOICE:
-        return word_find(rule->words, text, number);
+        return find_word(rule->words, text, number);
     case VALUE_TEXT:
-        return is_clean(text, '~', '\0') && is_within(rule, strlen(text));
+        return has_only_allowed_bytes(text, '~', '\0') && is_within_bounds(rule, strlen(text));
     case VALUE_NAME:
-        return name_is_good(text) && is_within(rule, strlen(text));
+        return is_valid_name(text) && is_within_bounds(rule, strlen(text));
     case VALUE_PATH:
-        return *text && is_clean(text, 0xff, '\0');
+        return *text && has_only_allowed_bytes(text, 0xff, '\0');
     case VALUE_PLAIN_PATH:
-        return *text && is_clean(text, 0xff, ';');
+        return *text && has_only_allowed_bytes(text, 0xff, ';');
     case VALUE_KIND_COUNT:
         break;
     }
@@ -104,7 +109,7 @@ bool value_read(const struct value_rule *rule, const char *text, uint64_t number
     return false;
 }
 
-/* Of each kind, with its bounds. */
+/* What each kind expects, as a format that takes the two bounds. */
 static const char *const expected[] = {
     [VALUE_WHOLE] = "a whole number from %s to %s",
     [VALUE_DURATION] = "a duration from %s to %s",
@@ -151,8 +156,8 @@ bool value_refuse(const char *text, const char *wanted, const char *const *words
     char what[TEXT_ODD_MAX];
     if (!*text)
         return input_fail(error, "it is empty; expected %s%s", wanted, hint.text);
-    if (is_clean(text, 0xff, '\0') &&
-        text_odd(text, false, what)) /* it may look like what is expected */
+    if (has_only_allowed_bytes(text, 0xff, '\0') &&
+        text_odd(text, false, what)) /* it can look just like what is expected */
         return input_fail(error, "%s; expected %s%s", what, wanted, hint.text);
     return input_fail(error, "'%s' is not accepted; expected %s%s", input_quote(text, quoted),
                       wanted, hint.text);

@@ -1,3 +1,5 @@
+/* Collects the headers, commits and validator sets of a range of blocks, and works out who
+ * signed each block. */
 #include "proto/block/stretch.h"
 
 #include <assert.h>
@@ -8,9 +10,11 @@
 
 #include "proto/base/account.h"
 
-/* --- lists that grow --- */
+/* --- memory --- */
 
-static void *room_for(void *list, uint32_t count, uint32_t *room, size_t size)
+/* Returns the array, reallocated if needed so that it holds one more element. *room is its
+ * capacity. */
+static void *grow_array_if_full(void *list, uint32_t count, uint32_t *room, size_t size)
 {
     if (count < *room)
         return list;
@@ -20,7 +24,7 @@ static void *room_for(void *list, uint32_t count, uint32_t *room, size_t size)
     return list;
 }
 
-static void block_clear(struct stretch_block *block)
+static void free_block_arrays(struct stretch_block *block)
 {
     free(block->votes);
     free(block->marks);
@@ -29,7 +33,7 @@ static void block_clear(struct stretch_block *block)
 void stretch_destroy(struct stretch *stretch)
 {
     for (uint32_t i = 0; i < stretch->block_count; i++)
-        block_clear(&stretch->blocks[i]);
+        free_block_arrays(&stretch->blocks[i]);
     for (uint32_t i = 0; i < stretch->set_count; i++) {
         free(stretch->sets[i].members);
         free(stretch->sets[i].numbers);
@@ -41,10 +45,12 @@ void stretch_destroy(struct stretch *stretch)
     *stretch = (struct stretch){.block_count = 0};
 }
 
-/* --- what comes in --- */
+/* --- adding headers, commits, names and sets --- */
 
-/* The block of this height, which mostly is the latest one. NULL with a fault when there are too many. */
-static struct stretch_block *block_at(struct stretch *stretch, int64_t height, struct fault *fault)
+/* Returns the block of this height if it is one of the last two unsettled ones, and otherwise
+ * appends one. Returns NULL with a fault if there are too many. */
+static struct stretch_block *find_or_add_block(struct stretch *stretch, int64_t height,
+                                               struct fault *fault)
 {
     for (uint32_t i = stretch->block_count; i > stretch->settled && i + 2 > stretch->block_count;
          i--)
@@ -55,8 +61,8 @@ static struct stretch_block *block_at(struct stretch *stretch, int64_t height, s
                         STRETCH_BLOCKS_MAX);
         return NULL;
     }
-    stretch->blocks = room_for(stretch->blocks, stretch->block_count, &stretch->block_room,
-                               sizeof *stretch->blocks);
+    stretch->blocks = grow_array_if_full(stretch->blocks, stretch->block_count,
+                                         &stretch->block_room, sizeof *stretch->blocks);
     stretch->blocks[stretch->block_count] = (struct stretch_block){.height = height};
     return &stretch->blocks[stretch->block_count++];
 }
@@ -69,7 +75,7 @@ bool stretch_take_header(struct stretch *stretch, const struct header *header, s
         return fault_set(fault,
                          "block %" PRId64 " is of %s, others are of %s; use blocks of one chain",
                          header->height, header->chain_id, stretch->chain_id);
-    struct stretch_block *block = block_at(stretch, header->height, fault);
+    struct stretch_block *block = find_or_add_block(stretch, header->height, fault);
     if (!block)
         return false;
     block->has_header = true;
@@ -81,9 +87,9 @@ bool stretch_take_header(struct stretch *stretch, const struct header *header, s
 
 bool stretch_take_commit(struct stretch *stretch, const struct commit *commit, struct fault *fault)
 {
-    if (commit->height == 0) /* the first block has none before it */
+    if (commit->height == 0) /* the first block carries no commit */
         return true;
-    struct stretch_block *block = block_at(stretch, commit->height, fault);
+    struct stretch_block *block = find_or_add_block(stretch, commit->height, fault);
     if (!block)
         return false;
     free(block->votes);
@@ -106,8 +112,9 @@ bool stretch_take_commit(struct stretch *stretch, const struct commit *commit, s
     return true;
 }
 
-/* Sets and blocks begin with their height, votes with their time. */
-static int compare_numbers(const void *a, const void *b)
+/* Compares two structs for qsort() by their first field: the height of sets and blocks, or the
+ * time of votes. */
+static int compare_leading_int64(const void *a, const void *b)
 {
     const int64_t *x = a, *y = b;
     return (*x > *y) - (*x < *y);
@@ -116,23 +123,24 @@ static int compare_numbers(const void *a, const void *b)
 void stretch_take_name(struct stretch *stretch, const uint8_t address[ADDRESS_SIZE],
                        const char *name)
 {
-    stretch->names =
-        room_for(stretch->names, stretch->name_count, &stretch->name_room, sizeof *stretch->names);
+    stretch->names = grow_array_if_full(stretch->names, stretch->name_count, &stretch->name_room,
+                                        sizeof *stretch->names);
     struct stretch_validator *one = &stretch->names[stretch->name_count++];
     *one = (struct stretch_validator){.power = 0};
     memcpy(one->address, address, ADDRESS_SIZE);
     (void)snprintf(one->name, sizeof one->name, "%s", name);
 }
 
-static uint32_t number_of(struct stretch *stretch, const struct member *member)
+/* Returns the member's index in stretch->validators, and appends the member if it is new. */
+static uint32_t find_or_add_validator(struct stretch *stretch, const struct member *member)
 {
     uint32_t i = 0;
     while (i < stretch->validator_count &&
            memcmp(stretch->validators[i].address, member->address, ADDRESS_SIZE) != 0)
         i++;
     if (i == stretch->validator_count) {
-        stretch->validators =
-            room_for(stretch->validators, i, &stretch->validator_room, sizeof *stretch->validators);
+        stretch->validators = grow_array_if_full(stretch->validators, i, &stretch->validator_room,
+                                                 sizeof *stretch->validators);
         stretch->validators[i] = (struct stretch_validator){.power = 0};
         memcpy(stretch->validators[i].address, member->address, ADDRESS_SIZE);
         stretch->validator_count++;
@@ -149,22 +157,23 @@ bool stretch_take_set(struct stretch *stretch, int64_t height, const struct memb
     set.members = calloc(count + (size_t)1, sizeof *set.members);
     set.numbers = calloc(count + (size_t)1, sizeof *set.numbers);
     assert(set.members && set.numbers);
-    for (uint32_t i = 0; i < count; i++) /* numbered as the chain lists them: the heaviest first */
-        (void)number_of(stretch, &members[i]);
+    for (uint32_t i = 0; i < count; i++) /* numbered in the chain's order, by power */
+        (void)find_or_add_validator(stretch, &members[i]);
     memcpy(set.members, members, count * sizeof *members);
     (void)addresses_sort(set.members, count, sizeof *members);
     for (uint32_t i = 0; i < count; i++)
-        set.numbers[i] = number_of(stretch, &set.members[i]);
-    stretch->sets =
-        room_for(stretch->sets, stretch->set_count, &stretch->set_room, sizeof *stretch->sets);
+        set.numbers[i] = find_or_add_validator(stretch, &set.members[i]);
+    stretch->sets = grow_array_if_full(stretch->sets, stretch->set_count, &stretch->set_room,
+                                       sizeof *stretch->sets);
     stretch->sets[stretch->set_count++] = set;
     return true;
 }
 
-/* --- settling --- */
+/* --- settling: matching the votes of each block against its validator set --- */
 
-/* A header and a commit of one height that came apart, or the same twice, become one block. */
-static void join(struct stretch_block *into, struct stretch_block *other)
+/* Moves the header and commit of `other` into the entry of the same height. They can arrive
+ * apart, or twice. */
+static void merge_blocks(struct stretch_block *into, struct stretch_block *other)
 {
     if (other->has_header) {
         into->has_header = true;
@@ -182,70 +191,78 @@ static void join(struct stretch_block *into, struct stretch_block *other)
     }
 }
 
-static bool is_whole(const struct stretch_block *block)
+static bool has_header_and_commit(const struct stretch_block *block)
 {
     return block->has_header && block->has_commit;
 }
 
-static void order(struct stretch *stretch)
+/* Sorts the unsettled blocks by height, merges duplicates, and drops incomplete blocks at the
+ * ends of the range. */
+static void sort_unsettled_blocks(struct stretch *stretch)
 {
     struct stretch_block *new = stretch->blocks + stretch->settled;
     uint32_t count = stretch->block_count - stretch->settled, kept = 0, from = 0;
     if (count > 0)
-        qsort(new, count, sizeof *new, compare_numbers);
+        qsort(new, count, sizeof *new, compare_leading_int64);
     for (uint32_t i = 0; i < count; i++) {
         if (kept > 0 && new[kept - 1].height == new[i].height)
-            join(&new[kept - 1], &new[i]);
+            merge_blocks(&new[kept - 1], &new[i]);
         else
             new[kept++] = new[i];
     }
-    while (kept > 0 && !is_whole(&new[kept - 1]))
-        block_clear(&new[--kept]);
-    while (stretch->settled == 0 && from < kept && !is_whole(&new[from]))
-        block_clear(&new[from++]);
+    while (kept > 0 && !has_header_and_commit(&new[kept - 1]))
+        free_block_arrays(&new[--kept]);
+    while (stretch->settled == 0 && from < kept && !has_header_and_commit(&new[from]))
+        free_block_arrays(&new[from++]);
     memmove(new, new + from, (kept - from) * sizeof *new);
     stretch->block_count = stretch->settled + kept - from;
 }
 
-static const struct member *find(const struct stretch_set *set, const uint8_t address[ADDRESS_SIZE])
+static const struct member *find_set_member(const struct stretch_set *set,
+                                            const uint8_t address[ADDRESS_SIZE])
 {
     return address_find(address, set->members, set->count, sizeof *set->members);
 }
 
-static bool fits(const struct stretch_set *set, const struct stretch_block *block)
+/* Returns whether the set has the size of the block's commit and contains all of its voters. */
+static bool set_matches_commit(const struct stretch_set *set, const struct stretch_block *block)
 {
     if (set->count != block->members)
         return false;
     for (uint32_t i = 0; i < block->vote_count; i++)
-        if (!find(set, block->votes[i].address))
+        if (!find_set_member(set, block->votes[i].address))
             return false;
     return true;
 }
 
-/* The latest one up to this height that fits, or else the first one above it. */
-static const struct stretch_set *set_for(struct stretch *stretch, const struct stretch_block *block)
+/* Returns the latest set up to the block's height that matches its commit, or else the first
+ * later one that does, or NULL. */
+static const struct stretch_set *find_set_for_block(struct stretch *stretch,
+                                                    const struct stretch_block *block)
 {
     while (stretch->set_now < stretch->set_count &&
            stretch->sets[stretch->set_now].height <= block->height)
         stretch->set_now++;
     for (uint32_t i = stretch->set_now; i > 0; i--)
-        if (fits(&stretch->sets[i - 1], block))
+        if (set_matches_commit(&stretch->sets[i - 1], block))
             return &stretch->sets[i - 1];
     for (uint32_t i = stretch->set_now; i < stretch->set_count; i++)
-        if (fits(&stretch->sets[i], block))
+        if (set_matches_commit(&stretch->sets[i], block))
             return &stretch->sets[i];
     return NULL;
 }
 
-struct weighed {
+struct weighted_vote {
     int64_t time_ms, power;
 };
 
-/* The median by power, as the next header has it; never before the block's own time. */
-static int64_t made_at(const struct stretch_block *block, struct weighed *votes, uint32_t count)
+/* Returns when the block was made: the median of its vote times weighted by power, as the next
+ * header has it, but never before the block's own time. Sorts `votes`. */
+static int64_t median_vote_time_ms(const struct stretch_block *block, struct weighted_vote *votes,
+                                   uint32_t count)
 {
     int64_t total = 0, sum = 0, made_ms = block->header_ms;
-    qsort(votes, count, sizeof *votes, compare_numbers);
+    qsort(votes, count, sizeof *votes, compare_leading_int64);
     for (uint32_t i = 0; i < count; i++)
         total += votes[i].power;
     for (uint32_t i = 0; i < count && sum <= total / 2; i++) {
@@ -255,10 +272,12 @@ static int64_t made_at(const struct stretch_block *block, struct weighed *votes,
     return made_ms > block->header_ms ? made_ms : block->header_ms;
 }
 
-static void settle(struct stretch *stretch, struct stretch_block *block,
-                   const struct stretch_set *set)
+/* Records for each validator whether it signed the block, voted nil or missed it, and frees the
+ * votes. */
+static void mark_block_signers(struct stretch *stretch, struct stretch_block *block,
+                               const struct stretch_set *set)
 {
-    struct weighed *votes = calloc(set->count + (size_t)1, sizeof *votes);
+    struct weighted_vote *votes = calloc(set->count + (size_t)1, sizeof *votes);
     block->mark_count = stretch->validator_count;
     block->marks = calloc(stretch->validator_count + (size_t)1, 1);
     assert(votes && block->marks);
@@ -271,22 +290,22 @@ static void settle(struct stretch *stretch, struct stretch_block *block,
     block->missed_power = block->power;
     for (uint32_t i = 0; i < block->vote_count; i++) {
         const struct stretch_vote *vote = &block->votes[i];
-        const struct member *member = find(set, vote->address);
+        const struct member *member = find_set_member(set, vote->address);
         uint8_t *mark = &block->marks[set->numbers[member - set->members]];
-        votes[i] = (struct weighed){vote->time_ms, member->power};
-        if (*mark != STRETCH_MISSED) /* twice in one commit */
+        votes[i] = (struct weighted_vote){vote->time_ms, member->power};
+        if (*mark != STRETCH_MISSED) /* a second vote in one commit */
             continue;
         *mark = vote->nil ? STRETCH_NIL : STRETCH_SIGNED;
         block->missed--;
         block->missed_power -= member->power;
     }
-    block->made_ms = made_at(block, votes, block->vote_count);
+    block->made_ms = median_vote_time_ms(block, votes, block->vote_count);
     free(votes);
     free(block->votes);
     block->votes = NULL;
 }
 
-static void name_all(struct stretch *stretch)
+static void assign_validator_names(struct stretch *stretch)
 {
     (void)addresses_sort(stretch->names, stretch->name_count, sizeof *stretch->names);
     for (uint32_t i = 0; i < stretch->validator_count; i++) {
@@ -300,25 +319,25 @@ static void name_all(struct stretch *stretch)
 bool stretch_settle(struct stretch *stretch, int64_t *lacks, struct fault *fault)
 {
     *lacks = 0;
-    order(stretch);
-    name_all(stretch);
+    sort_unsettled_blocks(stretch);
+    assign_validator_names(stretch);
     if (stretch->set_count > 0)
-        qsort(stretch->sets, stretch->set_count, sizeof *stretch->sets, compare_numbers);
+        qsort(stretch->sets, stretch->set_count, sizeof *stretch->sets, compare_leading_int64);
     stretch->set_now = 0;
     for (; stretch->settled < stretch->block_count; stretch->settled++) {
         struct stretch_block *block = &stretch->blocks[stretch->settled];
         int64_t due = stretch->settled > 0 ? block[-1].height + 1 : block->height;
-        if (!is_whole(block) || block->height != due) {
+        if (!has_header_and_commit(block) || block->height != due) {
             stretch->missing = due;
             return fault_set(fault, "block %" PRId64 " is missing", due);
         }
-        const struct stretch_set *set = set_for(stretch, block);
+        const struct stretch_set *set = find_set_for_block(stretch, block);
         if (!set) {
             *lacks = block->height;
             return false;
         }
-        settle(stretch, block, set);
-        /* the gap between two headers is known once the later one is there */
+        mark_block_signers(stretch, block, set);
+        /* keep the times from going backwards */
         if (stretch->settled > 0 && block->made_ms < block[-1].made_ms)
             block->made_ms = block[-1].made_ms;
     }
@@ -328,7 +347,7 @@ bool stretch_settle(struct stretch *stretch, int64_t *lacks, struct fault *fault
 void stretch_cut(struct stretch *stretch)
 {
     while (stretch->block_count > stretch->settled)
-        block_clear(&stretch->blocks[--stretch->block_count]);
+        free_block_arrays(&stretch->blocks[--stretch->block_count]);
 }
 
 enum stretch_mark stretch_mark(const struct stretch_block *block, uint32_t validator)

@@ -1,3 +1,4 @@
+/* The table of chain drivers, and the lookups in it. */
 #include "proto/chain/chain.h"
 
 #include <string.h>

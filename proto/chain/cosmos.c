@@ -1,5 +1,5 @@
-/* Any chain of Cosmos SDK: its blocks, its set and its plan. Validators there cannot leave for a while and come back, so
- * nothing is ever sent, and no key is needed. Who validates is told by the set alone. */
+/* The driver for any Cosmos SDK chain, which only reads blocks, the validator set and the
+ * upgrade plan. Validators there cannot pause, so no transaction is sent and no key is needed. */
 #include "proto/chain/chain.h"
 
 static const struct chain_advice codes[] = {
@@ -9,7 +9,7 @@ static const struct chain_advice codes[] = {
 const struct chain_driver chain_cosmos = {
     .name = "cosmos",
     .title = "cosmos",
-    .program = "", /* any */
+    .program = "", /* matches any name */
     .application = "SimApp",
     .prefix = "cosmos",
     .query = &query_cosmos,

@@ -1,3 +1,5 @@
+/* A recursive parser that copies JSON in canonical form. Each copy_*() function reads at c->at,
+ * writes at c->out, and advances both. */
 #include "proto/genesis/canon.h"
 
 #include <stdlib.h>
@@ -7,16 +9,16 @@
 #include "proto/base/text.h"
 #include "proto/genesis/wide.h"
 
-#define FEW 24 /* members that are sorted by insertion */
+#define INSERTION_SORT_MAX 24 /* up to this many members are sorted by insertion */
 
 struct canon_member {
     const char *name; /* in the output, with its quotes */
     uint32_t name_size, size;
 };
 
-static enum canon_outcome value(struct canon *c, unsigned depth);
+static enum canon_outcome copy_value(struct canon *c, unsigned depth);
 
-static enum canon_outcome wrong(struct canon *c, const char *what)
+static enum canon_outcome fail_with_reason(struct canon *c, const char *what)
 {
     c->wrong = what;
     return CANON_WRONG;
@@ -33,18 +35,18 @@ bool canon_blanks(struct canon *c)
 
 /* --- strings --- */
 
-/* The four digits behind "\u"; -1: there are none. */
-static int32_t hex_four(const char *text)
+/* Returns the value of the four hex digits of a Unicode escape, or -1 if they are not valid. */
+static int32_t parse_four_hex_digits(const char *text)
 {
     uint8_t bytes[2];
     return hex_decode(text, 4, bytes, sizeof bytes) ? bytes[0] << 8 | bytes[1] : -1;
 }
 
-/* One character, escaped only where it must be. */
-static char *character_write(char *out, uint32_t c)
+/* Writes one code point, escaped only if JSON requires it. Returns the end of the output. */
+static char *write_json_character(char *out, uint32_t c)
 {
     static const char hex[] = "0123456789abcdef";
-    static const char shorts[] = "btn\0fr"; /* from 8 on */
+    static const char shorts[] = "btn\0fr"; /* escape letters of the codes from 8 */
     if (c == '"' || c == '\\' || (c >= 8 && c <= 13 && c != 11)) {
         *out++ = '\\';
         *out++ = c < ' ' ? shorts[c - 8] : (char)c;
@@ -59,62 +61,66 @@ static char *character_write(char *out, uint32_t c)
     return out;
 }
 
-/* A backslash and what follows it; at most 12 bytes. Half a pair becomes U+FFFD, as Go and jq read it. */
-static enum canon_outcome escape(struct canon *c)
+/* Copies a backslash escape of at most 12 bytes in canonical form. An unpaired surrogate becomes
+ * U+FFFD, as in Go and jq. */
+static enum canon_outcome copy_escape_sequence(struct canon *c)
 {
     static const char from[] = "\"\\/bfnrt", to[] = "\"\\/\b\f\n\r\t";
     if (c->end - c->at < 2)
         return CANON_SHORT;
     const char *known = c->at[1] ? strchr(from, c->at[1]) : NULL;
     if (known) {
-        c->out = character_write(c->out, (uint8_t)to[known - from]);
+        c->out = write_json_character(c->out, (uint8_t)to[known - from]);
         c->at += 2;
         return CANON_DONE;
     }
     if (c->end - c->at < 12 && !c->last)
         return CANON_SHORT;
-    int32_t number = c->at[1] == 'u' && c->end - c->at >= 6 ? hex_four(c->at + 2) : -1;
+    int32_t number = c->at[1] == 'u' && c->end - c->at >= 6 ? parse_four_hex_digits(c->at + 2) : -1;
     if (number < 0)
-        return wrong(c, "JSON has no such escape");
+        return fail_with_reason(c, "JSON has no such escape");
     c->at += 6;
     if (number >= 0xD800 && number < 0xDC00 && c->end - c->at >= 6 && c->at[0] == '\\' &&
         c->at[1] == 'u') {
-        int32_t low = hex_four(c->at + 2);
+        int32_t low = parse_four_hex_digits(c->at + 2);
         if (low >= 0xDC00 && low < 0xE000) {
             c->at += 6;
-            c->out = character_write(c->out,
-                                     (uint32_t)(0x10000 + (number - 0xD800) * 1024 + low - 0xDC00));
+            c->out = write_json_character(
+                c->out, (uint32_t)(0x10000 + (number - 0xD800) * 1024 + low - 0xDC00));
             return CANON_DONE;
         }
     }
-    c->out =
-        character_write(c->out, number >= 0xD800 && number < 0xE000 ? 0xFFFD : (uint32_t)number);
+    c->out = write_json_character(c->out,
+                                  number >= 0xD800 && number < 0xE000 ? 0xFFFD : (uint32_t)number);
     return CANON_DONE;
 }
 
-/* A character that does not stand for itself, or is none of ASCII. */
-static enum canon_outcome odd_character(struct canon *c)
+/* Copies an escape or a non-ASCII character of a string. Refuses control characters and invalid
+ * UTF-8. */
+static enum canon_outcome copy_special_character(struct canon *c)
 {
     uint32_t number;
     uint8_t first = (uint8_t)*c->at;
     if (first == '\\')
-        return escape(c);
+        return copy_escape_sequence(c);
     if (first < ' ')
-        return wrong(c, first == '\n' || first == '\r'
-                            ? "the line ends within a string; a quotation mark is missing"
-                            : "a string has a control character; it must be written as an escape");
+        return fail_with_reason(
+            c, first == '\n' || first == '\r'
+                   ? "the line ends within a string; a quotation mark is missing"
+                   : "a string has a control character; it must be written as an escape");
     size_t size = text_character(c->at, (size_t)(c->end - c->at), &number);
     if (size == 0 && c->end - c->at < 4 && !c->last)
         return CANON_SHORT;
     if (size == 0)
-        return wrong(c, "the text is not in UTF-8; save the file as UTF-8");
+        return fail_with_reason(c, "the text is not in UTF-8; save the file as UTF-8");
     memcpy(c->out, c->at, size);
     c->out += size;
     c->at += size;
     return CANON_DONE;
 }
 
-static enum canon_outcome string(struct canon *c)
+/* Copies the JSON string at the cursor in canonical form. */
+static enum canon_outcome copy_string(struct canon *c)
 {
     *c->out++ = *c->at++;
     for (;;) {
@@ -134,38 +140,38 @@ static enum canon_outcome string(struct canon *c)
             *c->out++ = *c->at++;
             return CANON_DONE;
         }
-        enum canon_outcome outcome = odd_character(c);
+        enum canon_outcome outcome = copy_special_character(c);
         if (outcome != CANON_DONE)
             return outcome;
     }
 }
 
-/* --- numbers and words --- */
+/* --- numbers, true, false and null --- */
 
-static const char *digits(const char *at, const char *end)
+static const char *skip_digits(const char *at, const char *end)
 {
     while (at < end && *at >= '0' && *at <= '9')
         at++;
     return at;
 }
 
-/* Whether it is a number of JSON: -1.5e+10, but no 01, .5, +1, NaN. */
-static bool is_number(const char *at, const char *end)
+/* Returns whether the text is a JSON number: -1.5e+10 is one; 01, .5, +1 and NaN are not. */
+static bool is_json_number(const char *at, const char *end)
 {
     at += at < end && *at == '-';
-    const char *whole = digits(at, end);
+    const char *whole = skip_digits(at, end);
     if (whole == at || (*at == '0' && whole != at + 1))
         return false;
     at = whole;
     if (at < end && *at == '.') {
-        const char *part = digits(at + 1, end);
+        const char *part = skip_digits(at + 1, end);
         if (part == at + 1)
             return false;
         at = part;
     }
     if (at < end && (*at | 0x20) == 'e') {
         at += 1 + (at + 1 < end && (at[1] == '+' || at[1] == '-'));
-        const char *power = digits(at, end);
+        const char *power = skip_digits(at, end);
         if (power == at)
             return false;
         at = power;
@@ -173,7 +179,8 @@ static bool is_number(const char *at, const char *end)
     return at == end;
 }
 
-static enum canon_outcome word(struct canon *c)
+/* Copies the number, true, false or null at the cursor. */
+static enum canon_outcome copy_literal(struct canon *c)
 {
     const char *at = c->at;
     while (at<c->end && * at> ' ' && *at != ',' && *at != '}' && *at != ']' && *at != ':' &&
@@ -183,9 +190,9 @@ static enum canon_outcome word(struct canon *c)
         return CANON_SHORT;
     size_t size = (size_t)(at - c->at);
     bool good = (size == 4 && (!memcmp(c->at, "null", 4) || !memcmp(c->at, "true", 4))) ||
-                (size == 5 && !memcmp(c->at, "false", 5)) || is_number(c->at, at);
+                (size == 5 && !memcmp(c->at, "false", 5)) || is_json_number(c->at, at);
     if (!good)
-        return wrong(c, "a value of JSON is expected here");
+        return fail_with_reason(c, "a value of JSON is expected here");
     memcpy(c->out, c->at, size);
     c->out += size;
     c->at = at;
@@ -194,7 +201,7 @@ static enum canon_outcome word(struct canon *c)
 
 /* --- objects and lists --- */
 
-static int member_compare(const void *a, const void *b)
+static int compare_member_names(const void *a, const void *b)
 {
     const struct canon_member *one = a, *other = b;
     /* without the closing quote, so that "a" comes before "ab" */
@@ -204,7 +211,8 @@ static int member_compare(const void *a, const void *b)
                  : (one->name_size > other->name_size) - (one->name_size < other->name_size);
 }
 
-static struct canon_member *member_add(struct canon *c)
+/* Appends an entry to the stack of object members. Returns NULL without memory. */
+static struct canon_member *push_member(struct canon *c)
 {
     if (c->member_count == c->member_room) {
         size_t room = c->member_room ? c->member_room * 2 : 256;
@@ -217,29 +225,30 @@ static struct canon_member *member_add(struct canon *c)
     return &c->members[c->member_count++];
 }
 
-static void members_sort(struct canon_member *members, size_t count)
+static void sort_members_by_name(struct canon_member *members, size_t count)
 {
-    if (count > FEW) {
-        qsort(members, count, sizeof *members, member_compare);
+    if (count > INSERTION_SORT_MAX) {
+        qsort(members, count, sizeof *members, compare_member_names);
         return;
     }
     for (size_t i = 1; i < count; i++) {
-        struct canon_member member = members[i];
+        struct canon_member copy_object_member = members[i];
         size_t k = i;
-        for (; k > 0 && member_compare(&members[k - 1], &member) > 0; k--)
+        for (; k > 0 && compare_member_names(&members[k - 1], &copy_object_member) > 0; k--)
             members[k] = members[k - 1];
-        members[k] = member;
+        members[k] = copy_object_member;
     }
 }
 
-/* Puts the members that stand in [first, c->out) in order. False: memory, or two have one name. */
-static bool members_arrange(struct canon *c, size_t from, char *first)
+/* Sorts the object members that were written to [first, c->out) by name; `from` is the index of
+ * their first entry. Returns false for a duplicate name or without memory. */
+static bool reorder_members_in_output(struct canon *c, size_t from, char *first)
 {
     struct canon_member *members = c->members + from;
     size_t count = c->member_count - from, size = (size_t)(c->out - first);
-    members_sort(members, count);
+    sort_members_by_name(members, count);
     for (size_t i = 1; i < count; i++)
-        if (member_compare(&members[i - 1], &members[i]) == 0)
+        if (compare_member_names(&members[i - 1], &members[i]) == 0)
             return false;
     if (size > c->spare_room) {
         free(c->spare);
@@ -260,33 +269,36 @@ static bool members_arrange(struct canon *c, size_t from, char *first)
     return true;
 }
 
-/* Its name, the colon and the value; *sorted becomes false when it does not belong behind the one before. */
-static enum canon_outcome member(struct canon *c, unsigned depth, size_t from, bool *sorted)
+/* Copies one name, colon and value. Clears *sorted if the name does not sort after the previous
+ * one of this object, whose entries start at index `from`. */
+static enum canon_outcome copy_object_member(struct canon *c, unsigned depth, size_t from,
+                                             bool *sorted)
 {
     if (*c->at != '"')
-        return wrong(c, "a name in quotation marks is expected here");
+        return fail_with_reason(c, "a name in quotation marks is expected here");
     char *name = c->out;
-    enum canon_outcome outcome = string(c);
+    enum canon_outcome outcome = copy_string(c);
     if (outcome != CANON_DONE)
         return outcome;
-    struct canon_member *new = member_add(c);
+    struct canon_member *new = push_member(c);
     if (!new)
-        return wrong(c, "out of memory");
+        return fail_with_reason(c, "out of memory");
     size_t mine = c->member_count - 1;
     *new = (struct canon_member){name, (uint32_t)(c->out - name), 0};
     if (mine > from && *sorted)
-        *sorted = member_compare(new - 1, new) < 0;
+        *sorted = compare_member_names(new - 1, new) < 0;
     if (!canon_blanks(c))
         return CANON_SHORT;
     if (*c->at != ':')
-        return wrong(c, "expected a colon after the name");
+        return fail_with_reason(c, "expected a colon after the name");
     *c->out++ = *c->at++;
-    outcome = value(c, depth + 1);
+    outcome = copy_value(c, depth + 1);
     c->members[mine].size = (uint32_t)(c->out - name);
     return outcome;
 }
 
-static enum canon_outcome object(struct canon *c, unsigned depth)
+/* Copies the JSON object at the cursor, with its members sorted by name. */
+static enum canon_outcome copy_object(struct canon *c, unsigned depth)
 {
     *c->out++ = *c->at++;
     char *first = c->out;
@@ -299,7 +311,7 @@ static enum canon_outcome object(struct canon *c, unsigned depth)
         return CANON_DONE;
     }
     for (;;) {
-        enum canon_outcome outcome = member(c, depth, from, &sorted);
+        enum canon_outcome outcome = copy_object_member(c, depth, from, &sorted);
         if (outcome != CANON_DONE)
             return outcome;
         if (!canon_blanks(c))
@@ -307,19 +319,21 @@ static enum canon_outcome object(struct canon *c, unsigned depth)
         if (*c->at == '}')
             break;
         if (*c->at != ',')
-            return wrong(c, "a comma or } is expected here");
+            return fail_with_reason(c, "a comma or } is expected here");
         *c->out++ = *c->at++;
         if (!canon_blanks(c))
             return CANON_SHORT;
     }
-    if (!sorted && !members_arrange(c, from, first))
-        return wrong(c, "the object that ends here has a name twice; keep one of the two");
+    if (!sorted && !reorder_members_in_output(c, from, first))
+        return fail_with_reason(c,
+                                "the object that ends here has a name twice; keep one of the two");
     c->member_count = from;
     *c->out++ = *c->at++;
     return CANON_DONE;
 }
 
-static enum canon_outcome list(struct canon *c, unsigned depth)
+/* Copies the JSON array at the cursor in canonical form. */
+static enum canon_outcome copy_array(struct canon *c, unsigned depth)
 {
     *c->out++ = *c->at++;
     if (!canon_blanks(c))
@@ -329,41 +343,42 @@ static enum canon_outcome list(struct canon *c, unsigned depth)
         return CANON_DONE;
     }
     for (;;) {
-        enum canon_outcome outcome = value(c, depth + 1);
+        enum canon_outcome outcome = copy_value(c, depth + 1);
         if (outcome != CANON_DONE)
             return outcome;
         if (!canon_blanks(c))
             return CANON_SHORT;
         if (*c->at != ',' && *c->at != ']')
-            return wrong(c, "a comma or ] is expected here");
+            return fail_with_reason(c, "a comma or ] is expected here");
         *c->out++ = *c->at++;
         if (c->at[-1] == ']')
             return CANON_DONE;
     }
 }
 
-static enum canon_outcome value(struct canon *c, unsigned depth)
+/* Copies the next JSON value of any type in canonical form. */
+static enum canon_outcome copy_value(struct canon *c, unsigned depth)
 {
     if (!canon_blanks(c))
         return CANON_SHORT;
     if (depth > CANON_DEPTH)
-        return wrong(c, "the text is nested deeper than any genesis (200 levels)");
+        return fail_with_reason(c, "the text is nested deeper than any genesis (200 levels)");
     switch (*c->at) {
     case '"':
-        return string(c);
+        return copy_string(c);
     case '{':
-        return object(c, depth);
+        return copy_object(c, depth);
     case '[':
-        return list(c, depth);
+        return copy_array(c, depth);
     default:
-        return word(c);
+        return copy_literal(c);
     }
 }
 
 enum canon_outcome canon_value(struct canon *c)
 {
     c->member_count = 0;
-    return value(c, 0);
+    return copy_value(c, 0);
 }
 
 void canon_clear(struct canon *c)

@@ -1,3 +1,4 @@
+/* Opens an exported state, and indexes the first three levels of its JSON. */
 #include "proto/genesis/state.h"
 
 #include <errno.h>
@@ -10,11 +11,11 @@
 #include "proto/genesis/state_internal.h"
 #include "proto/base/shown.h"
 
-#define PARTS_MAX 4096 /* names of one object; one with more is no list of fields */
+#define PARTS_MAX 4096 /* an object with more members is not indexed */
 #define LEVELS 3       /* root, app_state, module */
 #define TOO_EARLY "the text ends too early: the file is cut off; copy or export it again"
 
-/* --- faults --- */
+/* --- error messages --- */
 
 void state_place(const struct state_part *part, int64_t index, char place[STATE_PLACE_MAX])
 {
@@ -73,7 +74,7 @@ bool state_room(struct state *s, size_t size, struct fault *fault)
     return s->out || fault_set(fault, "out of memory");
 }
 
-/* --- names --- */
+/* --- reading member names --- */
 
 char state_next(struct state *s, uint64_t *at, const struct state_part *part, struct fault *fault)
 {
@@ -113,11 +114,12 @@ const char *state_member(struct state *s, uint64_t *at, const struct state_part 
     enum canon_outcome outcome = canon_value(&s->canon);
     *at += (uint64_t)(s->canon.at - text);
     if (outcome != CANON_DONE) {
-        (void)state_fail(s, *at, part, -1,
-                         outcome == CANON_WRONG ? s->canon.wrong
-                         : s->canon.last        ? TOO_EARLY
-                                                : "a name has more than 4096 bytes",
-                         fault);
+        const char *reason = "a name has more than 4096 bytes";
+        if (outcome == CANON_WRONG)
+            reason = s->canon.wrong;
+        else if (s->canon.last)
+            reason = TOO_EARLY;
+        (void)state_fail(s, *at, part, -1, reason, fault);
         return NULL;
     }
     *size = (size_t)(s->canon.out - s->out) - 2;
@@ -129,9 +131,9 @@ const char *state_member(struct state *s, uint64_t *at, const struct state_part 
     return c == ':' ? s->out + 1 : NULL;
 }
 
-/* --- the index --- */
+/* --- building the index --- */
 
-static bool value_index(struct state *s, struct state_part *part, unsigned level,
+static bool index_value(struct state *s, struct state_part *part, unsigned level,
                         struct fault *fault);
 
 void state_index_free(struct state_part *part)
@@ -145,9 +147,10 @@ void state_index_free(struct state_part *part)
     }
 }
 
-/* Where a name belongs among the members; *last is the one that was put in before, which usually comes right before it. */
-static struct state_part **slot(struct state_part *parent, struct state_part *last,
-                                const char *name)
+/* Returns the link at which `name` belongs in the parent's sorted list of members. The search
+ * starts at `last`, the previous insertion, if it can: names usually come in order. */
+static struct state_part **find_insert_position(struct state_part *parent, struct state_part *last,
+                                                const char *name)
 {
     bool behind = last && strcmp(last->name, name) < 0;
     const struct state_part **at = behind ? &last->next : &parent->first;
@@ -156,11 +159,13 @@ static struct state_part **slot(struct state_part *parent, struct state_part *la
     return (struct state_part **)at;
 }
 
-static struct state_part *part_add(struct state *s, struct state_part *parent,
-                                   struct state_part *last, const char *name, uint64_t at,
-                                   struct fault *fault)
+/* Inserts a member into the parent's sorted list. Returns NULL with a fault for a duplicate name
+ * or without memory. */
+static struct state_part *add_member_to_index(struct state *s, struct state_part *parent,
+                                              struct state_part *last, const char *name,
+                                              uint64_t at, struct fault *fault)
 {
-    struct state_part **place = slot(parent, last, name);
+    struct state_part **place = find_insert_position(parent, last, name);
     if (*place && strcmp((*place)->name, name) == 0) {
         (void)state_fail(s, at, *place, -1, "this name is in one object twice; keep one of the two",
                          fault);
@@ -181,9 +186,9 @@ static struct state_part *part_add(struct state *s, struct state_part *parent,
     return part;
 }
 
-/* It has too many names: goes on without them. */
-static bool object_whole(struct state *s, struct state_part *part, uint64_t *at,
-                         struct fault *fault)
+/* Drops the index of an object that has too many members, and moves *at past the object. */
+static bool skip_oversized_object(struct state *s, struct state_part *part, uint64_t *at,
+                                  struct fault *fault)
 {
     state_index_free((struct state_part *)part->first);
     part->first = NULL;
@@ -192,7 +197,8 @@ static bool object_whole(struct state *s, struct state_part *part, uint64_t *at,
     return window_skip(&s->window, at) || state_unread(s, fault);
 }
 
-static bool object_index(struct state *s, struct state_part *part, uint64_t *at, unsigned level,
+/* Adds the members of the object at *at to the index, and moves *at past the object. */
+static bool index_object(struct state *s, struct state_part *part, uint64_t *at, unsigned level,
                          struct fault *fault)
 {
     ++*at;
@@ -200,15 +206,15 @@ static bool object_index(struct state *s, struct state_part *part, uint64_t *at,
     char c = state_next(s, at, part, fault);
     for (uint32_t count = 0; c && c != '}'; count++) {
         if (count == PARTS_MAX)
-            return object_whole(s, part, at, fault);
+            return skip_oversized_object(s, part, at, fault);
         size_t size;
         uint64_t begin = *at;
         const char *name = state_member(s, at, part, &size, fault);
-        last = name ? part_add(s, part, last, name, begin, fault) : NULL;
+        last = name ? add_member_to_index(s, part, last, name, begin, fault) : NULL;
         if (!last || !state_next(s, at, last, fault))
             return false;
         last->at = *at;
-        if (!value_index(s, last, level + 1, fault))
+        if (!index_value(s, last, level + 1, fault))
             return false;
         *at = last->at + last->size;
         c = state_next(s, at, last, fault);
@@ -223,7 +229,8 @@ static bool object_index(struct state *s, struct state_part *part, uint64_t *at,
     return c == '}';
 }
 
-static bool value_index(struct state *s, struct state_part *part, unsigned level,
+/* Records the type and size of the value at part->at, and indexes its members down to LEVELS. */
+static bool index_value(struct state *s, struct state_part *part, unsigned level,
                         struct fault *fault)
 {
     uint64_t at = part->at;
@@ -231,7 +238,7 @@ static bool value_index(struct state *s, struct state_part *part, unsigned level
     if (!part->kind)
         return false;
     if (part->kind == '{' && level < LEVELS) {
-        if (!object_index(s, part, &at, level, fault))
+        if (!index_object(s, part, &at, level, fault))
             return false;
     } else if (!window_skip(&s->window, &at)) {
         return state_unread(s, fault);
@@ -242,16 +249,17 @@ static bool value_index(struct state *s, struct state_part *part, unsigned level
     return part->size > 0 || state_fail(s, at, part, -1, "a value of JSON is expected here", fault);
 }
 
-static bool read_names(struct state *s, struct fault *fault)
+/* Indexes the whole file, and checks that only log lines follow the JSON. */
+static bool build_index(struct state *s, struct fault *fault)
 {
     s->root = calloc(1, sizeof *s->root);
     if (!s->root)
         return fault_set(fault, "out of memory");
     s->root->at = s->begin;
-    return value_index(s, s->root, 0, fault) && state_ends(s, s->root->at + s->root->size, fault);
+    return index_value(s, s->root, 0, fault) && state_ends(s, s->root->at + s->root->size, fault);
 }
 
-/* --- for all --- */
+/* --- opening, closing and lookups --- */
 
 struct state *state_open(const char *path, struct fault *fault)
 {
@@ -272,7 +280,7 @@ struct state *state_open_file(const char *path, int fd, struct fault *fault)
         state_close(&s);
         return NULL;
     }
-    if (!state_source(s, fd, fault) || !read_names(s, fault))
+    if (!state_source(s, fd, fault) || !build_index(s, fault))
         state_close(&s);
     return s;
 }

@@ -1,4 +1,5 @@
-/* The forms in which people have a genesis, and how each becomes a file that can be read as it stands. */
+/* Converts the forms in which people have a genesis (a pipe, gzip, UTF-16, a log, RPC replies)
+ * to a seekable file of plain JSON. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* O_TMPFILE */
 #endif
@@ -20,8 +21,8 @@
 
 #define BUFFER ((size_t)64 << 10) /* a multiple of four: whole groups of base64 */
 #define LOG_MAX ((uint64_t)1 << 20)
-#define EXPORT_MS 600000 /* in which a program that exports a state writes something */
-#define HEAD 512         /* which tells what kind of file it is */
+#define EXPORT_MS 600000 /* how long an exporting program can be without output */
+#define HEAD 512         /* bytes that are read to detect the file type */
 #define CHUNKS "`for i in 0 1 2 ...; do curl \"NODE/genesis_chunked?chunk=$i\"; done > FILE`"
 
 /* --- temporary files --- */
@@ -46,7 +47,7 @@ int state_temporary(const char *name, struct fault *fault)
     return fd;
 }
 
-static bool spool_write(int fd, const char *text, size_t size, struct fault *fault)
+static bool write_to_temporary(int fd, const char *text, size_t size, struct fault *fault)
 {
     while (size > 0) {
         ssize_t done = write(fd, text, size);
@@ -63,15 +64,15 @@ static bool spool_write(int fd, const char *text, size_t size, struct fault *fau
     return true;
 }
 
-/* What a pipe gives, as a file. */
-static int pipe_spool(const char *name, int from, struct fault *fault)
+/* Copies a pipe to a temporary file. Returns that file's descriptor, or -1 with a fault. */
+static int copy_pipe_to_temporary(const char *name, int from, struct fault *fault)
 {
     int fd = state_temporary(name, fault);
     char buffer[BUFFER];
     ssize_t got = 0;
     bool good = fd >= 0;
     while (good && (got = input_read(from, buffer, sizeof buffer, EXPORT_MS)) > 0)
-        good = spool_write(fd, buffer, (size_t)got, fault);
+        good = write_to_temporary(fd, buffer, (size_t)got, fault);
     if (good && got < 0)
         good = fault_set(fault, "%s: %s", text_brief(name).text, input_trouble(errno));
     if (!good && fd >= 0)
@@ -86,20 +87,21 @@ int state_file(const char *path, struct fault *fault)
         (void)fault_set(fault, "%s: %s", text_brief(path).text, strerror(errno));
     if (from < 0 || lseek(from, 0, SEEK_CUR) >= 0)
         return from;
-    int fd = pipe_spool(path, from, fault);
+    int fd = copy_pipe_to_temporary(path, from, fault);
     (void)close(from);
     return fd;
 }
 
-/* gzip and UTF-16 as plain text. Takes `from`. */
-static int text_spool(const char *name, int from, struct fault *fault)
+/* Decompresses gzip and converts UTF-16 into a temporary file of UTF-8. Closes `from`. Returns
+ * the new descriptor, or -1 with a fault. */
+static int decode_to_temporary(const char *name, int from, struct fault *fault)
 {
     char raw[BUFFER], text[TEXT_ROOM(BUFFER)];
-    size_t mark = 0, left = 0; /* bytes of `raw` that are part of a character */
+    size_t mark = 0, left = 0; /* `left`: bytes of an incomplete character in `raw` */
     int got = 0;
     enum text_encoding encoding = TEXT_UTF8;
     (void)lseek(from, 0, SEEK_SET);
-    gzFile packed = gzdopen(from, "r"); /* which need not be packed */
+    gzFile packed = gzdopen(from, "r"); /* also reads files that are not compressed */
     if (!packed) {
         (void)close(from);
         return fault_set(fault, "out of memory") - 1;
@@ -116,7 +118,7 @@ static int text_spool(const char *name, int from, struct fault *fault)
             memmove(raw, raw + size - left, left);
             mark = 0;
         }
-        good = spool_write(fd, encoding == TEXT_UTF8 ? raw : text, used, fault);
+        good = write_to_temporary(fd, encoding == TEXT_UTF8 ? raw : text, used, fault);
     }
     if (good && got < 0)
         good = fault_set(fault, "%s: it cannot be unpacked; the file is damaged or cut off",
@@ -127,10 +129,10 @@ static int text_spool(const char *name, int from, struct fault *fault)
     return good ? fd : -1;
 }
 
-/* --- where the JSON begins --- */
+/* --- finding the JSON among log lines --- */
 
-/* A line of a log that is JSON itself. */
-static bool is_logged(const char *text, size_t size)
+/* Returns whether the text starts like a line of a log in JSON format. */
+static bool is_json_log_line(const char *text, size_t size)
 {
     static const char *const names[] = {"\"level\"", "\"time\"", "\"ts\"", "\"_msg\"",
                                         "\"module\""};
@@ -140,14 +142,15 @@ static bool is_logged(const char *text, size_t size)
     return false;
 }
 
-/* Whether the JSON of a genesis begins in this line; goes to it, or to the next line. */
-static bool line_begins(struct window *w, uint64_t *at)
+/* Moves *at to the opening brace and returns true if this line starts the JSON of a genesis.
+ * Otherwise moves *at to the next line. */
+static bool find_json_in_line(struct window *w, uint64_t *at)
 {
     size_t size, i = 0;
     const char *text = window_get(w, *at, 4096, &size);
     while (text && i < size && (text[i] == ' ' || text[i] == '\t' || text[i] == '\r'))
         i++;
-    if (text && i < size && text[i] == '{' && !is_logged(text + i, size - i)) {
+    if (text && i < size && text[i] == '{' && !is_json_log_line(text + i, size - i)) {
         *at += i;
         return true;
     }
@@ -161,16 +164,17 @@ static bool line_begins(struct window *w, uint64_t *at)
     return false;
 }
 
-static bool json_begins(struct window *w, uint64_t *at)
+/* Moves *at past at most LOG_MAX bytes of log lines to the start of the JSON. Returns whether it
+ * was found. */
+static bool find_json_start(struct window *w, uint64_t *at)
 {
     uint64_t first = *at;
     while (*at < w->end && *at < first + LOG_MAX)
-        if (line_begins(w, at))
+        if (find_json_in_line(w, at))
             return true;
     return false;
 }
 
-/* Nothing may follow but lines of a log. */
 bool state_ends(struct state *s, uint64_t at, struct fault *fault)
 {
     size_t size;
@@ -178,20 +182,22 @@ bool state_ends(struct state *s, uint64_t at, struct fault *fault)
         if (!window_blanks(&s->window, &at))
             return state_unread(s, fault);
         const char *text = window_get(&s->window, at, 1, &size);
-        if (text && size > 0 && strchr("{}[],:\"", *text) && !is_logged(text, size))
+        if (text && size > 0 && strchr("{}[],:\"", *text) && !is_json_log_line(text, size))
             return state_fail(s, at, NULL, -1,
                               "the JSON ends here, but more text follows; is this one file or two?",
                               fault);
         if (at < s->window.end)
-            (void)line_begins(&s->window, &at);
+            (void)find_json_in_line(&s->window, &at);
     }
     return true;
 }
 
 /* --- replies of a node's RPC --- */
 
-/* The value of a member of the object at `at`; 0: it has none, or it is no object. */
-static uint64_t member_at(struct state *s, uint64_t at, const char *wanted, struct fault *fault)
+/* Returns the file offset of the value of member `wanted` in the object at `at`, or 0 if it is
+ * missing or there is no object. */
+static uint64_t find_member_offset(struct state *s, uint64_t at, const char *wanted,
+                                   struct fault *fault)
 {
     if (state_next(s, &at, NULL, fault) != '{')
         return 0;
@@ -209,7 +215,9 @@ static uint64_t member_at(struct state *s, uint64_t at, const char *wanted, stru
     return 0;
 }
 
-static uint64_t number_at(struct state *s, uint64_t at)
+/* Returns the number, quoted or not, at file offset `at`, or UINT64_MAX if there is none or `at`
+ * is 0. */
+static uint64_t read_number_at(struct state *s, uint64_t at)
 {
     size_t size;
     char digits[24];
@@ -221,8 +229,8 @@ static uint64_t number_at(struct state *s, uint64_t at)
     return digits[0] >= '0' && digits[0] <= '9' ? strtoull(digits, NULL, 10) : UINT64_MAX;
 }
 
-/* Writes what the string at `at` holds in base64. */
-static bool data_spool(struct state *s, uint64_t at, int fd, struct fault *fault)
+/* Decodes the base64 string at offset `at` and appends its bytes to `fd`. */
+static bool decode_base64_to_file(struct state *s, uint64_t at, int fd, struct fault *fault)
 {
     for (++at;;) {
         uint8_t bytes[BUFFER];
@@ -238,7 +246,7 @@ static bool data_spool(struct state *s, uint64_t at, int fd, struct fault *fault
             return state_fail(s, at, NULL, -1,
                               "the data of this part is not base64, or is cut off; fetch it again",
                               fault);
-        if (!spool_write(fd, (const char *)bytes, used, fault))
+        if (!write_to_temporary(fd, (const char *)bytes, used, fault))
             return false;
         if (end)
             return true;
@@ -246,19 +254,19 @@ static bool data_spool(struct state *s, uint64_t at, int fd, struct fault *fault
     }
 }
 
-/* All parts of /genesis_chunked, which must come in order. */
-static bool chunks_spool(struct state *s, uint64_t at, int fd, struct fault *fault)
+/* Writes the data of all /genesis_chunked replies to `fd`. They must be complete and in order. */
+static bool join_genesis_chunks(struct state *s, uint64_t at, int fd, struct fault *fault)
 {
     uint64_t next = 0, total = 1;
-    while (at < s->window.end && json_begins(&s->window, &at)) {
-        uint64_t result = member_at(s, at, "result", fault), whole = result ? result : at;
-        uint64_t data = member_at(s, whole, "data", fault);
-        uint64_t chunk = number_at(s, member_at(s, whole, "chunk", fault));
-        total = number_at(s, member_at(s, whole, "total", fault));
+    while (at < s->window.end && find_json_start(&s->window, &at)) {
+        uint64_t result = find_member_offset(s, at, "result", fault), whole = result ? result : at;
+        uint64_t data = find_member_offset(s, whole, "data", fault);
+        uint64_t chunk = read_number_at(s, find_member_offset(s, whole, "chunk", fault));
+        total = read_number_at(s, find_member_offset(s, whole, "total", fault));
         if (!data || chunk != next || total == UINT64_MAX)
             return state_fail(s, at, NULL, -1,
                               "part after part is expected here, beginning with 0: " CHUNKS, fault);
-        if (!data_spool(s, data, fd, fault))
+        if (!decode_base64_to_file(s, data, fd, fault))
             return false;
         next++;
         if (!window_skip(&s->window, &at))
@@ -270,7 +278,8 @@ static bool chunks_spool(struct state *s, uint64_t at, int fd, struct fault *fau
                      s->path, (unsigned long long)next, (unsigned long long)total);
 }
 
-static bool file_take(struct state *s, int fd, struct fault *fault)
+/* Makes `fd` the file that the state reads, and closes the previous one. */
+static bool switch_to_file(struct state *s, int fd, struct fault *fault)
 {
     struct stat about;
     window_end(&s->window);
@@ -283,8 +292,9 @@ static bool file_take(struct state *s, int fd, struct fault *fault)
            fault_set(fault, "out of memory");
 }
 
-/* Goes to the genesis in a reply; *at stays where there is none. */
-static bool reply_open(struct state *s, uint64_t *at, struct fault *fault)
+/* If the JSON at *at is a node's RPC reply, moves *at to the genesis in it, joining chunks if
+ * needed. Otherwise leaves *at unchanged. */
+static bool unwrap_rpc_reply(struct state *s, uint64_t *at, struct fault *fault)
 {
     fault->text[0] = '\0';
     size_t size;
@@ -295,12 +305,13 @@ static bool reply_open(struct state *s, uint64_t *at, struct fault *fault)
         first && (!strcmp(first, "jsonrpc") || !strcmp(first, "result") || !strcmp(first, "id") ||
                   !strcmp(first, "genesis") || !strcmp(first, "chunk") || !strcmp(first, "error"));
     if (!reply)
-        return true; /* what is wrong with it is found again, with its place */
-    uint64_t result = member_at(s, *at, "result", fault), whole = result ? result : *at;
-    uint64_t genesis = member_at(s, whole, "genesis", fault);
-    if (!genesis && member_at(s, whole, "data", fault) && member_at(s, whole, "chunk", fault)) {
+        return true; /* a syntax error is found again later, with its position */
+    uint64_t result = find_member_offset(s, *at, "result", fault), whole = result ? result : *at;
+    uint64_t genesis = find_member_offset(s, whole, "genesis", fault);
+    if (!genesis && find_member_offset(s, whole, "data", fault) &&
+        find_member_offset(s, whole, "chunk", fault)) {
         int fd = state_temporary(s->path, fault);
-        if (fd < 0 || !chunks_spool(s, *at, fd, fault) || !file_take(s, fd, fault)) {
+        if (fd < 0 || !join_genesis_chunks(s, *at, fd, fault) || !switch_to_file(s, fd, fault)) {
             if (fd >= 0 && fd != s->fd)
                 (void)close(fd);
             return false;
@@ -308,7 +319,7 @@ static bool reply_open(struct state *s, uint64_t *at, struct fault *fault)
         *at = 0;
         return true;
     }
-    if (!genesis && !result && member_at(s, *at, "error", fault))
+    if (!genesis && !result && find_member_offset(s, *at, "error", fault))
         return fault_set(
             fault,
             "%.200s: it is a node's refusal, not its genesis; a large genesis comes in parts: " CHUNKS,
@@ -318,38 +329,40 @@ static bool reply_open(struct state *s, uint64_t *at, struct fault *fault)
     uint64_t end = genesis;
     if (!window_skip(&s->window, &end))
         return state_unread(s, fault);
-    if (end < s->window.end) /* else it is cut off, and said so later */
+    if (end < s->window.end) /* otherwise it is truncated, which is reported later */
         s->window.end = end;
     *at = genesis;
     return true;
 }
 
-/* --- all --- */
+/* --- detecting and converting the file's form --- */
 
-static bool is_packed(const char *head, size_t known)
+static bool is_gzip(const char *head, size_t known)
 {
     return known >= 2 && memcmp(head, "\x1f\x8b", 2) == 0;
 }
 
-/* False with a fault when the file is none that could hold a genesis. */
-static bool head_look(const struct state *s, int fd, char head[HEAD], size_t *known,
-                      struct fault *fault)
+/* Reads the file's first bytes. Returns false with a fault if its type cannot hold a genesis. */
+static bool read_and_check_header(const struct state *s, int fd, char head[HEAD], size_t *known,
+                                  struct fault *fault)
 {
     ssize_t got = pread(fd, head, HEAD, 0);
     *known = got > 0 ? (size_t)got : 0;
-    const char *what = is_packed(head, *known) ? NULL : text_foreign(head, *known);
+    const char *what = is_gzip(head, *known) ? NULL : text_foreign(head, *known);
     return (got >= 0 && !what) ||
            fault_set(fault, "%s: %s", text_brief(s->path).text, what ? what : strerror(errno));
 }
 
-static bool clean(struct state *s, int fd, struct fault *fault)
+/* Takes ownership of `fd`, converts gzip and UTF-16 if needed, and makes the result the state's
+ * file. */
+static bool open_as_plain_text(struct state *s, int fd, struct fault *fault)
 {
     char head[HEAD];
     size_t mark, known;
-    bool good = head_look(s, fd, head, &known, fault);
-    if (good && (is_packed(head, known) || text_mark(head, known, &mark) != TEXT_UTF8)) {
-        fd = text_spool(s->path, fd, fault);
-        good = fd >= 0 && head_look(s, fd, head, &known, fault);
+    bool good = read_and_check_header(s, fd, head, &known, fault);
+    if (good && (is_gzip(head, known) || text_mark(head, known, &mark) != TEXT_UTF8)) {
+        fd = decode_to_temporary(s->path, fd, fault);
+        good = fd >= 0 && read_and_check_header(s, fd, head, &known, fault);
     }
     if (good && known >= 2 && (head[0] == '\0' || head[1] == '\0'))
         good =
@@ -357,7 +370,7 @@ static bool clean(struct state *s, int fd, struct fault *fault)
                       text_brief(s->path).text);
     if (!good && fd >= 0)
         (void)close(fd);
-    return good && file_take(s, fd, fault);
+    return good && switch_to_file(s, fd, fault);
 }
 
 bool state_source(struct state *s, int fd, struct fault *fault)
@@ -368,7 +381,7 @@ bool state_source(struct state *s, int fd, struct fault *fault)
         return fault_set(fault, "%s: it is a folder; name the file in it",
                          text_brief(s->path).text);
     }
-    if (!clean(s, fd, fault))
+    if (!open_as_plain_text(s, fd, fault))
         return false;
     size_t size, mark = 0;
     const char *text = window_get(&s->window, 0, TEXT_MARK_MAX, &size);
@@ -378,11 +391,11 @@ bool state_source(struct state *s, int fd, struct fault *fault)
     if (s->window.end == mark)
         return fault_set(fault, "%s: the file is empty; export the state again",
                          text_brief(s->path).text);
-    if (!json_begins(&s->window, &at))
+    if (!find_json_start(&s->window, &at))
         return fault_set(fault,
                          "%s: none of its lines begins a genesis, with {; is this the right file?",
                          text_brief(s->path).text);
-    if (!reply_open(s, &at, fault))
+    if (!unwrap_rpc_reply(s, &at, fault))
         return false;
     s->begin = at;
     return true;

@@ -1,5 +1,6 @@
-/* Values as a stream. One that fits into the window is written at once; a greater one is taken apart: a list into its records,
- * an object into its members. Those may stand in any order, so their places are noted first. */
+/* Streams values as canonical JSON. A value that fits into the window is written at once. A
+ * larger array is split into its elements, and a larger object into its members, whose offsets
+ * are collected first because they can be in any order. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,9 +8,9 @@
 
 #include "proto/genesis/state_internal.h"
 
-#define STEP ((size_t)64 << 10) /* of records that are read on before the window moves */
-#define MEMBERS_MAX 200000      /* of an object beyond the window whose names are in no order */
-#define DEPTH_MAX 12            /* of objects and lists beyond the window, within each other */
+#define STEP ((size_t)64 << 10) /* input that is requested for a first try at a value */
+#define MEMBERS_MAX 200000      /* of an unsorted object that exceeds the window */
+#define DEPTH_MAX 12            /* nesting of objects and arrays that exceed the window */
 #define TOO_EARLY "the text ends too early: the file is cut off; copy or export it again"
 
 struct output {
@@ -17,28 +18,31 @@ struct output {
     const struct state_part *part; /* for faults */
     int64_t index;                 /* of the record in the part; -1: none */
     const struct state_sink *sink;
-    /* or this: each record of the outermost list is handed over */
+    /* Used instead of `sink`: receives each element of the outermost array. */
     const struct state_records *records;
     unsigned depth;
     struct fault *fault;
 };
 
-static bool value_write(struct output *o, uint64_t *at);
+static bool write_value(struct output *o, uint64_t *at);
 
-static bool put(struct output *o, const char *text, size_t size)
+static bool write_to_sink(struct output *o, const char *text, size_t size)
 {
     return !o->sink || o->sink->write(o->sink->owner, text, size);
 }
 
-static bool wrong(struct output *o, uint64_t at, const char *what)
+/* Sets a fault with the position in the file and the current JSON path. Returns false. */
+static bool fail_at_offset(struct output *o, uint64_t at, const char *what)
 {
     return state_fail(o->state, at, o->part, o->index, what, o->fault);
 }
 
-/* --- what fits --- */
+/* --- values that fit into the window --- */
 
-/* Reads one value with the window as it is, or with a greater one: `need` bytes of text. */
-static enum canon_outcome value_take(struct output *o, uint64_t *at, size_t need, size_t *size)
+/* Converts the value at *at into state->out, with at least `need` bytes of input in the window.
+ * Moves *at past it on success. Returns CANON_SHORT if it does not fit. */
+static enum canon_outcome canonicalize_in_window(struct output *o, uint64_t *at, size_t need,
+                                                 size_t *size)
 {
     struct state *s = o->state;
     size_t known;
@@ -56,102 +60,107 @@ static enum canon_outcome value_take(struct output *o, uint64_t *at, size_t need
     uint64_t end = *at + (uint64_t)(s->canon.at - text);
     *size = (size_t)(s->canon.out - s->out);
     if (outcome == CANON_SHORT && s->canon.last) {
-        (void)wrong(o, end, TOO_EARLY);
+        (void)fail_at_offset(o, end, TOO_EARLY);
         return CANON_WRONG;
     }
     if (outcome == CANON_WRONG)
-        (void)wrong(o, end, s->canon.wrong);
+        (void)fail_at_offset(o, end, s->canon.wrong);
     if (outcome == CANON_DONE)
         *at = end;
     return outcome;
 }
 
-/* --- lists --- */
+/* --- large arrays --- */
 
-/* Goes behind the comma; *more is false when it was the closing bracket. */
-static bool comma_take(struct output *o, uint64_t *at, char close, bool *more)
+/* Reads a comma or the closing bracket `close`, and sets *more if it was a comma. */
+static bool read_separator(struct output *o, uint64_t *at, char close, bool *more)
 {
     char c = state_next(o->state, at, o->part, o->fault);
     if (c != ',' && c != close)
-        return c && wrong(o, *at,
-                          close == ']' ? "a comma or ] is expected here"
-                                       : "a comma or } is expected here");
+        return c && fail_at_offset(o, *at,
+                                   close == ']' ? "a comma or ] is expected here"
+                                                : "a comma or } is expected here");
     *more = c == ',';
     ++*at;
     return true;
 }
 
-static bool record_write(struct output *o, uint64_t *at)
+/* Passes the array element at *at to the callback for records if there is one, and otherwise to
+ * the sink. */
+static bool write_array_element(struct output *o, uint64_t *at)
 {
     size_t size = 0;
     if (!o->records || o->depth > 1)
-        return value_write(o, at);
-    enum canon_outcome outcome = value_take(o, at, STEP, &size);
+        return write_value(o, at);
+    enum canon_outcome outcome = canonicalize_in_window(o, at, STEP, &size);
     if (outcome == CANON_SHORT)
-        outcome = value_take(o, at, WINDOW_MAX, &size);
+        outcome = canonicalize_in_window(o, at, WINDOW_MAX, &size);
     if (outcome == CANON_SHORT)
-        return wrong(o, *at, "this record has more than 8 MB, which is too much to read");
+        return fail_at_offset(o, *at, "this record has more than 8 MB, which is too much to read");
     if (outcome != CANON_DONE)
         return false;
     o->state->out[size] = '\0';
     return o->records->take(o->records->owner, (uint64_t)o->index, o->state->out, size);
 }
 
-static bool list_write(struct output *o, uint64_t *at)
+/* Streams the array at *at element by element, and moves *at past it. */
+static bool write_large_array(struct output *o, uint64_t *at)
 {
     ++*at;
     bool outer = o->index < 0, more = state_next(o->state, at, o->part, o->fault) != ']';
-    if (!put(o, "[", 1))
+    if (!write_to_sink(o, "[", 1))
         return false;
     if (!more)
         ++*at;
     for (int64_t i = 0; more; i++) {
         if (outer)
             o->index = i;
-        if (!record_write(o, at) || !comma_take(o, at, ']', &more) || (more && !put(o, ",", 1)))
+        if (!write_array_element(o, at) || !read_separator(o, at, ']', &more) ||
+            (more && !write_to_sink(o, ",", 1)))
             return false;
     }
     if (outer)
         o->index = -1;
-    return put(o, "]", 1);
+    return write_to_sink(o, "]", 1);
 }
 
-/* --- objects --- */
+/* --- large objects --- */
 
-struct place {
+struct member_offset {
     char *name;
     uint64_t at;
 };
 
-static int place_compare(const void *a, const void *b)
+static int compare_member_names(const void *a, const void *b)
 {
-    return strcmp(((const struct place *)a)->name, ((const struct place *)b)->name);
+    return strcmp(((const struct member_offset *)a)->name, ((const struct member_offset *)b)->name);
 }
 
-struct places {
-    struct place *list;
+struct member_offsets {
+    struct member_offset *list;
     size_t count, room;
-    bool sorted, all; /* the names come in order; every one is in the list */
+    bool sorted, all; /* the names came in order; the list is complete */
 };
 
-static void places_forget(struct places *places)
+static void clear_member_offsets(struct member_offsets *members)
 {
-    while (places->count > 0)
-        free(places->list[--places->count].name);
+    while (members->count > 0)
+        free(members->list[--members->count].name);
 }
 
-/* Once there are too many, only the last one is kept. */
-static bool place_add(struct places *p, const char *name, uint64_t at)
+/* Records a member's name and offset. Beyond MEMBERS_MAX it keeps only the latest, which is
+ * enough to check the order. Returns false without memory. */
+static bool add_member_offset(struct member_offsets *p, const char *name, uint64_t at)
 {
     if (p->count > 0 && strcmp(p->list[p->count - 1].name, name) >= 0)
         p->sorted = false;
     if (p->count == (p->all ? MEMBERS_MAX : 1)) {
-        places_forget(p);
+        clear_member_offsets(p);
         p->all = false;
     }
     if (p->count == p->room) {
         size_t room = p->room ? p->room * 2 : 64;
-        struct place *more = realloc(p->list, room * sizeof *more);
+        struct member_offset *more = realloc(p->list, room * sizeof *more);
         if (!more)
             return false;
         p->list = more;
@@ -159,15 +168,15 @@ static bool place_add(struct places *p, const char *name, uint64_t at)
     }
     char *own = strdup(name);
     if (own)
-        p->list[p->count++] = (struct place){own, at};
+        p->list[p->count++] = (struct member_offset){own, at};
     return own != NULL;
 }
 
-/* Notes the members of the object at *at and goes behind it. */
-static bool places_read(struct output *o, uint64_t *at, struct places *places)
+/* Records the members of the object at *at, and moves *at past it. */
+static bool collect_member_offsets(struct output *o, uint64_t *at, struct member_offsets *members)
 {
     struct state *s = o->state;
-    *places = (struct places){.sorted = true, .all = true};
+    *members = (struct member_offsets){.sorted = true, .all = true};
     ++*at;
     bool more = state_next(s, at, o->part, o->fault) != '}';
     if (!more)
@@ -177,104 +186,116 @@ static bool places_read(struct output *o, uint64_t *at, struct places *places)
         const char *name = state_member(s, at, o->part, &size, o->fault);
         if (!name || !state_next(s, at, o->part, o->fault))
             return false;
-        if (!place_add(places, name, *at))
+        if (!add_member_offset(members, name, *at))
             return fault_set(o->fault, "out of memory");
         if (!window_skip(&s->window, at))
             return state_unread(s, o->fault);
-        if (!comma_take(o, at, '}', &more))
+        if (!read_separator(o, at, '}', &more))
             return false;
     }
     return true;
 }
 
-static bool name_write(struct output *o, const char *name, size_t size, bool first)
+static bool write_member_name(struct output *o, const char *name, size_t size, bool first)
 {
-    return put(o, first ? "\"" : ",\"", first ? 1 : 2) && put(o, name, size) && put(o, "\":", 2);
+    return write_to_sink(o, first ? "\"" : ",\"", first ? 1 : 2) && write_to_sink(o, name, size) &&
+           write_to_sink(o, "\":", 2);
 }
 
-static bool places_write(struct output *o, struct places *places)
+/* Sorts the recorded members by name and streams them. Refuses a duplicate name. */
+static bool write_members_sorted(struct output *o, struct member_offsets *members)
 {
-    qsort(places->list, places->count, sizeof *places->list, place_compare);
-    for (size_t i = 0; i < places->count; i++) {
-        uint64_t at = places->list[i].at;
-        const char *name = places->list[i].name;
-        if (i > 0 && strcmp(places->list[i - 1].name, name) == 0)
-            return wrong(o, at, "this name is in one object twice; keep one of the two");
-        if (!name_write(o, name, strlen(name), i == 0) || !value_write(o, &at))
+    qsort(members->list, members->count, sizeof *members->list, compare_member_names);
+    for (size_t i = 0; i < members->count; i++) {
+        uint64_t at = members->list[i].at;
+        const char *name = members->list[i].name;
+        if (i > 0 && strcmp(members->list[i - 1].name, name) == 0)
+            return fail_at_offset(o, at, "this name is in one object twice; keep one of the two");
+        if (!write_member_name(o, name, strlen(name), i == 0) || !write_value(o, &at))
             return false;
     }
     return true;
 }
 
-/* Members that come in order. */
-static bool members_write(struct output *o, uint64_t at)
+/* Streams the members of the object at `at`, which are already sorted in the file. */
+static bool write_members_in_file_order(struct output *o, uint64_t at)
 {
     bool more = true;
     ++at;
     for (bool first = true; more; first = false) {
         size_t size;
         const char *name = state_member(o->state, &at, o->part, &size, o->fault);
-        if (!name || !name_write(o, name, size, first) || !value_write(o, &at) ||
-            !comma_take(o, &at, '}', &more))
+        if (!name || !write_member_name(o, name, size, first) || !write_value(o, &at) ||
+            !read_separator(o, &at, '}', &more))
             return false;
     }
     return true;
 }
 
-static bool object_write(struct output *o, uint64_t *at)
+/* Streams the object at *at member by member, sorted by name, and moves *at past it. */
+static bool write_large_object(struct output *o, uint64_t *at)
 {
-    struct places places;
+    struct member_offsets members;
     uint64_t begin = *at;
-    bool good = places_read(o, at, &places);
-    if (good && !places.sorted && !places.all)
-        good = wrong(o, begin,
-                     "this object has more than 200000 names, in no order; sort them with `jq -S`");
-    if (good && places.count == 0)
-        good = put(o, "{}", 2);
+    bool good = collect_member_offsets(o, at, &members);
+    if (good && !members.sorted && !members.all)
+        good = fail_at_offset(
+            o, begin,
+            "this object has more than 200000 names, in no order; sort them with `jq -S`");
+    if (good && members.count == 0)
+        good = write_to_sink(o, "{}", 2);
     else if (good)
-        good = put(o, "{", 1) &&
-               (places.all ? places_write(o, &places) : members_write(o, begin)) && put(o, "}", 1);
-    places_forget(&places);
-    free(places.list);
+        good = write_to_sink(o, "{", 1) &&
+               (members.all ? write_members_sorted(o, &members)
+                            : write_members_in_file_order(o, begin)) &&
+               write_to_sink(o, "}", 1);
+    clear_member_offsets(&members);
+    free(members.list);
     return good;
 }
 
-/* --- values --- */
+/* --- values of any size --- */
 
-static bool value_write(struct output *o, uint64_t *at)
+/* Streams the value at *at as canonical JSON, and moves *at past it. */
+static bool write_value(struct output *o, uint64_t *at)
 {
     size_t size;
     char kind = state_next(o->state, at, o->part, o->fault);
     if (!kind)
         return false;
-    enum canon_outcome outcome = value_take(o, at, STEP, &size);
+    enum canon_outcome outcome = canonicalize_in_window(o, at, STEP, &size);
     if (outcome == CANON_SHORT && (o->depth > 0 || kind == '"'))
-        outcome = value_take(o, at, o->depth > 0 && kind != '"' ? WINDOW_MIN : WINDOW_MAX, &size);
+        outcome = canonicalize_in_window(
+            o, at, o->depth > 0 && kind != '"' ? WINDOW_MIN : WINDOW_MAX, &size);
     if (outcome == CANON_DONE)
-        return put(o, o->state->out, size);
+        return write_to_sink(o, o->state->out, size);
     if (outcome == CANON_WRONG)
         return false;
     if (kind != '{' && kind != '[')
-        return wrong(o, *at, "this string has more than 8 MB; a genesis has no such string");
+        return fail_at_offset(o, *at,
+                              "this string has more than 8 MB; a genesis has no such string");
     if (o->depth == DEPTH_MAX)
-        return wrong(o, *at, "lists and objects are nested deeper here than in any genesis");
+        return fail_at_offset(o, *at,
+                              "lists and objects are nested deeper here than in any genesis");
     o->depth++;
-    bool good = kind == '{' ? object_write(o, at) : list_write(o, at);
+    bool good = kind == '{' ? write_large_object(o, at) : write_large_array(o, at);
     o->depth--;
     return good;
 }
 
-static bool part_write(struct output *o, const struct state_part *part)
+/* Streams an indexed part, and takes the order of its members from the index. */
+static bool write_part(struct output *o, const struct state_part *part)
 {
     uint64_t at = part->at;
     o->part = part;
     if (part->kind != '{' || !part->first)
-        return value_write(o, &at);
+        return write_value(o, &at);
     for (const struct state_part *m = part->first; m; m = m->next)
-        if (!put(o, m == part->first ? "{\"" : ",\"", 2) || !put(o, m->name, strlen(m->name)) ||
-            !put(o, "\":", 2) || !part_write(o, m))
+        if (!write_to_sink(o, m == part->first ? "{\"" : ",\"", 2) ||
+            !write_to_sink(o, m->name, strlen(m->name)) || !write_to_sink(o, "\":", 2) ||
+            !write_part(o, m))
             return false;
-    return put(o, "}", 1);
+    return write_to_sink(o, "}", 1);
 }
 
 bool state_write(struct state *state, const struct state_part *part, const struct state_sink *sink,
@@ -282,7 +303,7 @@ bool state_write(struct state *state, const struct state_part *part, const struc
 {
     struct output output = {.state = state, .index = -1, .sink = sink, .fault = fault};
     fault->text[0] = '\0';
-    return part_write(&output, part);
+    return write_part(&output, part);
 }
 
 bool state_records(struct state *state, const struct state_part *part,
@@ -293,17 +314,19 @@ bool state_records(struct state *state, const struct state_part *part,
     uint64_t at = part->at;
     assert(part->kind == '[');
     fault->text[0] = '\0';
-    return list_write(&output, &at);
+    return write_large_array(&output, &at);
 }
 
-/* --- as a text --- */
+/* --- collecting a value in memory --- */
 
 struct text {
     FILE *file;
     size_t size, max;
 };
 
-static bool text_add(void *owner, const char *more, size_t size)
+/* Appends a sink's output to the `struct text` at `owner`. Returns false once that exceeds its
+ * limit. */
+static bool append_to_text(void *owner, const char *more, size_t size)
 {
     struct text *t = owner;
     t->size += size;
@@ -315,7 +338,8 @@ char *state_text(struct state *state, const struct state_part *part, size_t max,
 {
     char *text = NULL;
     struct text to = {.file = open_memstream(&text, size), .max = max};
-    bool written = to.file && state_write(state, part, &(struct state_sink){text_add, &to}, fault);
+    bool written =
+        to.file && state_write(state, part, &(struct state_sink){append_to_text, &to}, fault);
     if (to.file && fclose(to.file) == 0 && written)
         return text;
     free(text);

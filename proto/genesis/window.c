@@ -1,3 +1,4 @@
+/* Buffers a sliding part of a file, and skips JSON values without parsing them. */
 #include "proto/genesis/window.h"
 
 #include <errno.h>
@@ -8,7 +9,7 @@
 #include "proto/genesis/canon.h"
 #include "proto/genesis/wide.h"
 
-#define STEP ((size_t)256 << 10) /* asked for when any amount will do */
+#define STEP ((size_t)256 << 10) /* requested when any amount will do */
 
 bool window_begin(struct window *w, int fd, uint64_t end)
 {
@@ -23,7 +24,9 @@ void window_end(struct window *w)
     *w = (struct window){.fd = -1};
 }
 
-static bool fill(struct window *w)
+/* Reads until the buffer is full or the window's end is reached. Returns false if a read fails
+ * or the file has shrunk. */
+static bool fill_window(struct window *w)
 {
     while (w->size < w->room && w->base + w->size < w->end) {
         size_t wanted = w->room - w->size;
@@ -59,10 +62,10 @@ const char *window_get(struct window *w, uint64_t at, size_t need, size_t *size)
             memmove(w->bytes, w->bytes + (at - w->base), left);
         w->base = at;
         w->size = left;
-        if (!fill(w))
+        if (!fill_window(w))
             return NULL;
     }
-    /* which may have come nearer */
+    /* The caller can have lowered `end` since the buffer was filled. */
     known = w->base + w->size < w->end ? w->base + w->size : w->end;
     *size = at < known ? (size_t)(known - at) : 0;
     return w->bytes + (at - w->base);
@@ -85,16 +88,16 @@ bool window_blanks(struct window *w, uint64_t *at)
     return true;
 }
 
-/* --- the way over a value --- */
+/* --- skipping a value --- */
 
 struct skip {
     uint64_t depth;
-    uint64_t in_string; /* all ones within one */
-    uint64_t escaped;   /* 1: the first byte of the next block is */
+    uint64_t in_string; /* all ones if the previous block ended inside a string */
+    uint64_t escaped;   /* 1 if the first byte of the next block is escaped */
 };
 
-/* Bits of the characters that a backslash takes the meaning from. */
-static uint64_t escaped_bits(struct skip *skip, uint64_t backs)
+/* Returns the mask of the bytes of a block that are escaped, given the mask of its backslashes. */
+static uint64_t find_escaped_bytes(struct skip *skip, uint64_t backs)
 {
     const uint64_t even = 0x5555555555555555;
     if (!backs) {
@@ -109,8 +112,8 @@ static uint64_t escaped_bits(struct skip *skip, uint64_t backs)
     return (even ^ ends << 1) & follows;
 }
 
-/* Ones from each quote up to the next one. */
-static uint64_t string_bits(struct skip *skip, uint64_t quotes)
+/* Returns the mask of the bytes of a block that are inside strings, given its unescaped quotes. */
+static uint64_t find_string_bytes(struct skip *skip, uint64_t quotes)
 {
     for (unsigned shift = 1; shift < 64; shift *= 2)
         quotes ^= quotes << shift;
@@ -119,14 +122,15 @@ static uint64_t string_bits(struct skip *skip, uint64_t quotes)
     return quotes;
 }
 
-/* The byte of the block behind which the value is over; WIDE_BLOCK + 1: it goes on. */
-static unsigned block_skip(struct skip *skip, const char *text, unsigned size)
+/* Tracks the nesting depth through one block. Returns the offset after the bracket that closes
+ * the value, or WIDE_BLOCK + 1 if the value continues. */
+static unsigned find_value_end_in_block(struct skip *skip, const char *text, unsigned size)
 {
     struct wide_block block;
     wide_block(text, &block);
     uint64_t all = size < WIDE_BLOCK ? ((uint64_t)1 << size) - 1 : UINT64_MAX;
-    uint64_t quotes = block.quotes & ~escaped_bits(skip, block.backslashes);
-    uint64_t outside = ~string_bits(skip, quotes) & all;
+    uint64_t quotes = block.quotes & ~find_escaped_bytes(skip, block.backslashes);
+    uint64_t outside = ~find_string_bytes(skip, quotes) & all;
     uint64_t opens = block.opens & outside, closes = block.closes & outside;
     uint64_t ends = (uint64_t)__builtin_popcountll(closes);
     if (skip->depth > ends) {
@@ -142,7 +146,8 @@ static unsigned block_skip(struct skip *skip, const char *text, unsigned size)
     return WIDE_BLOCK + 1;
 }
 
-static bool container_skip(struct window *w, uint64_t *at)
+/* Moves *at past the object or array that starts there. Returns false if a read fails. */
+static bool skip_object_or_array(struct window *w, uint64_t *at)
 {
     struct skip skip = {0};
     while (*at < w->end) {
@@ -154,8 +159,8 @@ static bool container_skip(struct window *w, uint64_t *at)
         size_t whole = last ? size : size / WIDE_BLOCK * WIDE_BLOCK;
         for (size_t i = 0; i < whole; i += WIDE_BLOCK) {
             size_t left = whole - i;
-            unsigned end =
-                block_skip(&skip, text + i, left < WIDE_BLOCK ? (unsigned)left : WIDE_BLOCK);
+            unsigned end = find_value_end_in_block(&skip, text + i,
+                                                   left < WIDE_BLOCK ? (unsigned)left : WIDE_BLOCK);
             if (end <= WIDE_BLOCK) {
                 *at += i + end;
                 return true;
@@ -166,7 +171,8 @@ static bool container_skip(struct window *w, uint64_t *at)
     return true;
 }
 
-static bool string_skip(struct window *w, uint64_t *at)
+/* Moves *at past the string that starts there. Returns false if a read fails. */
+static bool skip_string(struct window *w, uint64_t *at)
 {
     for (++*at; *at < w->end;) {
         size_t size, i = 0;
@@ -192,9 +198,9 @@ bool window_skip(struct window *w, uint64_t *at)
     if (!text || size == 0)
         return text != NULL;
     if (*text == '{' || *text == '[')
-        return container_skip(w, at);
+        return skip_object_or_array(w, at);
     if (*text == '"')
-        return string_skip(w, at);
+        return skip_string(w, at);
     text = window_get(w, *at, 4096, &size);
     while (text && i < size && !strchr(",]} \r\n\t", text[i]))
         i++;

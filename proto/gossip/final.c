@@ -1,3 +1,5 @@
+/* Keeps the records in which validators made final statements about the followed upgrade, even
+ * after newer records replace them. statement.h explains their standing. */
 #include <assert.h>
 #include <string.h>
 
@@ -24,7 +26,9 @@ uint32_t final_known(const struct gossip *g, const struct slot *slot)
     return slot->standing > left ? slot->standing : left;
 }
 
-static void changed(struct gossip *g, const struct slot *slot)
+/* Marks the slot's bucket in the table of final records as changed, so that its digest is
+ * computed again. */
+static void mark_final_bucket_stale(struct gossip *g, const struct slot *slot)
 {
     g->bucket_stale[TABLE_FINAL] |= UINT64_C(1) << bucket_of(member_of(g, slot)->address);
 }
@@ -36,7 +40,7 @@ void final_drop(struct gossip *g, struct slot *slot)
     pool_drop(g->pool, &slot->final);
     slot->standing = 0;
     g->finals--;
-    changed(g, slot);
+    mark_final_bucket_stale(g, slot);
 }
 
 void final_raise(struct gossip *g, uint32_t index, struct kept *record, uint32_t standing)
@@ -44,12 +48,12 @@ void final_raise(struct gossip *g, uint32_t index, struct kept *record, uint32_t
     struct slot *slot = &g->slots[index];
     if (standing <= slot->standing)
         return;
-    record->users++; /* before the old one goes: it may be the same */
+    record->users++; /* before the old one is dropped, which can be the same record */
     final_drop(g, slot);
     slot->final = record;
     slot->standing = standing;
     g->finals++;
-    changed(g, slot);
+    mark_final_bucket_stale(g, slot);
     news_final(g);
 }
 
@@ -63,7 +67,7 @@ void final_outlive(struct gossip *g, uint32_t index, const struct kept *next)
         final_drop(g, slot);
 }
 
-/* --- the agent's side --- */
+/* --- functions that the agent calls --- */
 
 void gossip_follow(struct gossip *g, const uint8_t plan[HASH_SIZE])
 {
@@ -72,7 +76,7 @@ void gossip_follow(struct gossip *g, const uint8_t plan[HASH_SIZE])
     for (uint32_t i = 0; i < g->count; i++)
         final_drop(g, &g->slots[i]);
     for (uint32_t i = 0; i < g->peers_end; i++)
-        g->peers[i].hello = g->peers[i].used; /* says so */
+        g->peers[i].hello = g->peers[i].used; /* a new hello announces the plan */
     peers_stir(g);
     g->follows = plan != NULL;
     if (plan)

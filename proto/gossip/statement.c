@@ -1,3 +1,4 @@
+/* Encodes and decodes the upgrade statement in a gossip record. */
 #include "proto/gossip/statement.h"
 
 #include <assert.h>
@@ -39,8 +40,9 @@ void statement_write(const struct statement *s, struct record *record)
     assert(record->verdict_size == SIZE);
 }
 
-/* Who is in an attempt has left those before it, and who has given it up that one too. */
-static bool makes_sense(const struct statement *s)
+/* Checks the ranges of a decoded statement, and that it is consistent: a validator in an attempt
+ * has left all earlier ones, and one that has given it up has left that one too. */
+static bool is_valid_statement(const struct statement *s)
 {
     return s->words.word > ROLL_SILENT && s->words.word < ROLL_WORD_COUNT &&
            s->words.attempt < ROLL_ATTEMPTS_MAX && s->left <= ROLL_ATTEMPTS_MAX &&
@@ -63,7 +65,7 @@ bool statement_read(const struct record *record, struct statement *s)
     take_piece(&at, s->words.last_hash, HASH_SIZE);
     take_piece(&at, s->words.genesis, HASH_SIZE);
     take_piece(&at, s->program, sizeof s->program);
-    if (makes_sense(s))
+    if (is_valid_statement(s))
         return true;
     memset(s, 0, sizeof *s);
     return false;

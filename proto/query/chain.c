@@ -1,10 +1,11 @@
-/* What every chain is asked for, in its own way: the parts that differ stand in kira.c, dcl.c and cosmos.c. */
+/* Builds the queries that all chains have, and reads their replies. The parts that differ are in
+ * kira.c, dcl.c and cosmos.c. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/query/internal.h"
 
-#define BALLOTS_NEWEST 100 /* are looked at */
+#define BALLOTS_NEWEST 100 /* only this many of the newest proposals are read */
 
 /* --- validators --- */
 
@@ -19,7 +20,8 @@ void query_record(const struct query_chain *chain, const char *address, struct q
     chain->record_ask(address, query);
 }
 
-/* Says where: "validators[3]: status: ...". */
+/* Prefixes the fault with the list entry that it is about: "validators[3]: status: ...". Returns
+ * false. */
 bool query_entry_fault(const char *list, size_t index, struct fault *fault)
 {
     char where[48];
@@ -27,7 +29,7 @@ bool query_entry_fault(const char *list, size_t index, struct fault *fault)
     return fault_within(fault, where);
 }
 
-/* More entries than a page was to have are not worth reading. */
+/* Refuses a reply with more entries than a page can have. */
 bool query_count_check(size_t count, const char *what, struct fault *fault)
 {
     return count <= QUERY_PAGE_MAX ||
@@ -35,6 +37,7 @@ bool query_count_check(size_t count, const char *what, struct fault *fault)
                      QUERY_PAGE_MAX, count);
 }
 
+/* Allocates `count` records for a page of validators, and copies the reply's pagination. */
 bool query_page_start(struct query_page *page, size_t count, const Cosmos__PageResponse *from,
                       struct fault *fault)
 {
@@ -76,7 +79,7 @@ bool query_plan(const struct query_chain *chain, bool next, struct query *query)
     return query->path != NULL;
 }
 
-/* A time that is none in milliseconds is as far away as one can be. */
+/* Validates a decoded upgrade plan. Clamps a time that would overflow in milliseconds. */
 bool query_plan_check(struct query_plan *plan, struct fault *fault)
 {
     if (plan->upgrade_time_s > INT64_MAX / 1000)
@@ -108,7 +111,9 @@ void query_ballots(const struct query_chain *chain, struct query *query)
     chain->ballots_ask(&page, query);
 }
 
-static struct query_ballot *list_add(struct query_ballot **list, uint32_t *count, uint32_t max)
+/* Returns the next free entry of a list of `max` ballots, which is allocated on first use.
+ * Returns NULL if it is full or without memory. */
+static struct query_ballot *append_ballot(struct query_ballot **list, uint32_t *count, uint32_t max)
 {
     if (!*list)
         *list = calloc(max, sizeof **list);
@@ -117,12 +122,12 @@ static struct query_ballot *list_add(struct query_ballot **list, uint32_t *count
 
 struct query_ballot *query_ballot_add(struct query_ballots *ballots)
 {
-    return list_add(&ballots->ballots, &ballots->count, QUERY_BALLOTS_MAX);
+    return append_ballot(&ballots->ballots, &ballots->count, QUERY_BALLOTS_MAX);
 }
 
 struct query_ballot *query_cancel_add(struct query_ballots *ballots)
 {
-    return list_add(&ballots->cancels, &ballots->cancel_count, QUERY_CANCELS_MAX);
+    return append_ballot(&ballots->cancels, &ballots->cancel_count, QUERY_CANCELS_MAX);
 }
 
 bool query_ballots_read(const struct query_chain *chain, const uint8_t *bytes, size_t size,
@@ -143,7 +148,7 @@ void query_ballots_destroy(struct query_ballots *ballots)
     for (uint32_t i = 0; i < ballots->count; i++)
         query_votes_destroy(&ballots->ballots[i].votes);
     free(ballots->ballots);
-    free(ballots->cancels); /* whose votes nobody has asked for */
+    free(ballots->cancels); /* their votes are never queried */
     *ballots = (struct query_ballots){0};
 }
 

@@ -1,7 +1,8 @@
-/* What chains of Cosmos SDK have in common. */
+/* Queries and replies that all Cosmos SDK chains share: upgrade plans, accounts and balances. */
 #include "proto/base/input.h"
 #include "proto/query/internal.h"
 
+/* Copies an upgrade plan of x/upgrade from its protobuf form. */
 void query_plan_sdk(const Cosmos__UpgradePlan *from, struct query_plan *to)
 {
     to->present = true;
@@ -10,6 +11,7 @@ void query_plan_sdk(const Cosmos__UpgradePlan *from, struct query_plan *to)
     QUERY_SAY(from->info, to->info);
 }
 
+/* Copies the plan, if there is one, from a QueryCurrentPlanResponse. */
 void query_plan_sdk_reply(const void *message, struct query_plan *to)
 {
     const Cosmos__QueryCurrentPlanResponse *reply = message;
@@ -17,6 +19,8 @@ void query_plan_sdk_reply(const void *message, struct query_plan *to)
         query_plan_sdk(reply->plan, to);
 }
 
+/* Copies the address, number and sequence of a BaseAccount. Returns false with a fault for a bad
+ * address. */
 bool query_base_account(const Cosmos__BaseAccount *from, struct query_account *out,
                         struct fault *fault)
 {

@@ -1,4 +1,5 @@
-/* DCL: how its nodes are asked for validators, the disabled among them, upgrades that trustees vote on, and accounts. */
+/* Queries and replies of DCL: validators, disabled validators, upgrades that trustees vote on,
+ * and accounts. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +11,9 @@
 
 /* --- validators --- */
 
-static void page_ask(const char *path, const uint8_t *key, size_t key_size, struct query *query)
+/* Builds a query for the page that starts at the pagination key `key`. */
+static void build_page_query(const char *path, const uint8_t *key, size_t key_size,
+                             struct query *query)
 {
     Dcl__QueryPageRequest request = DCL__QUERY_PAGE_REQUEST__INIT;
     Cosmos__PageRequest page;
@@ -19,18 +22,19 @@ static void page_ask(const char *path, const uint8_t *key, size_t key_size, stru
     query_pack(query, path, &request.base);
 }
 
-static void records_ask(const uint8_t *key, size_t key_size, struct query *query)
+static void build_validators_query(const uint8_t *key, size_t key_size, struct query *query)
 {
-    page_ask(LEDGER "validator.Query/ValidatorAll", key, key_size, query);
+    build_page_query(LEDGER "validator.Query/ValidatorAll", key, key_size, query);
 }
 
-static void record_ask(const char *address, struct query *query)
+static void build_validator_query(const char *address, struct query *query)
 {
     query_by_text(query, LEDGER "validator.Query/Validator", address);
 }
 
-static bool record_read(struct arena *arena, const Dcl__Validator *from, struct query_record *to,
-                        struct fault *fault)
+/* Validates one validator of a reply and copies it into a record. */
+static bool convert_validator(struct arena *arena, const Dcl__Validator *from,
+                              struct query_record *to, struct fault *fault)
 {
     if (!query_address(&from->owner, "valoper", "owner", to->account, fault))
         return false;
@@ -50,13 +54,13 @@ static bool record_read(struct arena *arena, const Dcl__Validator *from, struct 
     return good && query_not_negative(from->power, "power", fault);
 }
 
-static bool records_take(struct arena *arena, const void *message, struct query_page *page,
-                         struct fault *fault)
+static bool convert_validators_reply(struct arena *arena, const void *message,
+                                     struct query_page *page, struct fault *fault)
 {
     const Dcl__QueryAllValidatorResponse *reply = message;
     bool good = query_page_start(page, reply->n_validator, reply->pagination, fault);
     for (size_t i = 0; good && i < reply->n_validator; i++) {
-        good = record_read(arena, reply->validator[i], &page->records[i], fault) ||
+        good = convert_validator(arena, reply->validator[i], &page->records[i], fault) ||
                query_entry_fault("validator", i, fault);
     }
     return good;
@@ -64,7 +68,7 @@ static bool records_take(struct arena *arena, const void *message, struct query_
 
 void query_disabled(const uint8_t *key, size_t key_size, struct query *query)
 {
-    page_ask(LEDGER "validator.Query/DisabledValidatorAll", key, key_size, query);
+    build_page_query(LEDGER "validator.Query/DisabledValidatorAll", key, key_size, query);
 }
 
 void query_disabled_one(const char *valoper, struct query *query)
@@ -72,8 +76,9 @@ void query_disabled_one(const char *valoper, struct query *query)
     query_by_text(query, LEDGER "validator.Query/DisabledValidator", valoper);
 }
 
-static void disabled_mark(const uint8_t account[ACCOUNT_ADDRESS_SIZE], bool by_admin,
-                          struct query_record *records, uint32_t count)
+/* Marks the record of this account as paused, by its own admin or by the trustees. */
+static void mark_validator_disabled(const uint8_t account[ACCOUNT_ADDRESS_SIZE], bool by_admin,
+                                    struct query_record *records, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (memcmp(records[i].account, account, ACCOUNT_ADDRESS_SIZE) == 0) {
@@ -100,7 +105,7 @@ bool query_disabled_read(const uint8_t *bytes, size_t size, struct query_record 
         good = query_address(&one->address, "valoper", "address", account, fault) ||
                query_entry_fault("disabledValidator", i, fault);
         if (good)
-            disabled_mark(account, one->disabled_by_node_admin, records, count);
+            mark_validator_disabled(account, one->disabled_by_node_admin, records, count);
     }
     arena_end(&arena);
     return good;
@@ -108,7 +113,7 @@ bool query_disabled_read(const uint8_t *bytes, size_t size, struct query_record 
 
 /* --- upgrades --- */
 
-static void ballots_ask(Cosmos__PageRequest *newest, struct query *query)
+static void build_proposals_query(Cosmos__PageRequest *newest, struct query *query)
 {
     Dcl__QueryPageRequest request = DCL__QUERY_PAGE_REQUEST__INIT;
     request.pagination = newest;
@@ -122,9 +127,10 @@ void query_decided(bool approved, struct query *query)
                            : LEDGER "dclupgrade.Query/RejectedUpgradeAll";
 }
 
-/* Adds a trustee's vote; DCL keeps each in one of the two lists. */
-static bool grants_take(Dcl__Grant *const *grants, size_t count, uint32_t option,
-                        struct query_votes *votes, struct fault *fault)
+/* Appends one vote with this option for each grant. DCL lists approvals and rejections
+ * separately. */
+static bool add_trustee_votes(Dcl__Grant *const *grants, size_t count, uint32_t option,
+                              struct query_votes *votes, struct fault *fault)
 {
     for (size_t i = 0; i < count; i++) {
         struct query_vote *vote = &votes->votes[votes->count++];
@@ -135,7 +141,9 @@ static bool grants_take(Dcl__Grant *const *grants, size_t count, uint32_t option
     return true;
 }
 
-static bool upgrade_take(const Dcl__Upgrade *from, struct query_ballot *to, struct fault *fault)
+/* Copies the plan of a proposed upgrade and its votes, sorted by account. */
+static bool convert_upgrade_proposal(const Dcl__Upgrade *from, struct query_ballot *to,
+                                     struct fault *fault)
 {
     if (!from->plan)
         return fault_set(fault, "proposedUpgrade.plan: it is missing from the reply");
@@ -144,14 +152,14 @@ static bool upgrade_take(const Dcl__Upgrade *from, struct query_ballot *to, stru
     if (!to->votes.votes)
         return fault_set(fault, "proposedUpgrade: out of memory");
     return query_plan_check(&to->plan, fault) &&
-           grants_take(from->approvals, from->n_approvals, 1, &to->votes, fault) &&
-           grants_take(from->rejects, from->n_rejects, 3, &to->votes, fault) &&
+           add_trustee_votes(from->approvals, from->n_approvals, 1, &to->votes, fault) &&
+           add_trustee_votes(from->rejects, from->n_rejects, 3, &to->votes, fault) &&
            (addresses_sort(to->votes.votes, to->votes.count, sizeof *to->votes.votes) ||
             fault_set(fault, "proposedUpgrade: one trustee has two votes"));
 }
 
-static bool ballots_take(struct arena *arena, const void *message, struct query_ballots *out,
-                         struct fault *fault)
+static bool convert_proposals_reply(struct arena *arena, const void *message,
+                                    struct query_ballots *out, struct fault *fault)
 {
     const Dcl__QueryAllUpgradeResponse *reply = message;
     bool good = true;
@@ -160,15 +168,15 @@ static bool ballots_take(struct arena *arena, const void *message, struct query_
         struct query_ballot *ballot = query_ballot_add(out);
         if (!ballot)
             break;
-        good = upgrade_take(reply->upgrade[i], ballot, fault);
+        good = convert_upgrade_proposal(reply->upgrade[i], ballot, fault);
     }
     return good;
 }
 
 /* --- accounts --- */
 
-static bool account_take(struct arena *arena, const void *message, struct query_account *out,
-                         struct fault *fault)
+static bool convert_account_reply(struct arena *arena, const void *message,
+                                  struct query_account *out, struct fault *fault)
 {
     const Dcl__QueryGetAccountResponse *reply = message;
     (void)arena;
@@ -181,7 +189,7 @@ static bool account_take(struct arena *arena, const void *message, struct query_
 
 void query_trustees(const uint8_t *key, size_t key_size, struct query *query)
 {
-    page_ask(LEDGER "dclauth.Query/AccountAll", key, key_size, query);
+    build_page_query(LEDGER "dclauth.Query/AccountAll", key, key_size, query);
 }
 
 bool query_trustees_read(const uint8_t *bytes, size_t size, uint32_t *count,
@@ -201,17 +209,17 @@ bool query_trustees_read(const uint8_t *bytes, size_t size, uint32_t *count,
 }
 
 const struct query_chain query_dcl = {
-    .records_ask = records_ask,
-    .record_ask = record_ask,
+    .records_ask = build_validators_query,
+    .record_ask = build_validator_query,
     .records_type = &dcl__query_all_validator_response__descriptor,
-    .records_take = records_take,
+    .records_take = convert_validators_reply,
     .plan_path = QUERY_PLAN_SDK,
     .plan_type = &cosmos__query_current_plan_response__descriptor,
     .plan_take = query_plan_sdk_reply,
-    .ballots_ask = ballots_ask,
+    .ballots_ask = build_proposals_query,
     .ballots_type = &dcl__query_all_upgrade_response__descriptor,
-    .ballots_take = ballots_take,
+    .ballots_take = convert_proposals_reply,
     .account_path = LEDGER "dclauth.Query/Account",
     .account_type = &dcl__query_get_account_response__descriptor,
-    .account_take = account_take,
+    .account_take = convert_account_reply,
 };

@@ -1,5 +1,5 @@
-/* KIRA: how its nodes are asked for validators, plans, proposals and accounts. What its governance tells beside them stands in
- * gov.c. */
+/* Queries and replies of KIRA: validators, upgrade plans, proposals and accounts. The other
+ * queries of its governance are in gov.c. */
 #include <string.h>
 
 #include "kira.pb-c.h"
@@ -15,8 +15,9 @@
 
 /* --- validators --- */
 
-static void validators_ask(const char *address, const uint8_t *key, size_t key_size,
-                           struct query *query)
+/* Builds a query for one page of validators. An empty address selects all of them. */
+static void build_filtered_validators_query(const char *address, const uint8_t *key,
+                                            size_t key_size, struct query *query)
 {
     Kira__QueryValidatorsRequest request = KIRA__QUERY_VALIDATORS_REQUEST__INIT;
     Cosmos__PageRequest page;
@@ -26,18 +27,18 @@ static void validators_ask(const char *address, const uint8_t *key, size_t key_s
     query_pack(query, "/kira.staking.Query/Validators", &request.base);
 }
 
-static void records_ask(const uint8_t *key, size_t key_size, struct query *query)
+static void build_validators_query(const uint8_t *key, size_t key_size, struct query *query)
 {
-    validators_ask("", key, key_size, query);
+    build_filtered_validators_query("", key, key_size, query);
 }
 
-static void record_ask(const char *address, struct query *query)
+static void build_validator_query(const char *address, struct query *query)
 {
-    validators_ask(address, NULL, 0, query);
+    build_filtered_validators_query(address, NULL, 0, query);
 }
 
-static bool status_read(const ProtobufCBinaryData *text, enum coord_status *status,
-                        struct fault *fault)
+static bool parse_validator_status(const ProtobufCBinaryData *text, enum coord_status *status,
+                                   struct fault *fault)
 {
     static const struct {
         const char *word;
@@ -55,9 +56,9 @@ static bool status_read(const ProtobufCBinaryData *text, enum coord_status *stat
     return fault_set(fault, "status: ACTIVE, INACTIVE, PAUSED or JAILED was expected");
 }
 
-/* "PubKeyEd25519{64 hex digits}" */
-static bool key_text_read(const ProtobufCBinaryData *text, uint8_t key[ED25519_KEY_SIZE],
-                          struct fault *fault)
+/* Parses "PubKeyEd25519{64 hex digits}". */
+static bool parse_public_key(const ProtobufCBinaryData *text, uint8_t key[ED25519_KEY_SIZE],
+                             struct fault *fault)
 {
     const size_t before = strlen(KEY_BEFORE), digits = ED25519_KEY_SIZE * 2;
     if (text->len == before + digits + 1 && memcmp(text->data, KEY_BEFORE, before) == 0 &&
@@ -67,14 +68,15 @@ static bool key_text_read(const ProtobufCBinaryData *text, uint8_t key[ED25519_K
     return fault_set(fault, "pubkey: an ed25519 key in hex was expected");
 }
 
-static bool consensus_read(const Kira__QueryValidator *from, uint8_t consensus[ADDRESS_SIZE],
-                           struct fault *fault)
+/* Parses the validator's consensus address, and checks that it belongs to its public key. */
+static bool parse_consensus_address(const Kira__QueryValidator *from,
+                                    uint8_t consensus[ADDRESS_SIZE], struct fault *fault)
 {
     uint8_t key[ED25519_KEY_SIZE], expected[ADDRESS_SIZE];
     if (from->proposer.len != ADDRESS_SIZE * 2 ||
         !hex_decode((const char *)from->proposer.data, from->proposer.len, consensus, ADDRESS_SIZE))
         return fault_set(fault, "proposer: 40 hex digits were expected");
-    if (!key_text_read(&from->pubkey, key, fault))
+    if (!parse_public_key(&from->pubkey, key, fault))
         return false;
     member_address(key, expected);
     if (memcmp(expected, consensus, ADDRESS_SIZE) != 0)
@@ -82,8 +84,9 @@ static bool consensus_read(const Kira__QueryValidator *from, uint8_t consensus[A
     return true;
 }
 
-static bool record_read(const Kira__QueryValidator *from, struct query_record *to,
-                        struct fault *fault)
+/* Validates one validator of a reply and copies it into a record. */
+static bool convert_validator(const Kira__QueryValidator *from, struct query_record *to,
+                              struct fault *fault)
 {
     uint8_t valoper[ACCOUNT_ADDRESS_SIZE];
     if (!query_address(&from->address, "", "address", to->account, fault) ||
@@ -94,20 +97,20 @@ static bool record_read(const Kira__QueryValidator *from, struct query_record *t
     to->rank = from->rank;
     to->streak = from->streak;
     QUERY_SAY(from->moniker, to->moniker);
-    return consensus_read(from, to->consensus, fault) &&
-           status_read(&from->status, &to->status, fault) &&
+    return parse_consensus_address(from, to->consensus, fault) &&
+           parse_validator_status(&from->status, &to->status, fault) &&
            query_not_negative(from->rank, "rank", fault) &&
            query_not_negative(from->streak, "streak", fault);
 }
 
-static bool records_take(struct arena *arena, const void *message, struct query_page *page,
-                         struct fault *fault)
+static bool convert_validators_reply(struct arena *arena, const void *message,
+                                     struct query_page *page, struct fault *fault)
 {
     const Kira__QueryValidatorsResponse *reply = message;
     (void)arena;
     bool good = query_page_start(page, reply->n_validators, reply->pagination, fault);
     for (size_t i = 0; good && i < reply->n_validators; i++) {
-        good = record_read(reply->validators[i], &page->records[i], fault) ||
+        good = convert_validator(reply->validators[i], &page->records[i], fault) ||
                query_entry_fault("validators", i, fault);
     }
     return good;
@@ -120,10 +123,11 @@ void query_signing(const char *consensus_bech32, struct query *query)
     query_by_text(query, "/kira.slashing.Query/SigningInfo", consensus_bech32);
 }
 
-static bool instant_read(const Cosmos__Timestamp *from, int64_t *ms, struct fault *fault)
+/* Converts the timestamp to Unix milliseconds, or to 0 if it is not set. */
+static bool convert_inactive_until(const Cosmos__Timestamp *from, int64_t *ms, struct fault *fault)
 {
     *ms = 0;
-    if (!from || from->seconds <= 0) /* none is 0001-01-01 or 1970-01-01 */
+    if (!from || from->seconds <= 0) /* an unset time is 0001-01-01 or 1970-01-01 */
         return true;
     if (from->seconds > 253402300799 || from->nanos < 0 || from->nanos > 999999999)
         return fault_set(fault, "inactive_until: the time is after the year 9999");
@@ -131,8 +135,8 @@ static bool instant_read(const Cosmos__Timestamp *from, int64_t *ms, struct faul
     return true;
 }
 
-static bool signing_read(const Kira__ValidatorSigningInfo *from, struct query_signing *out,
-                         struct fault *fault)
+static bool convert_signing_info(const Kira__ValidatorSigningInfo *from, struct query_signing *out,
+                                 struct fault *fault)
 {
     *out = (struct query_signing){
         .mischance_confidence = from->mischance_confidence,
@@ -142,7 +146,7 @@ static bool signing_read(const Kira__ValidatorSigningInfo *from, struct query_si
         .produced_blocks = from->produced_blocks_counter,
     };
     return query_address(&from->address, "valcons", "address", out->consensus, fault) &&
-           instant_read(from->inactive_until, &out->inactive_until_ms, fault) &&
+           convert_inactive_until(from->inactive_until, &out->inactive_until_ms, fault) &&
            query_not_negative(out->mischance_confidence, "mischance_confidence", fault) &&
            query_not_negative(out->mischance, "mischance", fault) &&
            query_not_negative(out->last_present_block, "last_present_block", fault) &&
@@ -159,7 +163,8 @@ bool query_signing_read(const uint8_t *bytes, size_t size, struct query_signing 
         query_unpack(&arena, &kira__query_signing_info_response__descriptor, bytes, size,
                      "val_signing_info", fault);
     const Kira__ValidatorSigningInfo *from = reply ? reply->val_signing_info : NULL;
-    bool good = from && (signing_read(from, out, fault) || fault_within(fault, "val_signing_info"));
+    bool good =
+        from && (convert_signing_info(from, out, fault) || fault_within(fault, "val_signing_info"));
     if (reply && !from)
         fault_set(fault, "val_signing_info: it is missing from the reply");
     arena_end(&arena);
@@ -168,7 +173,7 @@ bool query_signing_read(const uint8_t *bytes, size_t size, struct query_signing 
 
 /* --- plans and proposals --- */
 
-static void resources_take(Kira__Resource *const *from, size_t count, struct query_plan *to)
+static void copy_plan_resources(Kira__Resource *const *from, size_t count, struct query_plan *to)
 {
     to->resource_count = count < QUERY_RESOURCES_MAX ? (uint32_t)count : QUERY_RESOURCES_MAX;
     for (uint32_t i = 0; i < to->resource_count; i++) {
@@ -179,7 +184,7 @@ static void resources_take(Kira__Resource *const *from, size_t count, struct que
     }
 }
 
-static void plan_take(const void *message, struct query_plan *to)
+static void convert_plan_reply(const void *message, struct query_plan *to)
 {
     const Kira__Plan *from = ((const Kira__QueryPlanResponse *)message)->plan;
     if (!from)
@@ -196,18 +201,18 @@ static void plan_take(const void *message, struct query_plan *to)
     QUERY_SAY(from->old_chain_id, to->old_chain_id);
     QUERY_SAY(from->new_chain_id, to->new_chain_id);
     QUERY_SAY(from->rollback_checksum, to->rollback_checksum);
-    resources_take(from->resources, from->n_resources, to);
+    copy_plan_resources(from->resources, from->n_resources, to);
 }
 
-static void ballots_ask(Cosmos__PageRequest *newest, struct query *query)
+static void build_proposals_query(Cosmos__PageRequest *newest, struct query *query)
 {
     Kira__QueryProposalsRequest request = KIRA__QUERY_PROPOSALS_REQUEST__INIT;
     request.pagination = newest;
     query_pack(query, "/kira.gov.Query/Proposals", &request.base);
 }
 
-/* What each proposal has, whatever it is about. */
-static void proposal_take(const Kira__Proposal *from, struct query_plan *to)
+/* Copies the fields that proposals of all types have. */
+static void copy_proposal_fields(const Kira__Proposal *from, struct query_plan *to)
 {
     to->present = true;
     to->proposal = from->proposal_id;
@@ -218,17 +223,17 @@ static void proposal_take(const Kira__Proposal *from, struct query_plan *to)
     QUERY_SAY(from->description, to->description);
 }
 
-/* ProposalSoftwareUpgrade has a field more than the plan that it becomes (its memo) and so other
- * numbers. */
-static bool content_take(struct arena *arena, const Kira__Proposal *proposal, struct query_plan *to,
-                         struct fault *fault)
+/* Decodes a ProposalSoftwareUpgrade into a plan. It has one field more than a Plan, the memo, so
+ * its field numbers differ. */
+static bool convert_upgrade_proposal(struct arena *arena, const Kira__Proposal *proposal,
+                                     struct query_plan *to, struct fault *fault)
 {
     Kira__ProposalSoftwareUpgrade *from = bounded_unpack(
         arena, &kira__proposal_software_upgrade__descriptor, proposal->content->value.data,
         proposal->content->value.len, "proposals.content", fault);
     if (!from)
         return false;
-    proposal_take(proposal, to);
+    copy_proposal_fields(proposal, to);
     to->upgrade_time_s = from->upgrade_time;
     to->max_enrolment_s = from->max_enrolment_duration;
     to->instate = from->instate_upgrade;
@@ -239,43 +244,46 @@ static bool content_take(struct arena *arena, const Kira__Proposal *proposal, st
     QUERY_SAY(from->new_chain_id, to->new_chain_id);
     QUERY_SAY(from->rollback_checksum, to->rollback_checksum);
     QUERY_SAY(from->memo, to->memo);
-    resources_take(from->resources, from->n_resources, to);
+    copy_plan_resources(from->resources, from->n_resources, to);
     return query_plan_check(to, fault);
 }
 
-/* Of the plan it has the name alone. */
-static bool cancel_take(struct arena *arena, const Kira__Proposal *proposal, struct query_plan *to,
-                        struct fault *fault)
+/* Decodes a proposal to cancel an upgrade, which has only the name of the plan. */
+static bool convert_cancel_proposal(struct arena *arena, const Kira__Proposal *proposal,
+                                    struct query_plan *to, struct fault *fault)
 {
     Kira__ProposalCancelSoftwareUpgrade *from = bounded_unpack(
         arena, &kira__proposal_cancel_software_upgrade__descriptor, proposal->content->value.data,
         proposal->content->value.len, "proposals.content", fault);
     if (!from)
         return false;
-    proposal_take(proposal, to);
+    copy_proposal_fields(proposal, to);
     QUERY_SAY(from->name, to->name);
     return true;
 }
 
-static bool is_open(const Kira__Proposal *proposal, const char *type)
+/* Returns whether the proposal has this type URL and is being voted on or waits to be enacted. */
+static bool is_open_proposal_of_type(const Kira__Proposal *proposal, const char *type)
 {
     return (proposal->result == RESULT_PENDING || proposal->result == RESULT_ENACTMENT) &&
            proposal->content && query_is(&proposal->content->type_url, type);
 }
 
-static bool ballots_take(struct arena *arena, const void *message, struct query_ballots *out,
-                         struct fault *fault)
+/* Collects the open proposals to upgrade, or to cancel an upgrade, from a reply. */
+static bool convert_proposals_reply(struct arena *arena, const void *message,
+                                    struct query_ballots *out, struct fault *fault)
 {
     const Kira__QueryProposalsResponse *reply = message;
     bool good = true;
     for (size_t i = 0; good && i < reply->n_proposals; i++) {
         const Kira__Proposal *proposal = reply->proposals[i];
-        bool cancels = is_open(proposal, CANCEL_TYPE);
-        if (!cancels && !is_open(proposal, PROPOSAL_TYPE))
+        bool cancels = is_open_proposal_of_type(proposal, CANCEL_TYPE);
+        if (!cancels && !is_open_proposal_of_type(proposal, PROPOSAL_TYPE))
             continue;
         struct query_ballot *ballot = cancels ? query_cancel_add(out) : query_ballot_add(out);
         if (ballot)
-            good = (cancels ? cancel_take : content_take)(arena, proposal, &ballot->plan, fault);
+            good = (cancels ? convert_cancel_proposal
+                            : convert_upgrade_proposal)(arena, proposal, &ballot->plan, fault);
     }
     return good;
 }
@@ -288,16 +296,17 @@ bool query_proposal_read(const uint8_t *bytes, size_t size, struct query_plan *o
     const Kira__QueryProposalResponse *reply = query_unpack(
         &arena, &kira__query_proposal_response__descriptor, bytes, size, "proposal", fault);
     if (reply && reply->proposal)
-        proposal_take(reply->proposal, out);
+        copy_proposal_fields(reply->proposal, out);
     arena_end(&arena);
     return reply;
 }
 
 /* --- accounts --- */
 
-/* Accounts of other kinds (modules, vesting) sign no transactions of ours. */
-static bool account_take(struct arena *arena, const void *message, struct query_account *out,
-                         struct fault *fault)
+/* Copies the account from a reply. Refuses types other than BaseAccount (modules, vesting),
+ * which sign none of stagger's transactions. */
+static bool convert_account_reply(struct arena *arena, const void *message,
+                                  struct query_account *out, struct fault *fault)
 {
     const Cosmos__QueryAccountResponse *reply = message;
     if (!reply->account)
@@ -311,18 +320,18 @@ static bool account_take(struct arena *arena, const void *message, struct query_
 }
 
 const struct query_chain query_kira = {
-    .records_ask = records_ask,
-    .record_ask = record_ask,
+    .records_ask = build_validators_query,
+    .record_ask = build_validator_query,
     .records_type = &kira__query_validators_response__descriptor,
-    .records_take = records_take,
+    .records_take = convert_validators_reply,
     .plan_path = "/kira.upgrade.Query/NextPlan",
     .current_plan_path = "/kira.upgrade.Query/CurrentPlan",
     .plan_type = &kira__query_plan_response__descriptor,
-    .plan_take = plan_take,
-    .ballots_ask = ballots_ask,
+    .plan_take = convert_plan_reply,
+    .ballots_ask = build_proposals_query,
     .ballots_type = &kira__query_proposals_response__descriptor,
-    .ballots_take = ballots_take,
+    .ballots_take = convert_proposals_reply,
     .account_path = "/cosmos.auth.v1beta1.Query/Account",
     .account_type = &cosmos__query_account_response__descriptor,
-    .account_take = account_take,
+    .account_take = convert_account_reply,
 };

@@ -1,11 +1,12 @@
-/* Cosmos SDK: what a validator may miss, what it has missed, and who its operator is. */
+/* Queries and replies of Cosmos SDK: how many blocks a validator can miss, how many it has
+ * missed, and who its operator is. */
 #include <openssl/evp.h>
 #include <string.h>
 
 #include "proto/base/bech32.h"
 #include "proto/query/internal.h"
 
-#define MILLIONTH_DIGITS 12 /* of the 18 behind the point */
+#define MILLIONTH_DIGITS 12 /* decimals, of the SDK's 18, below a millionth */
 #define MILLION 1000000
 #define WINDOW_MAX (INT64_C(1) << 40)
 #define DIGITS_MAX 40
@@ -16,8 +17,8 @@ void query_slashing(struct query *query)
     query->size = 0;
 }
 
-/* A share between 0 and 1, in millionths and rounded up. */
-static bool take_share(const ProtobufCBinaryData *text, uint64_t *millionths)
+/* Parses an SDK decimal between 0 and 1 into millionths, rounded up. */
+static bool parse_share_as_millionths(const ProtobufCBinaryData *text, uint64_t *millionths)
 {
     char digits[DIGITS_MAX];
     *millionths = 0;
@@ -47,7 +48,7 @@ bool query_slashing_read(const uint8_t *bytes, size_t size, struct query_slashin
         fault_set(fault, "slashing: its params are missing");
     if (good && (params->signed_blocks_window < 1 || params->signed_blocks_window > WINDOW_MAX))
         good = fault_set(fault, "slashing.signed_blocks_window: the value is impossible");
-    if (good && !take_share(&params->min_signed_per_window, &share))
+    if (good && !parse_share_as_millionths(&params->min_signed_per_window, &share))
         good = fault_set(fault, "slashing.min_signed_per_window: a share up to 1 was expected");
     if (good) {
         out->window = (uint64_t)params->signed_blocks_window;
@@ -62,7 +63,9 @@ void query_missed(const char *valcons, struct query *query)
     query_by_text(query, "/cosmos.slashing.v1beta1.Query/SigningInfo", valcons);
 }
 
-static int64_t unix_ms(const Cosmos__Timestamp *time)
+/* Converts whole seconds of a timestamp to milliseconds. Returns 0 if it is unset or out of
+ * range. */
+static int64_t timestamp_to_unix_ms(const Cosmos__Timestamp *time)
 {
     bool later = time && time->seconds > 0 && time->seconds < INT64_MAX / 1000;
     return later ? time->seconds * 1000 : 0;
@@ -84,7 +87,7 @@ bool query_missed_read(const uint8_t *bytes, size_t size, struct query_missed *o
     if (good) {
         out->missed = (uint64_t)info->missed_blocks_counter;
         out->since = (uint64_t)info->start_height;
-        out->jailed_until_ms = unix_ms(info->jailed_until);
+        out->jailed_until_ms = timestamp_to_unix_ms(info->jailed_until);
         out->for_good = info->tombstoned;
     }
     arena_end(&arena);
@@ -127,9 +130,10 @@ void query_operators(const uint8_t *key, size_t key_size, struct query *query)
     query_pack(query, "/cosmos.staking.v1beta1.Query/Validators", &request.base);
 }
 
-/* By SHA-256 for all kinds of consensus keys but secp256k1, which has the addresses of accounts. Returns how many it may have. */
-static int addresses_of(const Cosmos__StakingValidator *validator, struct arena *arena,
-                        uint8_t addresses[2][EVP_MAX_MD_SIZE])
+/* Computes the addresses that the validator's consensus key can have, and returns how many (0 to
+ * 2). All key types use SHA-256, except secp256k1, whose address is derived like an account's. */
+static int derive_consensus_addresses(const Cosmos__StakingValidator *validator,
+                                      struct arena *arena, uint8_t addresses[2][EVP_MAX_MD_SIZE])
 {
     const Cosmos__Any *any = validator->consensus_pubkey;
     Cosmos__PubKey *key = any ? bounded_unpack(arena, &cosmos__pub_key__descriptor, any->value.data,
@@ -144,7 +148,7 @@ static int addresses_of(const Cosmos__StakingValidator *validator, struct arena 
     return 2;
 }
 
-static void take_operator(const Cosmos__StakingValidator *one, struct query_operators *out)
+static void copy_operator_info(const Cosmos__StakingValidator *one, struct query_operators *out)
 {
     out->found = true;
     out->jailed = one->jailed;
@@ -167,13 +171,13 @@ bool query_operators_read(const uint8_t *bytes, size_t size, const uint8_t *want
                                         "validators", fault);
     for (size_t i = 0; good && i < reply->n_validators; i++) {
         struct query_operators one = {0};
-        int count = addresses_of(reply->validators[i], &arena, addresses);
-        take_operator(reply->validators[i], &one);
+        int count = derive_consensus_addresses(reply->validators[i], &arena, addresses);
+        copy_operator_info(reply->validators[i], &one);
         for (int a = 0; a < count; a++) {
             if (named)
                 named(owner, addresses[a], one.moniker);
             if (wanted && !out->found && memcmp(addresses[a], wanted, ADDRESS_SIZE) == 0)
-                take_operator(reply->validators[i], out);
+                copy_operator_info(reply->validators[i], out);
         }
     }
     arena_end(&arena);
