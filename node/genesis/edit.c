@@ -1,3 +1,4 @@
+/* Applies edits to a chain state while it is streamed out. */
 #include "node/genesis/edit.h"
 
 #include <stdio.h>
@@ -5,7 +6,7 @@
 
 #define PLACE_MAX 512
 
-struct edits {
+struct editor {
     struct state *state;
     const struct edit *list;
     size_t count;
@@ -13,15 +14,17 @@ struct edits {
     struct fault *fault;
 };
 
-static bool put(const struct edits *e, const char *text)
+/* Writes to the sink. Clears the fault first, as an empty fault means that the sink has failed. */
+static bool write_text(const struct editor *e, const char *text)
 {
     e->fault->text[0] = '\0';
     return e->sink->write(e->sink->owner, text, strlen(text));
 }
 
-/* The first name behind `last` that an edit has below `place`; false: none. */
-static bool name_next(const struct edits *e, const char *place, const char *last,
-                      char name[PLACE_MAX])
+/* Finds the first member name after `last`, in byte order, that an edit touches below the path
+ * `place`. Returns false if there is none. */
+static bool find_next_edited_name(const struct editor *e, const char *place, const char *last,
+                                  char name[PLACE_MAX])
 {
     size_t size = strlen(place);
     bool found = false;
@@ -40,7 +43,8 @@ static bool name_next(const struct edits *e, const char *place, const char *last
     return found;
 }
 
-static const struct edit *edit_find(const struct edits *e, const char *place)
+/* Returns the edit for exactly this path, or NULL. */
+static const struct edit *find_edit(const struct editor *e, const char *place)
 {
     for (size_t i = 0; i < e->count; i++)
         if (strcmp(e->list[i].place, place) == 0)
@@ -48,50 +52,53 @@ static const struct edit *edit_find(const struct edits *e, const char *place)
     return NULL;
 }
 
-static bool object_write(const struct edits *e, const struct state_part *part, const char *place);
+static bool write_object(const struct editor *e, const struct state_part *part, const char *place);
 
-/* One member; *first says whether a comma comes before it. */
-static bool member_write(const struct edits *e, const struct state_part *part, const char *place,
+/* Writes the member `name` of the object at `place`, or what an edit puts there. `part` is NULL if
+ * the state lacks the member. *first is true until a member has been written, for the commas. */
+static bool write_member(const struct editor *e, const struct state_part *part, const char *place,
                          const char *name, bool *first)
 {
     char inner[PLACE_MAX], below[PLACE_MAX];
     snprintf(inner, sizeof inner, "%.250s%s%.250s", place, *place ? "." : "", name);
-    const struct edit *edit = edit_find(e, inner);
+    const struct edit *edit = find_edit(e, inner);
     if ((edit && !edit->text) || (!edit && !part))
         return true;
-    if (!put(e, *first ? "\"" : ",\"") || !put(e, name) || !put(e, "\":"))
+    if (!write_text(e, *first ? "\"" : ",\"") || !write_text(e, name) || !write_text(e, "\":"))
         return false;
     *first = false;
     if (edit)
-        return put(e, edit->text);
-    if (part->kind == '{' && !part->whole && name_next(e, inner, "", below))
-        return object_write(e, part, inner);
+        return write_text(e, edit->text);
+    if (part->kind == '{' && !part->whole && find_next_edited_name(e, inner, "", below))
+        return write_object(e, part, inner);
     return state_write(e->state, part, e->sink, e->fault);
 }
 
-static bool object_write(const struct edits *e, const struct state_part *part, const char *place)
+/* Writes the object at `place`, merging its members with those that edits add, in the order of
+ * their names. */
+static bool write_object(const struct editor *e, const struct state_part *part, const char *place)
 {
     const struct state_part *child = part->first;
     char last[PLACE_MAX] = "", named[PLACE_MAX];
     bool first = true;
-    if (!put(e, "{"))
+    if (!write_text(e, "{"))
         return false;
     for (;;) {
-        bool edited = name_next(e, place, last, named);
+        bool edited = find_next_edited_name(e, place, last, named);
         if (!child && !edited)
             break;
         bool there = child && (!edited || strcmp(child->name, named) <= 0);
         snprintf(last, sizeof last, "%s", there ? child->name : named);
-        if (!member_write(e, there ? child : NULL, place, last, &first))
+        if (!write_member(e, there ? child : NULL, place, last, &first))
             return false;
         child = there ? child->next : child;
     }
-    return put(e, "}");
+    return write_text(e, "}");
 }
 
 bool edit_write(struct state *state, const struct edit *edits, size_t count,
                 const struct state_sink *sink, struct fault *fault)
 {
-    const struct edits e = {state, edits, count, sink, fault};
-    return object_write(&e, state_root(state), "");
+    const struct editor e = {state, edits, count, sink, fault};
+    return write_object(&e, state_root(state), "");
 }

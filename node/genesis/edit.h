@@ -1,4 +1,4 @@
-/* A state written again with a few values in other places' stead, as a stream. */
+/* Streams a copy of a chain state in which a few values are replaced, added or removed. */
 #ifndef STAGGER_NODE_GENESIS_EDIT_H
 #define STAGGER_NODE_GENESIS_EDIT_H
 
@@ -6,10 +6,11 @@
 
 struct edit {
     const char *place; /* "app_state.upgrade.next_plan"; at most three names */
-    const char *text;  /* of JSON; NULL: it is left out */
+    const char *text;  /* the new value as JSON; NULL removes the member */
 };
 
-/* What is named and is not there is added, if that which should hold it is. Faults as of state_write(). */
+/* Writes the state to `sink` with the edits applied. A member that does not exist is added,
+ * provided that its parent exists. Faults are as for state_write(). */
 MUST_CHECK bool edit_write(struct state *state, const struct edit *edits, size_t count,
                            const struct state_sink *sink, struct fault *fault);
 

@@ -1,3 +1,4 @@
+/* Scans JSON text for account addresses and amounts of money. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* memmem */
 #endif
@@ -7,7 +8,8 @@
 #include <ctype.h>
 #include <string.h>
 
-/* characters of the shortest address behind its prefix: 20 bytes and the checksum */
+/* The shortest bech32 address has this many characters after its prefix: 20 bytes and the
+ * checksum. */
 #define DATA_MIN 38
 #define HEX_DIGITS 40
 
@@ -19,7 +21,8 @@ static bool ends_with(const char *text, size_t size, const char *end)
     return size >= length && memcmp(text + size - length, end, length) == 0;
 }
 
-/* One word of letters and digits: kira1..., 0x... Consensus addresses own nothing. */
+/* Returns whether a word of letters and digits looks like an account address: kira1... or 0x...
+ * Consensus addresses do not count, as they own nothing. */
 static bool is_address(const char *word, size_t size)
 {
     if (size == HEX_DIGITS + 2 && word[0] == '0' && word[1] == 'x')
@@ -34,7 +37,7 @@ static bool is_address(const char *word, size_t size)
     return true;
 }
 
-static void addresses_count(struct holdings *h, const char *text, size_t size)
+static void count_addresses(struct holdings *h, const char *text, size_t size)
 {
     for (const char *at = text, *end = text + size; at < end;) {
         const char *word = at;
@@ -45,8 +48,9 @@ static void addresses_count(struct holdings *h, const char *text, size_t size)
     }
 }
 
-/* Strings of a number that is not zero, in members that are called so. */
-static void amounts_count(struct holdings *h, const char *text, size_t size)
+/* Counts the non-zero numeric strings in members whose names end in "amount", "balance" and the
+ * like. */
+static void count_amounts(struct holdings *h, const char *text, size_t size)
 {
     static const char *const names[] = {"amount\":\"", "balance\":\"", "tokens\":\"", "shares\":\"",
                                         "supply\":\""};
@@ -65,7 +69,7 @@ bool holdings_add(void *holdings, const char *text, size_t size)
 {
     struct holdings *h = holdings;
     h->size += size;
-    addresses_count(h, text, size);
-    amounts_count(h, text, size);
+    count_addresses(h, text, size);
+    count_amounts(h, text, size);
     return true;
 }

@@ -1,13 +1,15 @@
-/* The members of an object of any size, one after the other, as state_records() has the records of a list: "name":value */
+/* Streams the members of a JSON object of any size as "name":value, as state_records() does for the
+ * records of a list. */
 #ifndef STAGGER_NODE_GENESIS_MEMBERS_H
 #define STAGGER_NODE_GENESIS_MEMBERS_H
 
 #include "proto/genesis/state.h"
 
-/* Of a longer member the rest is left out, with a hash in its place. */
+/* A longer member is cut here, and a hash replaces the rest. */
 #define MEMBER_MAX ((size_t)4 << 20)
 
-/* False with a fault; with an empty one when records->take() stopped. */
+/* Passes each member of the object `part` to records->take(). Returns false with a fault, which is
+ * empty if the callback stopped the read. */
 MUST_CHECK bool members_read(struct state *state, const struct state_part *part,
                              const struct state_records *records, struct fault *fault);
 

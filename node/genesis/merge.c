@@ -1,3 +1,5 @@
+/* Merges an exported JSON value into the new binary's default for it, and reports what is filled in
+ * or dropped. */
 #include "node/genesis/merge.h"
 
 #include <ctype.h>
@@ -6,7 +8,7 @@
 
 #define PLACE_MAX 512
 
-bool merge_fits(char example, char export)
+bool merge_types_match(char example, char export)
 {
     bool list = example == '[' || example == '{';
     if (example == 'n' || example == export)
@@ -14,32 +16,33 @@ bool merge_fits(char example, char export)
     return !list && export != '[' && export != '{' && export != 'n';
 }
 
-static bool is_field(const struct text_member *member)
+static bool is_field_name(const struct text_member *member)
 {
     if (!isalpha((unsigned char)*member->name) && *member->name != '_' && *member->name != '@')
         return false;
-    /* names of fields are short words; addresses are long ones with digits */
+    /* Field names are short words, while addresses are long ones with digits. */
     for (size_t i = 1; i < member->name_size; i++)
         if (!isalnum((unsigned char)member->name[i]) && member->name[i] != '_')
             return false;
     return member->name_size < 64;
 }
 
-bool merge_fields(const char *example)
+bool merge_has_field_names(const char *example)
 {
     struct text_member member;
     bool any = false;
     if (*example != '{')
         return false;
-    while ((*example == '{' || *example == ',') && text_next(&example, &member)) {
-        if (!is_field(&member))
+    while ((*example == '{' || *example == ',') && text_next_member(&example, &member)) {
+        if (!is_field_name(&member))
             return false;
         any = true;
     }
     return any;
 }
 
-static void name_add(struct merge *m, const struct text_member *member)
+/* Appends "name": to the output, after a comma unless it is the object's first member. */
+static void append_member_name(struct merge *m, const struct text_member *member)
 {
     char last = m->out.size ? m->out.bytes[m->out.size - 1] : '\0';
     text_add(&m->out, last == '{' ? "\"" : ",\"", last == '{' ? 1 : 2);
@@ -47,8 +50,9 @@ static void name_add(struct merge *m, const struct text_member *member)
     text_add(&m->out, "\":", 2);
 }
 
-static void note_add(struct merge *m, enum changes_kind kind, const char *place,
-                     const struct text_member *member)
+/* Adds a line to the report, with the start of the member's value as its note. */
+static void report_change(struct merge *m, enum changes_kind kind, const char *place,
+                          const struct text_member *member)
 {
     char note[CHANGES_NOTE_MAX + 2];
     snprintf(note, sizeof note, "%.*s",
@@ -56,15 +60,18 @@ static void note_add(struct merge *m, enum changes_kind kind, const char *place,
     changes_add(m->report, kind, place, member->size, note);
 }
 
-static bool drop(struct merge *m, const char *place, const struct text_member *member)
+/* Reports a member as dropped. Returns false if the m->drop_member() callback refuses that. */
+static bool drop_member(struct merge *m, const char *place, const struct text_member *member)
 {
     if (m->drop && !m->drop(m->owner, place, member->value, member->size))
         return false;
-    note_add(m, CHANGES_DROPPED, place, member);
+    report_change(m, CHANGES_DROPPED, place, member);
     return true;
 }
 
-static bool member_merge(struct merge *m, const char *place, const struct text_member *example,
+/* Merges one member of an object. If `example` is NULL, the export's member is dropped; if `export`
+ * is NULL, the default is filled in. */
+static bool merge_member(struct merge *m, const char *place, const struct text_member *example,
                          const struct text_member *export)
 {
     char inner[PLACE_MAX];
@@ -72,22 +79,23 @@ static bool member_merge(struct merge *m, const char *place, const struct text_m
     snprintf(inner, sizeof inner, "%s%s%.*s", place, *place ? "." : "", (int)named->name_size,
              named->name);
     if (!example)
-        return drop(m, inner, export);
-    name_add(m, example);
+        return drop_member(m, inner, export);
+    append_member_name(m, example);
     if (export)
         return merge_text(m, inner, example->value, export->value);
     text_add(&m->out, example->value, example->size);
-    note_add(m, CHANGES_FILLED, inner, example);
+    report_change(m, CHANGES_FILLED, inner, example);
     return true;
 }
 
-static bool object_merge(struct merge *m, const char *place, const char *example,
+/* Appends the merge of two objects to the output. Returns false if a drop is refused. */
+static bool merge_object(struct merge *m, const char *place, const char *example,
                          const char *export)
 {
     struct text_both both = {.a = example, .b = export};
     text_add(&m->out, "{", 1);
     while (text_both(&both))
-        if (!member_merge(m, place, both.left, both.right))
+        if (!merge_member(m, place, both.left, both.right))
             return false;
     text_add(&m->out, "}", 1);
     return true;
@@ -95,19 +103,21 @@ static bool object_merge(struct merge *m, const char *place, const char *example
 
 bool merge_text(struct merge *m, const char *place, const char *example, const char *export)
 {
-    if (*export == '{' && merge_fields(example))
-        return object_merge(m, place, example, export);
-    if (merge_fits(*example, *export)) {
-        text_add(&m->out, export, (size_t)(text_end(export) - export));
+    if (*export == '{' && merge_has_field_names(example))
+        return merge_object(m, place, example, export);
+    if (merge_types_match(*example, *export)) {
+        text_add(&m->out, export, (size_t)(text_skip_value(export) - export));
         return true;
     }
-    struct text_member member = {.value = example, .size = (size_t)(text_end(example) - example)};
+    struct text_member member = {.value = example,
+                                 .size = (size_t)(text_skip_value(example) - example)};
     if (*export != 'n') {
-        struct text_member lost = {.value = export, .size = (size_t)(text_end(export) - export)};
-        if (!drop(m, place, &lost))
+        struct text_member lost = {.value = export,
+                                   .size = (size_t)(text_skip_value(export) - export)};
+        if (!drop_member(m, place, &lost))
             return false;
     }
     text_add(&m->out, member.value, member.size);
-    note_add(m, CHANGES_FILLED, place, &member);
+    report_change(m, CHANGES_FILLED, place, &member);
     return true;
 }

@@ -1,13 +1,13 @@
-/* One pattern for every module: the new program's default is the example, and the exported state is laid over it.
+/* Merges exported state into the defaults of the new binary (the "example"), in the same way for
+ * every module.
  *
  *     example  {"min_fee": "100", "quorum": "0.33", "roles": []}
  *     export   {"min_fee": "7", "old": true, "roles": [...]}
  *     becomes  {"min_fee": "7", "quorum": "0.33", "roles": [...]}       filled in: quorum, dropped: old
  *
- * This goes on inside of objects. A list is one value. An object whose keys are data (numbers, addresses), or which is empty in the
- * example, is one value too. Where the two are of different kinds, the example's is taken, since the new program could not read the
- * other one.
- */
+ * The merge descends into objects. A list is one value. So is an object whose keys are data
+ * (numbers, addresses), or which is empty in the example. Where the two values differ in type, the
+ * example's is taken, because the new binary could not read the other. */
 #ifndef STAGGER_NODE_GENESIS_MERGE_H
 #define STAGGER_NODE_GENESIS_MERGE_H
 
@@ -17,18 +17,22 @@
 struct merge {
     struct changes *report;
     struct text out;
-    /* Asked before something is dropped; false: it must not be, and why is known to the owner. */
+    /* Is called before a value is dropped. It returns false to refuse, and keeps the reason
+     * itself. */
     bool (*drop)(void *owner, const char *place, const char *text, size_t size);
     void *owner;
 };
 
-/* Whether the export's value is one that takes the place of the example's, by the first characters of both. */
-bool merge_fits(char example, char export);
+/* Returns whether the export's value can replace the example's. Each argument is the first
+ * character of a JSON value, which gives its type. */
+bool merge_types_match(char example, char export);
 
-/* Whether the names of this object are fields and not data. */
-bool merge_fields(const char *example);
+/* Returns whether `example` is a non-empty object whose keys are all field names, and not data such
+ * as addresses. */
+bool merge_has_field_names(const char *example);
 
-/* Lays `export` over `example`, both texts in their one spelling, and adds the result to merge->out. `place` is for the report. */
+/* Merges `export` over `example`, both canonical JSON, and appends the result to merge->out.
+ * `place` is their path in the report. Returns false if merge->drop() refuses. */
 MUST_CHECK bool merge_text(struct merge *merge, const char *place, const char *example,
                            const char *export);
 

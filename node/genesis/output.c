@@ -1,3 +1,5 @@
+/* Writes output to a temporary draft through a ring of buffers and a hashing thread, then renames
+ * or copies the draft to its destination. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* O_TMPFILE */
 #endif
@@ -22,50 +24,52 @@
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
 
-#define PARTS 4
-#define PART_SIZE ((size_t)512 << 10)
+#define BUFFERS 4
+#define BUFFER_SIZE ((size_t)512 << 10)
 #define STACK ((size_t)256 << 10)
 #define PATH_ROOM 4096
 #define DRAFT ".draft-"
 
-struct part {
+struct buffer {
     char *text;
     size_t size;
 };
 
 struct output {
     int fd;     /* -1: only the hash counts */
-    bool named; /* the draft has a name */
-    bool copy;  /* to what is no file, once it is complete */
+    bool named; /* the draft is linked into its folder */
+    bool copy;  /* the destination is not a regular file, so the complete draft is copied to it */
     char path[PATH_ROOM], draft[PATH_ROOM];
     EVP_MD_CTX *hash;
     uint64_t size;
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct part parts[PARTS];
-    unsigned filled, done; /* counts of parts; part i is parts[i % PARTS] */
-    bool over;             /* no part will follow */
+    struct buffer buffers[BUFFERS];
+    unsigned filled, done; /* counts of buffers; number i is buffers[i % BUFFERS] */
+    bool closed;           /* no further buffer will be filled */
     int error;             /* errno of the first failure */
 };
 
-/* --- the thread --- */
+/* --- the writer thread and its buffers --- */
 
-static void *work(void *context)
+/* Writes and hashes each filled buffer until the output is closed. After the first error it only
+ * discards them. */
+static void *run_writer_thread(void *context)
 {
     struct output *o = context;
     pthread_mutex_lock(&o->lock);
     for (;;) {
-        while (o->done == o->filled && !o->over)
+        while (o->done == o->filled && !o->closed)
             pthread_cond_wait(&o->changed, &o->lock);
         if (o->done == o->filled)
             break;
-        struct part *part = &o->parts[o->done % PARTS];
+        struct buffer *buffer = &o->buffers[o->done % BUFFERS];
         int error = o->error;
         pthread_mutex_unlock(&o->lock);
         if (!error && o->fd >= 0)
-            error = secret_show(o->fd, part->text, part->size) ? 0 : errno;
-        if (!error && EVP_DigestUpdate(o->hash, part->text, part->size) != 1)
+            error = secret_show(o->fd, buffer->text, buffer->size) ? 0 : errno;
+        if (!error && EVP_DigestUpdate(o->hash, buffer->text, buffer->size) != 1)
             error = ENOMEM;
         pthread_mutex_lock(&o->lock);
         o->error = error;
@@ -76,33 +80,36 @@ static void *work(void *context)
     return NULL;
 }
 
-/* Hands the part over and waits for a free one. */
-static bool part_hand(struct output *o, bool over)
+/* Hands the current buffer to the writer thread and waits for a free one, unless `closed` marks it
+ * as the last. Returns false if the thread has had an error. */
+static bool submit_buffer(struct output *o, bool closed)
 {
     pthread_mutex_lock(&o->lock);
     o->filled++;
-    o->over = over;
+    o->closed = closed;
     pthread_cond_broadcast(&o->changed);
-    while (!over && o->filled - o->done == PARTS)
+    while (!closed && o->filled - o->done == BUFFERS)
         pthread_cond_wait(&o->changed, &o->lock);
-    bool good = !o->error;
+    bool ok = !o->error;
     pthread_mutex_unlock(&o->lock);
-    o->parts[o->filled % PARTS].size = over ? o->parts[o->filled % PARTS].size : 0;
-    return good;
+    o->buffers[o->filled % BUFFERS].size = closed ? o->buffers[o->filled % BUFFERS].size : 0;
+    return ok;
 }
 
-static bool output_write(void *owner, const char *text, size_t size)
+/* Copies text into the buffers and submits each one that fills up. Returns false if writing has
+ * failed. */
+static bool append_output(void *owner, const char *text, size_t size)
 {
     struct output *o = owner;
     while (size > 0) {
-        struct part *part = &o->parts[o->filled % PARTS];
-        size_t fits = PART_SIZE - part->size < size ? PART_SIZE - part->size : size;
-        memcpy(part->text + part->size, text, fits);
-        part->size += fits;
+        struct buffer *buffer = &o->buffers[o->filled % BUFFERS];
+        size_t fits = BUFFER_SIZE - buffer->size < size ? BUFFER_SIZE - buffer->size : size;
+        memcpy(buffer->text + buffer->size, text, fits);
+        buffer->size += fits;
         o->size += fits;
         text += fits;
         size -= fits;
-        if (part->size == PART_SIZE && !part_hand(o, false))
+        if (buffer->size == BUFFER_SIZE && !submit_buffer(o, false))
             return false;
     }
     return true;
@@ -110,17 +117,19 @@ static bool output_write(void *owner, const char *text, size_t size)
 
 struct state_sink output_sink(struct output *output)
 {
-    return (struct state_sink){output_write, output};
+    return (struct state_sink){append_output, output};
 }
 
 bool output_text(struct output *output, const char *text)
 {
-    return output_write(output, text, strlen(text));
+    return append_output(output, text, strlen(text));
 }
 
-/* --- files --- */
+/* --- the draft file --- */
 
-static bool draft_open(struct output *o, const char *folder, struct fault *fault)
+/* Opens the draft in `folder`: without a name (O_TMPFILE) if the file system allows that, or else
+ * as o->draft. */
+static bool open_draft(struct output *o, const char *folder, struct fault *fault)
 {
     o->fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0666);
     if (o->fd < 0 && errno != ENOENT && errno != EACCES) {
@@ -131,7 +140,9 @@ static bool draft_open(struct output *o, const char *folder, struct fault *fault
                                    text_brief(folder).text, strerror(errno));
 }
 
-static bool places_choose(struct output *o, const char *path, struct fault *fault)
+/* Checks the destination `path` and opens a draft for it: in the same folder for a regular file, or
+ * in $TMPDIR or /var/tmp for standard output, a pipe or a device. */
+static bool prepare_destination(struct output *o, const char *path, struct fault *fault)
 {
     struct stat about = {0};
     char folder[PATH_ROOM], mark[HEX_TEXT(8)];
@@ -151,11 +162,12 @@ static bool places_choose(struct output *o, const char *path, struct fault *faul
     else
         snprintf(folder, sizeof folder, ".");
     snprintf(o->draft, sizeof o->draft, "%.4000s/" DRAFT "%s", folder, mark);
-    return draft_open(o, folder, fault);
+    return open_draft(o, folder, fault);
 }
 
-/* Gives the draft its name. */
-static int draft_name(struct output *o)
+/* Syncs the draft, renames it to its destination, gives it to the folder's owner and syncs the
+ * folder. Returns 0 or an errno. */
+static int commit_draft(struct output *o)
 {
     char self[40];
     if (fsync(o->fd) != 0)
@@ -173,45 +185,49 @@ static int draft_name(struct output *o)
     return folder < 0 || !file_give(o->fd, folder) || fsync(folder) != 0 ? errno : 0;
 }
 
-static int draft_copy(struct output *o)
+/* Copies the complete draft to standard output, a pipe or a device. Returns 0 or an errno. */
+static int copy_draft(struct output *o)
 {
     bool standard = strcmp(o->path, "-") == 0;
     int to = standard ? dup(STDOUT_FILENO) : open(o->path, O_WRONLY | O_CLOEXEC);
     int error = to < 0 || lseek(o->fd, 0, SEEK_SET) < 0 ? errno : 0;
     while (!error) {
-        ssize_t got = read(o->fd, o->parts[0].text, PART_SIZE);
+        ssize_t got = read(o->fd, o->buffers[0].text, BUFFER_SIZE);
         if (got <= 0) {
             error = got < 0 ? errno : 0;
             break;
         }
-        error = secret_show(to, o->parts[0].text, (size_t)got) ? 0 : errno;
+        error = secret_show(to, o->buffers[0].text, (size_t)got) ? 0 : errno;
     }
     if (to >= 0 && close(to) != 0 && !error)
         error = errno;
     return error;
 }
 
-static void stop(struct output *o)
+/* Submits the last buffer and joins the writer thread. Does nothing if none runs, which o->thread
+ * marks by naming the caller. */
+static void stop_writer_thread(struct output *o)
 {
     if (pthread_equal(o->thread, pthread_self()))
         return;
-    (void)part_hand(o, true);
+    (void)submit_buffer(o, true);
     (void)pthread_join(o->thread, NULL);
     o->thread = pthread_self();
 }
 
-static void output_drop(struct output **output)
+/* Stops the thread, removes a draft that was not committed, and frees the output. */
+static void destroy_output(struct output **output)
 {
     struct output *o = *output;
     if (!o)
         return;
-    stop(o);
+    stop_writer_thread(o);
     if (o->named)
         (void)unlink(o->draft);
     if (o->fd >= 0)
         (void)close(o->fd);
-    for (int i = 0; i < PARTS; i++)
-        free(o->parts[i].text);
+    for (int i = 0; i < BUFFERS; i++)
+        free(o->buffers[i].text);
     EVP_MD_CTX_free(o->hash);
     pthread_cond_destroy(&o->changed);
     pthread_mutex_destroy(&o->lock);
@@ -219,7 +235,7 @@ static void output_drop(struct output **output)
     *output = NULL;
 }
 
-/* --- from beginning to end --- */
+/* --- opening and closing --- */
 
 struct output *output_begin(const char *path, struct fault *fault)
 {
@@ -232,19 +248,19 @@ struct output *output_begin(const char *path, struct fault *fault)
     pthread_mutex_init(&o->lock, NULL);
     pthread_cond_init(&o->changed, NULL);
     o->hash = EVP_MD_CTX_new();
-    bool good = o->hash && EVP_DigestInit_ex(o->hash, EVP_sha256(), NULL) == 1;
-    for (int i = 0; i < PARTS; i++)
-        good = (o->parts[i].text = malloc(PART_SIZE)) && good;
-    if (!good)
+    bool ok = o->hash && EVP_DigestInit_ex(o->hash, EVP_sha256(), NULL) == 1;
+    for (int i = 0; i < BUFFERS; i++)
+        ok = (o->buffers[i].text = malloc(BUFFER_SIZE)) && ok;
+    if (!ok)
         (void)fault_set(fault, "out of memory");
-    good = good && (!path || places_choose(o, path, fault));
-    if (good && !thread_start(&o->thread, STACK, work, o))
-        good = fault_set(fault, "the system cannot start another thread");
-    if (good)
+    ok = ok && (!path || prepare_destination(o, path, fault));
+    if (ok && !thread_start(&o->thread, STACK, run_writer_thread, o))
+        ok = fault_set(fault, "the system cannot start another thread");
+    if (ok)
         return o;
-    o->over = true;
+    o->closed = true;
     o->thread = pthread_self();
-    output_drop(&o);
+    destroy_output(&o);
     return NULL;
 }
 
@@ -253,22 +269,22 @@ bool output_end(struct output **output, bool written, uint8_t hash[HASH_SIZE], u
 {
     struct output *o = *output;
     if (!o || (!written && *fault->text)) {
-        output_drop(output);
+        destroy_output(output);
         return false;
     }
-    stop(o);
-    /* what else stops a writer without a word */
+    stop_writer_thread(o);
+    /* A writer that stops without a fault or a write error has run out of memory. */
     int error = o->error || written ? o->error : ENOMEM;
     if (!error && EVP_DigestFinal_ex(o->hash, hash, NULL) != 1)
         error = ENOMEM;
     if (size)
         *size = o->size;
     if (!error && o->fd >= 0)
-        error = o->copy ? draft_copy(o) : draft_name(o);
+        error = o->copy ? copy_draft(o) : commit_draft(o);
     if (error)
         (void)fault_set(fault,
                         "%.200s: it could not be written: %s; the incomplete file was removed",
                         o->path, strerror(error));
-    output_drop(output);
+    destroy_output(output);
     return error == 0;
 }

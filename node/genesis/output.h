@@ -1,10 +1,10 @@
-/* What a command writes: to a file that is there whole or not at all, or to standard output, with its SHA-256.
+/* Writes a command's output and computes its SHA-256. It goes to standard output, or to a file that
+ * appears complete or not at all.
  *
  *     output_begin --> NAME's folder/.draft-... --> write ... --> output_end: fsync, rename, fsync of the folder,
  *                                                                 or nothing is left
  *
- * A thread of its own hashes and writes, since hashing takes longer than reading does.
- */
+ * A separate thread hashes and writes, because hashing takes longer than reading. */
 #ifndef STAGGER_NODE_GENESIS_OUTPUT_H
 #define STAGGER_NODE_GENESIS_OUTPUT_H
 
@@ -15,15 +15,20 @@
 
 struct output;
 
-/* `path` NULL: nothing is kept, only the hash counts; "-": standard output. */
+/* Opens an output to `path`. "-" is standard output; with NULL, only the hash is computed. Returns
+ * NULL with a fault. */
 struct output *output_begin(const char *path, struct fault *fault);
 
-/* For state_write(); of an output that was never begun nothing may be written. */
+/* Returns a sink for state_write(). `output` can be NULL, but then nothing must be written to the
+ * sink. */
 struct state_sink output_sink(struct output *output);
+/* Appends a string to the output. Returns false if writing has failed. */
 bool output_text(struct output *output, const char *text);
 
-/* Puts the file in its place when all of it was `written`. Otherwise nothing is left, and a writer that has said nothing in
- * `fault` was stopped by the output, which says why. An output that was never begun is one that failed. `size` may be NULL. */
+/* Frees the output. If `written` is true, it first puts the file in place and sets `hash` and
+ * `size`, which can be NULL. Otherwise no file is left, and if `fault` is empty, the output itself
+ * stopped the writer and now sets the reason. Returns false on any failure, and if *output is
+ * NULL. */
 MUST_CHECK bool output_end(struct output **output, bool written, uint8_t hash[HASH_SIZE],
                            uint64_t *size, struct fault *fault);
 

@@ -1,3 +1,4 @@
+/* Finds an upgrade plan in JSON and computes the initial height of each attempt. */
 #include "node/genesis/plan.h"
 
 #include <stdio.h>
@@ -11,10 +12,11 @@
 #include "proto/base/value.h"
 
 #define FILE_MAX ((size_t)4 << 20)
-#define DEPTH 6 /* of what a plan may be wrapped into */
+#define DEPTH 6 /* levels of objects that are searched for a plan */
 
-/* A text or a number; false: there is none. */
-static bool word_find(const char *object, const char *name, char word[PLAN_WORD_MAX])
+/* Copies the value of the member `name` into `word`, without quotes. A value that is too long
+ * becomes "". Returns false if there is no such member. */
+static bool read_scalar_member(const char *object, const char *name, char word[PLAN_WORD_MAX])
 {
     struct text_member member;
     if (!text_find(object, name, &member))
@@ -26,16 +28,17 @@ static bool word_find(const char *object, const char *name, char word[PLAN_WORD_
     return true;
 }
 
-static bool is_true(const char *object, const char *name)
+static bool is_member_true(const char *object, const char *name)
 {
     char word[PLAN_WORD_MAX];
     uint64_t yes[2] = {0};
-    return word_find(object, name, word) &&
+    return read_scalar_member(object, name, word) &&
            value_read(&(struct value_rule){.kind = VALUE_BOOL}, word, yes) && yes[0];
 }
 
-/* The first object that speaks of an upgrade. */
-static const char *plan_find(const char *text, unsigned depth)
+/* Returns the first object that looks like an upgrade plan, searching `depth` levels of `text` and
+ * the usual member names first. Returns NULL if there is none. */
+static const char *find_plan_object(const char *text, unsigned depth)
 {
     struct text_member member;
     if (*text != '{' || depth == 0)
@@ -50,9 +53,9 @@ static const char *plan_find(const char *text, unsigned depth)
     const char *found = NULL;
     for (size_t i = 0; i < sizeof likely / sizeof *likely && !found; i++)
         if (text_find(text, likely[i], &member))
-            found = plan_find(member.value, depth - 1);
-    while (!found && (*text == '{' || *text == ',') && text_next(&text, &member))
-        found = plan_find(member.value, depth - 1);
+            found = find_plan_object(member.value, depth - 1);
+    while (!found && (*text == '{' || *text == ',') && text_next_member(&text, &member))
+        found = find_plan_object(member.value, depth - 1);
     return found;
 }
 
@@ -60,24 +63,24 @@ void plan_take(const char *text, struct genesis_plan_file *plan)
 {
     static const char *const times[] = {"upgrade_time", "min_halt_time", "min_upgrade_time"};
     *plan = (struct genesis_plan_file){0};
-    const char *object = plan_find(text, DEPTH);
+    const char *object = find_plan_object(text, DEPTH);
     if (!object)
         return;
     plan->known = true;
-    (void)text_string(object, "name", plan->name, sizeof plan->name);
-    (void)text_string(object, "old_chain_id", plan->old_chain_id, sizeof plan->old_chain_id);
-    (void)text_string(object, "new_chain_id", plan->new_chain_id, sizeof plan->new_chain_id);
-    (void)text_string(object, "rollback_checksum", plan->rollback_checksum,
-                      sizeof plan->rollback_checksum);
+    (void)text_copy_string(object, "name", plan->name, sizeof plan->name);
+    (void)text_copy_string(object, "old_chain_id", plan->old_chain_id, sizeof plan->old_chain_id);
+    (void)text_copy_string(object, "new_chain_id", plan->new_chain_id, sizeof plan->new_chain_id);
+    (void)text_copy_string(object, "rollback_checksum", plan->rollback_checksum,
+                           sizeof plan->rollback_checksum);
     for (size_t i = 0; i < sizeof times / sizeof *times && !plan->time; i++) {
         char word[PLAN_WORD_MAX];
         int64_t seconds = 0;
-        bool there = word_find(object, times[i], word);
+        bool there = read_scalar_member(object, times[i], word);
         plan->odd_time |= there && *word && !utc_seconds(word, &seconds);
         plan->time = seconds > 0 ? (uint64_t)seconds : 0;
     }
-    plan->same_chain =
-        is_true(object, "instate_upgrade") || is_true(object, "instate") || !*plan->new_chain_id;
+    plan->same_chain = is_member_true(object, "instate_upgrade") ||
+                       is_member_true(object, "instate") || !*plan->new_chain_id;
 }
 
 bool plan_read(const char *path, struct genesis_plan_file *plan, struct fault *fault)

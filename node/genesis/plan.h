@@ -1,6 +1,6 @@
-/* The plan of an upgrade, from a file as people have it: what `query upgrade next-plan`, INTERX or a proposal says, whatever
- * it is wrapped into. Only what a genesis depends on is taken.
- */
+/* Reads an upgrade plan from JSON as operators have it: the output of `query upgrade next-plan`, of
+ * INTERX or of a proposal, however it is wrapped. Only the fields that a genesis depends on are
+ * read. */
 #ifndef STAGGER_NODE_GENESIS_PLAN_H
 #define STAGGER_NODE_GENESIS_PLAN_H
 
@@ -17,17 +17,20 @@ struct genesis_plan_file {
     char rollback_checksum[PLAN_WORD_MAX];
     uint64_t time;   /* Unix; 0: it has none */
     bool odd_time;   /* it has one that cannot be read */
-    bool same_chain; /* a switch: the chain goes on with the new program */
+    bool same_chain; /* the chain keeps its data and continues with the new binary */
     bool known;
 };
 
-/* Reads a text in its one spelling; plan->known is false when there is no plan in it. */
+/* Parses the plan in a canonical JSON text. plan->known is false if the text has none. */
 void plan_take(const char *text, struct genesis_plan_file *plan);
 
+/* Reads the plan from a JSON file. Returns false with a fault if the file has no plan, or its time
+ * is not valid. */
 MUST_CHECK bool plan_read(const char *path, struct genesis_plan_file *plan, struct fault *fault);
 
-/* The first height of an attempt (UPGRADE's ladder): `stored` is the last block that the old chain, `old_id`, has stored. 0: this
- * attempt has no genesis, since the chain goes on with its data. */
+/* Returns the initial height of the genesis for an upgrade attempt, counted from 1 (the ladder in
+ * UPGRADE). `stored` is the last block that the old chain, `old_id`, has stored. Returns 0 if the
+ * attempt has no genesis, because the chain continues with its data. */
 uint64_t plan_height(const struct genesis_plan_file *plan, const char *old_id, uint64_t stored,
                      uint32_t attempt);
 

@@ -1,3 +1,4 @@
+/* Starts a chain's binary with a minimal environment, waits for it and reports its errors. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* realpath, pidfd_open */
 #endif
@@ -24,24 +25,24 @@
 #define INIT_MS 120000
 #define LOG "run.log"
 #define ARGV_MAX 100
-#define WORDS_MAX ((size_t)1 << 20)
+#define LOG_MAX ((size_t)1 << 20)
 
 bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *fault)
 {
     char found[PATH_MAX];
     struct stat about;
-    bool good = spawn_find(name, found) && realpath(found, path) && stat(path, &about) == 0;
-    if (good && (!S_ISREG(about.st_mode) || !disk_allows(path, X_OK))) {
+    bool ok = spawn_find(name, found) && realpath(found, path) && stat(path, &about) == 0;
+    if (ok && (!S_ISREG(about.st_mode) || !disk_allows(path, X_OK))) {
         errno = EACCES;
-        good = false;
+        ok = false;
     }
-    return good ||
+    return ok ||
            fault_set(fault,
                      "--program %s: %s; name the node's binary, such as /usr/local/bin/sekaid",
                      text_brief(name).text, strerror(errno));
 }
 
-/* --- processes --- */
+/* --- running the binary --- */
 
 static bool keeps_root;
 
@@ -50,8 +51,9 @@ void program_keep_root(void)
     keeps_root = true;
 }
 
-/* Also a script that does not begin with #!, as a shell runs it. */
-static int any_run(struct spawn spawn, struct identity *started)
+/* Starts a program like spawn_run(). A script without a #! line is run by /bin/sh, as a shell would
+ * do. */
+static int spawn_with_shell_fallback(struct spawn spawn, struct identity *started)
 {
     char shell[] = "/bin/sh", *argv[ARGV_MAX + 2] = {shell};
     int process = spawn_run(&spawn, started);
@@ -89,14 +91,14 @@ pid_t program_start(const char *const *argv, const char *home, const char *log, 
                                 .output = output,
                                 .held = -1,
                                 .tied = true};
-    int OPENED process = output >= 0 ? any_run(spawn, &started) : -1;
+    int OPENED process = output >= 0 ? spawn_with_shell_fallback(spawn, &started) : -1;
     if (process >= 0)
         return started.pid;
     (void)fault_set(fault, "%.250s cannot be run: %s", argv[0], strerror(errno));
     return -1;
 }
 
-bool program_ended(pid_t pid, int ms, int *status)
+bool program_wait_for_exit(pid_t pid, int ms, int *status)
 {
     int OPENED process = pidfd_open(pid, 0);
     struct pollfd end = {.fd = process, .events = POLLIN};
@@ -104,15 +106,16 @@ bool program_ended(pid_t pid, int ms, int *status)
     return waitpid(pid, status, WNOHANG) == pid;
 }
 
-/* The last line that says something. */
-static void words_take(const char *log, char words[200])
+/* Copies the log's last line that starts with "Error" or "panic" into `message`, or else its first
+ * line. */
+static void read_error_line(const char *log, char message[200])
 {
     struct fault fault;
-    char *text = text_read(log, WORDS_MAX, &fault);
-    words[0] = '\0';
+    char *text = text_read(log, LOG_MAX, &fault);
+    message[0] = '\0';
     for (char *line = text ? strtok(text, "\r\n") : NULL; line; line = strtok(NULL, "\r\n"))
-        if (strncmp(line, "Error", 5) == 0 || strncmp(line, "panic", 5) == 0 || !*words)
-            snprintf(words, 200, "%.199s", line);
+        if (strncmp(line, "Error", 5) == 0 || strncmp(line, "panic", 5) == 0 || !*message)
+            snprintf(message, 200, "%.199s", line);
     free(text);
 }
 
@@ -126,17 +129,17 @@ bool program_run(const char *const *argv, const char *home, int ms, struct fault
 bool program_run_to(const char *const *argv, const char *home, const char *log, int ms,
                     struct fault *fault)
 {
-    char words[200];
+    char message[200];
     int status = 0;
     pid_t pid = program_start(argv, home, log, fault);
     if (pid < 0)
         return false;
-    bool ended = program_ended(pid, ms, &status);
+    bool ended = program_wait_for_exit(pid, ms, &status);
     if (ended && status == 0)
         return true;
-    words_take(log, words);
+    read_error_line(log, message);
     return fault_set(fault, "%.150s %s %s: %.150s", argv[0], argv[1],
-                     ended ? "failed" : "did not finish in time", words);
+                     ended ? "failed" : "did not finish in time", message);
 }
 
 bool program_run_with(char *const *program, const char *const *words, const char *home,

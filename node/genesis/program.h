@@ -1,8 +1,8 @@
-/* A chain's program that is tried out: in a folder of its own, with nothing of the operator's around it.
+/* Runs a chain's binary for a test, isolated from the operator's home and settings.
  *
- * It gets PATH, language and that folder as its home, none of our other variables, which could name a home, keys or peers. All of
- * this is for a worker (scratch.h), with which programs end.
- */
+ * The binary gets PATH, the locale and a scratch folder as its home. It gets none of the other
+ * variables, which could point to a home, keys or peers. Call these functions in a worker
+ * (scratch.h), so that the processes end with it. */
 #ifndef STAGGER_NODE_GENESIS_PROGRAM_H
 #define STAGGER_NODE_GENESIS_PROGRAM_H
 
@@ -12,32 +12,38 @@
 
 #define PROGRAM_PATH_MAX 4096
 
-/* The program that is meant by a name, as an absolute path. */
+/* Resolves a command name or a path to the absolute path of an executable file. */
 MUST_CHECK bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *fault);
 
-/* argv ends with NULL. Output is added to the file `log`. -1 with a fault. */
+/* Starts `argv`, which ends with NULL, in the folder `home`, and appends its output to the file
+ * `log`. Returns its pid, or -1 with a fault. */
 pid_t program_start(const char *const *argv, const char *home, const char *log,
                     struct fault *fault);
 
-/* Waits for at most so long. True: it has ended, with a *status as wait(2) has it. */
-bool program_ended(pid_t pid, int ms, int *status);
+/* Waits at most `ms` for the child to exit. Returns true if it has, with *status as from
+ * wait(2). */
+bool program_wait_for_exit(pid_t pid, int ms, int *status);
 
-/* Runs it to its end. A fault has its last words. */
+/* Runs `argv` in the folder `home` and waits at most `ms`. Returns true if it exits with status 0;
+ * otherwise the fault quotes its error message. */
 MUST_CHECK bool program_run(const char *const *argv, const char *home, int ms, struct fault *fault);
 
-/* The same, with its output in this file. */
+/* Does what program_run() does, with the output appended to the file `log`. */
 MUST_CHECK bool program_run_to(const char *const *argv, const char *home, const char *log, int ms,
                                struct fault *fault);
 
-/* Runs `program` with `words` behind it. Both end with NULL. */
+/* Does what program_run_to() does for the command `program` followed by the arguments `words`. Both
+ * lists end with NULL. */
 MUST_CHECK bool program_run_with(char *const *program, const char *const *words, const char *home,
                                  const char *log, int ms, struct fault *fault);
 
-/* Writes the default genesis of the program, for this chain, into the scratch folder. */
+/* Runs the binary's `init` for `chain_id` in the scratch folder, and sets `path` to the default
+ * genesis that it writes. */
 MUST_CHECK bool program_example(char *const *program, const char *chain_id, const char *scratch,
                                 char path[PROGRAM_PATH_MAX], struct fault *fault);
 
-/* Lets the programs of this process run as root, if it was started so: they are a driver's commands, and not the node's binaries. */
+/* Lets later programs run as root if this process was started as root. This is for a driver's
+ * commands, not for the node's binaries. */
 void program_keep_root(void);
 
 #endif

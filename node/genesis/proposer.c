@@ -1,4 +1,5 @@
-/* Who has proposed the block before the first: where all must write the same, it is the lowest of KIRA's ACTIVE validators. */
+/* Chooses the "previous proposer" of a new genesis. Every validator must write the same one, so it
+ * is the ACTIVE validator of KIRA with the lowest consensus address. */
 #include <jansson.h>
 #include <openssl/evp.h>
 #include <string.h>
@@ -16,7 +17,9 @@ struct lowest {
     bool any;
 };
 
-static void validator_look(struct lowest *lowest, json_t *validator)
+/* Stores the validator's consensus address and bech32 prefix in `lowest` if it is ACTIVE and its
+ * address is the lowest so far. Malformed records are skipped. */
+static void keep_if_lowest(struct lowest *lowest, json_t *validator)
 {
     const char *status = "", *key = "", *operator= "";
     uint8_t bytes[64], hash[EVP_MAX_MD_SIZE];
@@ -38,20 +41,20 @@ static void validator_look(struct lowest *lowest, json_t *validator)
     memcpy(lowest->prefix, decoded.prefix, sizeof lowest->prefix);
 }
 
-static bool record_take(void *owner, uint64_t index, const char *text, size_t size)
+static bool on_validator_record(void *owner, uint64_t index, const char *text, size_t size)
 {
     (void)index;
     json_t *validator = json_loadb(text, size, 0, NULL);
     if (validator)
-        validator_look(owner, validator);
+        keep_if_lowest(owner, validator);
     json_decref(validator);
     return true;
 }
 
-bool update_proposer(struct state *export, char address[128], struct fault *fault)
+bool update_choose_proposer(struct state *export, char address[128], struct fault *fault)
 {
     struct lowest lowest = {.any = false};
-    const struct state_records records = {record_take, &lowest};
+    const struct state_records records = {on_validator_record, &lowest};
     const struct state_part *modules = state_find(state_root(export), "app_state");
     const struct state_part *list = state_find(state_find(modules, "customstaking"), "validators");
     char text[BECH32_TEXT_MAX];

@@ -1,8 +1,9 @@
-/* The way back: the old chain's state under its old id, without the plan that stopped it.
+/* Builds the genesis for a rollback: the old chain's state under its old id, without the plan that
+ * halted it.
  *
- * KIP_65 wants the times of the plans that were given up in an array `rollback_times` of the genesis; sekaid passes over it.
- * A plan's rollback_checksum is known before the vote: it is that of the old chain's own genesis with this array.
- */
+ * KIP_65 requires the times of abandoned plans in the genesis, in an array `rollback_times` that
+ * sekaid ignores. A plan's rollback_checksum is known before the vote: it is the hash of the old
+ * chain's own genesis with this array. */
 #ifndef STAGGER_NODE_GENESIS_ROLLBACK_H
 #define STAGGER_NODE_GENESIS_ROLLBACK_H
 
@@ -15,29 +16,35 @@
 
 struct rollback {
     const struct genesis_plan_file *plan;
-    uint64_t height;     /* the first one; 0: that of the attempt */
+    uint64_t height;     /* the initial height; 0: that of the attempt */
     uint32_t attempt;    /* 0: the first that has a genesis */
-    const char *version; /* of the old program; NULL: see below */
+    const char *version; /* of the old binary; NULL: see rollback_write() */
 };
 
-/* Writes the genesis. Since KIRA's export names a version that its own program refuses (v0.1.22.11, whichever it is), that is
- * replaced by `version`, or else by the newest known one. */
+/* Writes the rollback genesis for an exported state to `sink`. KIRA's export always gives the
+ * version v0.1.22.11, which its own binary refuses, so that is replaced by rollback->version, or
+ * else by the newest known one. */
 MUST_CHECK bool rollback_write(struct state *export, struct rollback *rollback,
                                const struct state_sink *sink, struct fault *fault);
 
-/* The old chain's own genesis with the plan's time among its rollback_times. */
+/* Writes the old chain's own genesis with the plan's time added to rollback_times. A plan's
+ * rollback_checksum is the hash of this text. */
 MUST_CHECK bool rollback_announce(struct state *genesis, const struct genesis_plan_file *plan,
                                   const struct state_sink *sink, struct fault *fault);
 
-/* The same of a file, with its checksum in digits. `out` NULL: that alone counts. */
+/* Computes a plan's rollback_checksum, in hex, from the old chain's genesis file. Also writes the
+ * hashed text to the path `out`, unless that is NULL. */
 MUST_CHECK bool rollback_checksum(const char *genesis, const struct genesis_plan_file *plan,
                                   const char *out, char digits[HEX_TEXT(HASH_SIZE)],
                                   struct fault *fault);
 
-/* Whether the one that a plan names is ours. People write "sha256:" or "0x" before it, and capitals. */
+/* Returns whether the checksum in a plan (`named`) equals the computed one (`ours`). It ignores
+ * case, blanks and a leading "sha256:" or "0x". */
 bool rollback_agrees(const char *named, const char *ours);
 
-/* Both beside each other, with a sentence. `ours`: the digits, or why there are none; "": not yet. */
+/* Returns a new JSON object with the plan's checksum, the computed one, whether they agree, and a
+ * sentence on that. `ours` is the hex digits, or why they could not be computed, or "" while that
+ * is in progress. */
 json_t *rollback_compare(const char *named, const char *ours);
 
 #endif

@@ -1,3 +1,4 @@
+/* Loads the jq migration rules and runs them with libjq. */
 #include "node/genesis/rules.h"
 
 #include <errno.h>
@@ -18,15 +19,15 @@
 
 extern const struct rule_text rules_shipped[];
 
-/* --- files --- */
+/* --- loading rules --- */
 
-static int rule_compare(const void *a, const void *b)
+static int compare_rule_names(const void *a, const void *b)
 {
     return strcmp(((const struct rule *)a)->name, ((const struct rule *)b)->name);
 }
 
-/* The names behind "# Reads:". */
-static bool reads_take(struct rule *rule, struct fault *fault)
+/* Fills rule->reads with the module names on the rule's "# Reads:" line, if it has one. */
+static bool parse_reads_line(struct rule *rule, struct fault *fault)
 {
     const char *line = strstr(rule->text, READS);
     size_t count = 0;
@@ -45,8 +46,9 @@ static bool reads_take(struct rule *rule, struct fault *fault)
     return true;
 }
 
-/* Takes the text. */
-static bool rule_add(struct rules *rules, const char *name, char *text, bool own,
+/* Adds a rule, or replaces the one with the same name. Takes ownership of `text`. `own` marks a
+ * rule from the operator's folder. */
+static bool add_rule(struct rules *rules, const char *name, char *text, bool own,
                      struct fault *fault)
 {
     struct rule rule = {.text = text, .own = own};
@@ -72,41 +74,42 @@ static bool rule_add(struct rules *rules, const char *name, char *text, bool own
         free(rules->list[i].text);
     }
     rules->list[i] = rule;
-    return reads_take(&rules->list[i], fault);
+    return parse_reads_line(&rules->list[i], fault);
 }
 
-static bool folder_load(struct rules *rules, const char *path, struct fault *fault)
+/* Adds every NAME.jq file in the folder as a rule. A folder without one is a fault. */
+static bool load_rule_folder(struct rules *rules, const char *path, struct fault *fault)
 {
     DIR *LISTED folder = opendir(path);
     if (!folder)
         return fault_set(fault, "%s: %s", text_brief(path).text, strerror(errno));
-    bool good = true, any = false;
-    for (const char *name; good && (name = disk_next(folder)) != NULL;) {
+    bool ok = true, any = false;
+    for (const char *name; ok && (name = disk_next(folder)) != NULL;) {
         const char *dot = strrchr(name, '.');
         char file[4096];
         if (!dot || strcmp(dot, SUFFIX) != 0 || name[0] == '.')
             continue;
         snprintf(file, sizeof file, "%.3000s/%s", path, name);
         char *text = text_read(file, FILE_MAX, fault);
-        good = text && rule_add(rules, name, text, true, fault);
+        ok = text && add_rule(rules, name, text, true, fault);
         any = true;
     }
-    return good && (any || fault_set(fault, "%s: it has no file called MODULE" SUFFIX,
-                                     text_brief(path).text));
+    return ok && (any || fault_set(fault, "%s: it has no file called MODULE" SUFFIX,
+                                   text_brief(path).text));
 }
 
 bool rules_load(struct rules *rules, const char *folder, struct fault *fault)
 {
     *rules = (struct rules){0};
-    bool good = true;
-    for (const struct rule_text *text = rules_shipped; good && text->name; text++)
-        good = rule_add(rules, text->name, strdup(text->text), false, fault);
-    good = good && (!folder || folder_load(rules, folder, fault));
-    if (good)
-        qsort(rules->list, rules->count, sizeof *rules->list, rule_compare);
+    bool ok = true;
+    for (const struct rule_text *text = rules_shipped; ok && text->name; text++)
+        ok = add_rule(rules, text->name, strdup(text->text), false, fault);
+    ok = ok && (!folder || load_rule_folder(rules, folder, fault));
+    if (ok)
+        qsort(rules->list, rules->count, sizeof *rules->list, compare_rule_names);
     else
         rules_clear(rules);
-    return good;
+    return ok;
 }
 
 void rules_clear(struct rules *rules)
@@ -125,24 +128,25 @@ bool rules_has(const struct rules *rules, const char *module)
     return false;
 }
 
-/* --- numbers --- */
+/* --- numbers that jq would change --- */
 
-/* Digits without leading and trailing zeros, and the place of the point: 1200 and 1.2e3 are "12" and 4. */
-static void number_plain(const char *text, size_t size, char digits[64], long *point)
+/* Splits a JSON number into its significant digits and the position of the decimal point: both 1200
+ * and 1.2e3 give "12" and 4. */
+static void normalize_number(const char *text, size_t size, char digits[64], long *point)
 {
     size_t count = 0, i = 0;
-    bool behind = false;
+    bool in_fraction = false;
     *point = 0;
     for (; i < size && text[i] != 'e' && text[i] != 'E'; i++) {
         if (text[i] == '.')
-            behind = true;
+            in_fraction = true;
         if (text[i] < '0' || text[i] > '9' || (count == 0 && text[i] == '0')) {
-            *point -= behind && text[i] == '0';
+            *point -= in_fraction && text[i] == '0';
             continue;
         }
         if (count < 63)
             digits[count++] = text[i];
-        *point += !behind;
+        *point += !in_fraction;
     }
     if (i < size)
         *point += strtol(text + i + 1, NULL, 10);
@@ -152,7 +156,8 @@ static void number_plain(const char *text, size_t size, char digits[64], long *p
     *point = count ? *point : 0;
 }
 
-static bool number_kept(const char *text, size_t size)
+/* Returns whether a JSON number keeps its value when jq converts it to a double and prints it. */
+static bool jq_preserves_number(const char *text, size_t size)
 {
     if (size <= EXACT_DIGITS && !memchr(text, '.', size) && !memchr(text, 'e', size) &&
         !memchr(text, 'E', size))
@@ -160,25 +165,26 @@ static bool number_kept(const char *text, size_t size)
     char before[64], after[64];
     long one, other;
     jv number = jv_parse_sized(text, (int)size);
-    /* jq 1.7 keeps a number's text until a rule counts with it. */
+    /* This forces the conversion, as jq 1.7 keeps a number's text until a rule calculates with
+     * it. */
     jv back = jv_dump_string(jv_number(jv_number_value(number)), 0);
     jv_free(number);
-    number_plain(text, size, before, &one);
-    number_plain(jv_string_value(back), strlen(jv_string_value(back)), after, &other);
+    normalize_number(text, size, before, &one);
+    normalize_number(jv_string_value(back), strlen(jv_string_value(back)), after, &other);
     jv_free(back);
     return size < 60 && one == other && strcmp(before, after) == 0;
 }
 
-bool rules_numbers(const char *module, const char *text, struct fault *fault)
+bool rules_check_numbers(const char *module, const char *text, struct fault *fault)
 {
     while (*text) {
         size_t size = strspn(text, "-+.0123456789eE");
         if (*text == '"') {
-            text = text_end(text);
+            text = text_skip_value(text);
             continue;
         }
         bool number = *text == '-' || (*text >= '0' && *text <= '9');
-        if (number && !number_kept(text, size))
+        if (number && !jq_preserves_number(text, size))
             return fault_set(
                 fault,
                 "module %.80s: the number %.*s would change in jq, which counts in doubles; write "
@@ -189,22 +195,24 @@ bool rules_numbers(const char *module, const char *text, struct fault *fault)
     return true;
 }
 
-/* --- running --- */
+/* --- running rules --- */
 
-struct words {
+struct jq_error {
     char text[200];
 };
 
-static void words_take(void *owner, jv message)
+/* Keeps jq's first error message in the struct jq_error at `owner`, and frees `message`. */
+static void on_jq_error(void *owner, jv message)
 {
-    struct words *words = owner;
+    struct jq_error *error = owner;
     jv text = jv_get_kind(message) == JV_KIND_STRING ? message : jv_dump_string(message, 0);
-    if (!*words->text)
-        snprintf(words->text, sizeof words->text, "%s", jv_string_value(text));
+    if (!*error->text)
+        snprintf(error->text, sizeof error->text, "%s", jv_string_value(text));
     jv_free(text);
 }
 
-static jv arguments(const struct rules_view *view)
+/* Returns a new jq object with the variables $example, $genesis and $modules. */
+static jv make_jq_arguments(const struct rules_view *view)
 {
     jv named = jv_object();
     named = jv_object_set(named, jv_string("example"), jv_parse(view->example));
@@ -212,63 +220,71 @@ static jv arguments(const struct rules_view *view)
     return jv_object_set(named, jv_string("modules"), jv_parse(view->modules));
 }
 
-/* A value that is no module, or another one behind it, would be lost without a word. */
-static bool is_module(jq_state *jq, jv result, struct words *words)
+/* Checks that `result` is an object and that the program produces nothing after it, since anything
+ * else would be lost silently. Otherwise it sets `error`. */
+static bool check_single_object(jq_state *jq, jv result, struct jq_error *error)
 {
     jv more = jq_next(jq);
     if (jv_get_kind(result) != JV_KIND_OBJECT)
-        snprintf(words->text, sizeof words->text,
+        snprintf(error->text, sizeof error->text,
                  "it returns a value that is not an object; expected the module");
     else if (jv_is_valid(more))
-        snprintf(words->text, sizeof words->text,
+        snprintf(error->text, sizeof error->text,
                  "it returns more than one value; expected the module");
     else if (jv_invalid_has_msg(jv_copy(more)))
-        words_take(words, jv_invalid_get_msg(jv_copy(more)));
+        on_jq_error(error, jv_invalid_get_msg(jv_copy(more)));
     jv_free(more);
-    return !*words->text;
+    return !*error->text;
 }
 
-/* The one value that it gives. */
-static char *result_take(jq_state *jq, struct words *words)
+/* Returns the one object that a started jq program produces, as canonical JSON that the caller
+ * frees. Returns NULL otherwise, with any message in `error`. */
+static char *take_jq_result(jq_state *jq, struct jq_error *error)
 {
     char *text = NULL;
     jv result = jq_next(jq);
-    if (jv_is_valid(result) && !is_module(jq, result, words)) {
+    if (jv_is_valid(result) && !check_single_object(jq, result, error)) {
         jv_free(result);
         return NULL;
     }
     if (jv_is_valid(result)) {
         jv dumped = jv_dump_string(result, 0);
-        text = text_canon(jv_string_value(dumped), (size_t)jv_string_length_bytes(jv_copy(dumped)));
+        text = text_make_canonical(jv_string_value(dumped),
+                                   (size_t)jv_string_length_bytes(jv_copy(dumped)));
         jv_free(dumped);
         return text;
     }
     if (jv_invalid_has_msg(jv_copy(result)))
-        words_take(words, jv_invalid_get_msg(result));
+        on_jq_error(error, jv_invalid_get_msg(result));
     else
         jv_free(result);
     return NULL;
 }
 
-static char *program_run_text(const char *program, const char *text, const struct rules_view *view,
-                              struct words *words)
+/* Compiles a jq program and runs it on the JSON `text`. Returns the result, which the caller frees,
+ * or NULL with any message in `error`. */
+static char *run_jq_program(const char *program, const char *text, const struct rules_view *view,
+                            struct jq_error *error)
 {
     char *after = NULL;
     jq_state *jq = jq_init();
-    *words->text = '\0';
+    *error->text = '\0';
     if (!jq)
         return NULL;
-    jq_set_error_cb(jq, words_take, words);
-    if (jq_compile_args(jq, program, arguments(view))) {
+    jq_set_error_cb(jq, on_jq_error, error);
+    if (jq_compile_args(jq, program, make_jq_arguments(view))) {
         jq_start(jq, jv_parse(text), 0);
-        after = result_take(jq, words);
+        after = take_jq_result(jq, error);
     }
     jq_teardown(&jq);
     return after;
 }
 
-/* Every rule of a module, or one, as one program: jq reads its own library anew for each, which takes longer than most rules do. */
-static char *program_text(const struct rules *rules, const char *module, const struct rule *only)
+/* Joins the shared definitions and all rules of a module, or just the rule `only`, into one jq
+ * program that the caller frees. One program is faster, because jq parses its library for each,
+ * which takes longer than most rules do. */
+static char *build_jq_program(const struct rules *rules, const char *module,
+                              const struct rule *only)
 {
     struct text program = {0};
     bool first = true;
@@ -288,21 +304,22 @@ static char *program_text(const struct rules *rules, const char *module, const s
     return NULL;
 }
 
-/* Which rule it was that failed. */
-static void rule_blame(const struct rules *rules, const char *module, const char *text,
-                       const struct rules_view *view, struct fault *fault)
+/* Runs a module's rules one at a time after they have failed together, and sets a fault that names
+ * the one that fails. */
+static void find_failing_rule(const struct rules *rules, const char *module, const char *text,
+                              const struct rules_view *view, struct fault *fault)
 {
-    struct words words;
+    struct jq_error error;
     char *before = strdup(text);
     (void)fault_set(fault, "out of memory");
     for (size_t i = 0; before && i < rules->count; i++) {
         if (strcmp(rules->list[i].module, module) != 0)
             continue;
-        char *program = program_text(rules, module, &rules->list[i]);
-        char *after = program ? program_run_text(program, before, view, &words) : NULL;
+        char *program = build_jq_program(rules, module, &rules->list[i]);
+        char *after = program ? run_jq_program(program, before, view, &error) : NULL;
         if (program && !after)
             (void)fault_set(fault, "rule %s: %s", rules->list[i].name,
-                            *words.text ? words.text : "it returns nothing; expected the module");
+                            *error.text ? error.text : "it returns nothing; expected the module");
         free(program);
         free(before);
         before = after;
@@ -313,11 +330,11 @@ static void rule_blame(const struct rules *rules, const char *module, const char
 char *rules_run(const struct rules *rules, const char *module, const char *text,
                 const struct rules_view *view, struct fault *fault)
 {
-    struct words words;
-    char *program = program_text(rules, module, NULL);
-    char *after = program ? program_run_text(program, text, view, &words) : NULL;
+    struct jq_error error;
+    char *program = build_jq_program(rules, module, NULL);
+    char *after = program ? run_jq_program(program, text, view, &error) : NULL;
     free(program);
     if (!after)
-        rule_blame(rules, module, text, view, fault);
+        find_failing_rule(rules, module, text, view, fault);
     return after;
 }

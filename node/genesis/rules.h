@@ -1,14 +1,15 @@
-/* Rules for what the example of a new program cannot tell: fields with another name, values with another scale.
+/* Migration rules for what the new binary's defaults cannot show: renamed fields and rescaled
+ * values.
  *
- * A rule is a small program in jq, in a file that is called after its module, and after its step where there are several, which run
- * in order of their names:
+ * A rule is a small jq program in a file named after its module. If a module has several steps,
+ * they run in the order of their names:
  *
  *     customgov.1-roles.jq
  *     customgov.2-properties.jq      # Reads: customslashing
  *
- * What goes in is the module as it was exported, or the default of the new program where the export has none; what comes out is
- * laid over that default as any module is. A rule finds out by itself whether there is something to do. It can call what
- * rules/definitions.jq defines, and sees
+ * The input is the exported module, or the new binary's default if the export has none. The output
+ * is merged over that default like any module. A rule decides by itself whether it has anything to
+ * do. It can call what rules/definitions.jq defines, and sees
  *
  *     $example   the default of the new program for this module
  *     $genesis   chain_id, initial_height, genesis_time, old_chain_id, old_initial_height; proposer: of KIRA's ACTIVE validators
@@ -36,7 +37,7 @@ struct rule {
     char module[RULES_NAME_MAX];
     char reads[RULES_READS_MAX][RULES_NAME_MAX];
     char *text;
-    bool own; /* from a folder, and not shipped */
+    bool own; /* from the operator's folder, not built in */
 };
 
 struct rules {
@@ -44,24 +45,27 @@ struct rules {
     size_t count;
 };
 
-/* Those that are shipped, and the files NAME.jq of a folder (NULL: none), which take the place of shipped ones of their name. */
+/* Loads the built-in rules and the files NAME.jq in `folder`, which can be NULL. A file replaces a
+ * built-in rule of the same name. */
 MUST_CHECK bool rules_load(struct rules *rules, const char *folder, struct fault *fault);
+/* Frees all rules and leaves the list empty. */
 void rules_clear(struct rules *rules);
 
-/* Whether a module has any. */
+/* Returns whether there is a rule for this module. */
 bool rules_has(const struct rules *rules, const char *module);
 
-/* What a rule sees, each a text of JSON. */
+/* The variables that a rule sees, each as JSON text. */
 struct rules_view {
     const char *example, *genesis, *modules;
 };
 
-/* Runs the rules of a module on its text, one after the other. Returns a new text (free), or NULL with a fault that names
- * the rule. */
+/* Runs a module's rules on its JSON text, one after another. Returns the result, which the caller
+ * frees, or NULL with a fault that names the failed rule. */
 char *rules_run(const struct rules *rules, const char *module, const char *text,
                 const struct rules_view *view, struct fault *fault);
 
-/* Whether jq gives back each number of this module as it is; else a fault with the number. */
-MUST_CHECK bool rules_numbers(const char *module, const char *text, struct fault *fault);
+/* Checks that jq would preserve every number in a module's JSON text. Otherwise the fault gives the
+ * number. */
+MUST_CHECK bool rules_check_numbers(const char *module, const char *text, struct fault *fault);
 
 #endif

@@ -1,3 +1,4 @@
+/* Forks a worker with a temporary folder, and cleans up after it however it ends. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* mkdtemp */
 #endif
@@ -20,14 +21,15 @@
 #include "proto/base/shown.h"
 #include "node/base/marked.h"
 
-#define ORPHANED SIGUSR1 /* what a worker gets when the called process is gone */
-#define ROUNDS 100       /* of programs that start others while they are killed */
+#define ORPHANED SIGUSR1 /* sent to the worker when its parent has exited */
+#define ROUNDS 100       /* of killing, as children can start others in the meantime */
 #define STACK ((size_t)256 << 10)
 
-/* --- cleaning --- */
+/* --- cleaning up --- */
 
-/* What loses its parent becomes our child, so in the end there is none left. */
-static void children_end(void)
+/* Kills and reaps all descendants. This process is a subreaper, so orphans become its children and
+ * die in the next round. */
+static void kill_all_children(void)
 {
     char path[64];
     snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)getpid());
@@ -41,30 +43,36 @@ static void children_end(void)
     }
 }
 
-static void clean(const char *folder)
+/* Kills all descendants and removes the scratch folder. */
+static void clean_up_scratch(const char *folder)
 {
-    children_end();
+    kill_all_children();
     (void)!marked_remove(AT_FDCWD, folder, NULL, &(struct mark_owner){.data = folder}, NULL);
 }
 
 /* --- the worker --- */
 
-/* Whoever has it ends this process: the work, whose programs are killed first, must not do so before all is clean. */
-static pthread_mutex_t ending = PTHREAD_MUTEX_INITIALIZER;
+/* The thread that holds this lock exits the process. The cleanup kills the work's programs first,
+ * and the work must not then exit before the cleanup is complete. */
+static pthread_mutex_t exit_lock = PTHREAD_MUTEX_INITIALIZER;
 
-static void *orphan_await(void *folder)
+/* Runs as a thread of the worker: waits until the parent has died, then cleans up and exits the
+ * process. */
+static void *clean_up_when_orphaned(void *folder)
 {
     sigset_t orphaned;
     int signal;
     sigemptyset(&orphaned);
     sigaddset(&orphaned, ORPHANED);
     (void)sigwait(&orphaned, &signal);
-    (void)pthread_mutex_lock(&ending);
-    clean(folder);
+    (void)pthread_mutex_lock(&exit_lock);
+    clean_up_scratch(folder);
     _exit(EXIT_FAILURE);
 }
 
-static void worker_run(int (*work)(void *owner, const char *folder), void *owner, char *folder,
+/* Runs `work` in the forked child and exits with its result, while a thread watches for the death
+ * of `parent`. `before` is the signal mask to restore. */
+static void run_worker(int (*work)(void *owner, const char *folder), void *owner, char *folder,
                        const sigset_t *before, pid_t parent)
 {
     pthread_t thread;
@@ -72,20 +80,21 @@ static void worker_run(int (*work)(void *owner, const char *folder), void *owner
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
     sigaddset(&mask, ORPHANED);
     (void)sigprocmask(SIG_SETMASK, &mask, NULL);
-    if (!thread_start(&thread, STACK, orphan_await, folder) ||
+    if (!thread_start(&thread, STACK, clean_up_when_orphaned, folder) ||
         prctl(PR_SET_PDEATHSIG, ORPHANED, 0, 0, 0) != 0)
         exit(EXIT_FAILURE);
     if (getppid() != parent)
         (void)kill(getpid(), ORPHANED);
     int status = work(owner, folder);
-    (void)pthread_mutex_lock(&ending);
+    (void)pthread_mutex_lock(&exit_lock);
     exit(status);
 }
 
-/* --- the called process --- */
+/* --- the parent process --- */
 
-/* Waits for the worker, which a signal to us ends. Returns the signal, or 0 with its status. */
-static int worker_await(pid_t worker, const sigset_t *held, int *status)
+/* Waits for the worker to exit, and kills it if one of the `held` signals arrives. Returns the
+ * signal that ended it, or 0 with its exit status in *status. */
+static int wait_for_worker(pid_t worker, const sigset_t *held, int *status)
 {
     int end = 0, stopped = 0;
     while (waitpid(worker, &end, WNOHANG) == 0) {
@@ -101,8 +110,9 @@ static int worker_await(pid_t worker, const sigset_t *held, int *status)
     return stopped;
 }
 
-/* The signals that end us, but those that whoever called us has turned off, as nohup does. */
-static sigset_t signals_hold(sigset_t *before)
+/* Blocks SIGCHLD and the termination signals, except those that are ignored, as under nohup.
+ * Returns the blocked set, and stores the previous mask in `before`. */
+static sigset_t block_stop_signals(sigset_t *before)
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     struct sigaction now;
@@ -135,14 +145,14 @@ bool scratch_work(int (*work)(void *owner, const char *folder), void *owner, int
     }
     (void)fflush(NULL);
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
-    sigset_t held = signals_hold(&before);
+    sigset_t held = block_stop_signals(&before);
     pid_t parent = getpid(), worker = fork();
     if (worker == 0)
-        worker_run(work, owner, folder, &before, parent);
+        run_worker(work, owner, folder, &before, parent);
     if (worker < 0)
         (void)fault_set(fault, "no process can be started: %s", strerror(errno));
-    int stopped = worker < 0 ? 0 : worker_await(worker, &held, status);
-    clean(folder);
+    int stopped = worker < 0 ? 0 : wait_for_worker(worker, &held, status);
+    clean_up_scratch(folder);
     (void)sigprocmask(SIG_SETMASK, &before, NULL);
     if (stopped) {
         (void)signal(stopped, SIG_DFL);

@@ -1,11 +1,12 @@
-/* Work with programs that nobody must find afterwards: neither they nor what they write.
+/* Runs work in a temporary folder, and makes sure that none of its processes or files remain
+ * afterwards.
  *
  *     called process ----- waits; then ends whatever is left of the worker's, and removes the folder
  *          |
  *          +-- worker ---- does the work; its programs are its children
  *
- * A signal that ends one of the two leaves the cleaning to the other one. Only who kills both at once leaves the folder.
- */
+ * If a signal ends one of the two processes, the other cleans up. The folder remains only if both
+ * are killed at once. */
 #ifndef STAGGER_NODE_GENESIS_SCRATCH_H
 #define STAGGER_NODE_GENESIS_SCRATCH_H
 
@@ -13,8 +14,9 @@
 
 #define SCRATCH_MAX 256
 
-/* Runs `work` in a process of its own, which gets a new folder in $TMPDIR or /tmp. What it returns is in *status; after a signal
- * this process ends by the same one. False with a fault: nothing was begun. */
+/* Runs `work` in a child process with a new folder in $TMPDIR or /tmp, and stores its result in
+ * *status. If a signal ends the work, this process cleans up and dies of the same signal. Returns
+ * false with a fault if the work could not be started. */
 MUST_CHECK bool scratch_work(int (*work)(void *owner, const char *folder), void *owner, int *status,
                              struct fault *fault);
 

@@ -1,3 +1,5 @@
+/* Partitions record hashes into chunks that spill to a temporary file, and sorts one partition at a
+ * time. */
 #include "node/genesis/sorted.h"
 
 #include <stdlib.h>
@@ -6,11 +8,11 @@
 
 #include "proto/genesis/state.h"
 
-#define PART_SHIFT 57 /* the seven first bits of `who` */
+#define PART_SHIFT 57 /* the top seven bits of the identity hash choose the partition */
 #define CHUNK_RECORDS 170
 
 struct chunk {
-    off_t before; /* of the same part; -1: this is the first */
+    off_t previous; /* file offset of the partition's previous chunk; -1 if there is none */
     uint32_t count;
     struct sorted_record records[CHUNK_RECORDS];
 };
@@ -46,10 +48,12 @@ uint64_t sorted_count(const struct sorted *sorted)
     return count;
 }
 
-static bool chunk_put(struct sorted *sorted, struct chunk *chunk, bool first, struct fault *fault)
+/* Appends a full chunk to the temporary file, which is created when first needed, and empties the
+ * chunk. `first` marks a partition's first chunk. */
+static bool spill_chunk(struct sorted *sorted, struct chunk *chunk, bool first, struct fault *fault)
 {
     if (first)
-        chunk->before = -1;
+        chunk->previous = -1;
     if (sorted->file < 0)
         sorted->file = state_temporary("a long list", fault);
     if (sorted->file < 0)
@@ -57,7 +61,7 @@ static bool chunk_put(struct sorted *sorted, struct chunk *chunk, bool first, st
     if (pwrite(sorted->file, chunk, sizeof *chunk, sorted->end) != (ssize_t)sizeof *chunk)
         return fault_set(
             fault, "the temporary file could not be written; set TMPDIR to a different folder");
-    chunk->before = sorted->end;
+    chunk->previous = sorted->end;
     chunk->count = 0;
     sorted->end += (off_t)sizeof *chunk;
     return true;
@@ -65,26 +69,27 @@ static bool chunk_put(struct sorted *sorted, struct chunk *chunk, bool first, st
 
 bool sorted_add(struct sorted *sorted, const struct sorted_record *record, struct fault *fault)
 {
-    uint32_t part = (uint32_t)(record->who >> PART_SHIFT);
+    uint32_t part = (uint32_t)(record->identity_hash >> PART_SHIFT);
     struct chunk *chunk = &sorted->last[part];
     if (chunk->count == CHUNK_RECORDS &&
-        !chunk_put(sorted, chunk, sorted->counts[part] == CHUNK_RECORDS, fault))
+        !spill_chunk(sorted, chunk, sorted->counts[part] == CHUNK_RECORDS, fault))
         return false;
     chunk->records[chunk->count++] = *record;
     sorted->counts[part]++;
     return true;
 }
 
-static int record_compare(const void *a, const void *b)
+/* Orders records by identity hash, then by index. */
+static int compare_records(const void *a, const void *b)
 {
     const struct sorted_record *one = a, *other = b;
-    if (one->who != other->who)
-        return one->who < other->who ? -1 : 1;
+    if (one->identity_hash != other->identity_hash)
+        return one->identity_hash < other->identity_hash ? -1 : 1;
     return (one->index > other->index) - (one->index < other->index);
 }
 
-struct sorted_record *sorted_part(const struct sorted *sorted, uint32_t part, size_t *count,
-                                  struct fault *fault)
+struct sorted_record *sorted_load_part(const struct sorted *sorted, uint32_t part, size_t *count,
+                                       struct fault *fault)
 {
     struct chunk chunk = sorted->last[part];
     struct sorted_record *records = malloc((size_t)(sorted->counts[part] + 1) * sizeof *records);
@@ -94,7 +99,7 @@ struct sorted_record *sorted_part(const struct sorted *sorted, uint32_t part, si
         *count += chunk.count;
         if (*count == sorted->counts[part])
             break;
-        if (pread(sorted->file, &chunk, sizeof chunk, chunk.before) != (ssize_t)sizeof chunk) {
+        if (pread(sorted->file, &chunk, sizeof chunk, chunk.previous) != (ssize_t)sizeof chunk) {
             free(records);
             (void)fault_set(fault, "the temporary file could not be read");
             return NULL;
@@ -103,6 +108,6 @@ struct sorted_record *sorted_part(const struct sorted *sorted, uint32_t part, si
     if (!records)
         (void)fault_set(fault, "out of memory");
     else
-        qsort(records, *count, sizeof *records, record_compare);
+        qsort(records, *count, sizeof *records, compare_records);
     return records;
 }

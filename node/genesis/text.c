@@ -1,3 +1,4 @@
+/* Growing strings, and a cursor over canonical JSON text. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* vasprintf */
 #endif
@@ -47,7 +48,7 @@ void text_print(struct text *t, const char *format, ...)
     free(size < 0 ? NULL : line);
 }
 
-char *text_canon(const char *text, size_t size)
+char *text_make_canonical(const char *text, size_t size)
 {
     char *copy = malloc(size + CANON_PAD), *out = malloc(size + CANON_PAD);
     struct canon canon = {.at = copy, .end = copy + size, .last = true, .out = out};
@@ -72,21 +73,22 @@ char *text_read(const char *path, size_t max, struct fault *fault)
     return NULL;
 }
 
-/* --- reading --- */
+/* --- reading canonical JSON --- */
 
-static const char *string_end(const char *at)
+/* Returns a pointer just past the JSON string whose opening quote is at `at`. */
+static const char *skip_string(const char *at)
 {
     for (at++; *at && *at != '"'; at++)
         at += *at == '\\';
     return at + 1;
 }
 
-const char *text_end(const char *at)
+const char *text_skip_value(const char *at)
 {
     unsigned depth = 0;
     do {
         if (*at == '"') {
-            at = string_end(at);
+            at = skip_string(at);
             continue;
         }
         depth += *at == '{' || *at == '[';
@@ -96,21 +98,21 @@ const char *text_end(const char *at)
     return at;
 }
 
-bool text_next(const char **at, struct text_member *member)
+bool text_next_member(const char **at, struct text_member *member)
 {
     const char *name = *at + 1;
     if (**at == '}' || *name != '"')
         return false;
-    const char *end = string_end(name);
+    const char *end = skip_string(name);
     member->name = name + 1;
     member->name_size = (size_t)(end - name) - 2;
     member->value = end + 1;
-    *at = text_end(member->value);
+    *at = text_skip_value(member->value);
     member->size = (size_t)(*at - member->value);
     return true;
 }
 
-static int name_order(const struct text_member *a, const struct text_member *b)
+static int compare_member_names(const struct text_member *a, const struct text_member *b)
 {
     size_t size = a->name_size < b->name_size ? a->name_size : b->name_size;
     int order = memcmp(a->name, b->name, size);
@@ -120,11 +122,17 @@ static int name_order(const struct text_member *a, const struct text_member *b)
 bool text_both(struct text_both *both)
 {
     if (!both->begun || both->left)
-        both->more[0] = text_next(&both->a, &both->one);
+        both->more[0] = text_next_member(&both->a, &both->one);
     if (!both->begun || both->right)
-        both->more[1] = text_next(&both->b, &both->other);
+        both->more[1] = text_next_member(&both->b, &both->other);
     both->begun = true;
-    int order = !both->more[1] ? -1 : !both->more[0] ? 1 : name_order(&both->one, &both->other);
+    int order;
+    if (!both->more[1])
+        order = -1;
+    else if (!both->more[0])
+        order = 1;
+    else
+        order = compare_member_names(&both->one, &both->other);
     both->left = both->more[0] && order <= 0 ? &both->one : NULL;
     both->right = both->more[1] && order >= 0 ? &both->other : NULL;
     return both->left || both->right;
@@ -134,7 +142,7 @@ bool text_find(const char *object, const char *name, struct text_member *member)
 {
     size_t size = strlen(name);
     while (*object == '{' || *object == ',') {
-        if (!text_next(&object, member))
+        if (!text_next_member(&object, member))
             return false;
         if (member->name_size == size && memcmp(member->name, name, size) == 0)
             return true;
@@ -142,7 +150,7 @@ bool text_find(const char *object, const char *name, struct text_member *member)
     return false;
 }
 
-bool text_string(const char *object, const char *name, char *out, size_t room)
+bool text_copy_string(const char *object, const char *name, char *out, size_t room)
 {
     struct text_member member;
     if (!text_find(object, name, &member) || *member.value != '"' || member.size - 2 >= room)
@@ -158,7 +166,7 @@ uint64_t text_count(const char *list)
     if (*list != '[' || list[1] == ']')
         return 0;
     do {
-        list = text_end(list + 1);
+        list = text_skip_value(list + 1);
         count++;
     } while (*list == ',');
     return count;

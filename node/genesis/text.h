@@ -1,6 +1,5 @@
-/* Small JSON as a text in its one spelling (proto/genesis/canon.h): names are in order and there are no blanks, so two texts can be
- * read side by side.
- */
+/* Builds and reads small JSON texts in canonical form (proto/genesis/canon.h). Names are sorted and
+ * there are no blanks, so two texts can be read side by side. */
 #ifndef STAGGER_NODE_GENESIS_TEXT_H
 #define STAGGER_NODE_GENESIS_TEXT_H
 
@@ -10,24 +9,28 @@
 
 #include <stddef.h>
 
-/* A text that grows. `failed` stays when memory was short once. */
+/* A growing string. `failed` is set for good once memory has run out. */
 struct text {
-    char *bytes; /* with a zero behind them; NULL while there are none */
+    char *bytes; /* zero-terminated; NULL while empty */
     size_t size, room;
     bool failed;
 };
 
+/* Appends bytes to the string. Sets text->failed if memory runs out. */
 void text_add(struct text *text, const char *bytes, size_t size);
+/* Appends formatted text to the string. Sets text->failed if memory runs out. */
 __attribute__((format(printf, 2, 3))) void text_print(struct text *text, const char *format, ...);
 
-/* The text in its one spelling (free); NULL: it is no JSON, or memory is short. */
-char *text_canon(const char *text, size_t size);
+/* Returns the JSON in canonical form, which the caller frees. Returns NULL if it is not valid, or
+ * memory runs out. */
+char *text_make_canonical(const char *text, size_t size);
 
-/* A file of at most `max` bytes as UTF-8 (free). */
+/* Returns the content of a file of at most `max` bytes as UTF-8, which the caller frees. Returns
+ * NULL with a fault. */
 char *text_read(const char *path, size_t max, struct fault *fault);
 
-/* Behind the value that begins here. */
-const char *text_end(const char *value);
+/* Returns a pointer just past the JSON value that starts at `value`. */
+const char *text_skip_value(const char *value);
 
 /* A member of an object. */
 struct text_member {
@@ -37,26 +40,31 @@ struct text_member {
     size_t size;
 };
 
-/* Goes from member to member: *at begins at '{'. False: there is none left. */
-bool text_next(const char **at, struct text_member *member);
+/* Reads the next member of an object and advances *at, which starts at the '{'. Returns false if
+ * there are no more. */
+bool text_next_member(const char **at, struct text_member *member);
 
-/* Two objects side by side, in order of the names. Begins as {a, b}. */
+/* Iterates over two objects side by side, in the order of their names. Initialize only `a` and
+ * `b`. */
 struct text_both {
     const char *a, *b;
-    const struct text_member *left, *right; /* what each has under this name; NULL: nothing */
+    const struct text_member *left, *right; /* each object's member of the current name, or NULL */
     struct text_member one, other;
     bool more[2], begun;
 };
 
-/* Goes to the next name. False: both are over. */
+/* Advances to the next name that either object has, and sets `left` and `right`. Returns false at
+ * the end of both. */
 bool text_both(struct text_both *both);
 
-/* Finds a member of an object. */
+/* Finds the member `name` of an object. Returns false if there is none. */
 bool text_find(const char *object, const char *name, struct text_member *member);
 
-/* The string that a member has, into `out`; false: none, or it does not fit. Escapes stay as they are. */
-bool text_string(const char *object, const char *name, char *out, size_t room);
+/* Copies the string value of the member `name` into `out`, with its escapes unchanged. Returns
+ * false if there is none, or it does not fit. */
+bool text_copy_string(const char *object, const char *name, char *out, size_t room);
 
+/* Returns the number of elements of a JSON array, or 0 for any other value. */
 uint64_t text_count(const char *list);
 
 #endif

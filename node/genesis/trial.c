@@ -1,3 +1,4 @@
+/* Starts the local nodes that test a genesis, and waits for their blocks. */
 #include "node/genesis/trial.h"
 
 #include <curl/curl.h>
@@ -13,12 +14,13 @@
 #include "node/genesis/update.h"
 #include "proto/base/shown.h"
 
-#define LOOK_MS 500
+#define POLL_MS 500
 #define REPLY_MAX 65536
 
-/* --- nodes --- */
+/* --- starting and watching the nodes --- */
 
-static bool node_start(struct trial *trial, unsigned number, struct fault *fault)
+/* Writes the configuration of the node with this index and starts it. */
+static bool start_node(struct trial *trial, unsigned number, struct fault *fault)
 {
     struct trial_node *node = &trial->nodes[number];
     const char *const argv[] = {trial->program, "start", "--home", node->home, NULL};
@@ -28,23 +30,25 @@ static bool node_start(struct trial *trial, unsigned number, struct fault *fault
     return node->pid > 0;
 }
 
-static bool genesis_write(struct trial *trial, struct state *genesis, struct fault *fault)
+/* Writes the genesis, with the local nodes as validators, into the first node's home and hard-links
+ * it into the others. */
+static bool install_genesis(struct trial *trial, struct state *genesis, struct fault *fault)
 {
     char path[SCRATCH_MAX + 64];
     uint8_t hash[HASH_SIZE];
     snprintf(path, sizeof path, "%s/config/genesis.json", trial->nodes[0].home);
     struct output *output = output_begin(path, fault);
     const struct state_sink sink = output_sink(output);
-    bool good = output && trial_state_write(trial, genesis, &sink, fault);
-    good = output_end(&output, good, hash, NULL, fault);
-    for (unsigned i = 1; good && i < trial->count; i++) {
+    bool ok = output && trial_write_state(trial, genesis, &sink, fault);
+    ok = output_end(&output, ok, hash, NULL, fault);
+    for (unsigned i = 1; ok && i < trial->count; i++) {
         char other[SCRATCH_MAX + 64];
         snprintf(other, sizeof other, "%s/config/genesis.json", trial->nodes[i].home);
         (void)unlink(other);
-        good = link(path, other) == 0 ||
-               fault_set(fault, "%s: %s", text_brief(other).text, strerror(errno));
+        ok = link(path, other) == 0 ||
+             fault_set(fault, "%s: %s", text_brief(other).text, strerror(errno));
     }
-    return good;
+    return ok;
 }
 
 bool trial_begin(struct trial *trial, const char *scratch, struct state *genesis,
@@ -57,17 +61,18 @@ bool trial_begin(struct trial *trial, const char *scratch, struct state *genesis
         !program_find(program, trial->program, fault))
         return false;
     trial->height = chain.old_height - 1;
-    bool good = true;
-    for (unsigned i = 0; good && i < nodes; i++)
-        good = trial_home_make(trial, i, chain.old_id, fault);
-    good = good && genesis_write(trial, genesis, fault);
-    for (unsigned i = 0; good && i < trial->count; i++)
-        good = node_start(trial, i, fault);
-    return good;
+    bool ok = true;
+    for (unsigned i = 0; ok && i < nodes; i++)
+        ok = trial_home_make(trial, i, chain.old_id, fault);
+    ok = ok && install_genesis(trial, genesis, fault);
+    for (unsigned i = 0; ok && i < trial->count; i++)
+        ok = start_node(trial, i, fault);
+    return ok;
 }
 
-/* False: it does not answer yet. */
-static bool height_ask(uint16_t port, uint64_t *height)
+/* Reads the latest block height from the node's RPC on this local port. Returns false if the node
+ * does not answer yet. */
+static bool query_height(uint16_t port, uint64_t *height)
 {
     char url[64], reply[REPLY_MAX] = "";
     CURL *curl = curl_easy_init();
@@ -78,11 +83,11 @@ static bool height_ask(uint16_t port, uint64_t *height)
     (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, 5000L);
     (void)curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, file);
-    bool good = file && curl_easy_perform(curl) == CURLE_OK;
+    bool ok = file && curl_easy_perform(curl) == CURLE_OK;
     curl_easy_cleanup(curl);
     if (file)
         (void)fclose(file);
-    const char *at = good ? strstr(reply, "latest_block_height") : NULL;
+    const char *at = ok ? strstr(reply, "latest_block_height") : NULL;
     *height = at ? strtoull(at + strlen("latest_block_height") +
                                 strspn(at + strlen("latest_block_height"), "\": "),
                             NULL, 10)
@@ -94,12 +99,12 @@ bool trial_wait(struct trial *trial, int64_t ms, struct fault *fault)
 {
     uint64_t height = 0;
     bool answered = false;
-    for (int64_t waited = 0; waited < ms; waited += LOOK_MS) {
+    for (int64_t waited = 0; waited < ms; waited += POLL_MS) {
         int status;
         for (unsigned i = 0; i < trial->count; i++)
-            if (program_ended(trial->nodes[i].pid, i ? 0 : LOOK_MS, &status))
-                return trial_blame(trial->nodes[i].log, fault);
-        answered |= height_ask(trial->nodes[0].rpc, &height);
+            if (program_wait_for_exit(trial->nodes[i].pid, i ? 0 : POLL_MS, &status))
+                return trial_report_failure(trial->nodes[i].log, fault);
+        answered |= query_height(trial->nodes[0].rpc, &height);
         if (answered && (!trial->blocks || height > trial->height)) {
             trial->height = height > trial->height ? height : trial->height;
             return true;
@@ -109,5 +114,5 @@ bool trial_wait(struct trial *trial, int64_t ms, struct fault *fault)
         return fault_set(fault,
                          "the binary is running, but has not loaded the state within %" PRId64 " s",
                          ms / 1000);
-    return trial_blame(trial->nodes[0].log, fault);
+    return trial_report_failure(trial->nodes[0].log, fault);
 }

@@ -1,10 +1,11 @@
-/* A genesis is tried: local nodes of the real program, with keys made for it in the place of as many active validators.
+/* Tests a genesis by running local nodes of the real binary. Their new keys replace those of as
+ * many active validators.
  *
  *     state --> validator keys replaced, all others out --> 1 to 4 nodes on 127.0.0.1 --> blocks, or the program's words
  *
- * Nodes know nobody but each other. Validators are known as KIRA, DCL and the Cosmos SDK's own `staking` have them; the genesis
- * of another chain is started as it is, which shows whether its program takes the state, and makes no blocks.
- */
+ * The nodes connect only to each other. Validators are recognized in the formats of KIRA, DCL and
+ * the Cosmos SDK's `staking`. Any other genesis is started unchanged, which shows whether the
+ * binary accepts the state, but produces no blocks. */
 #ifndef STAGGER_NODE_GENESIS_TRIAL_H
 #define STAGGER_NODE_GENESIS_TRIAL_H
 
@@ -27,15 +28,17 @@ struct trial {
     char program[PROGRAM_PATH_MAX];
     struct trial_node nodes[TRIAL_NODES_MAX];
     unsigned count;
-    bool blocks;     /* its validators are ours, so blocks can come */
+    bool blocks;     /* the local nodes are the validators, so they can produce blocks */
     uint64_t height; /* of the last block that was seen */
 };
 
-/* Makes the homes in the folder of a worker (scratch.h), with which all of it ends, and starts the nodes. */
+/* Creates the homes of `nodes` nodes and starts them with the genesis. `scratch` is the folder of a
+ * worker (scratch.h), so files and processes end with it. */
 MUST_CHECK bool trial_begin(struct trial *trial, const char *scratch, struct state *genesis,
                             const char *program, unsigned nodes, struct fault *fault);
 
-/* Waits for a new block, or for the first answer where none can come. A fault names module and field where the program does. */
+/* Waits about `ms` for a new block, or for the first RPC answer if the nodes cannot produce blocks.
+ * A fault gives the module and field if the binary's error does. */
 MUST_CHECK bool trial_wait(struct trial *trial, int64_t ms, struct fault *fault);
 
 #endif

@@ -1,3 +1,5 @@
+/* Creates and configures the home of each node of a genesis test, and extracts errors from its
+ * log. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* strsep */
 #endif
@@ -27,46 +29,47 @@
 
 /* --- keys and ports --- */
 
-/* A port that nobody has on 127.0.0.1; 0: none. */
-static uint16_t port_free(void)
+/* Returns a TCP port that is free on 127.0.0.1 right now, or 0. */
+static uint16_t find_free_port(void)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t size = sizeof address;
     int OPENED fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool good = fd >= 0 && bind(fd, (struct sockaddr *)&address, size) == 0 &&
-                getsockname(fd, (struct sockaddr *)&address, &size) == 0;
-    return good ? ntohs(address.sin_port) : 0;
+    bool ok = fd >= 0 && bind(fd, (struct sockaddr *)&address, size) == 0 &&
+              getsockname(fd, (struct sockaddr *)&address, &size) == 0;
+    return ok ? ntohs(address.sin_port) : 0;
 }
 
-static bool key_read(const char *home, const char *file, const char *member, char *value,
-                     size_t room, struct fault *fault)
+/* Copies the base64 key at `member`.value of the JSON file home/config/`file` into `value`. */
+static bool read_key_value(const char *home, const char *file, const char *member, char *value,
+                           size_t room, struct fault *fault)
 {
     char path[SCRATCH_MAX + 80];
     const char *text = NULL;
     snprintf(path, sizeof path, "%s/config/%s", home, file);
     json_t *json = json_load_file(path, 0, NULL);
-    bool good =
+    bool ok =
         json && json_unpack(json, "{s:{s:s}}", member, "value", &text) == 0 && strlen(text) < room;
-    if (good)
+    if (ok)
         snprintf(value, room, "%s", text);
     json_decref(json);
-    return good || fault_set(fault, "%s: `init` of the binary wrote no key of a known kind",
-                             text_brief(path).text);
+    return ok || fault_set(fault, "%s: `init` of the binary wrote no key of a known kind",
+                           text_brief(path).text);
 }
 
-/* A node is called by the address of its key. */
-static bool id_read(struct trial_node *node, struct fault *fault)
+/* Sets node->id to the peer id: the address of the public key in node_key.json, in hex. */
+static bool read_node_id(struct trial_node *node, struct fault *fault)
 {
     char text[128];
     uint8_t key[2 * KEY + 2], hash[EVP_MAX_MD_SIZE];
     size_t size;
-    if (!key_read(node->home, "node_key.json", "priv_key", text, sizeof text, fault))
+    if (!read_key_value(node->home, "node_key.json", "priv_key", text, sizeof text, fault))
         return false;
-    bool good = base64_decode(text, strlen(text), key, sizeof key, &size) && size == 2 * KEY &&
-                EVP_Digest(key + KEY, KEY, hash, NULL, EVP_sha256(), NULL) == 1;
-    if (good)
+    bool ok = base64_decode(text, strlen(text), key, sizeof key, &size) && size == 2 * KEY &&
+              EVP_Digest(key + KEY, KEY, hash, NULL, EVP_sha256(), NULL) == 1;
+    if (ok)
         hex_encode(hash, ADDRESS, node->id);
-    return good || fault_set(fault, "the binary's node key is not an Ed25519 key");
+    return ok || fault_set(fault, "the binary's node key is not an Ed25519 key");
 }
 
 bool trial_home_make(struct trial *trial, unsigned number, const char *chain_id,
@@ -77,24 +80,25 @@ bool trial_home_make(struct trial *trial, unsigned number, const char *chain_id,
     snprintf(moniker, sizeof moniker, "node%u", number);
     snprintf(node->home, sizeof node->home, "%s/%s", trial->scratch, moniker);
     snprintf(node->log, sizeof node->log, "%s/%s.log", trial->scratch, moniker);
-    node->rpc = port_free();
-    node->p2p = port_free();
+    node->rpc = find_free_port();
+    node->p2p = find_free_port();
     const char *const argv[] = {trial->program, "init",   moniker,    "--chain-id",
                                 chain_id,       "--home", node->home, NULL};
     return program_run(argv, trial->scratch, INIT_MS, fault) &&
-           key_read(node->home, "priv_validator_key.json", "pub_key", node->key, sizeof node->key,
-                    fault) &&
-           id_read(node, fault);
+           read_key_value(node->home, "priv_validator_key.json", "pub_key", node->key,
+                          sizeof node->key, fault) &&
+           read_node_id(node, fault);
 }
 
-/* --- settings --- */
+/* --- the nodes' TOML files --- */
 
 struct setting_line {
     const char *table, *name, *value;
 };
 
-static const struct setting_line *line_find(const struct setting_line *lines, const char *table,
-                                            const char *line)
+/* Returns the entry of `lines` for the key that this TOML line sets in `table`, or NULL. */
+static const struct setting_line *find_setting(const struct setting_line *lines, const char *table,
+                                               const char *line)
 {
     size_t size = strcspn(line, " =");
     for (; lines->name; lines++)
@@ -104,9 +108,10 @@ static const struct setting_line *line_find(const struct setting_line *lines, co
     return NULL;
 }
 
-/* Writes the file again with these values; what it does not have is no setting of this program. */
-static bool settings_write(const char *home, const char *name, const struct setting_line *lines,
-                           struct fault *fault)
+/* Rewrites the TOML file home/config/`name` with the values in `lines`. Keys that the file lacks
+ * are not added, as this binary does not have them. A file that cannot be read is skipped. */
+static bool override_settings(const char *home, const char *name, const struct setting_line *lines,
+                              struct fault *fault)
 {
     char path[SCRATCH_MAX + 64], table[64] = "";
     snprintf(path, sizeof path, "%s/config/%s", home, name);
@@ -115,16 +120,16 @@ static bool settings_write(const char *home, const char *name, const struct sett
     for (char *line; file && (line = strsep(&rest, "\n"));) {
         if (*line == '[')
             snprintf(table, sizeof table, "%.*s", (int)strcspn(line + 1, "]"), line + 1);
-        const struct setting_line *mine =
-            *line && *line != '#' ? line_find(lines, table, line) : NULL;
-        if (mine)
-            fprintf(file, "%s = %s\n", mine->name, mine->value);
+        const struct setting_line *setting =
+            *line && *line != '#' ? find_setting(lines, table, line) : NULL;
+        if (setting)
+            fprintf(file, "%s = %s\n", setting->name, setting->value);
         else
             fprintf(file, "%s\n", line);
     }
     free(text);
-    bool good = file && fclose(file) == 0;
-    return good || !text || fault_set(fault, "%s could not be written", text_brief(path).text);
+    bool ok = file && fclose(file) == 0;
+    return ok || !text || fault_set(fault, "%s could not be written", text_brief(path).text);
 }
 
 bool trial_home_configure(const struct trial *trial, unsigned number, struct fault *fault)
@@ -160,14 +165,16 @@ bool trial_home_configure(const struct trial *trial, unsigned number, struct fau
                                               {"rosetta", "enable", "false"},
                                               {"telemetry", "enabled", "false"},
                                               {0}};
-    return settings_write(node->home, "config.toml", config, fault) &&
-           settings_write(node->home, "app.toml", app, fault);
+    return override_settings(node->home, "config.toml", config, fault) &&
+           override_settings(node->home, "app.toml", app, fault);
 }
 
-/* --- its words --- */
+/* --- errors in a node's log --- */
 
-/* The word behind a mark, up to one of `ends`. */
-static bool word_take(const char *text, const char *mark, const char *ends, char *word, size_t room)
+/* Copies what follows `mark` in `text`, up to one of the characters `ends`, into `word`. `text` can
+ * be NULL. Returns false if that is empty. */
+static bool extract_word_after(const char *text, const char *mark, const char *ends, char *word,
+                               size_t room)
 {
     const char *at = text ? strstr(text, mark) : NULL;
     word[0] = '\0';
@@ -176,8 +183,9 @@ static bool word_take(const char *text, const char *mark, const char *ends, char
     return *word != '\0';
 }
 
-/* "staking" of KIRA's code is "customstaking" in its state. */
-static bool is_custom(const char *module)
+/* Returns whether KIRA's state calls this module "custom...": "staking" in its code is
+ * "customstaking" in its state. */
+static bool has_custom_prefix(const char *module)
 {
     static const char *const names[] = {"evidence", "gov", "slashing", "staking"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
@@ -186,26 +194,26 @@ static bool is_custom(const char *module)
     return false;
 }
 
-bool trial_blame(const char *log, struct fault *fault)
+bool trial_report_failure(const char *log, struct fault *fault)
 {
     static const char *const marks[] = {"panic: ", "CONSENSUS FAILURE",
                                         "Error: ", "error: ", "ERR "};
     char module[40], field[64], *text = calloc(1, CONFIG_MAX + 1);
-    const char *words = NULL;
+    const char *message = NULL;
     int OPENED fd = open(log, O_RDONLY | O_CLOEXEC);
     off_t from = lseek(fd, 0, SEEK_END) - (off_t)CONFIG_MAX;
     assert(text);
     (void)!pread(fd, text, CONFIG_MAX, from > 0 ? from : 0);
-    for (size_t i = 0; !words && i < sizeof marks / sizeof *marks; i++)
-        words = strstr(text, marks[i]);
-    (void)word_take(words, "/x/", "./(", module, sizeof module);
-    if (!word_take(words, "unknown field \\\"", "\\\"", field, sizeof field))
-        (void)word_take(words, "unknown field \"", "\"", field, sizeof field);
-    if (words)
+    for (size_t i = 0; !message && i < sizeof marks / sizeof *marks; i++)
+        message = strstr(text, marks[i]);
+    (void)extract_word_after(message, "/x/", "./(", module, sizeof module);
+    if (!extract_word_after(message, "unknown field \\\"", "\\\"", field, sizeof field))
+        (void)extract_word_after(message, "unknown field \"", "\"", field, sizeof field);
+    if (message)
         (void)fault_set(fault, "%s%s%s%s%s%s%.*s", *module ? "module " : "",
-                        strstr(words, "sekai/x/") && is_custom(module) ? "custom" : "", module,
-                        *field ? ", field " : "", field, *module || *field ? ": " : "",
-                        (int)strcspn(words, "\r\n"), words);
+                        strstr(message, "sekai/x/") && has_custom_prefix(module) ? "custom" : "",
+                        module, *field ? ", field " : "", field, *module || *field ? ": " : "",
+                        (int)strcspn(message, "\r\n"), message);
     else
         (void)fault_set(fault, "the binary exited without a message");
     free(text);

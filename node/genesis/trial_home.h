@@ -1,22 +1,26 @@
-/* The parts of a trial: its state, and the home of each node. */
+/* The internals of a genesis test (trial.h): the modified state, and the home of each node. */
 #ifndef STAGGER_NODE_GENESIS_TRIAL_HOME_H
 #define STAGGER_NODE_GENESIS_TRIAL_HOME_H
 
 #include "node/genesis/trial.h"
 
-/* Runs `init` and reads the keys that it made. */
+/* Creates the home of node `number` with the binary's `init`, chooses its ports and reads its new
+ * keys. */
 MUST_CHECK bool trial_home_make(struct trial *trial, unsigned number, const char *chain_id,
                                 struct fault *fault);
 
-/* Loopback only, no peers but ours. All homes must be there. */
+/* Configures node `number` to listen on loopback only, with the other local nodes as its only
+ * peers. All homes must exist. */
 MUST_CHECK bool trial_home_configure(const struct trial *trial, unsigned number,
                                      struct fault *fault);
 
-/* Writes the state with our keys in it; sets how many nodes have one, and whether blocks can come. */
-MUST_CHECK bool trial_state_write(struct trial *trial, struct state *genesis,
+/* Writes the genesis with the local nodes' keys as validator keys. Sets trial->count to the nodes
+ * that became validators, and trial->blocks. */
+MUST_CHECK bool trial_write_state(struct trial *trial, struct state *genesis,
                                   const struct state_sink *sink, struct fault *fault);
 
-/* What the program said last, with the module and field that it names. Returns false. */
-bool trial_blame(const char *log, struct fault *fault);
+/* Sets the fault to the error in a node's log, with the module and field that it mentions. Always
+ * returns false. */
+bool trial_report_failure(const char *log, struct fault *fault);
 
 #endif

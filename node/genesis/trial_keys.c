@@ -1,5 +1,6 @@
-/* A state whose validators are ours: keys made for the trial stand in the place of as many who sign, and all others are out of
- * the set. Where a key or its address stands elsewhere in the state, it is replaced as well. */
+/* Rewrites a genesis so that the local test nodes are its validators. Their keys replace those of
+ * as many active validators, and all others leave the set. A replaced key or its address is also
+ * replaced everywhere else in the state. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* memmem */
 #endif
@@ -20,21 +21,21 @@
 #define WORD_MAX 96 /* characters of an address or a key */
 #define OPERATOR "valoper"
 
-/* Where a chain has its validators, and what their records say, in one spelling. */
-struct chain {
+/* Where a kind of chain keeps its validators, and what their records contain in canonical JSON. */
+struct validator_format {
     const char *module, *list, *operator, * key;
-    const char *signs;    /* who has this is in the set */
-    const char *in, *out; /* and with the second in the first one's place is not */
-    const char *powers;   /* the set itself, by operators; NULL: it is not in the state */
+    const char *signs;    /* a record with this text is in the set */
+    const char *in, *out; /* replacing `in` by `out` removes it from the set */
+    const char *powers;   /* the list of powers by operator; NULL if the state has none */
 };
 
-static const struct chain chains[] = {
+static const struct validator_format formats[] = {
     {"customstaking", "validators", "val_key", "pub_key", "\"status\":\"ACTIVE\"",
      "\"status\":\"ACTIVE\"", "\"status\":\"INACTIVE\"", NULL},
     {"staking", "validators", "operator_address", "consensus_pubkey",
      "\"status\":\"BOND_STATUS_BONDED\"", "\"jailed\":false", "\"jailed\":true",
      "last_validator_powers"},
-    /* of DCL, where each has the power 10 or none */
+    /* In DCL, each validator has the power 10 or none. */
     {"validator", "validatorList", "owner", "pubKey", "\"power\":10,", "\"power\":10,",
      "\"power\":0,", "lastValidatorPowerList"},
 };
@@ -44,19 +45,21 @@ struct swap {
 };
 
 struct swaps {
-    const struct chain *chain;
+    const struct validator_format *format;
     const struct trial *trial;
     struct swap list[2 * TRIAL_NODES_MAX];
     char operators[TRIAL_NODES_MAX][WORD_MAX];
     size_t count;
-    unsigned taken; /* validators that have our keys */
+    unsigned taken; /* validators that have been given a local node's key */
     struct text validators, powers;
     const struct state_sink *sink;
 };
 
 /* --- the validators --- */
 
-static bool address_of(const char *key, const char *prefix, char text[BECH32_TEXT_MAX])
+/* Writes the bech32 address of a base64 public key, with this prefix, into `text`. */
+static bool encode_consensus_address(const char *key, const char *prefix,
+                                     char text[BECH32_TEXT_MAX])
 {
     uint8_t bytes[64], hash[EVP_MAX_MD_SIZE];
     size_t size;
@@ -65,7 +68,9 @@ static bool address_of(const char *key, const char *prefix, char text[BECH32_TEX
            bech32_encode(prefix, hash, ADDRESS, text);
 }
 
-static bool swap_add(struct swaps *swaps, const char *old, const char *new)
+/* Registers that `old` is replaced by `new` throughout the state. Returns false unless they have
+ * the same length and fit. */
+static bool add_replacement(struct swaps *swaps, const char *old, const char *new)
 {
     struct swap *swap = &swaps->list[swaps->count];
     if (strlen(old) != strlen(new) || strlen(old) >= sizeof swap->old)
@@ -76,41 +81,46 @@ static bool swap_add(struct swaps *swaps, const char *old, const char *new)
     return true;
 }
 
-/* The key and the address that follows from it. */
-static bool validator_swap(struct swaps *swaps, const char *record)
+/* Registers the replacement of this validator's consensus key and address by those of the next
+ * local node. Returns false if the record is not as expected. */
+static bool take_over_validator(struct swaps *swaps, const char *record)
 {
     struct text_member key;
     char old[WORD_MAX], prefix[WORD_MAX], was[BECH32_TEXT_MAX], is[BECH32_TEXT_MAX];
     char *operator= swaps->operators[swaps->taken];
     const char *new = swaps->trial->nodes[swaps->taken].key;
-    if (!text_string(record, swaps->chain->operator, operator, WORD_MAX) ||
-        !text_find(record, swaps->chain->key, &key) ||
-        !text_string(key.value, "key", old, sizeof old) || !strstr(operator, OPERATOR))
+    if (!text_copy_string(record, swaps->format->operator, operator, WORD_MAX) ||
+        !text_find(record, swaps->format->key, &key) ||
+        !text_copy_string(key.value, "key", old, sizeof old) || !strstr(operator, OPERATOR))
         return false;
     snprintf(prefix, sizeof prefix, "%.*svalcons",
              (int)(strstr(operator, OPERATOR) - operator), operator);
-    return address_of(old, prefix, was) && address_of(new, prefix, is) &&
-           swap_add(swaps, old, new) && swap_add(swaps, was, is);
+    return encode_consensus_address(old, prefix, was) &&
+           encode_consensus_address(new, prefix, is) && add_replacement(swaps, old, new) &&
+           add_replacement(swaps, was, is);
 }
 
-static bool validator_take(void *owner, uint64_t index, const char *text, size_t size)
+/* Appends a validator to the new list. An active one is taken over while local nodes are left; any
+ * other is marked as out of the set. */
+static bool on_validator_record(void *owner, uint64_t index, const char *text, size_t size)
 {
     struct swaps *swaps = owner;
-    const struct chain *chain = swaps->chain;
-    const char *in = strstr(text, chain->in);
+    const struct validator_format *format = swaps->format;
+    const char *in = strstr(text, format->in);
     text_add(&swaps->validators, index ? "," : "[", 1);
-    if (strstr(text, chain->signs) && in && swaps->taken < swaps->trial->count &&
-        validator_swap(swaps, text)) {
+    if (strstr(text, format->signs) && in && swaps->taken < swaps->trial->count &&
+        take_over_validator(swaps, text)) {
         swaps->taken++;
         in = NULL;
     }
     text_add(&swaps->validators, text, in ? (size_t)(in - text) : size);
     if (in)
-        text_print(&swaps->validators, "%s%s", chain->out, in + strlen(chain->in));
+        text_print(&swaps->validators, "%s%s", format->out, in + strlen(format->in));
     return true;
 }
 
-static bool power_take(void *owner, uint64_t index, const char *text, size_t size)
+/* Keeps a record of the list of powers only if it belongs to a validator that was taken over. */
+static bool on_power_record(void *owner, uint64_t index, const char *text, size_t size)
 {
     struct swaps *swaps = owner;
     (void)index;
@@ -124,8 +134,9 @@ static bool power_take(void *owner, uint64_t index, const char *text, size_t siz
 
 /* --- the rest of the state --- */
 
-/* Every piece is whole values, so no key is cut in two. */
-static bool swapped_write(void *owner, const char *text, size_t size)
+/* Forwards a piece of the state to the real sink with keys and addresses replaced. Each piece holds
+ * whole values, so no key is split. */
+static bool write_with_replacements(void *owner, const char *text, size_t size)
 {
     struct swaps *swaps = owner;
     char *copy = NULL;
@@ -145,42 +156,46 @@ static bool swapped_write(void *owner, const char *text, size_t size)
             memcpy(copy + at, swap->new, length);
         }
     }
-    bool good = swaps->sink->write(swaps->sink->owner, copy ? copy : text, size);
+    bool ok = swaps->sink->write(swaps->sink->owner, copy ? copy : text, size);
     free(copy);
-    return good;
+    return ok;
 }
 
-static const struct state_part *list_find(struct state *genesis, const char *module,
-                                          const char *name)
+/* Returns app_state.`module`.`name` if that is a list with records, or else NULL. */
+static const struct state_part *find_nonempty_list(struct state *genesis, const char *module,
+                                                   const char *name)
 {
     const struct state_part *modules = state_find(state_root(genesis), "app_state");
     const struct state_part *list = state_find(state_find(modules, module), name);
     return list && list->kind == '[' && list->size > strlen("[]") ? list : NULL;
 }
 
-static bool swapped(struct trial *trial, struct state *genesis, struct swaps *swaps,
-                    struct fault *fault)
+/* Writes the genesis with the local nodes as its only active validators, and lowers trial->count to
+ * their number. Fails if it has no active validator. */
+static bool write_with_local_validators(struct trial *trial, struct state *genesis,
+                                        struct swaps *swaps, struct fault *fault)
 {
-    const struct chain *chain = swaps->chain;
-    const struct state_records validators = {validator_take, swaps}, powers = {power_take, swaps};
+    const struct validator_format *format = swaps->format;
+    const struct state_records validators = {on_validator_record, swaps},
+                               powers = {on_power_record, swaps};
     const struct state_part *set =
-        chain->powers ? list_find(genesis, chain->module, chain->powers) : NULL;
-    const struct state_sink sink = {swapped_write, swaps};
+        format->powers ? find_nonempty_list(genesis, format->module, format->powers) : NULL;
+    const struct state_sink sink = {write_with_replacements, swaps};
     char place[2][WORD_MAX];
-    if (!state_records(genesis, list_find(genesis, chain->module, chain->list), &validators,
-                       fault) ||
+    if (!state_records(genesis, find_nonempty_list(genesis, format->module, format->list),
+                       &validators, fault) ||
         (set && !state_records(genesis, set, &powers, fault)))
         return false;
     if (swaps->taken == 0)
         return fault_set(
             fault, "module %s, field %s: none of them is active, so the chain could make no blocks",
-            chain->module, chain->list);
+            format->module, format->list);
     trial->count = swaps->taken;
     text_add(&swaps->validators, "]", 1);
     text_add(&swaps->powers, swaps->powers.size ? "]" : "[]", swaps->powers.size ? 1 : 2);
-    snprintf(place[0], WORD_MAX, "app_state.%s.%s", chain->module, chain->list);
-    snprintf(place[1], WORD_MAX, "app_state.%s.%s", chain->module, chain->powers);
-    /* CometBFT's own list of the set may be left out */
+    snprintf(place[0], WORD_MAX, "app_state.%s.%s", format->module, format->list);
+    snprintf(place[1], WORD_MAX, "app_state.%s.%s", format->module, format->powers);
+    /* CometBFT's own list of validators is optional, so it is removed. */
     const struct edit edits[] = {{"validators", NULL},
                                  {"consensus.validators", NULL},
                                  {place[0], swaps->validators.bytes},
@@ -190,17 +205,17 @@ static bool swapped(struct trial *trial, struct state *genesis, struct swaps *sw
     return edit_write(genesis, edits, set ? 4 : 3, &sink, fault);
 }
 
-bool trial_state_write(struct trial *trial, struct state *genesis, const struct state_sink *sink,
+bool trial_write_state(struct trial *trial, struct state *genesis, const struct state_sink *sink,
                        struct fault *fault)
 {
     struct swaps swaps = {.trial = trial, .sink = sink};
-    for (size_t i = 0; i < sizeof chains / sizeof *chains && !swaps.chain; i++)
-        if (list_find(genesis, chains[i].module, chains[i].list))
-            swaps.chain = &chains[i];
-    trial->blocks = swaps.chain != NULL;
-    bool good = trial->blocks ? swapped(trial, genesis, &swaps, fault)
-                              : state_write(genesis, state_root(genesis), sink, fault);
+    for (size_t i = 0; i < sizeof formats / sizeof *formats && !swaps.format; i++)
+        if (find_nonempty_list(genesis, formats[i].module, formats[i].list))
+            swaps.format = &formats[i];
+    trial->blocks = swaps.format != NULL;
+    bool ok = trial->blocks ? write_with_local_validators(trial, genesis, &swaps, fault)
+                            : state_write(genesis, state_root(genesis), sink, fault);
     free(swaps.validators.bytes);
     free(swaps.powers.bytes);
-    return good;
+    return ok;
 }

@@ -1,3 +1,5 @@
+/* Writes the new genesis module by module, from the export, the new binary's default genesis (the
+ * "example") and the jq rules. */
 #include "node/genesis/update.h"
 
 #include <inttypes.h>
@@ -10,7 +12,7 @@
 #include "node/genesis/text.h"
 
 #define EXAMPLE_MAX ((size_t)64 << 20)
-/* of a field that is looked into; a greater object has data for keys */
+/* An object up to this size is merged field by field. A larger one has data as its keys. */
 #define OBJECT_MAX ((uint64_t)4 << 20)
 #define PLACE_MAX 512
 
@@ -26,43 +28,47 @@ struct update {
     bool first;    /* nothing was written yet into the object that is open */
 };
 
-/* --- writing --- */
+/* --- writing the output --- */
 
-static bool put(struct update *u, const char *text, size_t size)
+/* Writes to the sink. Clears the fault first, as an empty fault means that the sink has failed. */
+static bool write_bytes(struct update *u, const char *text, size_t size)
 {
     u->fault->text[0] = '\0';
     return u->sink->write(u->sink->owner, text, size);
 }
 
-static bool put_name(struct update *u, const char *name)
+/* Writes "name":, after a comma unless it is the first member of the open object. */
+static bool write_member_name(struct update *u, const char *name)
 {
-    bool good = put(u, u->first ? "\"" : ",\"", u->first ? 1 : 2) && put(u, name, strlen(name)) &&
-                put(u, "\":", 2);
+    bool ok = write_bytes(u, u->first ? "\"" : ",\"", u->first ? 1 : 2) &&
+              write_bytes(u, name, strlen(name)) && write_bytes(u, "\":", 2);
     u->first = false;
-    return good;
+    return ok;
 }
 
-static bool put_text(struct update *u, struct text *text)
+static bool write_and_free_text(struct update *u, struct text *text)
 {
-    bool good = !text->failed && put(u, text->bytes, text->size);
+    bool ok = !text->failed && write_bytes(u, text->bytes, text->size);
     if (text->failed)
         (void)fault_set(u->fault, "out of memory");
     free(text->bytes);
     *text = (struct text){0};
-    return good;
+    return ok;
 }
 
-static char *part_text(struct update *u, struct state *state, const struct state_part *part)
+/* Returns the JSON text of a part of the export or the example, which the caller frees. Returns
+ * NULL with a fault. */
+static char *read_part_text(struct update *u, struct state *state, const struct state_part *part)
 {
     size_t size;
     return state_text(state, part, state == u->example ? EXAMPLE_MAX : STATE_TEXT_MAX, &size,
                       u->fault);
 }
 
-/* --- what is lost --- */
+/* --- dropping what the new version does not know --- */
 
-/* Whether --drop names this place or one above it. */
-static bool drop_wished(const struct update *u, const char *place)
+/* Returns whether --drop lists this path or one of its parents. */
+static bool is_drop_allowed(const struct update *u, const char *place)
 {
     for (size_t i = 0; i < u->wishes->drop_count; i++) {
         const char *wish = u->wishes->drops[i];
@@ -74,15 +80,19 @@ static bool drop_wished(const struct update *u, const char *place)
     return false;
 }
 
-/* Settings name sums and addresses, and own nothing. */
-static bool is_setting(const char *place)
+/* Returns whether the path is in a module's parameters. These mention amounts and addresses, but
+ * own nothing. */
+static bool is_params_path(const char *place)
 {
     return strstr(place, "params") != NULL;
 }
 
-static bool drop_check(struct update *u, const char *place, const struct holdings *held)
+/* Refuses, with a fault, to drop a path that holds addresses or money, unless it is a parameter or
+ * --drop allows it. */
+static bool check_drop(struct update *u, const char *place, const struct holdings *held)
 {
-    if ((held->addresses == 0 && held->amounts == 0) || is_setting(place) || drop_wished(u, place))
+    if ((held->addresses == 0 && held->amounts == 0) || is_params_path(place) ||
+        is_drop_allowed(u, place))
         return true;
     return fault_set(u->fault,
                      "%s: the new version does not know it, and it holds %" PRIu64
@@ -94,18 +104,21 @@ static bool drop_check(struct update *u, const char *place, const struct holding
                      place);
 }
 
-static bool text_drop(void *owner, const char *place, const char *text, size_t size)
+/* Checks a value that the merge is about to drop. Returns false with a fault if funds would be
+ * lost. */
+static bool on_value_dropped(void *owner, const char *place, const char *text, size_t size)
 {
     struct holdings held = {0};
     (void)holdings_add(&held, text, size);
-    return drop_check(owner, place, &held);
+    return check_drop(owner, place, &held);
 }
 
-static bool part_drop(struct update *u, const char *place, const struct state_part *part)
+/* Reports a part of the export as dropped. Returns false with a fault if funds would be lost. */
+static bool drop_part(struct update *u, const char *place, const struct state_part *part)
 {
     struct holdings held = {0};
     const struct state_sink sink = {holdings_add, &held};
-    if (!state_write(u->export, part, &sink, u->fault) || !drop_check(u, place, &held))
+    if (!state_write(u->export, part, &sink, u->fault) || !check_drop(u, place, &held))
         return false;
     changes_add(u->report, CHANGES_DROPPED, place, held.size, NULL);
     return true;
@@ -113,8 +126,9 @@ static bool part_drop(struct update *u, const char *place, const struct state_pa
 
 /* --- a module with rules --- */
 
-/* The modules that the rules of one read, as one object. */
-static char *modules_text(struct update *u, const char *module)
+/* Returns $modules for a module's rules: a JSON object with the exported modules that they read.
+ * The caller frees it. Returns NULL on failure. */
+static char *build_modules_variable(struct update *u, const char *module)
 {
     struct text text = {0};
     const struct state_part *modules = state_find(state_root(u->export), "app_state");
@@ -125,8 +139,8 @@ static char *modules_text(struct update *u, const char *module)
         if (strcmp(rule->module, module) != 0 || !*name)
             continue;
         const struct state_part *part = state_find(modules, name);
-        char *value = part ? part_text(u, u->export, part) : strdup("null");
-        if (!value || !rules_numbers(name, value, u->fault)) {
+        char *value = part ? read_part_text(u, u->export, part) : strdup("null");
+        if (!value || !rules_check_numbers(name, value, u->fault)) {
             free(value);
             free(text.bytes);
             return NULL;
@@ -139,12 +153,14 @@ static char *modules_text(struct update *u, const char *module)
     return text.bytes;
 }
 
-/* Notes the fields that rules took away or gave another name, and lists that have another length. */
-static void change_note(struct update *u, const char *module, const char *before, const char *after)
+/* Compares a module before and after its rules, and reports the fields that were removed or
+ * renamed, and the lists whose length changed. */
+static void report_rule_changes(struct update *u, const char *module, const char *before,
+                                const char *after)
 {
     struct text_member one, other;
     char place[PLACE_MAX], note[CHANGES_NOTE_MAX];
-    while ((*before == '{' || *before == ',') && text_next(&before, &one)) {
+    while ((*before == '{' || *before == ',') && text_next_member(&before, &one)) {
         char name[RULES_NAME_MAX];
         snprintf(name, sizeof name, "%.*s", (int)one.name_size, one.name);
         bool there = text_find(after, name, &other);
@@ -160,196 +176,223 @@ static void change_note(struct update *u, const char *module, const char *before
     }
 }
 
-/* Takes `text`, and returns what the rules make of it. */
-static char *rules_apply(struct update *u, const char *module, char *text, const char *example)
+/* Runs a module's rules on `text`, which it frees, and reports their changes. Returns the new text,
+ * or NULL on failure. */
+static char *apply_rules(struct update *u, const char *module, char *text, const char *example)
 {
-    char *modules = modules_text(u, module), *after = NULL;
+    char *modules = build_modules_variable(u, module), *after = NULL;
     const struct rules_view view = {example, u->genesis, modules};
     if (modules)
         after = rules_run(u->rules, module, text, &view, u->fault);
     if (after)
-        change_note(u, module, text, after);
+        report_rule_changes(u, module, text, after);
     free(modules);
     free(text);
     return after;
 }
 
-/* Takes both texts, which may be missing, and writes one laid over the other. Returns its length; 0 with a fault. */
-static size_t merged_put(struct update *u, const char *place, char *example, char *export)
+/* Writes the JSON `export` merged over `example`, and frees both. Returns the length written, or 0
+ * on failure, which includes either text being NULL. */
+static size_t write_merged(struct update *u, const char *place, char *example, char *export)
 {
-    struct merge merge = {.report = u->report, .drop = text_drop, .owner = u};
-    bool good = example && export && merge_text(&merge, place, example, export);
+    struct merge merge = {.report = u->report, .drop = on_value_dropped, .owner = u};
+    bool ok = example && export && merge_text(&merge, place, example, export);
     free(example);
     free(export);
     size_t size = merge.out.size;
-    if (good)
-        return put_text(u, &merge.out) ? size : 0;
+    if (ok)
+        return write_and_free_text(u, &merge.out) ? size : 0;
     free(merge.out.bytes);
     return 0;
 }
 
-static bool module_ruled(struct update *u, const struct state_part *example,
-                         const struct state_part *export)
+/* Loads a module into memory, runs its rules and writes the result merged over the default. If the
+ * export lacks the module, the rules run on the default. */
+static bool convert_module_with_rules(struct update *u, const struct state_part *example,
+                                      const struct state_part *export)
 {
     bool given = export && export->kind != 'n';
-    char *example_text = part_text(u, u->example, example);
-    char *text =
-        example_text ? given ? part_text(u, u->export, export) : strdup(example_text) : NULL;
-    if (text && rules_numbers(example->name, text, u->fault)) {
-        text = rules_apply(u, example->name, text, example_text);
+    char *example_text = read_part_text(u, u->example, example);
+    char *text = NULL;
+    if (example_text)
+        text = given ? read_part_text(u, u->export, export) : strdup(example_text);
+    if (text && rules_check_numbers(example->name, text, u->fault)) {
+        text = apply_rules(u, example->name, text, example_text);
     } else {
         free(text);
         text = NULL;
     }
-    size_t size = merged_put(u, example->name, example_text, text);
+    size_t size = write_merged(u, example->name, example_text, text);
     if (size > 0)
         changes_add(u->report, given ? CHANGES_CARRIED : CHANGES_FILLED, example->name, size, NULL);
     return size > 0;
 }
 
-/* --- a module without --- */
+/* --- a module without rules --- */
 
-static bool field_merge(struct update *u, const char *place, const struct state_part *example,
+/* Loads a field of the example and of the export into memory, and writes their merge. */
+static bool merge_field(struct update *u, const char *place, const struct state_part *example,
                         const struct state_part *export)
 {
-    char *one = part_text(u, u->example, example);
-    return merged_put(u, place, one, one ? part_text(u, u->export, export) : NULL) > 0;
+    char *one = read_part_text(u, u->example, example);
+    return write_merged(u, place, one, one ? read_part_text(u, u->export, export) : NULL) > 0;
 }
 
-static bool field_update(struct update *u, const char *module, const struct state_part *example,
-                         const struct state_part *export)
+/* Writes one field of a module. It is dropped if `example` is NULL, gets the default if `export` is
+ * NULL, and is otherwise copied or merged. */
+static bool convert_field(struct update *u, const char *module, const struct state_part *example,
+                          const struct state_part *export)
 {
     char place[PLACE_MAX];
     snprintf(place, sizeof place, "%.200s.%.200s", module, example ? example->name : export->name);
     if (!example)
-        return part_drop(u, place, export);
-    if (!put_name(u, example->name))
+        return drop_part(u, place, export);
+    if (!write_member_name(u, example->name))
         return false;
     if (!export) {
         changes_add(u->report, CHANGES_FILLED, place, example->size, NULL);
         return state_write(u->example, example, u->sink, u->fault);
     }
-    if (merge_fits(example->kind, export->kind) &&
+    if (merge_types_match(example->kind, export->kind) &&
         (example->kind != '{' || export->size > OBJECT_MAX))
         return state_write(u->export, export, u->sink, u->fault);
-    return field_merge(u, place, example, export);
+    return merge_field(u, place, example, export);
 }
 
-/* Two objects side by side, in order of the names. */
+/* The members of the same name in the example and the export. One of them can be NULL. */
 struct pair {
     const struct state_part *example, *export;
 };
 
-static bool pair_next(const struct state_part **example, const struct state_part **export,
-                      struct pair *pair)
+/* Takes the next name from two sorted lists of members into `pair`, and advances the lists that
+ * have it. Returns false at the end of both. */
+static bool next_member_pair(const struct state_part **example, const struct state_part **export,
+                             struct pair *pair)
 {
-    int order = !*example ? 1 : !*export ? -1 : strcmp((*example)->name, (*export)->name);
     if (!*example && !*export)
         return false;
+    int order;
+    if (!*example)
+        order = 1;
+    else if (!*export)
+        order = -1;
+    else
+        order = strcmp((*example)->name, (*export)->name);
     *pair = (struct pair){order <= 0 ? *example : NULL, order >= 0 ? *export : NULL};
     *example = order <= 0 ? (*example)->next : *example;
     *export = order >= 0 ? (*export)->next : *export;
     return true;
 }
 
-static bool module_streamed(struct update *u, const struct state_part *example,
-                            const struct state_part *export)
+/* Writes a module without rules field by field, so that it never has to fit in memory. */
+static bool stream_module(struct update *u, const struct state_part *example,
+                          const struct state_part *export)
 {
     const struct state_part *one = example->first, *other = export->first;
     struct pair pair;
     u->first = true;
-    if (!put(u, "{", 1))
+    if (!write_bytes(u, "{", 1))
         return false;
-    while (pair_next(&one, &other, &pair))
-        if (!field_update(u, example->name, pair.example, pair.export))
+    while (next_member_pair(&one, &other, &pair))
+        if (!convert_field(u, example->name, pair.example, pair.export))
             return false;
     u->first = false;
     changes_add(u->report, CHANGES_CARRIED, example->name, export->size, NULL);
-    return put(u, "}", 1);
+    return write_bytes(u, "}", 1);
 }
 
-static bool module_update(struct update *u, const struct state_part *example,
-                          const struct state_part *export)
+/* Writes one module of app_state: through its rules, field by field, unchanged, or as the default.
+ * A module that the new version lacks (`example` is NULL) is dropped. */
+static bool convert_module(struct update *u, const struct state_part *example,
+                           const struct state_part *export)
 {
     if (!example)
-        return part_drop(u, export->name, export);
-    if (!put_name(u, example->name))
+        return drop_part(u, export->name, export);
+    if (!write_member_name(u, example->name))
         return false;
     if (rules_has(u->rules, example->name) &&
         (example->kind == '{' || (export && export->kind == '{')))
-        return module_ruled(u, example, export);
+        return convert_module_with_rules(u, example, export);
     if (export && export->kind == '{' && example->kind == '{' && !export->whole)
-        return module_streamed(u, example, export);
-    if (export && merge_fits(example->kind, export->kind)) {
+        return stream_module(u, example, export);
+    if (export && merge_types_match(example->kind, export->kind)) {
         changes_add(u->report, CHANGES_CARRIED, example->name, export->size, NULL);
         return state_write(u->export, export, u->sink, u->fault);
     }
-    if (export && export->kind != 'n' && !part_drop(u, example->name, export))
+    if (export && export->kind != 'n' && !drop_part(u, example->name, export))
         return false;
     changes_add(u->report, CHANGES_FILLED, example->name, example->size, NULL);
     return state_write(u->example, example, u->sink, u->fault);
 }
 
-static bool modules_update(struct update *u, const struct state_part *example)
+/* Writes the app_state object, converting each module that the example or the export has. */
+static bool write_app_state(struct update *u, const struct state_part *example)
 {
     const struct state_part *one = example->first,
                             *other = state_find(state_root(u->export), "app_state")->first;
     struct pair pair;
     u->first = true;
-    if (!put(u, "{", 1))
+    if (!write_bytes(u, "{", 1))
         return false;
-    while (pair_next(&one, &other, &pair))
-        if (!module_update(u, pair.example, pair.export))
+    while (next_member_pair(&one, &other, &pair))
+        if (!convert_module(u, pair.example, pair.export))
             return false;
     u->first = false;
-    return put(u, "}", 1);
+    return write_bytes(u, "}", 1);
 }
 
-/* --- the whole --- */
+/* --- the top level of the genesis --- */
 
-/* The parameters of consensus, which stand in another place since Cosmos SDK 0.50. */
-static const struct state_part *consensus_find(const struct state *state)
+/* Returns the consensus parameters, or NULL. Cosmos SDK 0.50 moved them from consensus_params to
+ * consensus.params. */
+static const struct state_part *find_consensus_params(const struct state *state)
 {
     const struct state_part *old = state_find(state_root(state), "consensus_params");
     return old ? old : state_find(state_find(state_root(state), "consensus"), "params");
 }
 
-static bool consensus_write(struct update *u, const struct state_part *example)
+/* Writes the export's consensus parameters merged over the defaults, in the layout that the example
+ * uses. */
+static bool write_consensus_params(struct update *u, const struct state_part *example)
 {
-    const struct state_part *one = consensus_find(u->example), *other = consensus_find(u->export);
+    const struct state_part *one = find_consensus_params(u->example),
+                            *other = find_consensus_params(u->export);
     bool inner = one != example;
     if (!one || !other || other->kind != '{')
         return state_write(u->example, example, u->sink, u->fault);
-    return (!inner || put(u, "{\"params\":", 10)) &&
-           field_merge(u, "consensus_params", one, other) && (!inner || put(u, "}", 1));
+    return (!inner || write_bytes(u, "{\"params\":", 10)) &&
+           merge_field(u, "consensus_params", one, other) && (!inner || write_bytes(u, "}", 1));
 }
 
-static bool top_write(struct update *u, const struct state_part *example)
+/* Writes the new genesis's value for one top-level member of the example. Members that need no
+ * conversion keep their default. */
+static bool write_top_level_member(struct update *u, const struct state_part *example)
 {
     char text[80];
     const char *name = example->name, *mark = example->kind == '"' ? "\"" : "";
-    if (!put_name(u, name))
+    if (!write_member_name(u, name))
         return false;
     if (strcmp(name, "app_state") == 0)
-        return modules_update(u, example);
+        return write_app_state(u, example);
     if (strcmp(name, "consensus_params") == 0 || strcmp(name, "consensus") == 0)
-        return consensus_write(u, example);
+        return write_consensus_params(u, example);
     if (strcmp(name, "genesis_time") == 0)
-        return put(u, u->chain.time, strlen(u->chain.time));
+        return write_bytes(u, u->chain.time, strlen(u->chain.time));
     if (strcmp(name, "chain_id") == 0)
         snprintf(text, sizeof text, "\"%s\"", u->chain.id);
     else if (strcmp(name, "initial_height") == 0)
         snprintf(text, sizeof text, "%s%" PRIu64 "%s", mark, u->chain.height, mark);
     else
         return state_write(u->example, example, u->sink, u->fault);
-    return put(u, text, strlen(text));
+    return write_bytes(u, text, strlen(text));
 }
 
-static bool genesis_text(struct update *u)
+/* Sets u->genesis to the JSON object that rules see as $genesis. */
+static bool build_genesis_variable(struct update *u)
 {
     char proposer[128];
     struct text text = {0};
-    if (!update_proposer(u->export, proposer, u->fault))
+    if (!update_choose_proposer(u->export, proposer, u->fault))
         return false;
     text_print(&text,
                "{\"chain_id\":\"%s\",\"initial_height\":\"%" PRIu64
@@ -377,16 +420,15 @@ bool update_write(struct state *export, struct state *example, const struct rule
     if (!app || !state_find(state_root(example), "chain_id") || app->kind != '{')
         return fault_set(fault, "%.200s: it is not a genesis: it has no app_state or chain_id",
                          state_name(example));
-    bool good =
-        update_chain(export, wishes, &u.chain, fault) && genesis_text(&u) && put(&u, "{", 1);
-    for (const struct state_part *part = state_root(example)->first; good && part;
-         part = part->next)
-        good = top_write(&u, part);
-    good = good && put(&u, "}\n", 2);
+    bool ok = update_chain(export, wishes, &u.chain, fault) && build_genesis_variable(&u) &&
+              write_bytes(&u, "{", 1);
+    for (const struct state_part *part = state_root(example)->first; ok && part; part = part->next)
+        ok = write_top_level_member(&u, part);
+    ok = ok && write_bytes(&u, "}\n", 2);
     free(u.genesis);
     snprintf(report->chain_id, sizeof report->chain_id, "%s", u.chain.id);
     report->initial_height = u.chain.height;
-    return good;
+    return ok;
 }
 
 bool update_save(struct state *export, struct state *example, const struct rules *rules,
@@ -397,8 +439,8 @@ bool update_save(struct state *export, struct state *example, const struct rules
     struct output *output = output_begin(path, fault);
     const struct state_sink sink = output_sink(output);
     report = report ? report : &unread;
-    bool good = output && update_write(export, example, rules, wishes, &sink, report, fault);
-    good = output_end(&output, good, hash, &report->size, fault);
+    bool ok = output && update_write(export, example, rules, wishes, &sink, report, fault);
+    ok = output_end(&output, ok, hash, &report->size, fault);
     changes_clear(&unread);
-    return good;
+    return ok;
 }

@@ -1,4 +1,4 @@
-/* Chain id, heights and time of a new genesis. */
+/* Chooses and checks the chain id, initial height and time of a new genesis. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,9 +13,10 @@
 
 #define SMALL ((size_t)1 << 20)
 
-/* The text of a value at the top; "" where there is none. */
-static bool value_take(struct state *state, const char *name, char *out, size_t room,
-                       struct fault *fault)
+/* Copies the JSON text of a top-level member into `out`, or "" if it is missing or null. Fails if
+ * it does not fit. */
+static bool read_top_level_value(struct state *state, const char *name, char *out, size_t room,
+                                 struct fault *fault)
 {
     const struct state_part *part = state_find(state_root(state), name);
     size_t size;
@@ -68,8 +69,8 @@ bool update_plan(struct state *state, struct genesis_plan_file *plan, struct fau
     return text != NULL;
 }
 
-bool update_plan_fits(struct state *state, const struct genesis_plan_file *plan, const char *id,
-                      struct fault *fault)
+bool update_check_plan_chain(struct state *state, const struct genesis_plan_file *plan,
+                             const char *id, struct fault *fault)
 {
     struct genesis_plan_file own;
     if (!*plan->old_chain_id || strcmp(plan->old_chain_id, id) == 0)
@@ -84,17 +85,19 @@ bool update_plan_fits(struct state *state, const struct genesis_plan_file *plan,
                plan->name, plan->old_chain_id, id);
 }
 
-static bool id_choose(struct state *export, const struct update_wishes *wishes,
-                      struct update_chain *chain, struct fault *fault)
+/* Sets chain->id to the requested id, else the plan's new id, else the old id. Fails if it is not
+ * valid, or the plan is for a different chain. */
+static bool choose_chain_id(struct state *export, const struct update_wishes *wishes,
+                            struct update_chain *chain, struct fault *fault)
 {
     struct genesis_plan_file own = {0};
     if (!wishes->plan && !wishes->chain_id && !update_plan(export, &own, fault))
         return false;
     const struct genesis_plan_file *plan = wishes->plan ? wishes->plan : &own;
-    const char *id = wishes->chain_id      ? wishes->chain_id
-                     : *plan->new_chain_id ? plan->new_chain_id
-                                           : chain->old_id;
-    if (!wishes->chain_id && !update_plan_fits(export, plan, chain->old_id, fault))
+    const char *id = wishes->chain_id;
+    if (!id)
+        id = *plan->new_chain_id ? plan->new_chain_id : chain->old_id;
+    if (!wishes->chain_id && !update_check_plan_chain(export, plan, chain->old_id, fault))
         return false;
     if (!update_id_good(id, fault))
         return false;
@@ -102,8 +105,9 @@ static bool id_choose(struct state *export, const struct update_wishes *wishes,
     return true;
 }
 
-/* A time with its quotation marks as nodes read it: in UTC, with a Z. False: it is none, or does not say how far it is from UTC. */
-static bool time_clean(char text[UPDATE_TIME_MAX])
+/* Rewrites a quoted timestamp in place to the form that nodes read: UTC, with a Z. Returns false if
+ * it is not a time, or has no time zone. */
+static bool normalize_genesis_time(char text[UPDATE_TIME_MAX])
 {
     struct time_stamp exact;
     struct utc_time time;
@@ -112,34 +116,36 @@ static bool time_clean(char text[UPDATE_TIME_MAX])
     if (size < 2 || *text != '"')
         return false;
     if (field_parse_time(text + 1, size - 2, &exact))
-        return true; /* and stays as it is: every validator has to write the same genesis */
+        return true; /* unchanged, since every validator must write the same genesis */
     if (!utc_read(text + 1, size - 2, &time) || !time.zoned)
         return false;
     snprintf(text, UPDATE_TIME_MAX, "\"%s\"", utc_text_exact(&time, clean));
     return true;
 }
 
-/* What the top of an export says, or which part of it no program writes. */
-static const char *top_wrong(struct state *export, const char *id, char time[UPDATE_TIME_MAX])
+/* Returns a description of the first top-level field that is missing or not valid in an export, or
+ * NULL if all are fine. Normalizes `time` on the way. */
+static const char *find_missing_export_field(struct state *export, const char *id,
+                                             char time[UPDATE_TIME_MAX])
 {
     const struct state_part *modules = state_find(state_root(export), "app_state");
     if (*id != '"')
         return "chain_id";
-    if (!time_clean(time))
+    if (!normalize_genesis_time(time))
         return "genesis_time such as 2026-01-02T03:04:05Z, with its Z";
     return modules && modules->first ? NULL : "app_state with modules";
 }
 
-/* "41", or 41 as some programs write it; none and 0 are 1. */
-static bool height_take(const char *text, uint64_t *height)
+/* Parses a height that is written as "41" or as 41. An empty text and 0 both give 1. */
+static bool parse_initial_height(const char *text, uint64_t *height)
 {
     char digits[32];
     snprintf(digits, sizeof digits, "%.*s", (int)strcspn(text + (*text == '"'), "\""),
              text + (*text == '"'));
     *height = 0;
-    bool good = !*digits || (input_whole(digits, height) && *height < INT64_MAX);
+    bool ok = !*digits || (input_whole(digits, height) && *height < INT64_MAX);
     *height += *height == 0;
-    return good;
+    return ok;
 }
 
 bool update_chain(struct state *export, const struct update_wishes *wishes,
@@ -147,12 +153,12 @@ bool update_chain(struct state *export, const struct update_wishes *wishes,
 {
     char id[UPDATE_ID_MAX + 3], height[32];
     *chain = (struct update_chain){.old_height = 1};
-    if (!value_take(export, "chain_id", id, sizeof id, fault) ||
-        !value_take(export, "initial_height", height, sizeof height, fault) ||
-        !value_take(export, "genesis_time", chain->time, sizeof chain->time, fault))
+    if (!read_top_level_value(export, "chain_id", id, sizeof id, fault) ||
+        !read_top_level_value(export, "initial_height", height, sizeof height, fault) ||
+        !read_top_level_value(export, "genesis_time", chain->time, sizeof chain->time, fault))
         return false;
-    const char *wrong = top_wrong(export, id, chain->time);
-    if (!wrong && !height_take(height, &chain->old_height))
+    const char *wrong = find_missing_export_field(export, id, chain->time);
+    if (!wrong && !parse_initial_height(height, &chain->old_height))
         wrong = "initial_height that is one";
     if (wrong)
         return fault_set(
@@ -161,11 +167,12 @@ bool update_chain(struct state *export, const struct update_wishes *wishes,
             "writes one",
             state_name(export), wrong);
     snprintf(chain->old_id, sizeof chain->old_id, "%.*s", (int)strlen(id) - 2, id + 1);
-    if (!id_choose(export, wishes, chain, fault))
+    if (!choose_chain_id(export, wishes, chain, fault))
         return false;
     bool same = strcmp(chain->id, chain->old_id) == 0;
-    chain->height = wishes->initial_height ? wishes->initial_height
-                    : same                 ? chain->old_height + 1
-                                           : 1;
+    if (wishes->initial_height)
+        chain->height = wishes->initial_height;
+    else
+        chain->height = same ? chain->old_height + 1 : 1;
     return true;
 }
