@@ -67,7 +67,7 @@ void reboots_run(struct run *run, const struct network *network, struct trace *t
 {
     struct genesis next;
     uint8_t *roles = array_new(run->genesis->record_count, sizeof *roles);
-    if (network_next(network, &next, roles)) {
+    if (network_export_successor(network, &next, roles)) {
         for (uint32_t v = 0; v < next.record_count; v++)
             run->result.upgrade.reboots += roles[v] == ROLE_AGENT;
         play(run, trace, &next, roles);

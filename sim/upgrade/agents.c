@@ -1,124 +1,134 @@
-/* The agents: events to the core, its effects to the host. Nothing here decides. */
+/* Runs the simulated agents: passes events to the upgrade core and carries out its effects on the
+ * host. All decisions are the core's. */
 #include <string.h>
 
 #include "sim/upgrade/upgrade.h"
 
-static struct instant clock_of(const struct network *w, const struct network_host *h)
+/* Returns the present time on the host's clock, which can be skewed. */
+static struct instant read_host_clock(const struct network *net, const struct network_host *host)
 {
-    return (struct instant){w->now_ms + h->skew_ms};
+    return (struct instant){net->now_ms + host->skew_ms};
 }
 
-static void persist(struct network *w, struct network_host *h, bool keep)
+/* Saves the core's memory in the host's journal. With `keep`, the statements of others that the
+ * agent's decision rests on are made permanent too. */
+static void write_journal(struct network *net, struct network_host *host, bool keep)
 {
     if (keep)
-        network_kept(w, (uint32_t)(h - w->hosts));
-    h->journal = h->ladder.memory;
-    h->noted = true;
+        network_keep_statements(net, (uint32_t)(host - net->hosts));
+    host->journal = host->ladder.memory;
+    host->has_journal = true;
 }
 
-static void tell(struct network *w, uint32_t v, const struct ladder_say *say)
+/* Writes the core's explanation of a decision to the trace, if there is one. */
+static void trace_explanation(struct network *net, uint32_t host_id, const struct ladder_say *say)
 {
     char text[200];
-    if (w->trace)
-        trace_say(w->trace, w->now_ms, w->hosts[v].validator,
+    if (net->trace)
+        trace_say(net->trace, net->now_ms, net->hosts[host_id].validator,
                   ladder_sentence(say, text, sizeof text));
 }
 
-static void carry_out(struct network *w, uint32_t v, const struct ladder_effect *e)
+/* Carries out one effect that the upgrade core has requested on this host. */
+static void apply_effect(struct network *net, uint32_t host_id, const struct ladder_effect *effect)
 {
-    struct network_host *h = &w->hosts[v];
-    switch (e->kind) {
+    struct network_host *host = &net->hosts[host_id];
+    switch (effect->kind) {
     case LADDER_PERSIST:
-        persist(w, h, e->keep);
+        write_journal(net, host, effect->keep);
         break;
     case LADDER_PREPARE:
-        network_prepare(w, v);
+        network_prepare_host(net, host_id);
         break;
     case LADDER_ANNOUNCE:
-        h->news = true;
-        network_talk(w);
+        host->has_news = true;
+        network_schedule_gossip(net);
         break;
     case LADDER_SAY:
-        tell(w, v, &e->say);
+        trace_explanation(net, host_id, &effect->say);
         break;
     default:
-        network_order(w, v, e);
+        network_start_task(net, host_id, effect);
     }
 }
 
-static network_event wake;
+static network_event on_deadline_reached;
 
-/* One event stays in the queue for the next deadline, and later ones that it overtook do no harm. */
-static void await_deadline(struct network *w, uint32_t v)
+/* Schedules a wake-up for the core's next deadline, unless an earlier one is pending. Wake-ups that
+ * it supersedes stay in the queue and do no harm. */
+static void schedule_deadline(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    int64_t at_ms = ladder_deadline(&h->ladder).ms;
-    if (at_ms == INSTANT_NEVER.ms || at_ms - h->skew_ms >= h->wake_ms)
+    struct network_host *host = &net->hosts[host_id];
+    int64_t at_ms = ladder_deadline(&host->ladder).ms;
+    if (at_ms == INSTANT_NEVER.ms || at_ms - host->skew_ms >= host->wake_ms)
         return;
-    h->wake_ms = at_ms - h->skew_ms;
-    network_at(w, h->wake_ms - w->now_ms, wake, v, 0);
+    host->wake_ms = at_ms - host->skew_ms;
+    network_schedule(net, host->wake_ms - net->now_ms, on_deadline_reached, host_id, 0);
 }
 
-void network_step(struct network *w, uint32_t v, struct ladder_event *event)
+void network_step_agent(struct network *net, uint32_t host_id, struct ladder_event *event)
 {
-    struct network_host *h = &w->hosts[v];
+    struct network_host *host = &net->hosts[host_id];
     struct ladder_effects effects;
-    if (!h->alive)
+    if (!host->agent_up)
         return;
-    event->now = clock_of(w, h);
-    event->roll = &w->corners[h->corner].roll;
-    event->self = h->place;
-    ladder_step(&h->ladder, event, &effects);
-    w->result->steps++;
-    check_effects(w, v, &effects);
+    event->now = read_host_clock(net, host);
+    event->roll = &net->groups[host->group].roll;
+    event->self = host->position;
+    ladder_step(&host->ladder, event, &effects);
+    net->result->steps++;
+    check_effects(net, host_id, &effects);
     for (uint32_t i = 0; i < effects.count; i++)
-        carry_out(w, v, &effects.list[i]);
-    if (h->copy && ladder_may_drop(&h->ladder)) {
-        h->copy = false;
-        check_drop(w, v);
-        network_home(w, v);
+        apply_effect(net, host_id, &effects.list[i]);
+    if (host->has_backup && ladder_may_drop(&host->ladder)) {
+        host->has_backup = false;
+        check_drop(net, host_id);
+        network_finish_host(net, host_id);
     }
-    await_deadline(w, v);
+    schedule_deadline(net, host_id);
 }
 
-static void wake(struct network *w, const struct happening *happening)
+/* Tells the agent that its deadline has come. A superseded wake-up is ignored. */
+static void on_deadline_reached(struct network *net, const struct happening *happening)
 {
-    uint32_t v = happening->who;
-    if (w->hosts[v].wake_ms > w->now_ms)
+    uint32_t host_id = happening->who;
+    if (net->hosts[host_id].wake_ms > net->now_ms)
         return;
-    w->hosts[v].wake_ms = NEVER_MS;
-    network_step(w, v, &(struct ladder_event){.kind = LADDER_TIME});
+    net->hosts[host_id].wake_ms = NEVER_MS;
+    network_step_agent(net, host_id, &(struct ladder_event){.kind = LADDER_TIME});
 }
 
-/* It reads its journal, finds the plan on the chain unless that is over, and looks at its node. */
-void network_agent_up(struct network *w, uint32_t v)
+void network_start_agent(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    if (h->role != HOST_AGENT || h->alive || h->lost || h->down)
+    struct network_host *host = &net->hosts[host_id];
+    if (host->role != HOST_AGENT || host->agent_up || host->lost || host->host_down)
         return;
-    h->alive = true;
-    if (h->opens)
-        network_at(w, h->start_ms, network_open, v, 0);
-    h->wake_ms = NEVER_MS;
-    ladder_init(&h->ladder, &w->policy);
-    network_step(w, v,
-                 &(struct ladder_event){.kind = LADDER_START, .start = {h->noted, h->journal}});
-    network_step(
-        w, v,
-        &(struct ladder_event){.kind = LADDER_PLAN, .plan = {w->proven < 0 || !h->up, w->plan}});
-    network_show(w, v);
-    if (w->proven >= 0 && h->up && h->data != OLD_CHAIN && h->ladder.memory.state == LADDER_NONE)
-        network_home(w, v); /* it finds a chain that runs, and its validator paused */
+    host->agent_up = true;
+    if (host->reopening)
+        network_schedule(net, host->start_ms, network_on_node_reopened, host_id, 0);
+    host->wake_ms = NEVER_MS;
+    ladder_init(&host->ladder, &net->policy);
+    network_step_agent(
+        net, host_id,
+        &(struct ladder_event){.kind = LADDER_START, .start = {host->has_journal, host->journal}});
+    network_step_agent(
+        net, host_id,
+        &(struct ladder_event){.kind = LADDER_PLAN,
+                               .plan = {net->proven < 0 || !host->node_up, net->plan}});
+    network_report_node_state(net, host_id);
+    if (net->proven >= 0 && host->node_up && host->data_attempt != OLD_CHAIN &&
+        host->ladder.memory.state == LADDER_NONE)
+        network_finish_host(net, host_id); /* it finds a running chain, and its validator paused */
 }
 
-void network_agent_down(struct network *w, uint32_t v, bool forget)
+void network_stop_agent(struct network *net, uint32_t host_id, bool lose_journal)
 {
-    struct network_host *h = &w->hosts[v];
-    if (!h->alive)
+    struct network_host *host = &net->hosts[host_id];
+    if (!host->agent_up)
         return;
-    h->alive = false;
-    h->order++; /* what it was at is not done */
-    h->busy = false;
-    h->noted &= !forget;
-    network_forget(w, v, !forget);
+    host->agent_up = false;
+    host->task_serial++; /* cancels the task in progress */
+    host->busy = false;
+    host->has_journal &= !lose_journal;
+    network_forget_gossip(net, host_id, !lose_journal);
 }

@@ -1,296 +1,327 @@
-/* Consensus, as far as an upgrade depends on it: who signs which block in which round.
+/* Models consensus as far as an upgrade depends on it: who signs which block in which round.
  *
- * All who can sign the next block do so at once, and whoever comes later adds its signature; until more than two thirds
- * have signed, nothing happens. Then the round succeeds when its proposer is there and everybody hears everybody.
- * Otherwise a part has seen two thirds and is locked on the block, and the next round begins: who is locked signs no
- * other block of this height, and proposes that one again.
+ * All validators that can sign the next block do so at once, and those that start later add their
+ * signatures. Nothing happens until more than two thirds have signed. Then the round succeeds if
+ * its proposer is running and no message is lost. If messages are lost, some validators have seen
+ * two thirds and are locked on the block, and the next round begins. A locked validator signs no
+ * other block of this height, and proposes that block again.
  */
 #include <assert.h>
 #include <string.h>
 
 #include "sim/upgrade/upgrade.h"
 
-#define SIGN_MS 500       /* a block that everybody waits for */
-#define ROUND_MS 3000     /* until a missing proposal is given up */
-#define ROUND_MORE_MS 500 /* for each round before */
+#define SIGN_MS 500       /* to commit a block that all are waiting for */
+#define ROUND_MS 3000     /* the timeout for a missing proposal */
+#define ROUND_MORE_MS 500 /* added to the timeout for each earlier round */
 #define PREVOTE 2
 #define PRECOMMIT 3
 
-static struct network_chain *chain_find(struct network *w, uint32_t attempt, uint32_t brand)
+/* Returns the chain with this attempt and branch, or NULL if no node has started it. */
+static struct network_chain *find_chain(struct network *net, uint32_t attempt, uint32_t branch)
 {
-    for (uint32_t i = 0; i < w->chain_count; i++)
-        if (w->chains[i].attempt == attempt && w->chains[i].brand == brand)
-            return &w->chains[i];
+    for (uint32_t i = 0; i < net->chain_count; i++)
+        if (net->chains[i].attempt == attempt && net->chains[i].branch == branch)
+            return &net->chains[i];
     return NULL;
 }
 
-static struct network_chain *chain_add(struct network *w, const struct network_host *h)
+/* Creates the chain that the host's data belong to, continuing from the host's latest block. */
+static struct network_chain *add_chain(struct network *net, const struct network_host *host)
 {
-    assert(w->chain_count < CHAINS_MAX);
-    struct network_chain *chain = &w->chains[w->chain_count++];
-    *chain = (struct network_chain){.attempt = h->data,
-                                    .brand = h->brand,
-                                    .rung = h->rung,
-                                    .head = h->head,
-                                    .from = height_after(h->head, 1)};
+    assert(net->chain_count < CHAINS_MAX);
+    struct network_chain *chain = &net->chains[net->chain_count++];
+    *chain = (struct network_chain){.attempt = host->data_attempt,
+                                    .branch = host->branch,
+                                    .rung = host->rung,
+                                    .head = host->head,
+                                    .from = height_after(host->head, 1)};
     return chain;
 }
 
-static bool is_behind(struct ladder_signed file, struct height height, uint32_t round)
+/* Returns whether a signing state is earlier than a prevote at this height and round, so that
+ * signing there is not a double signature. */
+static bool can_sign_round(struct ladder_signed sign_state, struct height height, uint32_t round)
 {
-    if (file.height.n != height.n)
-        return file.height.n < height.n;
-    return file.round != round ? file.round < round : file.step < PREVOTE;
+    if (sign_state.height.n != height.n)
+        return sign_state.height.n < height.n;
+    return sign_state.round != round ? sign_state.round < round : sign_state.step < PREVOTE;
 }
 
-static bool is_mute(const struct network *w, uint32_t v, struct height height)
+/* Returns whether a fault keeps the host's new binary from signing at this height. */
+static bool is_unable_to_sign(const struct network *net, uint32_t host_id, struct height height)
 {
-    const struct network_host *h = &w->hosts[v];
-    return h->rung.new_program && network_troubled(w, v, TROUBLE_BLOCKS) &&
-           height.n >= h->rung.first.n + h->after[TROUBLE_BLOCKS];
+    const struct network_host *host = &net->hosts[host_id];
+    return host->rung.new_program && network_has_trouble(net, host_id, TROUBLE_BLOCKS) &&
+           height.n >= host->rung.first.n + host->trouble_after_blocks[TROUBLE_BLOCKS];
 }
 
-static struct height next_of(const struct network_chain *chain)
+static struct height get_next_height(const struct network_chain *chain)
 {
     return height_after(chain->head, 1);
 }
 
-static uint32_t number_of(const struct network *w, const struct network_chain *chain)
+static uint32_t get_chain_index(const struct network *net, const struct network_chain *chain)
 {
-    return (uint32_t)(chain - w->chains);
+    return (uint32_t)(chain - net->chains);
 }
 
-/* Where a signature or a block belongs. */
-static struct trace_place place_of(const struct network_chain *chain, struct height height)
+/* Returns the chain, height and round under which the trace records a signature or a block. */
+static struct trace_place make_trace_place(const struct network_chain *chain, struct height height)
 {
-    return (struct trace_place){chain->attempt, chain->brand, chain->rung.new_id, height.n,
+    return (struct trace_place){chain->attempt, chain->branch, chain->rung.new_id, height.n,
                                 chain->round};
 }
 
 enum vote { VOTE_NONE, VOTE_HERE, VOTE_ELSEWHERE };
 
-/* What a validator has signed in this round. A signature for a chain that parted from this one is seen here too: it counts
- * for no block, but lets the round end. */
-static enum vote vote_of(const struct network *w, const struct network_chain *chain, uint32_t v)
+/* Returns whether the host has signed in the chain's current round: on this branch, on a different
+ * one, or not at all. A signature on a different branch counts for no block here, but it lets the
+ * round end. */
+static enum vote find_vote(const struct network *net, const struct network_chain *chain,
+                           uint32_t host_id)
 {
-    const struct network_host *h = &w->hosts[v];
-    const struct ladder_signed *file = &h->file[chain->rung.new_id];
-    if (file->height.n != next_of(chain).n || file->round != chain->round ||
-        h->signed_on >= w->chain_count || w->chains[h->signed_on].attempt != chain->attempt)
+    const struct network_host *host = &net->hosts[host_id];
+    const struct ladder_signed *sign_state = &host->sign_state[chain->rung.new_id];
+    if (sign_state->height.n != get_next_height(chain).n || sign_state->round != chain->round ||
+        host->signed_on >= net->chain_count ||
+        net->chains[host->signed_on].attempt != chain->attempt)
         return VOTE_NONE;
-    return h->signed_on == number_of(w, chain) ? VOTE_HERE : VOTE_ELSEWHERE;
+    return host->signed_on == get_chain_index(net, chain) ? VOTE_HERE : VOTE_ELSEWHERE;
 }
 
-/* Signs the next block if it can. */
-static bool sign(struct network *w, struct network_chain *chain, uint32_t v)
+/* Lets the host sign the chain's next block in the current round, and updates its signing state.
+ * Returns false if it cannot sign. */
+static bool try_sign_next_block(struct network *net, struct network_chain *chain, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    struct ladder_signed *file = &h->file[chain->rung.new_id];
-    struct height next = next_of(chain);
-    if (h->place == VALIDATOR_NONE || !network_is_on(h, chain) || is_mute(w, v, next) ||
-        !is_behind(*file, next, chain->round))
+    struct network_host *host = &net->hosts[host_id];
+    struct ladder_signed *sign_state = &host->sign_state[chain->rung.new_id];
+    struct height next = get_next_height(chain);
+    if (host->position == VALIDATOR_NONE || !network_is_on_chain(host, chain) ||
+        is_unable_to_sign(net, host_id, next) || !can_sign_round(*sign_state, next, chain->round))
         return false;
-    check_vote(w, v, chain);
-    struct trace_place place = place_of(chain, next);
-    trace_sign(w->trace, w->now_ms, h->validator, &place);
-    *file = (struct ladder_signed){next, chain->round, PREVOTE};
-    h->signed_on = number_of(w, chain);
+    check_vote(net, host_id, chain);
+    struct trace_place place = make_trace_place(chain, next);
+    trace_sign(net->trace, net->now_ms, host->validator, &place);
+    *sign_state = (struct ladder_signed){next, chain->round, PREVOTE};
+    host->signed_on = get_chain_index(net, chain);
     return true;
 }
 
-/* Liars sign every block there is, while they feel like it. */
-static int64_t liars_power(const struct network *w)
+/* Returns the power that liars add to every block of every chain, or 0 while they do not sign. */
+static int64_t sum_signing_liars(const struct network *net)
 {
     int64_t power = 0;
-    for (uint32_t i = 0; w->liars_sign && i < w->members; i++)
-        power += w->hosts[w->places[i]].role == HOST_LIAR ? w->hosts[w->places[i]].power : 0;
+    for (uint32_t i = 0; net->liars_sign && i < net->members; i++)
+        power += net->hosts[net->member_hosts[i]].role == HOST_LIAR
+                     ? net->hosts[net->member_hosts[i]].power
+                     : 0;
     return power;
 }
 
-static network_event end_round;
+static network_event on_round_ended;
 
-static void await(struct network *w, struct network_chain *chain, int64_t in_ms)
+/* Schedules the end of the chain's current round, in place of any that is pending. */
+static void schedule_round_end(struct network *net, struct network_chain *chain, int64_t in_ms)
 {
-    network_at(w, in_ms, end_round, number_of(w, chain), ++chain->ticket);
+    network_schedule(net, in_ms, on_round_ended, get_chain_index(net, chain),
+                     ++chain->timer_serial);
 }
 
-static bool any_two_thirds(const struct network *w, const struct network_chain *chain)
+/* Returns whether more than two thirds have voted in this round, for whatever block. */
+static bool has_quorum_of_any_votes(const struct network *net, const struct network_chain *chain)
 {
-    return network_two_thirds(w, chain->power + chain->astray);
+    return network_has_quorum(net, chain->power + chain->other_power);
 }
 
-/* A round ends well with two thirds for one block, and otherwise when two thirds have signed any. */
-static void look(struct network *w, struct network_chain *chain)
+/* Schedules the end of the round once more than two thirds have voted: soon if they voted for the
+ * same block, otherwise after the timeout. */
+static void schedule_round_end_at_quorum(struct network *net, struct network_chain *chain)
 {
-    if (any_two_thirds(w, chain))
-        await(w, chain, network_two_thirds(w, chain->power) ? SIGN_MS : ROUND_MS);
+    if (has_quorum_of_any_votes(net, chain))
+        schedule_round_end(net, chain, network_has_quorum(net, chain->power) ? SIGN_MS : ROUND_MS);
 }
 
-static void count_signatures(struct network *w, struct network_chain *chain)
+/* Lets every member that can sign the chain's next block do so, recounts the round's votes, and
+ * schedules the end of the round if there are enough. */
+static void collect_signatures(struct network *net, struct network_chain *chain)
 {
-    chain->ticket++;
-    chain->liars = w->liars_sign ? w->liars : 0;
-    chain->power = liars_power(w);
-    chain->astray = 0;
-    for (uint32_t i = 0; i < w->members; i++) {
-        enum vote vote = vote_of(w, chain, w->places[i]);
-        int64_t power = w->hosts[w->places[i]].power;
-        bool here = vote == VOTE_HERE || (vote == VOTE_NONE && sign(w, chain, w->places[i]));
+    chain->timer_serial++;
+    chain->liars = net->liars_sign ? net->liars : 0;
+    chain->power = sum_signing_liars(net);
+    chain->other_power = 0;
+    for (uint32_t i = 0; i < net->members; i++) {
+        enum vote vote = find_vote(net, chain, net->member_hosts[i]);
+        int64_t power = net->hosts[net->member_hosts[i]].power;
+        bool here = vote == VOTE_HERE ||
+                    (vote == VOTE_NONE && try_sign_next_block(net, chain, net->member_hosts[i]));
         chain->power += here ? power : 0;
-        chain->astray += vote == VOTE_ELSEWHERE ? power : 0;
+        chain->other_power += vote == VOTE_ELSEWHERE ? power : 0;
     }
-    look(w, chain);
+    schedule_round_end_at_quorum(net, chain);
 }
 
-void network_recount(struct network *w)
+void network_recount_votes(struct network *net)
 {
-    for (uint32_t i = 0; i < w->chain_count; i++) {
-        struct network_chain *chain = &w->chains[i];
-        bool waits = chain->block_ms + w->config->block_time_ms <= w->now_ms;
-        if (waits && !any_two_thirds(w, chain))
-            count_signatures(w, chain);
+    for (uint32_t i = 0; i < net->chain_count; i++) {
+        struct network_chain *chain = &net->chains[i];
+        bool waits = chain->block_ms + net->config->block_time_ms <= net->now_ms;
+        if (waits && !has_quorum_of_any_votes(net, chain))
+            collect_signatures(net, chain);
     }
 }
 
-/* Whether its state after the latest block is another than most have. */
-static uint32_t brand_after(const struct network *w, uint32_t v)
+/* Returns the branch that the host is on after it executes its latest block. A different genesis or
+ * a faulty binary gives it a different state from the majority. */
+static uint32_t predict_branch(const struct network *net, uint32_t host_id)
 {
-    const struct network_host *h = &w->hosts[v];
-    uint32_t brand = h->brand | (h->odd ? BRAND_GENESIS : 0);
-    if (h->rung.new_program && network_troubled(w, v, TROUBLE_SPLIT) &&
-        h->head.n + 1 >= h->rung.first.n + h->after[TROUBLE_SPLIT])
-        brand |= BRAND_SPLIT;
-    return brand;
+    const struct network_host *host = &net->hosts[host_id];
+    uint32_t branch = host->branch | (host->odd_genesis ? BRANCH_GENESIS : 0);
+    if (host->rung.new_program && network_has_trouble(net, host_id, TROUBLE_SPLIT) &&
+        host->head.n + 1 >= host->rung.first.n + host->trouble_after_blocks[TROUBLE_SPLIT])
+        branch |= BRANCH_SPLIT;
+    return branch;
 }
 
-/* It goes on with those that have the same. */
-static void part(struct network *w, uint32_t v, const struct network_chain *before)
+/* Moves a host whose state has diverged from the chain `before` to the branch of those with the
+ * same state, and creates that branch if necessary. */
+static void move_to_own_branch(struct network *net, uint32_t host_id,
+                               const struct network_chain *before)
 {
-    struct network_host *h = &w->hosts[v];
-    h->brand = brand_after(w, v);
-    struct network_chain *chain = chain_find(w, h->data, h->brand);
+    struct network_host *host = &net->hosts[host_id];
+    host->branch = predict_branch(net, host_id);
+    struct network_chain *chain = find_chain(net, host->data_attempt, host->branch);
     if (!chain) {
-        chain = chain_add(w, h);
+        chain = add_chain(net, host);
         chain->first_ms = before->first_ms;
         chain->block_ms = before->block_ms;
         chain->gaps_ms = before->gaps_ms;
     }
-    h->head = chain->head;
-    trace_node(w->trace, w->now_ms, h->validator, true, h->data, h->brand);
+    host->head = chain->head;
+    trace_node(net->trace, net->now_ms, host->validator, true, host->data_attempt, host->branch);
 }
 
-/* What goes beyond three block times is a gap. */
-static int64_t gap_ms(const struct network *w, int64_t since_ms)
+/* Returns by how much the time since since_ms exceeds three block times, or 0. */
+static int64_t measure_stall_ms(const struct network *net, int64_t since_ms)
 {
-    int64_t ms = w->now_ms - since_ms - 3 * w->config->block_time_ms;
+    int64_t ms = net->now_ms - since_ms - 3 * net->config->block_time_ms;
     return ms > 0 ? ms : 0;
 }
 
-static void commit(struct network *w, struct network_chain *chain)
+/* Commits the chain's next block: updates the statistics, checks the invariants, delivers the block
+ * to every node on the chain and schedules the next round. */
+static void commit_block(struct network *net, struct network_chain *chain)
 {
-    struct trace_place place = place_of(chain, next_of(chain));
-    trace_made(w->trace, w->now_ms, &place, chain->liars);
-    chain->head = next_of(chain);
+    struct trace_place place = make_trace_place(chain, get_next_height(chain));
+    trace_made(net->trace, net->now_ms, &place, chain->liars);
+    chain->head = get_next_height(chain);
     chain->round = 0;
     chain->locked = 0;
-    w->result->halted_s += (double)gap_ms(w, w->block_ms) / 1000;
-    chain->gaps_ms += chain->first_ms ? gap_ms(w, chain->block_ms) : 0;
-    w->block_ms = chain->block_ms = w->now_ms;
-    chain->first_ms = chain->first_ms ? chain->first_ms : w->now_ms;
-    w->result->blocks++;
-    if (network_share(w, chain->power) < w->result->min_live)
-        w->result->min_live = network_share(w, chain->power);
-    check_block(w, chain);
+    net->result->halted_s += (double)measure_stall_ms(net, net->block_ms) / 1000;
+    chain->gaps_ms += chain->first_ms ? measure_stall_ms(net, chain->block_ms) : 0;
+    net->block_ms = chain->block_ms = net->now_ms;
+    chain->first_ms = chain->first_ms ? chain->first_ms : net->now_ms;
+    net->result->blocks++;
+    if (network_power_for_report(net, chain->power) < net->result->min_live)
+        net->result->min_live = network_power_for_report(net, chain->power);
+    check_block(net, chain);
     struct ladder_event event = {.kind = LADDER_BLOCK, .block = {chain->attempt, chain->head}};
-    for (uint32_t v = 0; v < w->count; v++) {
-        struct network_host *h = &w->hosts[v];
-        bool is_on = network_is_on(h, chain);
-        if (w->missed)
-            w->missed[h->validator] += !is_on;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        struct network_host *host = &net->hosts[host_id];
+        bool is_on = network_is_on_chain(host, chain);
+        if (net->missed)
+            net->missed[host->validator] += !is_on;
         if (!is_on)
             continue;
-        struct ladder_signed *file = &h->file[chain->rung.new_id];
-        file->step = file->height.n == chain->head.n ? PRECOMMIT : file->step;
-        h->head = chain->head;
-        network_step(w, v, &event);
-        if (brand_after(w, v) != h->brand)
-            part(w, v, chain);
+        struct ladder_signed *sign_state = &host->sign_state[chain->rung.new_id];
+        sign_state->step = sign_state->height.n == chain->head.n ? PRECOMMIT : sign_state->step;
+        host->head = chain->head;
+        network_step_agent(net, host_id, &event);
+        if (predict_branch(net, host_id) != host->branch)
+            move_to_own_branch(net, host_id, chain);
     }
-    if ((int32_t)chain->attempt == w->proven)
-        network_reopen(w, chain);
-    chain->power = chain->astray = 0;
-    await(w, chain, w->config->block_time_ms - SIGN_MS);
+    if ((int32_t)chain->attempt == net->proven)
+        network_reopen_due_nodes(net, chain);
+    chain->power = chain->other_power = 0;
+    schedule_round_end(net, chain, net->config->block_time_ms - SIGN_MS);
 }
 
-/* Whether the proposer's block is one that two thirds can sign. */
-static bool proposes(struct network *w, struct network_chain *chain)
+/* Draws the round's proposer by voting power. Returns whether it is running on this chain and
+ * proposes a block that two thirds can sign, given those that are locked. */
+static bool draw_proposal(struct network *net, struct network_chain *chain)
 {
-    int64_t drawn = (int64_t)random_below(&w->rounds, (uint64_t)w->power);
+    int64_t drawn = (int64_t)random_below(&net->rounds, (uint64_t)net->power);
     uint32_t place = 0;
-    while ((drawn -= w->hosts[w->places[place]].power) >= 0)
+    while ((drawn -= net->hosts[net->member_hosts[place]].power) >= 0)
         place++;
     bool knows = chain->locked == 0 ||
-                 random_below(&w->rounds, (uint64_t)w->power) < (uint64_t)chain->locked;
-    return network_is_on(&w->hosts[w->places[place]], chain) &&
-           (knows || network_two_thirds(w, chain->power - chain->locked));
+                 random_below(&net->rounds, (uint64_t)net->power) < (uint64_t)chain->locked;
+    return network_is_on_chain(&net->hosts[net->member_hosts[place]], chain) &&
+           (knows || network_has_quorum(net, chain->power - chain->locked));
 }
 
-static void end_round(struct network *w, const struct happening *happening)
+/* Commits the block if the round has succeeded, and otherwise starts the next round. Without a
+ * quorum of votes it collects signatures instead. `who` is the chain's index. */
+static void on_round_ended(struct network *net, const struct happening *happening)
 {
-    struct network_chain *chain = &w->chains[happening->who];
-    if (happening->what != chain->ticket)
+    struct network_chain *chain = &net->chains[happening->who];
+    if (happening->what != chain->timer_serial)
         return;
-    if (!any_two_thirds(w, chain)) {
-        count_signatures(w, chain);
-        return;
-    }
-    bool proposed = network_two_thirds(w, chain->power) && proposes(w, chain);
-    if (proposed && random_unit(&w->rounds) >= network_loss(w)) {
-        commit(w, chain);
+    if (!has_quorum_of_any_votes(net, chain)) {
+        collect_signatures(net, chain);
         return;
     }
-    if (proposed) /* some have seen two thirds, and not all */
+    bool proposed = network_has_quorum(net, chain->power) && draw_proposal(net, chain);
+    if (proposed && random_unit(&net->rounds) >= network_current_loss(net)) {
+        commit_block(net, chain);
+        return;
+    }
+    if (proposed) /* only some have seen two thirds, and they lock */
         chain->locked = chain->power / 2;
     chain->round++;
-    chain->power = chain->astray = 0;
-    await(w, chain, ROUND_MS + ROUND_MORE_MS * chain->round);
+    chain->power = chain->other_power = 0;
+    schedule_round_end(net, chain, ROUND_MS + ROUND_MORE_MS * chain->round);
 }
 
-/* It comes from a chain that parted from this one, and was in a later round there: the others skip to that. */
-static bool brings_round(const struct network *w, const struct network_chain *chain,
-                         const struct network_host *h)
+/* Returns whether the host has signed a later round of the chain's next height on a different
+ * branch. The others then skip to that round. */
+static bool brings_later_round(const struct network *net, const struct network_chain *chain,
+                               const struct network_host *host)
 {
-    const struct ladder_signed *file = &h->file[chain->rung.new_id];
-    return file->height.n == next_of(chain).n && file->round > chain->round &&
-           h->signed_on < w->chain_count && w->chains[h->signed_on].attempt == chain->attempt;
+    const struct ladder_signed *sign_state = &host->sign_state[chain->rung.new_id];
+    return sign_state->height.n == get_next_height(chain).n && sign_state->round > chain->round &&
+           host->signed_on < net->chain_count &&
+           net->chains[host->signed_on].attempt == chain->attempt;
 }
 
-void network_join(struct network *w, uint32_t v)
+void network_join_chain(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    struct network_chain *chain = chain_find(w, h->data, h->brand);
+    struct network_host *host = &net->hosts[host_id];
+    struct network_chain *chain = find_chain(net, host->data_attempt, host->branch);
     if (!chain) {
-        chain = chain_add(w, h);
-        chain->liars = w->liars_sign ? w->liars : 0;
-        chain->power = liars_power(w);
+        chain = add_chain(net, host);
+        chain->liars = net->liars_sign ? net->liars : 0;
+        chain->power = sum_signing_liars(net);
     }
-    h->head = chain->head;
-    if (h->head.n >= h->rung.first.n && brand_after(w, v) != h->brand) {
-        part(w, v, chain); /* it computes the blocks anew, and parts where it would have */
-        chain = chain_find(w, h->data, h->brand);
+    host->head = chain->head;
+    if (host->head.n >= host->rung.first.n && predict_branch(net, host_id) != host->branch) {
+        move_to_own_branch(net, host_id,
+                           chain); /* it replays the blocks, and diverges where it would have */
+        chain = find_chain(net, host->data_attempt, host->branch);
     }
-    if (h->head.n >= h->rung.first.n)
-        network_step(w, v,
-                     &(struct ladder_event){.kind = LADDER_BLOCK, .block = {h->data, h->head}});
-    if (brings_round(w, chain, h)) {
-        chain->round = h->file[chain->rung.new_id].round;
-        count_signatures(w, chain);
+    if (host->head.n >= host->rung.first.n)
+        network_step_agent(net, host_id,
+                           &(struct ladder_event){.kind = LADDER_BLOCK,
+                                                  .block = {host->data_attempt, host->head}});
+    if (brings_later_round(net, chain, host)) {
+        chain->round = host->sign_state[chain->rung.new_id].round;
+        collect_signatures(net, chain);
         return;
     }
-    bool enough = any_two_thirds(w, chain);
-    if (vote_of(w, chain, v) != VOTE_NONE || !sign(w, chain, v))
+    bool enough = has_quorum_of_any_votes(net, chain);
+    if (find_vote(net, chain, host_id) != VOTE_NONE || !try_sign_next_block(net, chain, host_id))
         return;
-    chain->power += h->power;
+    chain->power += host->power;
     if (!enough)
-        look(w, chain);
+        schedule_round_end_at_quorum(net, chain);
 }

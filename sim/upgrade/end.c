@@ -1,4 +1,4 @@
-/* How far everybody is, when it is over, and what came of it. */
+/* Follows the progress of a simulated upgrade, decides when it is over, and fills in the result. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,25 +6,28 @@
 
 #include "sim/upgrade/upgrade.h"
 
-#define LOOK_MS 10000
+#define PROGRESS_CHECK_MS 10000
 #define TRUST_MS (2 * 60 * 60 * 1000)
-#define QUIET_MS (10 * 60 * 1000) /* a chain without a block for so long stands */
+#define QUIET_MS (10 * 60 * 1000) /* a chain without a block for so long has stopped */
 
-/* An agent that lost its journal after the proof knows of no upgrade, and its node runs. */
-static bool is_home(const struct network_host *h)
+/* Returns whether the host's agent is done with the upgrade, its node runs and its validator is
+ * in the set. An agent that lost its journal after the trial knows of no upgrade, and counts as
+ * done. */
+static bool has_finished_upgrade(const struct network_host *host)
 {
-    enum ladder_state state = h->ladder.memory.state;
-    return (state == LADDER_PROVEN || (state == LADDER_NONE && h->data != OLD_CHAIN)) && h->up &&
-           (h->place != VALIDATOR_NONE || h->back);
+    enum ladder_state state = host->ladder.memory.state;
+    return (state == LADDER_PROVEN || (state == LADDER_NONE && host->data_attempt != OLD_CHAIN)) &&
+           host->node_up && (host->position != VALIDATOR_NONE || host->rejoined);
 }
 
-/* The chain that is proven, or made the latest block, or has the most signatures for its first. */
-static const struct network_chain *latest_chain(const struct network *w)
+/* Returns the chain that is proven, or else has the latest block, or else has the most signatures
+ * for its first block. NULL if there is no chain yet. */
+static const struct network_chain *find_leading_chain(const struct network *net)
 {
     const struct network_chain *best = NULL;
-    for (uint32_t i = 0; i < w->chain_count; i++) {
-        const struct network_chain *c = &w->chains[i];
-        if ((int32_t)c->attempt == w->proven && c->head.n >= c->rung.first.n + w->policy.trial)
+    for (uint32_t i = 0; i < net->chain_count; i++) {
+        const struct network_chain *c = &net->chains[i];
+        if ((int32_t)c->attempt == net->proven && c->head.n >= c->rung.first.n + net->policy.trial)
             return c;
         if (!best || c->block_ms > best->block_ms ||
             (c->block_ms == best->block_ms && c->power > best->power))
@@ -33,223 +36,248 @@ static const struct network_chain *latest_chain(const struct network *w)
     return best;
 }
 
-static bool stands(const struct network *w, const struct network_chain *chain)
+/* Returns whether the chain is NULL or has produced no block for QUIET_MS. */
+static bool has_stopped(const struct network *net, const struct network_chain *chain)
 {
-    return !chain || chain->block_ms + QUIET_MS + w->config->block_time_ms < w->now_ms;
+    return !chain || chain->block_ms + QUIET_MS + net->config->block_time_ms < net->now_ms;
 }
 
-static void come_back(struct network *w, const struct happening *happening)
+/* Records that the paused validator of host `who` is in the set again. */
+static void on_validator_unpaused(struct network *net, const struct happening *happening)
 {
-    w->hosts[happening->who].back = true;
-    w->home_ms = w->now_ms;
+    net->hosts[happening->who].rejoined = true;
+    net->finished_ms = net->now_ms;
 }
 
-/* An unpause takes two blocks. */
-void network_home(struct network *w, uint32_t v)
+void network_finish_host(struct network *net, uint32_t host_id)
 {
-    if (w->hosts[v].place == VALIDATOR_NONE)
-        network_at(w, 2 * w->config->block_time_ms, come_back, v, 0);
-    w->home_ms = w->now_ms;
+    if (net->hosts[host_id].position == VALIDATOR_NONE)
+        network_schedule(net, 2 * net->config->block_time_ms, on_validator_unpaused, host_id, 0);
+    net->finished_ms = net->now_ms;
 }
 
-/* --- the picture --- */
+/* --- progress --- */
 
-static struct report_stage stage_now(const struct network *w)
+/* Returns a snapshot for the report's chart: how much power is ready, halted, launched and seeing
+ * blocks of the new chain. */
+static struct report_stage measure_stage(const struct network *net)
 {
-    struct report_stage s = {.time_ms = w->now_ms, .blocks = !w->halted};
-    const struct network_chain *chain = latest_chain(w);
+    struct report_stage s = {.time_ms = net->now_ms, .blocks = !net->halted};
+    const struct network_chain *chain = find_leading_chain(net);
     if (chain) {
         s.attempt = chain->attempt;
-        s.proven = (int32_t)chain->attempt == w->proven;
-        s.blocks = chain->block_ms + 3 * w->config->block_time_ms > w->now_ms;
+        s.proven = (int32_t)chain->attempt == net->proven;
+        s.blocks = chain->block_ms + 3 * net->config->block_time_ms > net->now_ms;
     }
     int64_t ready = 0, halted = 0, launched = 0, enrolled = 0;
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct network_host *h = &w->hosts[v];
-        bool started = h->up && h->data != OLD_CHAIN, in = started && h->head.n >= h->rung.first.n;
-        ready += h->prepared ? h->power : 0;
-        halted += w->halted && (h->data != OLD_CHAIN || h->has_last) ? h->power : 0;
-        launched += started ? h->power : 0;
-        enrolled += in ? h->power : 0;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        bool started = host->node_up && host->data_attempt != OLD_CHAIN,
+             in = started && host->head.n >= host->rung.first.n;
+        ready += host->prepared ? host->power : 0;
+        halted += net->halted && (host->data_attempt != OLD_CHAIN || host->has_last_block)
+                      ? host->power
+                      : 0;
+        launched += started ? host->power : 0;
+        enrolled += in ? host->power : 0;
     }
-    s.ready = network_share(w, ready);
-    s.halted = network_share(w, halted);
-    s.launched = network_share(w, launched);
-    s.enrolled = network_share(w, enrolled);
+    s.ready = network_power_for_report(net, ready);
+    s.halted = network_power_for_report(net, halted);
+    s.launched = network_power_for_report(net, launched);
+    s.enrolled = network_power_for_report(net, enrolled);
     return s;
 }
 
-/* All who could be home are, and nothing more is to happen. */
-static bool is_over(const struct network *w)
+/* Returns whether the run can end: an attempt is proven, the faults are over, every host that can
+ * finish has finished, and the nodes accept transactions again. */
+static bool is_run_complete(const struct network *net)
 {
-    if (w->proven < 0 || w->now_ms < w->faults_end_ms || w->block_ms < w->faults_end_ms)
+    if (net->proven < 0 || net->now_ms < net->faults_end_ms || net->block_ms < net->faults_end_ms)
         return false;
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct network_host *h = &w->hosts[v];
-        if (h->role == HOST_AGENT && !h->lost && !is_home(h))
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        if (host->role == HOST_AGENT && !host->lost && !has_finished_upgrade(host))
             return false;
-        if (h->role == HOST_BY_HAND && !h->lost && !network_is_on(h, latest_chain(w)) &&
-            h->trouble[TROUBLE_ASLEEP] != NEVER_MS)
+        if (host->role == HOST_BY_HAND && !host->lost &&
+            !network_is_on_chain(host, find_leading_chain(net)) &&
+            host->trouble_until_ms[TROUBLE_ASLEEP] != NEVER_MS)
             return false;
     }
-    return network_is_open(w, latest_chain(w));
+    return network_is_reopening_done(net, find_leading_chain(net));
 }
 
-/* Whose agent waits for words that are lost, while the chain has long gone on with its genesis: it says so, and people compare. */
-static void trust(struct network *w)
+/* Simulates the operator's `upgrade trust` on each host whose agent has waited TRUST_MS for lost
+ * announcements, although the chain runs with the same genesis. The agent reports that it waits,
+ * and people compare the genesis files. */
+static void confirm_waiting_genesis(struct network *net)
 {
-    const struct network_chain *chain = latest_chain(w);
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct network_host *h = &w->hosts[v];
-        const struct ladder_memory *m = &h->ladder.memory;
-        bool same = h->odd == ((chain->brand & BRAND_GENESIS) != 0);
-        if (h->alive && m->state == LADDER_AGREEING && m->attempt == chain->attempt && same &&
-            w->now_ms >= w->faults_end_ms && w->now_ms - m->since.ms > TRUST_MS)
-            network_step(w, v,
-                         &(struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_TRUST});
+    const struct network_chain *chain = find_leading_chain(net);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        const struct ladder_memory *m = &host->ladder.memory;
+        bool same = host->odd_genesis == ((chain->branch & BRANCH_GENESIS) != 0);
+        if (host->agent_up && m->state == LADDER_AGREEING && m->attempt == chain->attempt && same &&
+            net->now_ms >= net->faults_end_ms && net->now_ms - m->since.ms > TRUST_MS)
+            network_step_agent(
+                net, host_id,
+                &(struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_TRUST});
     }
 }
 
-/* On the new chain the plan is done. Who has lost its journal learns so there. */
-static void show_done(struct network *w)
+/* Tells each agent whose node is on the new chain, but which has not begun the upgrade, that the
+ * plan is no longer scheduled. An agent that has lost its journal learns it this way. */
+static void report_plan_done(struct network *net)
 {
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct network_host *h = &w->hosts[v];
-        if (!h->alive || !h->up || h->data == OLD_CHAIN || h->ladder.memory.begun ||
-            h->ladder.memory.state == LADDER_NONE)
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        if (!host->agent_up || !host->node_up || host->data_attempt == OLD_CHAIN ||
+            host->ladder.memory.begun || host->ladder.memory.state == LADDER_NONE)
             continue;
-        network_step(w, v, &(struct ladder_event){.kind = LADDER_PLAN, .plan = {false, w->plan}});
-        network_home(w, v);
+        network_step_agent(net, host_id,
+                           &(struct ladder_event){.kind = LADDER_PLAN, .plan = {false, net->plan}});
+        network_finish_host(net, host_id);
     }
 }
 
-/* Half for the way to the halt, half for those who are back. */
-static void show_progress(const struct network *w)
+/* Updates the progress bar. Its first half is the time until the halt, and its second half is the
+ * share of hosts that are on the leading chain. */
+static void update_progress_bar(const struct network *net)
 {
-    const struct network_chain *chain = latest_chain(w);
-    uint64_t back = 0, halt_ms = (uint64_t)w->config->upgrade.halt_ms;
-    if (!w->progress || !w->count)
+    const struct network_chain *chain = find_leading_chain(net);
+    uint64_t back = 0, halt_ms = (uint64_t)net->config->upgrade.halt_ms;
+    if (!net->progress || !net->host_count)
         return;
-    for (uint32_t v = 0; w->halted && v < w->count; v++)
-        back += network_is_on(&w->hosts[v], chain);
-    progress_step(w->progress,
-                  w->halted ? 500 + 500 * back / w->count : 500 * (uint64_t)w->now_ms / halt_ms,
-                  w->halted ? "the chain has halted" : "before the halt");
+    for (uint32_t host_id = 0; net->halted && host_id < net->host_count; host_id++)
+        back += network_is_on_chain(&net->hosts[host_id], chain);
+    progress_step(net->progress,
+                  net->halted ? 500 + 500 * back / net->host_count
+                              : 500 * (uint64_t)net->now_ms / halt_ms,
+                  net->halted ? "the chain has halted" : "before the halt");
 }
 
-void network_look(struct network *w, const struct happening *happening)
+void network_on_progress_timer(struct network *net, const struct happening *happening)
 {
     (void)happening;
-    if (w->proven >= 0) {
-        trust(w);
-        show_done(w);
+    if (net->proven >= 0) {
+        confirm_waiting_genesis(net);
+        report_plan_done(net);
     }
-    network_follow(w);
-    network_recount(w);
-    if (w->history)
-        history_stage(w->history, stage_now(w));
-    show_progress(w);
-    w->over = w->now_ms >= w->end_ms || is_over(w);
-    network_at(w, LOOK_MS, network_look, 0, 0);
+    network_follow_agents(net);
+    network_recount_votes(net);
+    if (net->history)
+        history_stage(net->history, measure_stage(net));
+    update_progress_bar(net);
+    net->over = net->now_ms >= net->end_ms || is_run_complete(net);
+    network_schedule(net, PROGRESS_CHECK_MS, network_on_progress_timer, 0, 0);
 }
 
 /* --- the result --- */
 
-static enum report_why trouble_of(const struct network *w, uint32_t v)
+/* Returns the problem of the host itself that keeps it from upgrading, as a reason for the report.
+ * WHY_COUNT if it has none. */
+static enum report_why find_host_trouble(const struct network *net, uint32_t host_id)
 {
-    const struct network_host *h = &w->hosts[v];
-    bool new_program = h->data == OLD_CHAIN || h->rung.new_program;
+    const struct network_host *host = &net->hosts[host_id];
+    bool new_program = host->data_attempt == OLD_CHAIN || host->rung.new_program;
     for (int t = 0; t < TROUBLE_ASLEEP; t++)
-        if (network_troubled(w, v, (enum trouble)t) && (new_program || t == TROUBLE_DISK) &&
-            !(t <= TROUBLE_CHECKSUM && h->prepared))
+        if (network_has_trouble(net, host_id, (enum trouble)t) &&
+            (new_program || t == TROUBLE_DISK) && !(t <= TROUBLE_CHECKSUM && host->prepared))
             return (enum report_why)(WHY_DOWNLOAD + t);
     return WHY_COUNT;
 }
 
-static enum report_why why_missing(const struct network *w, uint32_t v,
-                                   const struct network_chain *chain)
+/* Returns the reason, for the report, why this host has not finished on `chain`, which can be
+ * NULL. */
+static enum report_why explain_missing_host(const struct network *net, uint32_t host_id,
+                                            const struct network_chain *chain)
 {
-    const struct network_host *h = &w->hosts[v];
-    const struct corner *c = &w->corners[h->corner];
-    if (h->lost || h->down)
+    const struct network_host *host = &net->hosts[host_id];
+    const struct gossip_group *c = &net->groups[host->group];
+    if (host->lost || host->host_down)
         return WHY_LOST;
-    if (h->role == HOST_LIAR)
+    if (host->role == HOST_LIAR)
         return WHY_LIES;
-    if (h->role == HOST_BY_HAND && network_troubled(w, v, TROUBLE_ASLEEP))
+    if (host->role == HOST_BY_HAND && network_has_trouble(net, host_id, TROUBLE_ASLEEP))
         return WHY_ASLEEP;
-    if (trouble_of(w, v) != WHY_COUNT)
-        return trouble_of(w, v);
-    if (chain && h->data == chain->attempt && h->brand != chain->brand)
-        return (h->brand ^ chain->brand) & BRAND_GENESIS ? WHY_GENESIS : WHY_SPLIT;
-    if (chain && h->data == chain->attempt && h->odd != ((chain->brand & BRAND_GENESIS) != 0))
+    if (find_host_trouble(net, host_id) != WHY_COUNT)
+        return find_host_trouble(net, host_id);
+    if (chain && host->data_attempt == chain->attempt && host->branch != chain->branch)
+        return (host->branch ^ chain->branch) & BRANCH_GENESIS ? WHY_GENESIS : WHY_SPLIT;
+    if (chain && host->data_attempt == chain->attempt &&
+        host->odd_genesis != ((chain->branch & BRANCH_GENESIS) != 0))
         return WHY_GENESIS;
-    if (h->role == HOST_BY_HAND)
+    if (host->role == HOST_BY_HAND)
         return WHY_BY_HAND;
-    if (h->ladder.memory.state == LADDER_BARRED)
+    if (host->ladder.memory.state == LADDER_BARRED)
         return WHY_BARRED;
-    bool hears = c->until_ms[CORNER_CUT] <= w->now_ms && c->until_ms[CORNER_DEAF] <= w->now_ms;
+    bool hears = c->until_ms[LINK_CUT] <= net->now_ms && c->until_ms[LINK_DEAF] <= net->now_ms;
     return hears ? WHY_WAITS : WHY_UNHEARD;
 }
 
-/* Agents that neither are home nor have a trouble of their own that lasts. */
-static void judge_agents(struct network *w, const struct network_chain *chain)
+/* Counts in the result the hosts that have finished, are lost or are missing, with the reasons. The
+ * run is `undone` if agents without a lasting problem of their own have not finished, although the
+ * agents hold a quorum. */
+static void count_host_outcomes(struct network *net, const struct network_chain *chain)
 {
-    struct result *r = w->result;
+    struct result *r = net->result;
     uint32_t late = 0;
     int64_t honest = 0, came = 0;
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct network_host *h = &w->hosts[v];
-        bool home = h->role == HOST_AGENT ? is_home(h) : network_is_on(h, chain);
-        r->done += h->wants && home;
-        r->failed += h->wants && h->lost;
-        r->left_paused +=
-            h->role == HOST_AGENT && h->place == VALIDATOR_NONE && !h->lost && !h->back;
-        int64_t power = h->place != VALIDATOR_NONE ? h->power : 0;
-        honest += h->role == HOST_AGENT && !h->lost ? power : 0;
-        came += network_is_on(h, chain) ? power : 0;
-        if (home)
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        bool finished = host->role == HOST_AGENT ? has_finished_upgrade(host)
+                                                 : network_is_on_chain(host, chain);
+        r->done += host->wants_agent && finished;
+        r->failed += host->wants_agent && host->lost;
+        r->left_paused += host->role == HOST_AGENT && host->position == VALIDATOR_NONE &&
+                          !host->lost && !host->rejoined;
+        int64_t power = host->position != VALIDATOR_NONE ? host->power : 0;
+        honest += host->role == HOST_AGENT && !host->lost ? power : 0;
+        came += network_is_on_chain(host, chain) ? power : 0;
+        if (finished)
             continue;
-        enum report_why why = why_missing(w, v, chain);
+        enum report_why why = explain_missing_host(net, host_id, chain);
         r->upgrade.missing[why]++;
-        late += h->role == HOST_AGENT && (why == WHY_WAITS || why == WHY_BARRED);
+        late += host->role == HOST_AGENT && (why == WHY_WAITS || why == WHY_BARRED);
     }
-    r->upgrade.came = network_share(w, came);
-    late += !network_is_open(w, chain);
-    r->undone = late > 0 && network_two_thirds(w, honest);
+    r->upgrade.came = network_power_for_report(net, came);
+    late += !network_is_reopening_done(net, chain);
+    r->undone = late > 0 && network_has_quorum(net, honest);
 }
 
-static double seconds(int64_t ms)
+static double ms_to_seconds(int64_t ms)
 {
     return (double)ms / 1000;
 }
 
-void network_judge(struct network *w)
+void network_finish_result(struct network *net)
 {
-    struct result *r = w->result;
-    const struct network_chain *chain = latest_chain(w);
-    bool good = !stands(w, chain);
-    int64_t halt_ms = w->config->upgrade.halt_ms;
+    struct result *r = net->result;
+    const struct network_chain *chain = find_leading_chain(net);
+    bool good = !has_stopped(net, chain);
+    int64_t halt_ms = net->config->upgrade.halt_ms;
     char share[WORDS_MAX];
-    judge_agents(w, chain);
-    r->upgrade.attempt = w->proven;
+    count_host_outcomes(net, chain);
+    r->upgrade.attempt = net->proven;
     r->upgrade.reboots_s = -1;
     r->upgrade.attempts = 0;
-    for (uint32_t i = 0; i < w->chain_count; i++)
-        if (w->chains[i].attempt >= r->upgrade.attempts)
-            r->upgrade.attempts = w->chains[i].attempt + 1;
+    for (uint32_t i = 0; i < net->chain_count; i++)
+        if (net->chains[i].attempt >= r->upgrade.attempts)
+            r->upgrade.attempts = net->chains[i].attempt + 1;
     r->upgrade.standstill_s =
-        seconds((good ? chain->first_ms + chain->gaps_ms : w->now_ms) - halt_ms);
+        ms_to_seconds((good ? chain->first_ms + chain->gaps_ms : net->now_ms) - halt_ms);
     if (!good)
-        r->halted_s += seconds(w->now_ms - w->block_ms);
-    r->lower_bound_s = seconds(network_bound_ms(w));
-    r->upgrade.refused_s = good && w->open_ms > 0 ? seconds(w->open_ms - chain->first_ms) : 0;
-    bool proves = !network_is_open_chain(w); /* elsewhere nothing can be given up any more */
-    int64_t home_ms = proves && w->home_ms < w->proven_ms ? w->proven_ms : w->home_ms;
-    r->makespan_s = r->done && good ? seconds(home_ms - halt_ms) : -1;
+        r->halted_s += ms_to_seconds(net->now_ms - net->block_ms);
+    r->lower_bound_s = ms_to_seconds(network_shortest_halt_ms(net));
+    r->upgrade.refused_s =
+        good && net->open_ms > 0 ? ms_to_seconds(net->open_ms - chain->first_ms) : 0;
+    bool proves = !network_is_cosmos_chain(net); /* a Cosmos chain has no trial to wait for */
+    int64_t finished_ms =
+        proves && net->finished_ms < net->proven_ms ? net->proven_ms : net->finished_ms;
+    r->makespan_s = r->done && good ? ms_to_seconds(finished_ms - halt_ms) : -1;
     r->min_live = r->min_live == UINT64_MAX ? 0 : r->min_live;
     r->chain_stopped_for_good = !good;
     r->upgrade.too_late =
-        chain && w->proven < 0 && chain->head.n >= chain->rung.first.n + w->policy.trial / 2;
+        chain && net->proven < 0 && chain->head.n >= chain->rung.first.n + net->policy.trial / 2;
     if (r->upgrade.too_late)
         snprintf(r->stopped_why, sizeof r->stopped_why,
                  "attempt %" PRIu32 " failed after the middle of its trial, when no agent can give "
@@ -263,37 +291,37 @@ void network_judge(struct network *w)
     else if (!good && r->upgrade.came >= r->upgrade.needed)
         snprintf(r->stopped_why, sizeof r->stopped_why,
                  "%" PRIu32 " of %" PRIu32 " validators run, and make no blocks", r->upgrade.came,
-                 w->members);
+                 net->members);
     else if (!good)
         snprintf(r->stopped_why, sizeof r->stopped_why,
                  "%" PRIu32 " of %" PRIu32 " validators have come, and %" PRIu32 " are needed",
-                 r->upgrade.came, w->members, r->upgrade.needed);
+                 r->upgrade.came, net->members, r->upgrade.needed);
 }
 
-/* --- what goes on --- */
+/* --- the network after the upgrade --- */
 
-bool network_next(const struct network *w, struct genesis *next, uint8_t *roles)
+bool network_export_successor(const struct network *net, struct genesis *next, uint8_t *roles)
 {
     static const uint8_t same[] = {
         [HOST_AGENT] = ROLE_AGENT, [HOST_BY_HAND] = ROLE_BYSTANDER, [HOST_LIAR] = ROLE_HOSTILE};
-    const struct network_chain *chain = latest_chain(w);
-    if (w->proven < 0 || stands(w, chain))
+    const struct network_chain *chain = find_leading_chain(net);
+    if (net->proven < 0 || has_stopped(net, chain))
         return false;
-    *next = *w->genesis;
+    *next = *net->genesis;
     next->records = array_new(next->record_count, sizeof *next->records);
-    memcpy(next->records, w->genesis->records, next->record_count * sizeof *next->records);
+    memcpy(next->records, net->genesis->records, next->record_count * sizeof *next->records);
     memset(roles, ROLE_ABSENT, next->record_count);
     next->plan = (struct genesis_plan){.pending = false};
     next->initial_height = chain->head.n + 1;
-    next->genesis_time_ms += w->now_ms;
+    next->genesis_time_ms += net->now_ms;
     if (chain->rung.new_id)
-        snprintf(next->chain_id, sizeof next->chain_id, "%.40s-next", w->genesis->chain_id);
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct network_host *h = &w->hosts[v];
-        bool member = h->role == HOST_LIAR || network_is_on(h, chain);
-        member &= h->place != VALIDATOR_NONE || h->back;
-        next->records[h->validator].status = member ? STATUS_ACTIVE : STATUS_INACTIVE;
-        roles[h->validator] = member ? same[h->role] : ROLE_ABSENT;
+        snprintf(next->chain_id, sizeof next->chain_id, "%.40s-next", net->genesis->chain_id);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        bool member = host->role == HOST_LIAR || network_is_on_chain(host, chain);
+        member &= host->position != VALIDATOR_NONE || host->rejoined;
+        next->records[host->validator].status = member ? STATUS_ACTIVE : STATUS_INACTIVE;
+        roles[host->validator] = member ? same[host->role] : ROLE_ABSENT;
     }
     return true;
 }

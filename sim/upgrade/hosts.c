@@ -1,272 +1,301 @@
-/* Hosts: what a node's data, its program and its disk make of what is asked, and how long it takes. */
+/* Simulates the hosts: how long it takes to download a binary and to stop, rebuild and start a
+ * node, and whether that succeeds. */
 #include <assert.h>
 #include <string.h>
 
 #include "sim/upgrade/upgrade.h"
 
 #define BOOT_MS 60000
-#define TRIES_MS 600000 /* a download is tried so long before it is called impossible */
-#define AGAIN_PART                                                                                 \
-    10 /* of the first time: to make a genesis of an export, or to link a copy once more */
+#define DOWNLOAD_RETRY_MS 600000 /* a download is retried for so long before it fails */
+/* Making a genesis from an export, or linking a backup again, takes the first time's duration
+ * divided by this. */
+#define REPEAT_DIVISOR 10
 
-void network_pace(struct network *w)
+void network_draw_host_speeds(struct network *net)
 {
-    const struct upgrade_config *c = &w->config->upgrade;
-    for (uint32_t v = 0; v < w->count; v++) {
-        struct network_host *h = &w->hosts[v];
-        struct random random = random_stream(w->seed, NETWORK_PACE, v);
-        h->prepare_ms = duration_draw_ms(&c->prepare, v, &random);
-        h->backup_ms = duration_draw_ms(&c->backup, v, &random);
-        h->export_ms = duration_draw_ms(&c->export, v, &random);
-        h->start_ms = duration_draw_ms(&c->start, v, &random);
+    const struct upgrade_config *c = &net->config->upgrade;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        struct network_host *host = &net->hosts[host_id];
+        struct random random = random_stream(net->seed, NETWORK_PACE, host_id);
+        host->prepare_ms = duration_draw_ms(&c->prepare, host_id, &random);
+        host->backup_ms = duration_draw_ms(&c->backup, host_id, &random);
+        host->export_ms = duration_draw_ms(&c->export, host_id, &random);
+        host->start_ms = duration_draw_ms(&c->start, host_id, &random);
     }
 }
 
-bool network_troubled(const struct network *w, uint32_t v, enum trouble trouble)
+bool network_has_trouble(const struct network *net, uint32_t host_id, enum trouble trouble)
 {
-    return w->hosts[v].trouble[trouble] > w->now_ms;
+    return net->hosts[host_id].trouble_until_ms[trouble] > net->now_ms;
 }
 
-void network_set_up(struct network *w, uint32_t v, bool up)
+void network_set_node_running(struct network *net, uint32_t host_id, bool up)
 {
-    struct network_host *h = &w->hosts[v];
-    if (h->up != up)
-        trace_node(w->trace, w->now_ms, h->validator, up, h->data, h->brand);
-    h->up = up;
+    struct network_host *host = &net->hosts[host_id];
+    if (host->node_up != up)
+        trace_node(net->trace, net->now_ms, host->validator, up, host->data_attempt, host->branch);
+    host->node_up = up;
 }
 
 /* --- before the halt --- */
 
-static bool can_fetch(const struct network *w, uint32_t v)
+/* Returns whether a download of the new binary would succeed now, with the right checksum. */
+static bool can_download_binary(const struct network *net, uint32_t host_id)
 {
-    return !network_troubled(w, v, TROUBLE_DOWNLOAD) && !network_troubled(w, v, TROUBLE_CHECKSUM);
+    return !network_has_trouble(net, host_id, TROUBLE_DOWNLOAD) &&
+           !network_has_trouble(net, host_id, TROUBLE_CHECKSUM);
 }
 
-static network_event prepared, end_job;
+static network_event on_preparation_ended, on_task_ended;
 
-void network_prepare(struct network *w, uint32_t v)
+void network_prepare_host(struct network *net, uint32_t host_id)
 {
-    const struct network_host *h = &w->hosts[v];
-    bool room = !network_troubled(w, v, TROUBLE_DISK), fetches = h->prepared || can_fetch(w, v);
-    int64_t ms = h->prepared ? 0 : h->prepare_ms;
-    network_at(w, room && fetches ? ms : TRIES_MS, prepared, v, 0);
+    const struct network_host *host = &net->hosts[host_id];
+    bool room = !network_has_trouble(net, host_id, TROUBLE_DISK),
+         fetches = host->prepared || can_download_binary(net, host_id);
+    int64_t ms = host->prepared ? 0 : host->prepare_ms;
+    network_schedule(net, room && fetches ? ms : DOWNLOAD_RETRY_MS, on_preparation_ended, host_id,
+                     0);
 }
 
-static void prepared(struct network *w, const struct happening *happening)
+/* Reports to the agent of host `who` whether the binary is there and the disk has room. An operator
+ * who works by hand tries again after a failure. */
+static void on_preparation_ended(struct network *net, const struct happening *happening)
 {
-    uint32_t v = happening->who;
-    struct network_host *h = &w->hosts[v];
-    if (h->down || h->lost)
+    uint32_t host_id = happening->who;
+    struct network_host *host = &net->hosts[host_id];
+    if (host->host_down || host->lost)
         return;
-    h->prepared |= can_fetch(w, v);
-    bool ready = h->prepared && !network_troubled(w, v, TROUBLE_DISK);
-    if (!ready && h->role == HOST_BY_HAND)
-        network_prepare(w, v);
-    network_step(w, v, &(struct ladder_event){.kind = LADDER_PREPARED, .ok = ready});
+    host->prepared |= can_download_binary(net, host_id);
+    bool ready = host->prepared && !network_has_trouble(net, host_id, TROUBLE_DISK);
+    if (!ready && host->role == HOST_BY_HAND)
+        network_prepare_host(net, host_id);
+    network_step_agent(net, host_id, &(struct ladder_event){.kind = LADDER_PREPARED, .ok = ready});
 }
 
-/* --- jobs --- */
+/* --- tasks: stop, read the signing state, build, launch --- */
 
-/* Backup and export happen once; every attempt is made from them. */
-int64_t network_build_ms(const struct network_host *h, const struct ladder_rung *rung)
+int64_t network_build_ms(const struct network_host *host, const struct ladder_rung *rung)
 {
-    int64_t ms = h->copy ? 0 : h->backup_ms;
+    int64_t ms = host->has_backup ? 0 : host->backup_ms;
     if (rung->form == FORM_DATA)
-        return h->copy ? h->backup_ms / AGAIN_PART : ms;
-    return ms + (h->exported ? 0 : h->export_ms) + h->export_ms / AGAIN_PART;
+        return host->has_backup ? host->backup_ms / REPEAT_DIVISOR : ms;
+    return ms + (host->exported ? 0 : host->export_ms) + host->export_ms / REPEAT_DIVISOR;
 }
 
-/* A program that is still being fetched is waited for. */
-static int64_t fetch_ms(const struct network *w, uint32_t v, const struct ladder_rung *rung)
+/* Returns how long an attempt must wait for a binary that is still being downloaded. */
+static int64_t estimate_download_wait_ms(const struct network *net, uint32_t host_id,
+                                         const struct ladder_rung *rung)
 {
-    const struct network_host *h = &w->hosts[v];
-    return rung->new_program && !h->prepared && can_fetch(w, v) ? h->prepare_ms : 0;
+    const struct network_host *host = &net->hosts[host_id];
+    return rung->new_program && !host->prepared && can_download_binary(net, host_id)
+               ? host->prepare_ms
+               : 0;
 }
 
-/* Who knows everything still has to start the version that was voted for. He sees at once that it fails. */
-static int64_t make_ms(const struct network *w, uint32_t v, const struct ladder_rung *rung)
+/* Returns how long the host takes to download and build what an attempt needs. The omniscient
+ * operator goes straight to the rollback, but still pays for one start of the version that was
+ * voted for, which is seen to fail at once. */
+static int64_t estimate_build_task_ms(const struct network *net, uint32_t host_id,
+                                      const struct ladder_rung *rung)
 {
-    struct network_host h = w->hosts[v];
-    int64_t ms = fetch_ms(w, v, rung);
-    if (w->config->strategy == STRATEGY_OMNISCIENT && h.wants && rung->attempt > 0 && !h.copy) {
-        struct ladder_rung voted = ladder_rung(w->plan.kind, w->last, w->policy.trial, 0);
-        ms += fetch_ms(w, v, &voted) + network_build_ms(&h, &voted) + h.start_ms + STOP_MS;
-        h.copy = true;
-        h.exported = voted.form != FORM_DATA;
+    struct network_host host = net->hosts[host_id];
+    int64_t ms = estimate_download_wait_ms(net, host_id, rung);
+    if (net->config->strategy == STRATEGY_OMNISCIENT && host.wants_agent && rung->attempt > 0 &&
+        !host.has_backup) {
+        struct ladder_rung voted = ladder_rung(net->plan.kind, net->last, net->policy.trial, 0);
+        ms += estimate_download_wait_ms(net, host_id, &voted) + network_build_ms(&host, &voted) +
+              host.start_ms + STOP_MS;
+        host.has_backup = true;
+        host.exported = voted.form != FORM_DATA;
     }
-    return ms + network_build_ms(&h, rung);
+    return ms + network_build_ms(&host, rung);
 }
 
-static bool runs_so(const struct network_host *h, const struct ladder_rung *rung)
+static bool is_running_attempt(const struct network_host *host, const struct ladder_rung *rung)
 {
-    return h->up && h->data == rung->attempt;
+    return host->node_up && host->data_attempt == rung->attempt;
 }
 
-void network_order(struct network *w, uint32_t v, const struct ladder_effect *task)
+void network_start_task(struct network *net, uint32_t host_id, const struct ladder_effect *task)
 {
-    struct network_host *h = &w->hosts[v];
+    struct network_host *host = &net->hosts[host_id];
     const struct ladder_rung *rung = &task->node.rung;
-    bool same = h->busy && h->task.kind == task->kind && h->task.node.rung.attempt == rung->attempt;
+    bool same = host->busy && host->task.kind == task->kind &&
+                host->task.node.rung.attempt == rung->attempt;
     int64_t ms = 0;
-    if (task->kind == LADDER_LAUNCH && (runs_so(h, rung) || same))
+    if (task->kind == LADDER_LAUNCH && (is_running_attempt(host, rung) || same))
         return;
     if (task->kind == LADDER_STOP)
-        ms = h->up ? STOP_MS : 0;
+        ms = host->node_up ? STOP_MS : 0;
     else if (task->kind == LADDER_BUILD)
-        ms = make_ms(w, v, rung) + (h->up ? STOP_MS : 0);
+        ms = estimate_build_task_ms(net, host_id, rung) + (host->node_up ? STOP_MS : 0);
     else if (task->kind == LADDER_LAUNCH)
-        ms = h->start_ms;
+        ms = host->start_ms;
     if (task->kind == LADDER_BUILD) {
-        h->boots = false;
-        network_set_up(w, v, false);
+        host->starts_at_boot = false;
+        network_set_node_running(net, host_id, false);
     }
-    h->busy = true;
-    h->task = *task;
-    network_at(w, ms, end_job, v, ++h->order);
+    host->busy = true;
+    host->task = *task;
+    network_schedule(net, ms, on_task_ended, host_id, ++host->task_serial);
 }
 
-static void stopped(struct network *w, uint32_t v)
+/* Marks the node as stopped, even across a reboot, and tells the agent. */
+static void finish_stop_task(struct network *net, uint32_t host_id)
 {
-    w->hosts[v].boots = false;
-    network_set_up(w, v, false);
-    network_step(w, v, &(struct ladder_event){.kind = LADDER_STOPPED, .ok = true});
+    net->hosts[host_id].starts_at_boot = false;
+    network_set_node_running(net, host_id, false);
+    network_step_agent(net, host_id, &(struct ladder_event){.kind = LADDER_STOPPED, .ok = true});
 }
 
-static void read_signed(struct network *w, uint32_t v)
+/* Reports the node's signing states to the agent. */
+static void finish_read_task(struct network *net, uint32_t host_id)
 {
     struct ladder_event event = {.kind = LADDER_SIGNED};
     event.signing.known = true;
-    memcpy(event.signing.own, w->hosts[v].file, sizeof event.signing.own);
-    network_step(w, v, &event);
+    memcpy(event.signing.own, net->hosts[host_id].sign_state, sizeof event.signing.own);
+    network_step_agent(net, host_id, &event);
 }
 
-static void raise_signed(struct network_host *h, const struct ladder_effect *task)
+/* Advances the node's signing state to the one in the task, if that is later. */
+static void raise_signing_state(struct network_host *host, const struct ladder_effect *task)
 {
-    struct ladder_signed *file = &h->file[task->node.rung.new_id];
-    if (ladder_signed_after(task->node.own, *file))
-        *file = task->node.own;
+    struct ladder_signed *sign_state = &host->sign_state[task->node.rung.new_id];
+    if (ladder_signed_after(task->node.own, *sign_state))
+        *sign_state = task->node.own;
 }
 
-static void built(struct network *w, uint32_t v)
+/* Gives the node the data and genesis of the task's attempt, unless the disk is full or the binary
+ * is missing. Reports the outcome to the agent or the operator. */
+static void finish_build_task(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    const struct ladder_rung *rung = &h->task.node.rung;
-    bool ok = !network_troubled(w, v, TROUBLE_DISK);
-    if (rung->new_program && !h->prepared)
-        ok &= h->prepared = can_fetch(w, v);
+    struct network_host *host = &net->hosts[host_id];
+    const struct ladder_rung *rung = &host->task.node.rung;
+    bool ok = !network_has_trouble(net, host_id, TROUBLE_DISK);
+    if (rung->new_program && !host->prepared)
+        ok &= host->prepared = can_download_binary(net, host_id);
     struct ladder_event event = {.kind = LADDER_BUILT, .built = {rung->attempt, ok, false, {0}}};
     if (ok) {
-        check_data(w, v, &h->task);
-        h->copy = true;
-        h->exported |= rung->form != FORM_DATA;
-        h->data = rung->attempt;
-        h->brand = 0;
-        h->odd = rung->form == FORM_UPDATED && !h->task.node.borrow &&
-                 network_troubled(w, v, TROUBLE_GENESIS);
-        h->rung = *rung;
-        h->head = height_before(rung->first, 1);
-        raise_signed(h, &h->task);
+        check_data(net, host_id, &host->task);
+        host->has_backup = true;
+        host->exported |= rung->form != FORM_DATA;
+        host->data_attempt = rung->attempt;
+        host->branch = 0;
+        host->odd_genesis = rung->form == FORM_UPDATED && !host->task.node.borrow &&
+                            network_has_trouble(net, host_id, TROUBLE_GENESIS);
+        host->rung = *rung;
+        host->head = height_before(rung->first, 1);
+        raise_signing_state(host, &host->task);
         event.built.genesis[0] = (uint8_t)(1 + rung->attempt);
-        event.built.genesis[1] = h->odd;
+        event.built.genesis[1] = host->odd_genesis;
     }
-    if (h->role == HOST_BY_HAND)
-        network_acted(w, v, ok);
+    if (host->role == HOST_BY_HAND)
+        network_continue_by_hand(net, host_id, ok);
     else
-        network_step(w, v, &event);
+        network_step_agent(net, host_id, &event);
 }
 
-static void started(struct network *w, uint32_t v)
+/* Starts the node and joins it to its chain, unless the new binary exits at once. Reports the
+ * outcome to the agent or the operator. */
+static void finish_launch_task(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    bool ends = h->rung.new_program && network_troubled(w, v, TROUBLE_START);
-    assert(h->data == h->task.node.rung.attempt);
+    struct network_host *host = &net->hosts[host_id];
+    bool ends = host->rung.new_program && network_has_trouble(net, host_id, TROUBLE_START);
+    assert(host->data_attempt == host->task.node.rung.attempt);
     if (!ends) {
-        check_start(w, v, &h->rung);
-        raise_signed(h, &h->task);
-        h->boots = true;
-        network_close(w, v);
-        network_set_up(w, v, true);
+        check_start(net, host_id, &host->rung);
+        raise_signing_state(host, &host->task);
+        host->starts_at_boot = true;
+        network_decide_tx_refusal(net, host_id);
+        network_set_node_running(net, host_id, true);
     }
-    network_step(w, v, &(struct ladder_event){.kind = ends ? LADDER_ENDED : LADDER_ANSWERED});
-    if (h->role == HOST_BY_HAND)
-        network_acted(w, v, !ends);
+    network_step_agent(net, host_id,
+                       &(struct ladder_event){.kind = ends ? LADDER_ENDED : LADDER_ANSWERED});
+    if (host->role == HOST_BY_HAND)
+        network_continue_by_hand(net, host_id, !ends);
     if (!ends)
-        network_join(w, v);
+        network_join_chain(net, host_id);
 }
 
-static void end_job(struct network *w, const struct happening *happening)
+/* Completes the task of host `who`, unless it has been cancelled or replaced. */
+static void on_task_ended(struct network *net, const struct happening *happening)
 {
-    static void (*const ends[])(struct network *, uint32_t) = {[LADDER_STOP] = stopped,
-                                                               [LADDER_READ] = read_signed,
-                                                               [LADDER_BUILD] = built,
-                                                               [LADDER_LAUNCH] = started};
-    struct network_host *h = &w->hosts[happening->who];
-    if (happening->what != h->order)
+    static void (*const ends[])(struct network *,
+                                uint32_t) = {[LADDER_STOP] = finish_stop_task,
+                                             [LADDER_READ] = finish_read_task,
+                                             [LADDER_BUILD] = finish_build_task,
+                                             [LADDER_LAUNCH] = finish_launch_task};
+    struct network_host *host = &net->hosts[happening->who];
+    if (happening->what != host->task_serial)
         return;
-    h->busy = false;
-    ends[h->task.kind](w, happening->who);
+    host->busy = false;
+    ends[host->task.kind](net, happening->who);
 }
 
 /* --- the node as its agent sees it --- */
 
-/* A node that is late at the halt gets the last block while somebody still runs who has it. */
-static bool can_catch_up(const struct network *w)
+/* Returns whether a node that lagged at the halt can still get the last block: some node that has
+ * it must still be running on the old chain. */
+static bool can_fetch_last_block(const struct network *net)
 {
-    for (uint32_t v = 0; v < w->count; v++)
-        if (w->hosts[v].up && w->hosts[v].has_last && w->hosts[v].data == OLD_CHAIN)
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        if (net->hosts[host_id].node_up && net->hosts[host_id].has_last_block &&
+            net->hosts[host_id].data_attempt == OLD_CHAIN)
             return true;
     return false;
 }
 
-void network_show(struct network *w, uint32_t v)
+void network_report_node_state(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    if (!w->halted || !h->up)
+    struct network_host *host = &net->hosts[host_id];
+    if (!net->halted || !host->node_up)
         return;
-    if (h->data != OLD_CHAIN) {
-        if (h->head.n >= h->rung.first.n)
-            network_step(w, v,
-                         &(struct ladder_event){.kind = LADDER_BLOCK, .block = {h->data, h->head}});
+    if (host->data_attempt != OLD_CHAIN) {
+        if (host->head.n >= host->rung.first.n)
+            network_step_agent(net, host_id,
+                               &(struct ladder_event){.kind = LADDER_BLOCK,
+                                                      .block = {host->data_attempt, host->head}});
         return;
     }
-    bool slow = !h->has_last && h->behind_ms > w->now_ms; /* it executes the block before */
-    if (!h->has_last && !slow)
-        h->has_last = can_catch_up(w);
-    struct height applied = height_before(w->last, slow ? 2 : 1);
+    bool slow = !host->has_last_block &&
+                host->lag_until_ms > net->now_ms; /* it is still executing the previous block */
+    if (!host->has_last_block && !slow)
+        host->has_last_block = can_fetch_last_block(net);
+    struct height applied = height_before(net->last, slow ? 2 : 1);
     struct ladder_event event = {
         .kind = LADDER_NODE,
-        .node = {.stored = h->has_last ? w->last : height_before(w->last, 1),
+        .node = {.stored = host->has_last_block ? net->last : height_before(net->last, 1),
                  .applied = applied,
-                 .time = network_header(w, applied)}};
-    event.node.hash[0] = (uint8_t)(1 + h->has_last);
-    network_step(w, v, &event);
+                 .time = network_old_block_time(net, applied)}};
+    event.node.hash[0] = (uint8_t)(1 + host->has_last_block);
+    network_step_agent(net, host_id, &event);
 }
 
-/* --- accidents --- */
+/* --- crashes of hosts --- */
 
-void network_host_down(struct network *w, uint32_t v)
+void network_crash_host(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    network_agent_down(w, v, false);
-    h->down = true;
-    h->opens = false; /* it boots, and waits for its next turn */
-    network_set_up(w, v, false);
-    h->busy = false;
-    h->order++;
+    struct network_host *host = &net->hosts[host_id];
+    network_stop_agent(net, host_id, false);
+    host->host_down = true;
+    host->reopening = false; /* after the boot it waits for its next turn */
+    network_set_node_running(net, host_id, false);
+    host->busy = false;
+    host->task_serial++;
 }
 
-/* Whoever works by hand goes on where the host fell. */
-void network_host_up(struct network *w, const struct happening *happening)
+void network_on_host_booted(struct network *net, const struct happening *happening)
 {
-    uint32_t v = happening->who;
-    struct network_host *h = &w->hosts[v];
-    if (h->lost || !h->down)
+    uint32_t host_id = happening->who;
+    struct network_host *host = &net->hosts[host_id];
+    if (host->lost || !host->host_down)
         return;
-    h->down = false;
-    network_set_up(w, v, h->boots);
-    if (h->up && h->data != OLD_CHAIN)
-        network_join(w, v);
-    network_agent_up(w, v);
-    if (h->role == HOST_BY_HAND && w->call.number && !h->up)
-        network_at(w, BOOT_MS, network_act, v, w->call.number);
+    host->host_down = false;
+    network_set_node_running(net, host_id, host->starts_at_boot);
+    if (host->node_up && host->data_attempt != OLD_CHAIN)
+        network_join_chain(net, host_id);
+    network_start_agent(net, host_id);
+    if (host->role == HOST_BY_HAND && net->call.number && !host->node_up)
+        network_schedule(net, BOOT_MS, network_on_operator_ready, host_id, net->call.number);
 }

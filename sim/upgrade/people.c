@@ -1,138 +1,149 @@
-/* Operators by hand. They do what has been agreed on chat, each when they find the time: after minutes or hours, or never.
+/* Simulates operators who upgrade by hand. They do what was agreed in a chat when they find the
+ * time: after minutes, after hours, or never. The strategy decides who works by hand:
  *
- *     draw         hosts without an agent; their people go where the agents are. On a Cosmos chain agents change the program at
- *                  the height, and all else is left to people
- *     chat         everybody
- *     cosmovisor   everybody, but at the halt a supervisor on each host changes the program by itself, where that is enough
- *     omniscient   one operator who has all hosts in hand, and sees at the first start what becomes of the new version
+ *     draw         hosts without an agent, which follow the agents. On a Cosmos chain agents
+ *                  switch the binary at the height, and all else is left to people
+ *     chat         all hosts
+ *     cosmovisor   all hosts, but a supervisor switches the binary at the halt, if that is enough
+ *     omniscient   one operator controls all hosts, and sees at the first start whether the new
+ *                  version works
  */
 #include <stdlib.h>
 
 #include "sim/upgrade/upgrade.h"
 
-static bool is_at_once(const struct network *w, const struct network_host *h)
+/* Returns whether the host follows the current request without waiting for a person: a supervisor
+ * or an agent switches its binary, or the operator is omniscient. */
+static bool reacts_immediately(const struct network *net, const struct network_host *host)
 {
-    bool is_switch = w->plan.kind == LADDER_SWITCH || w->plan.kind == LADDER_SWITCH_SKIP;
-    if (!h->wants)
+    bool is_switch = net->plan.kind == LADDER_SWITCH || net->plan.kind == LADDER_SWITCH_SKIP;
+    if (!host->wants_agent)
         return false;
-    bool changes = w->config->strategy == STRATEGY_COSMOVISOR ||
-                   (w->config->strategy == STRATEGY_DRAW && network_is_open_chain(w));
-    return w->config->strategy == STRATEGY_OMNISCIENT ||
-           (changes && is_switch && w->call.number == 1);
+    bool changes = net->config->strategy == STRATEGY_COSMOVISOR ||
+                   (net->config->strategy == STRATEGY_DRAW && network_is_cosmos_chain(net));
+    return net->config->strategy == STRATEGY_OMNISCIENT ||
+           (changes && is_switch && net->call.number == 1);
 }
 
-static int64_t reaction_ms(struct network *w, uint32_t v)
+/* Draws how long the host's operator takes to react. */
+static int64_t draw_reaction_ms(struct network *net, uint32_t host_id)
 {
-    return people_wait_ms(&w->config->people, w->seed, v, w->now_ms, &w->reaction);
+    return people_wait_ms(&net->config->people, net->seed, host_id, net->now_ms, &net->reaction);
 }
 
-void network_call(struct network *w, uint32_t attempt)
+void network_call_operators(struct network *net, uint32_t attempt)
 {
-    w->call.attempt = attempt;
-    w->call.number++;
-    for (uint32_t v = 0; v < w->count; v++)
-        if (w->hosts[v].role == HOST_BY_HAND)
-            network_at(w, is_at_once(w, &w->hosts[v]) ? 0 : reaction_ms(w, v), network_act, v,
-                       w->call.number);
+    net->call.attempt = attempt;
+    net->call.number++;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        if (net->hosts[host_id].role == HOST_BY_HAND)
+            network_schedule(
+                net,
+                reacts_immediately(net, &net->hosts[host_id]) ? 0 : draw_reaction_ms(net, host_id),
+                network_on_operator_ready, host_id, net->call.number);
 }
 
-void network_act(struct network *w, const struct happening *happening)
+void network_on_operator_ready(struct network *net, const struct happening *happening)
 {
-    uint32_t v = happening->who;
-    struct network_host *h = &w->hosts[v];
-    int64_t asleep_ms = h->trouble[TROUBLE_ASLEEP];
-    if (happening->what != w->call.number || h->lost || h->down ||
-        (h->up && h->data == w->call.attempt))
+    uint32_t host_id = happening->who;
+    struct network_host *host = &net->hosts[host_id];
+    int64_t asleep_ms = host->trouble_until_ms[TROUBLE_ASLEEP];
+    if (happening->what != net->call.number || host->lost || host->host_down ||
+        (host->node_up && host->data_attempt == net->call.attempt))
         return;
-    if (asleep_ms > w->now_ms) {
+    if (asleep_ms > net->now_ms) {
         if (asleep_ms != NEVER_MS)
-            network_at(w, asleep_ms - w->now_ms, network_act, v, happening->what);
+            network_schedule(net, asleep_ms - net->now_ms, network_on_operator_ready, host_id,
+                             happening->what);
         return;
     }
-    struct ladder_rung rung = ladder_rung(w->plan.kind, w->last, w->policy.trial, w->call.attempt);
-    bool built = h->data == rung.attempt;
+    struct ladder_rung rung =
+        ladder_rung(net->plan.kind, net->last, net->policy.trial, net->call.attempt);
+    bool built = host->data_attempt == rung.attempt;
     struct ladder_effect task = {.kind = built ? LADDER_LAUNCH : LADDER_BUILD,
                                  .node = {.rung = rung}};
-    network_order(w, v, &task);
+    network_start_task(net, host_id, &task);
 }
 
-/* What has failed is tried again another time. */
-void network_acted(struct network *w, uint32_t v, bool ok)
+void network_continue_by_hand(struct network *net, uint32_t host_id, bool ok)
 {
-    struct network_host *h = &w->hosts[v];
-    struct ladder_effect launch = h->task;
+    struct network_host *host = &net->hosts[host_id];
+    struct ladder_effect launch = host->task;
     launch.kind = LADDER_LAUNCH;
-    if (ok && h->up)
-        network_home(w, v);
+    if (ok && host->node_up)
+        network_finish_host(net, host_id);
     else if (!ok)
-        network_at(w, reaction_ms(w, v), network_act, v, w->call.number);
+        network_schedule(net, draw_reaction_ms(net, host_id), network_on_operator_ready, host_id,
+                         net->call.number);
     else
-        network_order(w, v, &launch);
+        network_start_task(net, host_id, &launch);
 }
 
-/* The latest attempt that agents with more than a third of the power have begun. */
-static uint32_t attempt_of_agents(const struct network *w)
+/* Returns the latest attempt that agents with more than a third of the power are running, or 0. */
+static uint32_t find_agents_attempt(const struct network *net)
 {
     int64_t power[ROLL_ATTEMPTS_MAX] = {0};
     uint32_t attempt = 0;
-    for (uint32_t i = 0; i < w->members; i++) {
-        const struct network_host *h = &w->hosts[w->places[i]];
-        if (h->role == HOST_AGENT && h->up && h->data != OLD_CHAIN)
-            power[h->data] += h->power;
+    for (uint32_t i = 0; i < net->members; i++) {
+        const struct network_host *host = &net->hosts[net->member_hosts[i]];
+        if (host->role == HOST_AGENT && host->node_up && host->data_attempt != OLD_CHAIN)
+            power[host->data_attempt] += host->power;
     }
     for (uint32_t k = 0; k < ROLL_ATTEMPTS_MAX; k++)
-        if (3 * power[k] > w->power)
+        if (3 * power[k] > net->power)
             attempt = k;
     return attempt;
 }
 
-void network_follow(struct network *w)
+void network_follow_agents(struct network *net)
 {
-    if (w->config->strategy != STRATEGY_DRAW || !w->halted)
+    if (net->config->strategy != STRATEGY_DRAW || !net->halted)
         return;
-    uint32_t attempt = attempt_of_agents(w);
-    if (attempt > w->call.attempt)
-        network_call(w, attempt);
+    uint32_t attempt = find_agents_attempt(net);
+    if (attempt > net->call.attempt)
+        network_call_operators(net, attempt);
 }
 
-/* --- what could be known beforehand --- */
+/* --- the best possible outcome --- */
 
-uint32_t network_sound(const struct network *w)
+uint32_t network_find_viable_attempt(const struct network *net)
 {
     static const enum trouble fatal[] = {TROUBLE_GENESIS, TROUBLE_START, TROUBLE_BLOCKS,
                                          TROUBLE_SPLIT};
     int64_t sound = 0;
-    for (uint32_t i = 0; i < w->members; i++) {
-        bool good =
-            w->hosts[w->places[i]].wants || !network_troubled(w, w->places[i], TROUBLE_ASLEEP);
+    for (uint32_t i = 0; i < net->members; i++) {
+        bool good = net->hosts[net->member_hosts[i]].wants_agent ||
+                    !network_has_trouble(net, net->member_hosts[i], TROUBLE_ASLEEP);
         for (size_t t = 0; t < sizeof fatal / sizeof *fatal; t++)
-            good &= !network_troubled(w, w->places[i], fatal[t]);
-        sound += good ? w->hosts[w->places[i]].power : 0;
+            good &= !network_has_trouble(net, net->member_hosts[i], fatal[t]);
+        sound += good ? net->hosts[net->member_hosts[i]].power : 0;
     }
-    return network_two_thirds(w, sound) ? 0 : 1;
+    return network_has_quorum(net, sound) ? 0 : 1;
 }
 
-struct coming {
+/* How soon a member can run again after the halt, and its voting power. */
+struct arrival {
     int64_t ms, power;
 };
 
-int64_t network_bound_ms(const struct network *w)
+int64_t network_shortest_halt_ms(const struct network *net)
 {
-    struct ladder_rung rung = ladder_rung(w->plan.kind, w->last, w->policy.trial, w->sound);
-    struct coming *all = array_new(w->members, sizeof *all);
+    struct ladder_rung rung =
+        ladder_rung(net->plan.kind, net->last, net->policy.trial, net->viable_attempt);
+    struct arrival *all = array_new(net->members, sizeof *all);
     int64_t bound = 0, power = 0;
-    for (uint32_t i = 0; i < w->members; i++) {
-        struct network_host fresh = w->hosts[w->places[i]];
-        fresh.copy = fresh.exported = false;
+    for (uint32_t i = 0; i < net->members; i++) {
+        struct network_host fresh = net->hosts[net->member_hosts[i]];
+        fresh.has_backup = fresh.exported = false;
         all[i].power = fresh.power;
         all[i].ms = STOP_MS + network_build_ms(&fresh, &rung) + fresh.start_ms;
         if (fresh.role == HOST_LIAR)
             all[i].ms = 0;
-        else if (!fresh.wants)
-            all[i].ms += w->config->people.median_ms;
+        else if (!fresh.wants_agent)
+            all[i].ms += net->config->people.median_ms;
     }
-    qsort(all, w->members, sizeof *all, by_number);
-    for (uint32_t i = 0; i < w->members && !network_two_thirds(w, power); i++) {
+    qsort(all, net->members, sizeof *all, by_number);
+    for (uint32_t i = 0; i < net->members && !network_has_quorum(net, power); i++) {
         power += all[i].power;
         bound = all[i].ms;
     }

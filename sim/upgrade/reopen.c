@@ -1,100 +1,111 @@
-/* On a new version nodes take no transactions until it is proven. Then each is started once more, when coord/reopen.h says so. */
+/* Simulates the restarts after the trial. Nodes on a new version refuse transactions until it is
+ * proven. Then each restarts once more, in the turn that coord/reopen.h gives it. */
 #include "coord/reopen.h"
 
 #include <stdlib.h>
 
 #include "sim/upgrade/upgrade.h"
 
-/* Whether it has signed the latest block. */
-static bool signs(const struct network *w, const struct network_chain *chain, uint32_t v)
+static bool has_signed_latest_block(const struct network *net, const struct network_chain *chain,
+                                    uint32_t host_id)
 {
-    const struct network_host *h = &w->hosts[v];
-    if (h->role == HOST_LIAR)
-        return w->liars_sign;
-    return network_is_on(h, chain) && h->file[chain->rung.new_id].height.n == chain->head.n;
+    const struct network_host *host = &net->hosts[host_id];
+    if (host->role == HOST_LIAR)
+        return net->liars_sign;
+    return network_is_on_chain(host, chain) &&
+           host->sign_state[chain->rung.new_id].height.n == chain->head.n;
 }
 
-static struct reopen_member *members_of(const struct network *w, const struct network_chain *chain)
+/* Returns the validator set as reopen_turn() needs it, with made-up addresses in ascending order.
+ * The caller frees it. */
+static struct reopen_member *list_reopen_members(const struct network *net,
+                                                 const struct network_chain *chain)
 {
-    struct reopen_member *members = array_new(w->members, sizeof *members);
-    for (uint32_t i = 0; i < w->members; i++) {
-        members[i].power = w->hosts[w->places[i]].power;
-        members[i].signs = signs(w, chain, w->places[i]);
+    struct reopen_member *members = array_new(net->members, sizeof *members);
+    for (uint32_t i = 0; i < net->members; i++) {
+        members[i].power = net->hosts[net->member_hosts[i]].power;
+        members[i].signs = has_signed_latest_block(net, chain, net->member_hosts[i]);
         for (int b = 0; b < 4; b++)
             members[i].address[b] = (uint8_t)(i >> (24 - 8 * b));
     }
     return members;
 }
 
-void network_close(struct network *w, uint32_t v)
+void network_decide_tx_refusal(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    h->closed = h->role == HOST_AGENT && h->rung.new_program && reopen_spares(w->power, h->power);
+    struct network_host *host = &net->hosts[host_id];
+    host->refuses_txs = host->role == HOST_AGENT && host->rung.new_program &&
+                        reopen_spares(net->power, host->power);
 }
 
-/* An agent without its journal finds beside the node what it needs. */
-static bool may_leave(const struct network_host *h, const struct network_chain *chain)
+/* Returns whether the node still refuses transactions on this chain and its agent is ready to
+ * restart it. An agent that has lost its journal finds what it needs next to the node. */
+static bool is_ready_to_reopen(const struct network_host *host, const struct network_chain *chain)
 {
-    enum ladder_state state = h->ladder.memory.state;
-    return h->closed && h->alive && network_is_on(h, chain) &&
+    enum ladder_state state = host->ladder.memory.state;
+    return host->refuses_txs && host->agent_up && network_is_on_chain(host, chain) &&
            (state == LADDER_PROVEN || state == LADDER_NONE);
 }
 
-static void leave(struct network *w, uint32_t v)
+/* Stops the node, and schedules its return with transactions enabled. */
+static void restart_to_reopen(struct network *net, uint32_t host_id)
 {
-    struct network_host *h = &w->hosts[v];
-    h->opens = true;
-    network_set_up(w, v, false);
-    network_at(w, STOP_MS + h->start_ms, network_open, v, 0);
+    struct network_host *host = &net->hosts[host_id];
+    host->reopening = true;
+    network_set_node_running(net, host_id, false);
+    network_schedule(net, STOP_MS + host->start_ms, network_on_node_reopened, host_id, 0);
 }
 
-void network_open(struct network *w, const struct happening *happening)
+void network_on_node_reopened(struct network *net, const struct happening *happening)
 {
-    uint32_t v = happening->who;
-    struct network_host *h = &w->hosts[v];
-    if (!h->opens || !h->alive || h->down)
+    uint32_t host_id = happening->who;
+    struct network_host *host = &net->hosts[host_id];
+    if (!host->reopening || !host->agent_up || host->host_down)
         return;
-    h->opens = h->closed = false;
-    w->open_ms = w->now_ms;
-    network_set_up(w, v, true);
-    network_join(w, v);
+    host->reopening = host->refuses_txs = false;
+    net->open_ms = net->now_ms;
+    network_set_node_running(net, host_id, true);
+    network_join_chain(net, host_id);
 }
 
-void network_reopen(struct network *w, const struct network_chain *chain)
+void network_reopen_due_nodes(struct network *net, const struct network_chain *chain)
 {
-    struct height proof = height_after(chain->rung.first, w->policy.trial);
+    struct height proof = height_after(chain->rung.first, net->policy.trial);
     if (!chain->rung.new_program || reopen_slot(proof, chain->head).n == 0)
         return;
-    struct reopen_member *members = members_of(w, chain);
-    const struct reopen_turn turn = reopen_turn(members, w->members, proof, chain->head);
+    struct reopen_member *members = list_reopen_members(net, chain);
+    const struct reopen_turn turn = reopen_turn(members, net->members, proof, chain->head);
     uint32_t leaving = 0;
     int64_t signing = 0, going = 0;
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct network_host *h = &w->hosts[v];
-        bool member = h->place != VALIDATOR_NONE;
-        bool leaves =
-            may_leave(h, chain) && (!member || (h->place >= turn.first && h->place < turn.end));
-        signing += member && !leaves && members[h->place].signs ? h->power : 0;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        bool member = host->position != VALIDATOR_NONE;
+        bool leaves = is_ready_to_reopen(host, chain) &&
+                      (!member || (host->position >= turn.first && host->position < turn.end));
+        signing += member && !leaves && members[host->position].signs ? host->power : 0;
         leaving += member && leaves;
-        going += member && leaves ? h->power : 0;
+        going += member && leaves ? host->power : 0;
         if (leaves)
-            leave(w, v);
+            restart_to_reopen(net, host_id);
     }
     free(members);
     if (leaving > 0)
-        check_leaving(w, chain, leaving, going, signing);
+        check_leaving(net, chain, leaving, going, signing);
 }
 
-bool network_is_open(const struct network *w, const struct network_chain *chain)
+bool network_is_reopening_done(const struct network *net, const struct network_chain *chain)
 {
     uint32_t waiting = 0;
     int64_t away = 0;
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct network_host *h = &w->hosts[v];
-        waiting += h->role == HOST_AGENT && h->closed && network_is_on(h, chain);
-        bool is_away = h->role == HOST_LIAR ? !w->liars_sign : !network_is_on(h, chain);
-        away += h->place != VALIDATOR_NONE && is_away ? h->power : 0;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        waiting +=
+            host->role == HOST_AGENT && host->refuses_txs && network_is_on_chain(host, chain);
+        bool is_away =
+            host->role == HOST_LIAR ? !net->liars_sign : !network_is_on_chain(host, chain);
+        away += host->position != VALIDATOR_NONE && is_away ? host->power : 0;
     }
-    /* where so many are lost nobody can leave before the chain puts them out of the set, which is not played */
-    return waiting == 0 || !reopen_spares(w->power, away + w->power / 10 + 1);
+    /* With so many lost, no node can restart until the chain removes them from the set, which is
+     * not simulated. */
+    return waiting == 0 || !reopen_spares(net->power, away + net->power / 10 + 1);
 }

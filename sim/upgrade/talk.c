@@ -1,252 +1,271 @@
-/* Gossip. What agents say reaches their own corner at the next beat and the others with it, unless a fault lies between.
+/* Simulates gossip during an upgrade. An agent's announcement reaches its own gossip group in the
+ * next gossip round, and the other groups in the same round unless a fault separates them.
  *
- * Records of liars are no news to pass on, since a liar tells everybody what it likes. What it has signed for good is. */
+ * A liar's records are not passed on, because a liar tells each peer what it likes. Its final
+ * signed statements are passed on.
+ */
 #include <stdlib.h>
 #include <string.h>
 
 #include "sim/upgrade/upgrade.h"
 
-#define NEWS_MS 300   /* until the others have heard something */
-#define BEAT_MS 2000  /* what comes soon after it waits so long, and all of it travels together */
-#define CROWD 2000    /* with more, nobody looks up at all that is said before the halt, ... */
-#define CALM_MS 60000 /* ... but this often */
-#define ALONE_MAX 16  /* so many agents have a corner each */
-#define CORNERS 4     /* of a larger network without faults between its parts */
+#define GOSSIP_DELAY_MS 300     /* until the others hear an announcement */
+#define GOSSIP_INTERVAL_MS 2000 /* between rounds; announcements travel together */
+#define LARGE_NETWORK 2000      /* with more hosts, rounds before the halt ... */
+#define CALM_INTERVAL_MS 60000  /* ... are this far apart */
+#define ALONE_MAX 16            /* up to so many agents, each is a group by itself */
+#define GROUPS 4                /* in a larger network without link faults */
 #define LIE_MS 20000
-#define NOTHING UINT32_MAX /* has been taken over, not even that there was nothing */
+#define NEVER_MERGED UINT32_MAX /* in place of a version: even version 0 is news */
 
-/* --- who stands together --- */
+/* --- gossip groups --- */
 
-/* Equal for those that every fault of the network treats alike. */
-static uint64_t fate_of(const struct network *w, uint32_t v)
+/* Returns a key that is equal for hosts that can share a gossip group: every link fault affects
+ * them alike. */
+static uint64_t compute_group_key(const struct network *net, uint32_t host_id)
 {
-    uint64_t fate = w->count <= ALONE_MAX ? v : v % CORNERS;
-    for (uint32_t i = 0; i < w->fault_count; i++)
-        if (network_is_of_network(w->faults[i].kind))
-            fate = fate * UINT64_C(0x9e3779b97f4a7c15) + network_is_about(w, i, v);
-    return fate;
+    uint64_t key = net->host_count <= ALONE_MAX ? host_id : host_id % GROUPS;
+    for (uint32_t i = 0; i < net->fault_count; i++)
+        if (network_is_link_fault(net->faults[i].kind))
+            key = key * UINT64_C(0x9e3779b97f4a7c15) + network_fault_affects_host(net, i, host_id);
+    return key;
 }
 
-static void corner_open(struct network *w, struct corner *c)
+/* Allocates a gossip group's roll, with each member's power, and its empty list of changes. */
+static void init_group(struct network *net, struct gossip_group *group)
 {
-    c->voices = memory_take(&w->memory, w->members, sizeof *c->voices);
-    c->took = memory_take(&w->memory, w->corner_count, sizeof *c->took);
-    c->marks = memory_take(&w->memory, w->members + UINT32_C(1), sizeof *c->marks);
-    for (uint32_t i = 0; i <= w->members; i++)
-        c->marks[i].newer = c->marks[i].older = i;
-    for (uint32_t i = 0; i < w->members; i++)
-        c->voices[i].power = w->hosts[w->places[i]].power;
-    roll_init(&c->roll, c->voices, w->members);
-    c->roll.sums = &c->sums;
+    group->voices = memory_take(&net->memory, net->members, sizeof *group->voices);
+    group->merged_version =
+        memory_take(&net->memory, net->group_count, sizeof *group->merged_version);
+    group->marks = memory_take(&net->memory, net->members + UINT32_C(1), sizeof *group->marks);
+    for (uint32_t i = 0; i <= net->members; i++)
+        group->marks[i].newer = group->marks[i].older = i;
+    for (uint32_t i = 0; i < net->members; i++)
+        group->voices[i].power = net->hosts[net->member_hosts[i]].power;
+    roll_init(&group->roll, group->voices, net->members);
+    group->roll.sums = &group->sums;
 }
 
-void network_corners(struct network *w)
+void network_create_groups(struct network *net)
 {
-    uint64_t *fates = array_new(w->count, sizeof *fates);
-    for (uint32_t v = 0; v < w->count; v++) {
+    uint64_t *keys = array_new(net->host_count, sizeof *keys);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
         uint32_t c = 0;
-        uint64_t fate = fate_of(w, v);
-        while (c < w->corner_count && fates[c] != fate)
+        uint64_t key = compute_group_key(net, host_id);
+        while (c < net->group_count && keys[c] != key)
             c++;
-        fates[c] = fate;
-        w->corner_count += c == w->corner_count;
-        w->hosts[v].corner = c;
+        keys[c] = key;
+        net->group_count += c == net->group_count;
+        net->hosts[host_id].group = c;
     }
-    free(fates);
-    w->corners = memory_take(&w->memory, w->corner_count, sizeof *w->corners);
-    for (uint32_t c = 0; c < w->corner_count; c++)
-        corner_open(w, &w->corners[c]);
-    for (uint32_t v = 0; v < w->count; v++)
-        w->corners[w->hosts[v].corner].members += w->hosts[v].role == HOST_AGENT;
+    free(keys);
+    net->groups = memory_take(&net->memory, net->group_count, sizeof *net->groups);
+    for (uint32_t c = 0; c < net->group_count; c++)
+        init_group(net, &net->groups[c]);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        net->groups[net->hosts[host_id].group].members += net->hosts[host_id].role == HOST_AGENT;
 }
 
-/* --- what is said --- */
+/* --- announcements --- */
 
-static network_event beat;
+static network_event on_gossip_round_due;
 
-void network_talk(struct network *w)
+void network_schedule_gossip(struct network *net)
 {
-    if (w->beating)
+    if (net->gossip_scheduled)
         return;
-    w->beating = true;
-    bool calm = !w->halted && w->count > CROWD;
-    int64_t wait_ms = w->beat_ms + (calm ? CALM_MS : BEAT_MS) - w->now_ms;
-    network_at(w, wait_ms > NEWS_MS ? wait_ms : NEWS_MS, beat, 0, 0);
+    net->gossip_scheduled = true;
+    bool calm = !net->halted && net->host_count > LARGE_NETWORK;
+    int64_t wait_ms = net->gossip_ms + (calm ? CALM_INTERVAL_MS : GOSSIP_INTERVAL_MS) - net->now_ms;
+    network_schedule(net, wait_ms > GOSSIP_DELAY_MS ? wait_ms : GOSSIP_DELAY_MS,
+                     on_gossip_round_due, 0, 0);
 }
 
-/* This voice has changed, and it will be seen when the corner's next version is there. */
-static void touch(struct corner *c, uint32_t voice)
+/* Moves a member's roll entry to the front of the group's list of changes, as part of the group's
+ * next version. */
+static void mark_entry_changed(struct gossip_group *group, uint32_t position)
 {
-    struct mark *marks = c->marks, *this = &marks[voice], *first = &marks[c->roll.count];
-    this->version = c->version + 1;
+    struct change_mark *marks = group->marks, *this = &marks[position],
+                       *first = &marks[group->roll.count];
+    this->version = group->version + 1;
     marks[this->newer].older = this->older;
     marks[this->older].newer = this->newer;
-    this->newer = c->roll.count;
+    this->newer = group->roll.count;
     this->older = first->older;
-    first->older = marks[this->older].newer = voice;
+    first->older = marks[this->older].newer = position;
 }
 
-static void change(struct corner *c)
+/* Advances the group's version, so that its agents and the other groups see the marked entries. */
+static void publish_changes(struct gossip_group *group)
 {
-    c->changed = true;
-    c->version++;
+    group->changed = true;
+    group->version++;
 }
 
-/* Whoever leaves right behind another of its corner adds its own word only: the rest has been kept. */
-void network_kept(struct network *w, uint32_t v)
+void network_keep_statements(struct network *net, uint32_t host_id)
 {
-    const struct network_host *h = &w->hosts[v];
-    struct corner *c = &w->corners[h->corner];
-    uint32_t attempt = h->ladder.memory.attempt;
-    if (c->kept != attempt || c->kept_version != c->version) {
-        roll_keep(&c->roll, attempt, h->place);
-        for (uint32_t i = 0; i < w->members; i++)
-            if (c->voices[i].against == attempt + 1)
-                touch(c, i);
-    } else if (h->place != VALIDATOR_NONE) {
-        roll_claim(&c->roll, h->place, 0, attempt + 1);
-        touch(c, h->place);
+    const struct network_host *host = &net->hosts[host_id];
+    struct gossip_group *group = &net->groups[host->group];
+    uint32_t attempt = host->ladder.memory.attempt;
+    if (group->kept != attempt || group->kept_version != group->version) {
+        roll_keep(&group->roll, attempt, host->position);
+        for (uint32_t i = 0; i < net->members; i++)
+            if (group->voices[i].against == attempt + 1)
+                mark_entry_changed(group, i);
+    } else if (host->position != VALIDATOR_NONE) {
+        roll_claim(&group->roll, host->position, 0, attempt + 1);
+        mark_entry_changed(group, host->position);
     }
-    change(c);
-    c->kept = attempt;
-    c->kept_version = c->version;
-    network_talk(w);
+    publish_changes(group);
+    group->kept = attempt;
+    group->kept_version = group->version;
+    network_schedule_gossip(net);
 }
 
-static void take_own(struct network *w)
+/* Enters the latest record of each running agent that has news into the roll of its own group. */
+static void collect_announcements(struct network *net)
 {
-    for (uint32_t v = 0; v < w->count; v++) {
-        struct network_host *h = &w->hosts[v];
-        struct corner *c = &w->corners[h->corner];
-        if (!h->news || !h->alive)
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        struct network_host *host = &net->hosts[host_id];
+        struct gossip_group *group = &net->groups[host->group];
+        if (!host->has_news || !host->agent_up)
             continue;
-        h->news = false;
-        if (h->place == VALIDATOR_NONE)
+        host->has_news = false;
+        if (host->position == VALIDATOR_NONE)
             continue;
-        struct roll_record record = ladder_record(&h->ladder);
-        roll_hear(&c->roll, h->place, &record);
-        roll_claim(&c->roll, h->place, h->ladder.memory.left, 0);
-        c->marks[h->place].edition = ++h->edition;
-        touch(c, h->place);
-        change(c);
+        struct roll_record record = ladder_record(&host->ladder);
+        roll_hear(&group->roll, host->position, &record);
+        roll_claim(&group->roll, host->position, host->ladder.memory.left, 0);
+        group->marks[host->position].edition = ++host->edition;
+        mark_entry_changed(group, host->position);
+        publish_changes(group);
     }
 }
 
-static bool hears(struct network *w, const struct corner *to, const struct corner *from)
+/* Returns whether gossip gets from one group to the other now: no link fault prevents it, and the
+ * random draw does not lose it. */
+static bool draw_delivery(struct network *net, const struct gossip_group *to,
+                          const struct gossip_group *from)
 {
-    if (to->until_ms[CORNER_CUT] > w->now_ms || from->until_ms[CORNER_CUT] > w->now_ms ||
-        to->until_ms[CORNER_DEAF] > w->now_ms || from->until_ms[CORNER_MUTE] > w->now_ms ||
-        to->next_ms > w->now_ms || from->next_ms > w->now_ms)
+    if (to->until_ms[LINK_CUT] > net->now_ms || from->until_ms[LINK_CUT] > net->now_ms ||
+        to->until_ms[LINK_DEAF] > net->now_ms || from->until_ms[LINK_MUTE] > net->now_ms ||
+        to->next_ms > net->now_ms || from->next_ms > net->now_ms)
         return false;
-    return random_unit(&w->gossip) >= network_loss(w);
+    return random_unit(&net->gossip) >= network_current_loss(net);
 }
 
-/* What has changed there since `version`. */
-static void take_over(struct corner *to, const struct corner *from, uint32_t version)
+/* Copies into the roll of `to` the newer records and statements that `from` has gained since
+ * `version`. */
+static void merge_changes(struct gossip_group *to, const struct gossip_group *from,
+                          uint32_t version)
 {
     bool news = false;
     for (uint32_t i = from->marks[from->roll.count].older; from->marks[i].version > version;
          i = from->marks[i].older) {
-        const struct roll_voice *said = &from->voices[i], *known = &to->voices[i];
+        const struct roll_voice *theirs = &from->voices[i], *known = &to->voices[i];
         bool newer = from->marks[i].edition > to->marks[i].edition;
-        bool more = said->left > known->left || said->against > known->against;
+        bool more = theirs->left > known->left || theirs->against > known->against;
         if (!newer && !more)
             continue;
         if (newer) {
-            roll_hear(&to->roll, i, &said->record);
+            roll_hear(&to->roll, i, &theirs->record);
             to->marks[i].edition = from->marks[i].edition;
         }
         if (more)
-            roll_claim(&to->roll, i, said->left, said->against);
-        touch(to, i);
+            roll_claim(&to->roll, i, theirs->left, theirs->against);
+        mark_entry_changed(to, i);
         news = true;
     }
     if (news)
-        change(to);
+        publish_changes(to);
 }
 
-/* Whether something is still to be passed on. */
-static bool exchange(struct network *w)
+/* Lets each group merge the news of every other group that it can reach. Returns whether there was
+ * any news, in which case a further round is needed. */
+static bool exchange_gossip(struct network *net)
 {
-    bool left = false;
-    for (uint32_t a = 0; a < w->corner_count; a++) {
-        struct corner *to = &w->corners[a];
-        for (uint32_t b = 0; b < w->corner_count; b++) {
-            const struct corner *from = &w->corners[b];
-            if (a == b || to->took[b] == from->version)
+    bool had_news = false;
+    for (uint32_t a = 0; a < net->group_count; a++) {
+        struct gossip_group *to = &net->groups[a];
+        for (uint32_t b = 0; b < net->group_count; b++) {
+            const struct gossip_group *from = &net->groups[b];
+            if (a == b || to->merged_version[b] == from->version)
                 continue;
-            if (hears(w, to, from)) {
-                take_over(to, from, to->took[b] == NOTHING ? 0 : to->took[b]);
-                to->took[b] = from->version;
+            if (draw_delivery(net, to, from)) {
+                merge_changes(to, from,
+                              to->merged_version[b] == NEVER_MERGED ? 0 : to->merged_version[b]);
+                to->merged_version[b] = from->version;
             }
-            left = true;
+            had_news = true;
         }
     }
-    for (uint32_t c = 0; c < w->corner_count; c++)
-        if (w->corners[c].until_ms[CORNER_SLOW] > w->now_ms && w->corners[c].next_ms <= w->now_ms)
-            w->corners[c].next_ms = w->now_ms + w->corners[c].slow_by_ms;
-    return left;
+    for (uint32_t c = 0; c < net->group_count; c++)
+        if (net->groups[c].until_ms[LINK_SLOW] > net->now_ms &&
+            net->groups[c].next_ms <= net->now_ms)
+            net->groups[c].next_ms = net->now_ms + net->groups[c].slow_by_ms;
+    return had_news;
 }
 
-/* What was said before the halt matters at once. */
-void network_hurry(struct network *w)
+void network_hasten_gossip(struct network *net)
 {
-    if (w->count <= CROWD)
+    if (net->host_count <= LARGE_NETWORK)
         return;
-    w->beating = false;
-    network_talk(w);
+    net->gossip_scheduled = false;
+    network_schedule_gossip(net);
 }
 
-static void beat(struct network *w, const struct happening *happening)
+/* Runs one gossip round: collects announcements, exchanges them between groups, and notifies the
+ * agents whose roll has changed. */
+static void on_gossip_round_due(struct network *net, const struct happening *happening)
 {
     (void)happening;
-    w->beating = false;
-    w->beat_ms = w->now_ms;
-    take_own(w);
-    bool left = exchange(w);
-    for (uint32_t c = 0; c < w->corner_count; c++) {
-        w->corners[c].heard = w->corners[c].changed;
-        w->corners[c].changed = false;
+    net->gossip_scheduled = false;
+    net->gossip_ms = net->now_ms;
+    collect_announcements(net);
+    bool had_news = exchange_gossip(net);
+    for (uint32_t c = 0; c < net->group_count; c++) {
+        net->groups[c].heard = net->groups[c].changed;
+        net->groups[c].changed = false;
     }
     struct ladder_event heard = {.kind = LADDER_HEARD};
-    for (uint32_t v = 0; v < w->count; v++)
-        if (w->corners[w->hosts[v].corner].heard)
-            network_step(w, v, &heard);
-    if (left)
-        network_talk(w);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        if (net->groups[net->hosts[host_id].group].heard)
+            network_step_agent(net, host_id, &heard);
+    if (had_news)
+        network_schedule_gossip(net);
 }
 
-/* An agent that starts again knows what its journal holds. Where others stand in its corner, they tell it the rest at once. */
-void network_forget(struct network *w, uint32_t v, bool journal)
+void network_forget_gossip(struct network *net, uint32_t host_id, bool has_journal)
 {
-    struct corner *c = &w->corners[w->hosts[v].corner];
-    if (c->members > 1)
+    struct gossip_group *group = &net->groups[net->hosts[host_id].group];
+    if (group->members > 1)
         return;
-    for (uint32_t i = 0; i < w->members; i++) {
-        struct roll_voice kept = {.power = c->voices[i].power};
-        if (journal) {
-            kept.left = c->voices[i].left;
-            kept.against = c->voices[i].against;
+    for (uint32_t i = 0; i < net->members; i++) {
+        struct roll_voice kept = {.power = group->voices[i].power};
+        if (has_journal) {
+            kept.left = group->voices[i].left;
+            kept.against = group->voices[i].against;
         }
-        c->voices[i] = kept;
-        c->marks[i].edition = 0;
+        group->voices[i] = kept;
+        group->marks[i].edition = 0;
     }
-    c->sums = (struct roll_sums){.count = 0};
-    c->kept_version = 0;
-    for (uint32_t i = 0; i < w->corner_count; i++)
-        c->took[i] = NOTHING;
-    w->hosts[v].news = true;
-    network_talk(w);
+    group->sums = (struct roll_sums){.count = 0};
+    group->kept_version = 0;
+    for (uint32_t i = 0; i < net->group_count; i++)
+        group->merged_version[i] = NEVER_MERGED;
+    net->hosts[host_id].has_news = true;
+    network_schedule_gossip(net);
 }
 
 /* --- lies --- */
 
-static struct roll_record lie_of(struct network *w, const struct corner *to)
+/* Returns a liar's record: a copy of a random member's record with a random, false state. */
+static struct roll_record draw_false_record(struct network *net, const struct gossip_group *to)
 {
     static const enum roll_word words[] = {ROLL_STALLED, ROLL_GIVEN_UP, ROLL_LAUNCHED,
                                            ROLL_PROVEN,  ROLL_BARRED,   ROLL_WAITING};
-    struct roll_record record = to->voices[random_below(&w->lies, w->members)].record;
-    record.word = words[random_below(&w->lies, sizeof words / sizeof *words)];
+    struct roll_record record = to->voices[random_below(&net->lies, net->members)].record;
+    record.word = words[random_below(&net->lies, sizeof words / sizeof *words)];
     if (record.word == ROLL_PROVEN)
         record.seen = HEIGHT_NEVER;
     if (record.word == ROLL_WAITING)
@@ -254,24 +273,24 @@ static struct roll_record lie_of(struct network *w, const struct corner *to)
     return record;
 }
 
-/* One liar or all of them tell one corner what suits them, and from now on they sign blocks or do not. */
-void network_lie(struct network *w, const struct happening *happening)
+void network_on_lie_due(struct network *net, const struct happening *happening)
 {
     (void)happening;
-    struct corner *to = &w->corners[random_below(&w->lies, w->corner_count)];
-    struct roll_record record = lie_of(w, to);
-    uint32_t only = (uint32_t)random_below(&w->lies, 2 * (uint64_t)w->members);
-    w->liars_sign = random_below(&w->lies, 3) > 0;
-    for (uint32_t i = 0; i < w->members; i++) {
-        if (w->hosts[w->places[i]].role != HOST_LIAR || (only < w->members && only != i))
+    struct gossip_group *to = &net->groups[random_below(&net->lies, net->group_count)];
+    struct roll_record record = draw_false_record(net, to);
+    uint32_t only = (uint32_t)random_below(&net->lies, 2 * (uint64_t)net->members);
+    net->liars_sign = random_below(&net->lies, 3) > 0;
+    for (uint32_t i = 0; i < net->members; i++) {
+        if (net->hosts[net->member_hosts[i]].role != HOST_LIAR ||
+            (only < net->members && only != i))
             continue;
         roll_hear(&to->roll, i, &record);
         if (record.word == ROLL_GIVEN_UP)
             roll_claim(&to->roll, i, record.attempt + 1, 0);
-        touch(to, i);
+        mark_entry_changed(to, i);
     }
-    change(to);
-    network_talk(w);
-    network_recount(w);
-    network_at(w, random_exponential_ms(&w->lies, LIE_MS), network_lie, 0, 0);
+    publish_changes(to);
+    network_schedule_gossip(net);
+    network_recount_votes(net);
+    network_schedule(net, random_exponential_ms(&net->lies, LIE_MS), network_on_lie_due, 0, 0);
 }

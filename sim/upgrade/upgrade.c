@@ -1,250 +1,272 @@
+/* Sets up a simulated upgrade, with its plan, hosts and roles, and runs its event loop. */
 #include "sim/upgrade/upgrade.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LIMIT_MS                                                                                   \
-    (24 * 3600 * (int64_t)1000) /* a run ends so long after the halt and the last fault */
+/* A run ends so long after the halt and the last fault. */
+#define LIMIT_MS (24 * 3600 * (int64_t)1000)
 
 #define ENROLMENT_MOST_MS LIMIT_MS
 
 /* --- who takes part --- */
 
-/* Liars first, then those without an agent; who did not vote is paused whatever it is. */
-static void deal_roles(struct network *w, uint32_t *order)
+/* Draws which hosts lie, which have an agent and which work by hand. Then draws, among all but the
+ * liars, those that are paused for not voting; the rest become the members. `order` holds the host
+ * ids and is shuffled. */
+static void assign_roles(struct network *net, uint32_t *order)
 {
-    const struct sim_config *c = w->config;
-    struct random random = random_stream(w->seed, NETWORK_ROLES, 0);
-    uint32_t paused = config_part(c->upgrade.no_vote, w->count);
-    paused = paused < w->count ? paused : w->count - 1;
-    uint32_t liars = config_part(c->hostile, w->count), most = (w->count - paused - 1) / 3;
+    const struct sim_config *c = net->config;
+    struct random random = random_stream(net->seed, NETWORK_ROLES, 0);
+    uint32_t paused = config_part(c->upgrade.no_vote, net->host_count);
+    paused = paused < net->host_count ? paused : net->host_count - 1;
+    uint32_t liars = config_part(c->hostile, net->host_count),
+             most = (net->host_count - paused - 1) / 3;
     liars = liars < most ? liars : most;
-    uint32_t agents =
-        c->agents >= 0 ? (uint32_t)c->agents : w->count - config_part(c->no_agent, w->count);
-    agents = agents < w->count - liars ? agents : w->count - liars;
+    uint32_t agents = c->agents >= 0 ? (uint32_t)c->agents
+                                     : net->host_count - config_part(c->no_agent, net->host_count);
+    agents = agents < net->host_count - liars ? agents : net->host_count - liars;
     int64_t total = 0, lying = 0;
-    for (uint32_t v = 0; v < w->count; v++)
-        total += w->hosts[v].power;
-    random_shuffle(&random, order, w->count);
-    for (uint32_t i = 0; i < w->count; i++) {
-        struct network_host *h = &w->hosts[order[i]];
-        h->wants = i >= w->count - agents;
-        bool lies = i < liars && 3 * (lying + h->power) < total;
-        bool agent = h->wants && c->strategy == STRATEGY_DRAW && !network_is_open_chain(w);
-        lying += lies ? h->power : 0;
-        h->role = lies ? HOST_LIAR : agent ? HOST_AGENT : HOST_BY_HAND;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        total += net->hosts[host_id].power;
+    random_shuffle(&random, order, net->host_count);
+    for (uint32_t i = 0; i < net->host_count; i++) {
+        struct network_host *host = &net->hosts[order[i]];
+        host->wants_agent = i >= net->host_count - agents;
+        bool lies = i < liars && 3 * (lying + host->power) < total;
+        bool agent =
+            host->wants_agent && c->strategy == STRATEGY_DRAW && !network_is_cosmos_chain(net);
+        lying += lies ? host->power : 0;
+        if (lies)
+            host->role = HOST_LIAR;
+        else
+            host->role = agent ? HOST_AGENT : HOST_BY_HAND;
     }
-    random_shuffle(&random, order, w->count);
-    for (uint32_t i = 0; i < w->count; i++) {
-        struct network_host *h = &w->hosts[order[i]];
-        bool stays = paused == 0 || h->role == HOST_LIAR;
-        h->place = stays ? w->members++ : VALIDATOR_NONE;
+    random_shuffle(&random, order, net->host_count);
+    for (uint32_t i = 0; i < net->host_count; i++) {
+        struct network_host *host = &net->hosts[order[i]];
+        bool stays = paused == 0 || host->role == HOST_LIAR;
+        host->position = stays ? net->members++ : VALIDATOR_NONE;
         paused -= !stays;
         if (!stays)
             continue;
-        w->places[h->place] = order[i];
-        w->power += h->power;
-        w->liars += h->role == HOST_LIAR;
+        net->member_hosts[host->position] = order[i];
+        net->power += host->power;
+        net->liars += host->role == HOST_LIAR;
     }
 }
 
-/* Where all have the same power it is counted in members. */
-static void powers_settle(struct network *w)
+/* Sets every power to 1 if all are equal, so that power counts members. */
+static void normalize_equal_powers(struct network *net)
 {
     bool same = true;
-    for (uint32_t v = 1; v < w->count; v++)
-        same &= w->hosts[v].power == w->hosts[0].power;
-    for (uint32_t v = 0; same && v < w->count; v++)
-        w->hosts[v].power = 1;
+    for (uint32_t host_id = 1; host_id < net->host_count; host_id++)
+        same &= net->hosts[host_id].power == net->hosts[0].power;
+    for (uint32_t host_id = 0; same && host_id < net->host_count; host_id++)
+        net->hosts[host_id].power = 1;
 }
 
-static void take_members(struct network *w)
+/* Creates a host for each active validator of the genesis, and assigns the roles. */
+static void create_hosts(struct network *net)
 {
-    const struct genesis *g = w->genesis;
-    w->hosts = memory_take(&w->memory, g->record_count, sizeof *w->hosts);
-    w->places = memory_take(&w->memory, g->record_count, sizeof *w->places);
+    const struct genesis *g = net->genesis;
+    net->hosts = memory_take(&net->memory, g->record_count, sizeof *net->hosts);
+    net->member_hosts = memory_take(&net->memory, g->record_count, sizeof *net->member_hosts);
     uint32_t *order = array_new(g->record_count, sizeof *order);
-    for (uint32_t v = 0; v < g->record_count; v++) {
-        if (g->records[v].status != STATUS_ACTIVE)
+    for (uint32_t host_id = 0; host_id < g->record_count; host_id++) {
+        if (g->records[host_id].status != STATUS_ACTIVE)
             continue;
-        order[w->count] = w->count;
-        w->hosts[w->count].power = g->records[v].power;
-        w->hosts[w->count++].validator = v;
+        order[net->host_count] = net->host_count;
+        net->hosts[net->host_count].power = g->records[host_id].power;
+        net->hosts[net->host_count++].validator = host_id;
     }
-    powers_settle(w);
-    deal_roles(w, order);
+    normalize_equal_powers(net);
+    assign_roles(net, order);
     free(order);
 }
 
-/* --- the beginning --- */
+/* --- setup --- */
 
-/* Half of the plans name a height, the others a time. */
-static void make_plan(struct network *w)
+/* Creates the upgrade plan from the configuration. The seed decides whether it specifies a height
+ * or a time, and its kind if the configuration leaves that open. */
+static void make_plan(struct network *net)
 {
-    const struct upgrade_config *c = &w->config->upgrade;
-    struct random random = random_stream(w->seed, NETWORK_KIND, 0);
-    uint32_t kind = network_is_open_chain(w) && c->kind == UPGRADE_ANY ? 0
-                    : c->kind == UPGRADE_ANY ? (uint32_t)random_below(&random, LADDER_KIND_COUNT)
-                                             : (uint32_t)c->kind - UPGRADE_SWITCH;
-    w->last =
-        height_at(w->genesis->initial_height + (uint64_t)(c->halt_ms / w->config->block_time_ms));
+    const struct upgrade_config *c = &net->config->upgrade;
+    struct random random = random_stream(net->seed, NETWORK_KIND, 0);
+    uint32_t kind = LADDER_SWITCH;
+    if (c->kind != UPGRADE_ANY)
+        kind = (uint32_t)c->kind - UPGRADE_SWITCH;
+    else if (!network_is_cosmos_chain(net))
+        kind = (uint32_t)random_below(&random, LADDER_KIND_COUNT);
+    net->last = height_at(net->genesis->initial_height +
+                          (uint64_t)(c->halt_ms / net->config->block_time_ms));
     bool by_time = random_below(&random, 2);
-    w->plan = (struct ladder_plan){
+    net->plan = (struct ladder_plan){
         .id = {1},
         .kind = (enum ladder_kind)kind,
-        .height = by_time ? HEIGHT_NONE : w->last,
-        .time = by_time ? network_header(w, height_before(w->last, 1)) : INSTANT_NEVER,
+        .height = by_time ? HEIGHT_NONE : net->last,
+        .time = by_time ? network_old_block_time(net, height_before(net->last, 1)) : INSTANT_NEVER,
         .enrolment_ms = c->enrolment_ms == ENROLMENT_ADVISE ? ENROLMENT_MOST_MS : c->enrolment_ms};
-    w->policy = ladder_policy_default();
+    net->policy = ladder_policy_default();
 }
 
-static void set_up_hosts(struct network *w)
+/* Puts every host in its initial state: its node runs on the old chain, and its signing state is at
+ * that chain's last block. */
+static void init_host_states(struct network *net)
 {
-    for (uint32_t v = 0; v < w->count; v++) {
-        struct network_host *h = &w->hosts[v];
-        h->up = h->boots = h->has_last = true;
-        if (w->config->people.kind == DURATION_NEVER && !h->wants)
-            h->trouble[TROUBLE_ASLEEP] = NEVER_MS;
-        h->data = OLD_CHAIN;
-        h->signed_on = CHAINS_MAX;
-        h->wake_ms = NEVER_MS;
-        h->head = w->last;
-        h->file[0] = (struct ladder_signed){.height = w->last, .step = 3};
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        struct network_host *host = &net->hosts[host_id];
+        host->node_up = host->starts_at_boot = host->has_last_block = true;
+        if (net->config->people.kind == DURATION_NEVER && !host->wants_agent)
+            host->trouble_until_ms[TROUBLE_ASLEEP] = NEVER_MS;
+        host->data_attempt = OLD_CHAIN;
+        host->signed_on = CHAINS_MAX;
+        host->wake_ms = NEVER_MS;
+        host->head = net->last;
+        host->sign_state[0] = (struct ladder_signed){.height = net->last, .step = 3};
     }
 }
 
-static void fill_result(struct network *w)
+/* Fills in the parts of the result that are known before the run. */
+static void init_result(struct network *net)
 {
-    struct result *r = w->result;
-    *r = (struct result){.strategy = strategy_name(w->config->strategy),
-                         .seed = w->seed,
-                         .validators = w->genesis->record_count,
-                         .members = w->count,
-                         .by_power = w->power != (int64_t)w->members,
-                         .floor = (network_share(w, w->power)) * (uint64_t)2 / 3 + 1,
+    struct result *r = net->result;
+    *r = (struct result){.strategy = strategy_name(net->config->strategy),
+                         .seed = net->seed,
+                         .validators = net->genesis->record_count,
+                         .members = net->host_count,
+                         .by_power = net->power != (int64_t)net->members,
+                         .floor = (network_power_for_report(net, net->power)) * (uint64_t)2 / 3 + 1,
                          .min_live = UINT64_MAX};
-    for (uint32_t v = 0; v < w->count; v++)
-        r->agents += w->hosts[v].wants;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        r->agents += net->hosts[host_id].wants_agent;
     snprintf(r->upgrade.kind, sizeof r->upgrade.kind, "%s",
-             upgrade_name((enum upgrade_kind)(UPGRADE_SWITCH + (int)w->plan.kind)));
+             upgrade_name((enum upgrade_kind)(UPGRADE_SWITCH + (int)net->plan.kind)));
     r->upgrade.needed = (uint32_t)r->floor;
 }
 
 struct network *network_create(const struct sim_config *config, const struct genesis *genesis,
                                uint64_t seed, struct trace *trace, struct result *result)
 {
-    struct network *w = array_new(1, sizeof *w);
-    w->config = config;
-    w->genesis = genesis;
-    w->seed = seed;
-    w->trace = trace;
-    w->result = result;
-    w->rounds = random_stream(seed, NETWORK_ROUNDS, 0);
-    w->gossip = random_stream(seed, NETWORK_GOSSIP, 0);
-    w->lies = random_stream(seed, NETWORK_LIES, 0);
-    w->reaction = random_stream(seed, NETWORK_REACTION, 0);
-    make_plan(w);
-    take_members(w);
-    network_faults(w);
-    network_corners(w);
-    checks_open(w);
-    network_pace(w);
-    set_up_hosts(w);
-    fill_result(w);
+    struct network *net = array_new(1, sizeof *net);
+    net->config = config;
+    net->genesis = genesis;
+    net->seed = seed;
+    net->trace = trace;
+    net->result = result;
+    net->rounds = random_stream(seed, NETWORK_ROUNDS, 0);
+    net->gossip = random_stream(seed, NETWORK_GOSSIP, 0);
+    net->lies = random_stream(seed, NETWORK_LIES, 0);
+    net->reaction = random_stream(seed, NETWORK_REACTION, 0);
+    make_plan(net);
+    create_hosts(net);
+    network_schedule_faults(net);
+    network_create_groups(net);
+    checks_open(net);
+    network_draw_host_speeds(net);
+    init_host_states(net);
+    init_result(net);
     int64_t halt_ms = config->upgrade.halt_ms;
-    w->end_ms = config->until_ms ? config->until_ms
-                                 : (w->end_ms > halt_ms ? w->end_ms : halt_ms) + LIMIT_MS +
-                                       people_most_ms(&config->people);
-    return w;
+    int64_t last_event_ms = net->end_ms > halt_ms ? net->end_ms : halt_ms;
+    if (config->until_ms)
+        net->end_ms = config->until_ms;
+    else
+        net->end_ms = last_event_ms + LIMIT_MS + people_most_ms(&config->people);
+    return net;
 }
 
 void network_destroy(struct network **network)
 {
-    struct network *w = *network;
-    if (!w)
+    struct network *net = *network;
+    if (!net)
         return;
-    memory_clear(&w->memory);
-    queue_clear(&w->queue);
-    free(w);
+    memory_clear(&net->memory);
+    queue_clear(&net->queue);
+    free(net);
     *network = NULL;
 }
 
 /* --- the run --- */
 
-/* More than two thirds have signed the last block, so they have it. */
-static void deal_last(struct network *w)
+/* Decides which nodes have the last block at the halt. Those that are down or lag lack it, but only
+ * up to a third of the power, because more than two thirds have signed it. */
+static void assign_last_block(struct network *net)
 {
     int64_t without = 0;
-    for (uint32_t v = 0; v < w->count; v++)
-        without += w->hosts[v].power;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        without += net->hosts[host_id].power;
     without = (without - 1) / 3;
-    for (uint32_t v = 0; v < w->count; v++) {
-        bool late = !w->hosts[v].up || w->hosts[v].behind_ms > w->now_ms;
-        w->hosts[v].has_last = !late || without < w->hosts[v].power;
-        without -= w->hosts[v].has_last ? 0 : w->hosts[v].power;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        bool late = !net->hosts[host_id].node_up || net->hosts[host_id].lag_until_ms > net->now_ms;
+        net->hosts[host_id].has_last_block = !late || without < net->hosts[host_id].power;
+        without -= net->hosts[host_id].has_last_block ? 0 : net->hosts[host_id].power;
     }
 }
 
-static void halt(struct network *w, const struct happening *happening)
+/* Halts the old chain: tells the agents, calls the operators who work by hand, and starts the
+ * liars. */
+static void on_halt_reached(struct network *net, const struct happening *happening)
 {
-    w->halted = true;
-    w->block_ms = w->now_ms;
-    w->sound = network_sound(w);
-    deal_last(w);
-    for (uint32_t v = 0; v < w->count; v++) {
-        w->result->upgrade.ready += w->hosts[v].wants && w->hosts[v].prepared;
-        network_show(w, v);
+    net->halted = true;
+    net->block_ms = net->now_ms;
+    net->viable_attempt = network_find_viable_attempt(net);
+    assign_last_block(net);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        net->result->upgrade.ready +=
+            net->hosts[host_id].wants_agent && net->hosts[host_id].prepared;
+        network_report_node_state(net, host_id);
     }
-    network_call(w, w->config->strategy == STRATEGY_OMNISCIENT ? w->sound : 0);
-    network_hurry(w);
-    if (w->liars)
-        network_lie(w, happening);
+    network_call_operators(net,
+                           net->config->strategy == STRATEGY_OMNISCIENT ? net->viable_attempt : 0);
+    network_hasten_gossip(net);
+    if (net->liars)
+        network_on_lie_due(net, happening);
 }
 
-static void begin_trace(const struct network *w)
+/* Writes the upgrade's parameters and each validator's role to the trace. */
+static void write_trace_header(const struct network *net)
 {
     static const char *const roles[] = {"agent", "by-hand", "liar"};
-    struct trace_upgrade upgrade = {w->result->upgrade.kind, w->last.n, w->policy.trial,
-                                    w->config->upgrade.halt_ms, w->config->block_time_ms};
-    trace_upgrade(w->trace, &upgrade);
-    for (uint32_t v = 0; v < w->count; v++)
-        trace_validator(w->trace, w->hosts[v].validator, roles[w->hosts[v].role],
-                        w->hosts[v].place != VALIDATOR_NONE);
+    struct trace_upgrade upgrade = {net->result->upgrade.kind, net->last.n, net->policy.trial,
+                                    net->config->upgrade.halt_ms, net->config->block_time_ms};
+    trace_upgrade(net->trace, &upgrade);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        trace_validator(net->trace, net->hosts[host_id].validator, roles[net->hosts[host_id].role],
+                        net->hosts[host_id].position != VALIDATOR_NONE);
 }
 
-/* --lost: down from the beginning, and for good. */
-static void lose_some(struct network *w)
+/* Takes down as many random hosts as --lost specifies, from the start and for good. */
+static void lose_random_hosts(struct network *net)
 {
-    struct random random = random_stream(w->seed, NETWORK_LOST, 0);
-    uint32_t left = w->config->lost < w->count ? w->config->lost : w->count;
+    struct random random = random_stream(net->seed, NETWORK_LOST, 0);
+    uint32_t left = net->config->lost < net->host_count ? net->config->lost : net->host_count;
     while (left > 0) {
-        uint32_t v = (uint32_t)random_below(&random, w->count);
-        if (w->hosts[v].lost)
+        uint32_t host_id = (uint32_t)random_below(&random, net->host_count);
+        if (net->hosts[host_id].lost)
             continue;
-        network_host_down(w, v);
-        w->hosts[v].lost = true;
+        network_crash_host(net, host_id);
+        net->hosts[host_id].lost = true;
         left--;
     }
 }
 
-void network_run(struct network *network)
+void network_run(struct network *net)
 {
-    struct network *w = network;
     struct happening next;
-    begin_trace(w);
-    network_at(w, w->config->upgrade.halt_ms, halt, 0, 0);
-    for (uint32_t v = 0; v < w->count; v++) {
-        if (w->hosts[v].role == HOST_AGENT)
-            network_agent_up(w, v);
+    write_trace_header(net);
+    network_schedule(net, net->config->upgrade.halt_ms, on_halt_reached, 0, 0);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        if (net->hosts[host_id].role == HOST_AGENT)
+            network_start_agent(net, host_id);
         else
-            network_prepare(w, v);
+            network_prepare_host(net, host_id);
     }
-    lose_some(w);
-    network_look(w, NULL);
-    while (!w->over && queue_take(&w->queue, &next)) {
-        w->now_ms = next.at_ms;
-        w->result->events++;
-        ((network_event *)next.event)(w, &next);
+    lose_random_hosts(net);
+    network_on_progress_timer(net, NULL);
+    while (!net->over && queue_take(&net->queue, &next)) {
+        net->now_ms = next.at_ms;
+        net->result->events++;
+        ((network_event *)next.event)(net, &next);
     }
-    network_judge(w);
+    network_finish_result(net);
 }

@@ -1,30 +1,38 @@
-/* One simulated upgrade: a network goes from one program to the next, or back.
+/* Simulates one upgrade: a network moves from one binary to the next, or rolls back.
  *
- * The chain stops at a planned height, and comes up again by what hosts do, each at its own pace. The agents are the
- * upgrade's core itself (coord/upgrade.h), the object file that the daemon runs:
+ * The chain halts at a planned height and restarts through what the hosts do, each at its own
+ * speed. The agents run the real upgrade core (coord/upgrade.h), the same object file as in the
+ * daemon:
  *
- *     queue ──> agents.c   events to ladder_step(), its effects back
- *           ──> hosts.c    data copied, genesis made, programs started, and what goes wrong there
- *           ──> blocks.c   who signs what, and which blocks come of it
- *           ──> reopen.c   transactions, which nobody takes during a trial
- *           ──> talk.c     gossip, and what liars tell
- *           ──> people.c   operators by hand: on hosts without an agent, and where everybody does it so
- *           ──> faults.c   what the scenario or the seed does
+ *     queue ──> agents.c   passes events to ladder_step() and carries out its effects
+ *           ──> hosts.c    backups, genesis files and node starts, and how they fail
+ *           ──> blocks.c   who signs what, and which blocks result
+ *           ──> reopen.c   restarts after the trial, during which nodes refuse transactions
+ *           ──> talk.c     gossip, and the false records of liars
+ *           ──> people.c   operators who upgrade by hand
+ *           ──> faults.c   the faults of the scenario and of the seed
  *           <── checks.c   the invariants, after every step, vote and block
- *               end.c      how it ended, who is missing and why
+ *               end.c      the result: who is missing and why
  *
  *     plan appears ──── prepare ──── halt ──── backup, export ──── start ──── blocks ── trial of 60 ── proven
  *     0                              halt_ms   |<------------ standstill ----------->|
  *
- * A node is on a chain: an attempt, and a `brand` for those that no longer agree on its blocks. Another genesis shows in
- * the state after the first block, so that one is still common. A chain makes a block when more than two thirds of U sign
- * it. A signature is written to the signing state first, and nobody signs what is not behind it.
+ * An attempt is one try to restart the chain: attempt 0 is the upgrade, and later ones roll it
+ * back. An attempt is proven, and so final, when it has produced all the blocks of its trial. The
+ * members are the validators that are in the set at the halt (U in coord/UPGRADE.md).
  *
- * Agents that will always have heard the same share a roll, so that 10,000 of them stay cheap: they stand in one corner.
- * Corners exchange what they have heard at once, but at most every two seconds, unless a fault lies between them. In a
- * small network everybody has a corner of its own.
+ * A node is on a chain, which is identified by an attempt and a branch. Nodes that compute a
+ * different state are on a different branch. A different genesis only shows in the state after the
+ * first block, so that block is still shared. A chain produces a block when more than two thirds of
+ * the members' power sign it. A signature is first written to the signing state, and a node only
+ * signs what comes after that state.
  *
- * Times are milliseconds since the plan appeared.
+ * Agents that always hear the same gossip form a gossip group and share one roll (the table of what
+ * each validator has announced), which keeps 10,000 agents cheap. Groups exchange news at once, but
+ * at most every two seconds, unless a fault separates them. In a small network each agent is a
+ * group by itself.
+ *
+ * Times are milliseconds since the plan appeared. A host_id is an index into network.hosts.
  */
 #ifndef STAGGER_SIM_UPGRADE_H
 #define STAGGER_SIM_UPGRADE_H
@@ -41,10 +49,11 @@
 
 #define NEVER_MS INT64_MAX
 #define CHAINS_MAX 256
-#define OLD_CHAIN UINT32_MAX /* as an attempt: the data of the halt */
+#define OLD_CHAIN UINT32_MAX /* in place of an attempt: the node still has the data of the halt */
 
-#define STOP_MS 3000 /* for a node to stop */
+#define STOP_MS 3000 /* how long a node takes to stop */
 
+/* The labels of the independent random streams. */
 enum network_stream {
     NETWORK_ROLES = 100,
     NETWORK_KIND,
@@ -58,7 +67,8 @@ enum network_stream {
     NETWORK_LOST,
 };
 
-/* What is wrong on a host; in the order of the faults from FAULT_NO_DOWNLOAD on, and of the reasons from WHY_DOWNLOAD on. */
+/* The problems that a host can have. The order matches the faults from FAULT_NO_DOWNLOAD and the
+ * reasons from WHY_DOWNLOAD. */
 enum trouble {
     TROUBLE_DOWNLOAD,
     TROUBLE_CHECKSUM,
@@ -73,83 +83,97 @@ enum trouble {
 
 enum network_role { HOST_AGENT, HOST_BY_HAND, HOST_LIAR };
 
+/* One validator's machine, with its agent and its node. */
 struct network_host {
-    uint32_t validator; /* its record */
+    uint32_t validator; /* the index of its record in the genesis */
     int64_t power;
-    uint32_t place; /* in U; VALIDATOR_NONE: paused at the halt, since it did not vote */
+    /* Its position among the members. VALIDATOR_NONE if it was paused for not voting. */
+    uint32_t position;
     enum network_role role;
-    bool wants; /* has an agent, or would have one: done by hand where the strategy is another */
-    uint32_t corner;
-    int64_t trouble[TROUBLE_COUNT]; /* until when */
-    uint32_t after[TROUBLE_COUNT];  /* blocks until it shows */
-    int64_t prepare_ms, backup_ms, export_ms, start_ms;
-    int64_t skew_ms, behind_ms; /* behind_ms: until then its node lags */
+    bool wants_agent; /* it has an agent, or would have one under the strategy `draw` */
+    uint32_t group;   /* its gossip group */
+    int64_t trouble_until_ms[TROUBLE_COUNT];
+    uint32_t trouble_after_blocks[TROUBLE_COUNT];       /* blocks until the trouble shows */
+    int64_t prepare_ms, backup_ms, export_ms, start_ms; /* how long each step takes here */
+    int64_t skew_ms, lag_until_ms;
 
-    /* the agent */
-    bool alive, noted, news;
-    uint32_t edition; /* of its record */
+    /* The agent. */
+    bool agent_up, has_journal, has_news;
+    uint32_t edition; /* counts the records that it has announced */
     struct ladder ladder;
     struct ladder_memory journal;
     int64_t wake_ms;
 
-    /* what it is at, and its disk */
+    /* The task in progress, and what is on the disk. */
     bool busy;
-    uint32_t order;
+    uint32_t task_serial; /* incrementing it cancels the task in progress */
     struct ladder_effect task;
-    bool prepared, copy, exported;
+    bool prepared, has_backup, exported; /* prepared: the new binary is downloaded */
 
-    /* the node */
-    bool lost, down, up, boots, has_last, back;
-    uint32_t data, brand; /* the attempt that its data are for; the chain in it */
-    bool odd;             /* its genesis is another than that of most */
-    bool closed, opens;   /* it takes no transactions; and is started once more to do so again */
-    struct ladder_rung rung;
-    struct ladder_signed file[2]; /* signing states: under the old id, the new one */
+    /* The machine and the node. */
+    bool lost, host_down; /* lost: down for good */
+    bool node_up, starts_at_boot;
+    bool has_last_block;         /* it has stored the last block before the halt */
+    bool rejoined;               /* it was paused and has returned to the set */
+    uint32_t data_attempt;       /* the attempt that its data were built for, or OLD_CHAIN */
+    uint32_t branch;             /* bits of enum branch */
+    bool odd_genesis;            /* its genesis differs from the majority's */
+    bool refuses_txs, reopening; /* reopening: it is restarting to accept transactions again */
+    struct ladder_rung rung;     /* the binary, chain id and first height of its attempt */
+    struct ladder_signed sign_state[2]; /* under the old chain id and the new one */
     struct height head;
-    uint32_t signed_on; /* the chain of its latest signature */
+    uint32_t signed_on; /* the index of the chain on which it signed last */
 };
 
-/* What is wrong with the links of a corner; in the order of the faults from FAULT_PARTITION on. */
-enum { CORNER_CUT, CORNER_DEAF, CORNER_MUTE, CORNER_SLOW, CORNER_FAULTS };
+/* The faults of a gossip group's links. The order matches the faults from FAULT_PARTITION. */
+enum { LINK_CUT, LINK_DEAF, LINK_MUTE, LINK_SLOW, LINK_FAULTS };
 
-/* Agents that have always heard the same. */
-struct corner {
+/* When one member's entry in a roll last changed. The marks form a list, the newest first. */
+struct change_mark {
+    uint32_t version;      /* the group's version at the change */
+    uint32_t edition;      /* the edition of the member's record */
+    uint32_t newer, older; /* the neighbours in the list */
+};
+
+/* Agents that always hear the same gossip, and so share one roll. */
+struct gossip_group {
     struct roll roll;
     struct roll_sums sums;
     struct roll_voice *voices;
-    uint32_t *took; /* [corners] version of the others when last asked */
-    uint32_t version, members;
-    struct mark {
-        uint32_t version;            /* of the corner, when the voice changed */
-        uint32_t edition;            /* of the record */
-        uint32_t newer, older;       /* the voices that changed next to it */
-    } * marks;                       /* [U + 1] the last one is before the newest */
-    uint32_t kept, kept_version;     /* the attempt that roll_keep() was last asked about; then */
-    int64_t until_ms[CORNER_FAULTS]; /* it is so */
-    int64_t slow_by_ms, next_ms;
+    uint32_t *merged_version;      /* [group_count] the version of each group at the last merge */
+    uint32_t version, members;     /* members: how many agents it has */
+    struct change_mark *marks;     /* [network.members + 1] the last one is the head of the list */
+    uint32_t kept, kept_version;   /* the attempt and the version at the last roll_keep() */
+    int64_t until_ms[LINK_FAULTS]; /* when each fault ends */
+    int64_t slow_by_ms, next_ms;   /* the delay of a slow link, and its next exchange */
     bool changed, heard;
 };
 
-enum brand { BRAND_GENESIS = 1, BRAND_SPLIT = 2 };
+/* The reasons why a node's state can differ from the majority's. */
+enum branch { BRANCH_GENESIS = 1, BRANCH_SPLIT = 2 };
 
+/* One branch of one attempt, with the consensus state of its next block. */
 struct network_chain {
-    uint32_t attempt, brand;
+    uint32_t attempt, branch;
     struct ladder_rung rung;
-    struct height head,
-        from; /* its latest block; the first that it does not share with the chain it left */
-    uint32_t round, liars; /* of them have signed the next block */
-    int64_t power, astray; /* signed the next block in this round; signed another one */
-    int64_t locked;        /* power that holds on to a block of this height */
-    uint64_t ticket;       /* of the round that is awaited */
-    int64_t first_ms, block_ms,
-        gaps_ms; /* when its first and its latest block came; it stood in between */
+    struct height head; /* its latest block */
+    struct height from; /* the first block that it does not share with the chain that it left */
+    uint32_t round;
+    uint32_t liars;             /* how many liars have signed the next block */
+    int64_t power;              /* the power that has signed the next block in this round */
+    int64_t other_power;        /* the power that has signed a different block in this round */
+    int64_t locked;             /* the power that is locked on a block of this height */
+    uint64_t timer_serial;      /* incrementing it cancels the pending end of the round */
+    int64_t first_ms, block_ms; /* when its first and its latest block came */
+    int64_t gaps_ms;            /* how long it was stalled between them */
 };
 
 struct network;
-typedef void network_event(struct network *w, const struct happening *happening);
+typedef void network_event(struct network *net, const struct happening *happening);
 
+/* The whole state of one simulated upgrade. */
 struct network {
-    struct memory memory; /* of all its arrays */
+    struct memory memory; /* owns all its arrays */
     const struct sim_config *config;
     const struct genesis *genesis;
     uint64_t seed;
@@ -157,179 +181,291 @@ struct network {
     struct result *result;
     struct ladder_policy policy;
     struct ladder_plan plan;
-    struct height last;                    /* s */
-    int64_t now_ms, end_ms, faults_end_ms, /* the run's; after the last that does harm */
-        proven_ms;
-    int64_t home_ms, beat_ms,
-        block_ms;    /* when the latest came home; of the latest gossip, the latest block */
-    int64_t open_ms; /* when the latest node took transactions again, 0: never */
-    bool halted, over, beating;
-    int32_t proven; /* the attempt whose proving block there is; -1: none */
-    uint32_t sound; /* the first attempt that could succeed, as things were at the halt */
+    struct height last;     /* the last block before the halt (s in coord/UPGRADE.md) */
+    int64_t now_ms, end_ms; /* end_ms: the time limit of the run */
+    int64_t faults_end_ms;  /* when the last harmful fault ends */
+    int64_t proven_ms;
+    int64_t finished_ms;         /* when a host last finished its upgrade */
+    int64_t gossip_ms, block_ms; /* the times of the latest gossip round and the latest block */
+    int64_t open_ms;             /* when a node last began to accept transactions again; 0: never */
+    bool halted, over, gossip_scheduled;
+    int32_t proven;          /* the attempt that has completed its trial; -1: none */
+    uint32_t viable_attempt; /* the first attempt that could succeed, as judged at the halt */
 
     struct network_host *hosts;
-    uint32_t count, members; /* of hosts; of U */
-    uint32_t *places;        /* [members] host of each place in U */
-    int64_t power;           /* of U; everybody has 1 where all powers are the same */
-    uint32_t liars;          /* of them; less than a third */
+    uint32_t host_count, members;
+    uint32_t *member_hosts; /* [members] the host_id at each position */
+    int64_t power;          /* the members' total; each has 1 if all powers are equal */
+    uint32_t liars;         /* how many members lie; they hold less than a third of the power */
     bool liars_sign;
-    struct corner *corners;
-    uint32_t corner_count;
+    struct gossip_group *groups;
+    uint32_t group_count;
     struct network_chain chains[CHAINS_MAX];
     uint32_t chain_count;
 
+    /* The latest request to the operators who work by hand, and its serial number. */
     struct {
         uint32_t attempt, number;
-    } call; /* what people on chat have last been asked to do */
+    } call;
 
-    struct sim_fault *faults; /* of the scenario and of the seed */
+    struct sim_fault *faults; /* those of the scenario and those drawn from the seed */
     uint32_t fault_count;
     struct network_checks *checks;
-    double
-        loss; /* of gossip and of what nodes say to each other, until loss_ms; then the configuration's */
+    /* The loss rate of gossip and consensus until loss_ms. Then the configured one applies. */
+    double loss;
     int64_t loss_ms;
     struct queue queue;
     struct random rounds, gossip, lies, reaction;
 
-    struct report_history *history; /* its stages, for the page; NULL: nobody wants them */
-    struct progress *progress;      /* of 1000; NULL: nobody looks */
-    uint32_t *missed; /* [records] blocks without its signature; NULL: not asked for */
+    struct report_history *history; /* collects the stages for the page; NULL: not wanted */
+    struct progress *progress;      /* in thousandths; NULL: not shown */
+    uint32_t *missed;               /* [records] each validator's missed blocks; NULL: not wanted */
 };
 
-/* Plays one upgrade and fills `result`. The network borrows all that it is given. */
+/* Sets up the simulation of one upgrade. The network borrows everything that it is given. */
 struct network *network_create(const struct sim_config *config, const struct genesis *genesis,
                                uint64_t seed, struct trace *trace, struct result *result);
-void network_run(struct network *network);
 
-/* The network that came of it, for whoever goes on: who is on the proven chain is a member. `next` owns its records only; roles
- * has room for an enum role each. False when nothing is proven. */
-bool network_next(const struct network *network, struct genesis *next, uint8_t *roles);
+/* Runs the simulation until the upgrade is over or the time is up, and fills in the result. */
+void network_run(struct network *net);
+
+/* Describes the network after the upgrade, so that a further simulation can continue with it: the
+ * validators on the proven chain are its members. `next` owns only its records. `roles` receives an
+ * enum role for each record. Returns false if no proven chain is running. */
+bool network_export_successor(const struct network *net, struct genesis *next, uint8_t *roles);
+
+/* Frees the network and sets the pointer to NULL. It can be NULL already. */
 void network_destroy(struct network **network);
 
-/* `event` is called then, and finds `who` and `what` in the happening. */
-static inline void network_at(struct network *w, int64_t in_ms, network_event *event, uint32_t who,
-                              uint64_t what)
+/* Schedules `event` to be called in_ms from now. It finds `who` and `what` in its happening. */
+static inline void network_schedule(struct network *net, int64_t in_ms, network_event *event,
+                                    uint32_t who, uint64_t what)
 {
-    queue_put(&w->queue, w->now_ms + in_ms, (queue_event *)event, who, what);
+    queue_put(&net->queue, net->now_ms + in_ms, (queue_event *)event, who, what);
 }
 
-/* The time of a header on the old chain. */
-static inline struct instant network_header(const struct network *w, struct height height)
+/* Returns the header time of the block at `height` on the chain before the halt. */
+static inline struct instant network_old_block_time(const struct network *net, struct height height)
 {
-    int64_t before = (int64_t)(w->last.n - height.n);
-    return (struct instant){w->config->upgrade.halt_ms - before * w->config->block_time_ms};
+    int64_t before = (int64_t)(net->last.n - height.n);
+    return (struct instant){net->config->upgrade.halt_ms - before * net->config->block_time_ms};
 }
 
-static inline bool network_two_thirds(const struct network *w, int64_t power)
+/* Returns whether `power` is more than two thirds of the members' voting power. */
+static inline bool network_has_quorum(const struct network *net, int64_t power)
 {
-    return 3 * power > 2 * w->power;
+    return 3 * power > 2 * net->power;
 }
 
-/* Whether its node runs with the data and the program of this chain; of none: no. */
-static inline bool network_is_on(const struct network_host *h, const struct network_chain *chain)
+/* Returns whether the host's node is running on this chain's attempt and branch. False if `chain`
+ * is NULL. */
+static inline bool network_is_on_chain(const struct network_host *host,
+                                       const struct network_chain *chain)
 {
-    return chain && h->up && h->data == chain->attempt && h->brand == chain->brand;
+    return chain && host->node_up && host->data_attempt == chain->attempt &&
+           host->branch == chain->branch;
 }
 
-/* As it is shown: a number of members, or where powers differ thousandths of their power. */
-static inline uint32_t network_share(const struct network *w, int64_t power)
+/* Converts voting power to the unit of reports: a number of members if all powers are equal,
+ * otherwise thousandths of the total, rounded up. */
+static inline uint32_t network_power_for_report(const struct network *net, int64_t power)
 {
-    double share = (double)power * 1000 / (double)w->power;
+    double share = (double)power * 1000 / (double)net->power;
     uint32_t down = (uint32_t)share;
-    return w->power == (int64_t)w->members ? (uint32_t)power : down + (share > down);
+    return net->power == (int64_t)net->members ? (uint32_t)power : down + (share > down);
 }
 
-/* The chain stops for the upgrade and goes on with its state; agents change the program at the height, and agree on nothing. */
-static inline bool network_is_open_chain(const struct network *w)
+/* Returns whether this is a plain Cosmos chain. Such a chain halts for the upgrade and continues
+ * with its state. Its agents switch the binary at the height and need to agree on nothing. */
+static inline bool network_is_cosmos_chain(const struct network *net)
 {
-    return w->config->chain == CHAIN_OPEN;
+    return net->config->chain == CHAIN_OPEN;
 }
 
-static inline double network_loss(const struct network *w)
+/* Returns the probability that a message is lost at the present time. */
+static inline double network_current_loss(const struct network *net)
 {
-    return w->now_ms < w->loss_ms ? w->loss : w->config->loss;
+    return net->now_ms < net->loss_ms ? net->loss : net->config->loss;
 }
 
 /* --- agents.c --- */
 
-void network_agent_up(struct network *w, uint32_t v);
-void network_agent_down(struct network *w, uint32_t v, bool forget);
+/* Starts the host's agent, if it has one and the host is up. The agent reads its journal, finds the
+ * plan on the chain unless the upgrade is over, and checks its node. */
+void network_start_agent(struct network *net, uint32_t host_id);
 
-/* Fills in what the event needs of the agent, so that one event may go to many. */
-void network_step(struct network *w, uint32_t v, struct ladder_event *event);
+/* Crashes the host's agent and cancels its task. With `lose_journal`, its journal is lost too. */
+void network_stop_agent(struct network *net, uint32_t host_id, bool lose_journal);
+
+/* Passes an event to the host's agent, if that is running, and carries out the effects. It fills in
+ * the event's fields that depend on the agent, so one event can be reused for many. */
+void network_step_agent(struct network *net, uint32_t host_id, struct ladder_event *event);
 
 /* --- hosts.c --- */
 
-void network_pace(struct network *w); /* how fast every host is */
-bool network_troubled(const struct network *w, uint32_t v, enum trouble trouble);
-void network_prepare(struct network *w, uint32_t v);
-/* STOP, READ, BUILD or LAUNCH */
-void network_order(struct network *w, uint32_t v, const struct ladder_effect *task);
-void network_show(struct network *w, uint32_t v); /* its agent sees how far the node is */
-void network_set_up(struct network *w, uint32_t v, bool up); /* its node runs, or no longer */
-int64_t network_build_ms(const struct network_host *h, const struct ladder_rung *rung);
-void network_host_down(struct network *w, uint32_t v);
-network_event network_host_up; /* who: the host */
+/* Draws for each host how long it takes to prepare, back up, export and start. */
+void network_draw_host_speeds(struct network *net);
+
+/* Returns whether the host has this problem at the present time. */
+bool network_has_trouble(const struct network *net, uint32_t host_id, enum trouble trouble);
+
+/* Starts downloading the new binary and checking the disk space on this host. The outcome follows
+ * as an event. */
+void network_prepare_host(struct network *net, uint32_t host_id);
+
+/* Starts a STOP, READ, BUILD or LAUNCH task on the host, in place of any task in progress, and
+ * schedules its end. A launch that is done or in progress is not repeated. */
+void network_start_task(struct network *net, uint32_t host_id, const struct ladder_effect *task);
+
+/* Tells the host's agent how far its running node is after the halt: the stored and the executed
+ * height on the old chain, or the latest block on a new one. */
+void network_report_node_state(struct network *net, uint32_t host_id);
+
+/* Marks the host's node as running or stopped, and traces the change. */
+void network_set_node_running(struct network *net, uint32_t host_id, bool up);
+
+/* Returns how long the host takes to build the data for an attempt. The backup and the export are
+ * made only once, and every attempt is built from them. */
+int64_t network_build_ms(const struct network_host *host, const struct ladder_rung *rung);
+
+/* Takes the host down, with its agent, its node and its task in progress. */
+void network_crash_host(struct network *net, uint32_t host_id);
+
+/* Brings the crashed host `who` up again, with its agent, and with its node if that starts at boot.
+ * An operator who works by hand continues where the crash interrupted. */
+network_event network_on_host_booted;
 
 /* --- blocks.c --- */
 
-void network_join(struct network *w, uint32_t v); /* its node has started */
-void network_recount(struct network *w); /* signatures may have come that no block waits for yet */
+/* Puts a node that has just started on the chain of its data: it catches up, and signs the pending
+ * block if it can. */
+void network_join_chain(struct network *net, uint32_t host_id);
+
+/* Collects signatures again on each chain that is overdue for a block and lacks a quorum, because
+ * more validators might be able to sign by now. */
+void network_recount_votes(struct network *net);
 
 /* --- reopen.c --- */
 
-void network_close(struct network *w, uint32_t v); /* its node starts in a new attempt */
-void network_reopen(struct network *w, const struct network_chain *chain); /* it has a block more */
-network_event network_open; /* a node is back that takes transactions again */
-/* All take transactions who can again. */
-bool network_is_open(const struct network *w, const struct network_chain *chain);
+/* Decides whether a node that starts in a new attempt refuses transactions. It does if an agent
+ * runs it on the new binary and the chain can spare it for a later restart. */
+void network_decide_tx_refusal(struct network *net, uint32_t host_id);
+
+/* Restarts the nodes whose turn it is to accept transactions again. Called after each block of the
+ * proven chain. */
+void network_reopen_due_nodes(struct network *net, const struct network_chain *chain);
+
+/* Completes the restart after which the node of host `who` accepts transactions again. */
+network_event network_on_node_reopened;
+
+/* Returns whether all nodes on the chain accept transactions again, or too much power is away for
+ * the others to restart. */
+bool network_is_reopening_done(const struct network *net, const struct network_chain *chain);
 
 /* --- talk.c --- */
 
-void network_corners(struct network *w);
-void network_kept(struct network *w,
-                  uint32_t v);        /* its agent's leaving rests on what others have said */
-void network_talk(struct network *w); /* somebody has something to say */
-void network_hurry(struct network *w);
-network_event network_lie;
-void network_forget(struct network *w, uint32_t v,
-                    bool journal); /* what an agent knew of the others */
+/* Divides the hosts into gossip groups. The faults must have been scheduled before. */
+void network_create_groups(struct network *net);
+
+/* Records in the group's roll that this agent leaves its attempt, and makes permanent the
+ * statements of others that justify it. An agent that leaves right after another of its group only
+ * adds its own statement, because the rest is already kept. */
+void network_keep_statements(struct network *net, uint32_t host_id);
+
+/* Schedules the next gossip round, unless one is pending. Call it when there is news. */
+void network_schedule_gossip(struct network *net);
+
+/* Brings the next gossip round forward at the halt. Large networks gossip rarely before it, but
+ * what was announced then matters at once. */
+void network_hasten_gossip(struct network *net);
+
+/* Lets one liar or all of them send a false record to one random group, draws whether liars sign
+ * blocks from now on, and schedules the next lie. */
+network_event network_on_lie_due;
+
+/* Erases what a crashed agent had heard, except the statements in its journal if `has_journal`.
+ * Nothing is erased if other agents share its group, because they tell it the rest at once. */
+void network_forget_gossip(struct network *net, uint32_t host_id, bool has_journal);
 
 /* --- people.c --- */
 
-/* Asks all who work by hand to bring their nodes into this attempt. */
-void network_call(struct network *w, uint32_t attempt);
-network_event network_act; /* an operator has found the time; what: the number of the call */
-void network_acted(struct network *w, uint32_t v, bool ok);
-void network_follow(struct network *w); /* they see where the agents are */
-uint32_t network_sound(
-    const struct network *w); /* the first attempt that can succeed, as things are now */
-int64_t network_bound_ms(
-    const struct network *w); /* no way to do it has a first block sooner after the halt */
+/* Asks all operators who work by hand to move their nodes to this attempt. Each reacts after a
+ * separate delay. */
+void network_call_operators(struct network *net, uint32_t attempt);
+
+/* Lets the operator of host `who` take the next step towards the requested attempt: build its data,
+ * or launch the node. `what` is the request's number; an outdated request is ignored. */
+network_event network_on_operator_ready;
+
+/* Continues after a task on a host without an agent: launches the node after a build, finishes
+ * after a launch, or retries later after a failure. */
+void network_continue_by_hand(struct network *net, uint32_t host_id, bool ok);
+
+/* Calls the operators who work by hand to a later attempt once the agents have moved to it. */
+void network_follow_agents(struct network *net);
+
+/* Returns the first attempt that can succeed with the present faults: 0 if the new version works
+ * for more than two thirds of the power, otherwise 1, the rollback. */
+uint32_t network_find_viable_attempt(const struct network *net);
+
+/* Returns a lower bound for the time from the halt to the first new block, under any strategy: the
+ * time until the fastest members with a quorum can be running. */
+int64_t network_shortest_halt_ms(const struct network *net);
 
 /* --- faults.c --- */
 
-void network_faults(struct network *w);
-bool network_is_of_network(enum fault_kind kind);
-bool network_is_about(const struct network *w, uint32_t number, uint32_t v);
+/* Builds the list of random and scripted faults, schedules each, and notes when the last one
+ * ends. */
+void network_schedule_faults(struct network *net);
+
+/* Returns whether this kind of fault affects the links between hosts, and not a host itself. */
+bool network_is_link_fault(enum fault_kind kind);
+
+/* Returns whether the host is among the targets of faults[fault_index]. */
+bool network_fault_affects_host(const struct network *net, uint32_t fault_index, uint32_t host_id);
 
 /* --- checks.c --- */
 
-void checks_open(struct network *w);
-void check_effects(struct network *w, uint32_t v, const struct ladder_effects *effects);
-void check_data(struct network *w, uint32_t v, const struct ladder_effect *build);
-void check_start(struct network *w, uint32_t v, const struct ladder_rung *rung);
-void check_drop(struct network *w, uint32_t v);
-void check_vote(struct network *w, uint32_t v, const struct network_chain *chain);
-void check_block(struct network *w, const struct network_chain *chain);
-void check_leaving(struct network *w, const struct network_chain *chain, uint32_t leaving,
+/* Allocates the state of the invariant checks. */
+void checks_open(struct network *net);
+
+/* Checks the effects of one step: PERSIST comes first, and the memory that it saves is valid. */
+void check_effects(struct network *net, uint32_t host_id, const struct ladder_effects *effects);
+
+/* Checks that an agent's host still has the data of the halt when it builds an attempt. */
+void check_data(struct network *net, uint32_t host_id, const struct ladder_effect *build);
+
+/* Checks that the agent's journal has recorded the launch before the node starts. */
+void check_start(struct network *net, uint32_t host_id, const struct ladder_rung *rung);
+
+/* Checks that an attempt is proven when a host deletes its backup of the halt. */
+void check_drop(struct network *net, uint32_t host_id);
+
+/* Checks that the host is not signing a height and round at or before one that it has signed. Every
+ * double signature is counted, but only an agent's is a violation. */
+void check_vote(struct network *net, uint32_t host_id, const struct network_chain *chain);
+
+/* Checks that no other chain with this id has a block at the new height. If the block ends the
+ * trial, it marks the attempt as proven and checks that it is the first. */
+void check_block(struct network *net, const struct network_chain *chain);
+
+/* Checks the `leaving` members that restart together to accept transactions again: they are a
+ * single one or hold at most a tenth of the power, and the others still have a quorum. */
+void check_leaving(struct network *net, const struct network_chain *chain, uint32_t leaving,
                    int64_t going, int64_t signing);
 
 /* --- end.c --- */
 
-/* A host is done: its validator comes back if it was paused. */
-void network_home(struct network *w, uint32_t v);
-network_event network_look; /* and again every few seconds */
-void network_judge(struct network *w);
+/* Records that a host has finished its upgrade. If its validator was paused, it returns to the set
+ * two blocks later, which is how long an unpause takes. */
+void network_finish_host(struct network *net, uint32_t host_id);
+
+/* Runs every few seconds: lets operators react, recounts votes, records the progress and decides
+ * whether the run is over. */
+network_event network_on_progress_timer;
+
+/* Completes the result after the run: the outcome, the durations, and why the chain has stopped if
+ * it has. */
+void network_finish_result(struct network *net);
 
 #endif
