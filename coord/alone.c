@@ -1,5 +1,7 @@
-/* What a member does alone: work on a node that nobody misses, and, where no blocks can be read at all, the way back from
- * a turn. Without blocks it begins nothing and ends what it began: our own state, as any node tells it, is enough. */
+/* Handles the two cases in which a member acts without the draw: work on a node that the network
+ * does not need now, and the return from a turn while no blocks can be read. Without blocks no
+ * turn starts, and one in progress is finished from the validator's status as any node reports
+ * it. */
 #include <assert.h>
 
 #include "coord/coord_internal.h"
@@ -9,6 +11,8 @@ bool alone_is_blind(const struct view *view)
     return view_head(view).n == 0;
 }
 
+/* Returns whether the chain itself paused this validator, at an upgrade that it had not voted
+ * for. */
 bool alone_by_upgrade(const struct step *s)
 {
     const struct coord *c = s->c;
@@ -18,9 +22,10 @@ bool alone_by_upgrade(const struct step *s)
            (voted_out || view_back_since_pause(s->view, c->self));
 }
 
-/* Out of the set and not on the way back, or signing nothing, be its node down or not: no place is taken, and no signature lost. The
- * draw gives nothing to a validator that does not sign, so a restart could wait for it forever. */
-static bool is_missed(const struct step *s)
+/* Returns whether stopping the node could cost the network a signature, so that it needs a turn.
+ * It cannot if the validator is out of the set and not returning, or already signs nothing. The
+ * draw gives no permit to a validator that does not sign, so its restart would wait forever. */
+static bool would_node_be_missed(const struct step *s)
 {
     const struct coord *c = s->c;
     bool down = c->node.known && !c->node.reachable;
@@ -36,14 +41,15 @@ static bool is_missed(const struct step *s)
                      : !turn_node_in_step(c, s->view) || coord_is_missed(c, s->view));
     if (!c->own.known || c->own.status == COORD_ACTIVE || c->own.status == COORD_UNKNOWN)
         return true;
-    /* somebody's hand has paused it, and may be at work on it */
+    /* Someone paused it by hand, and might be working on it. */
     return c->own.status == COORD_IS_PAUSED && !c->own.by_trustees && !down &&
            c->memory.errand == ERRAND_REBOOT && !alone_by_upgrade(s);
 }
 
-/* Fewer are live than the floor: whose node runs comes back to help, and is not stopped for work. An upgrade may have paused many, and
- * the work is what brings them back. */
-static bool is_needed(const struct step *s)
+/* Returns whether fewer validators are live than the floor, so that a running node must return
+ * to the set and not be stopped for work. This does not apply after an upgrade, which can pause
+ * many validators that only the work brings back. */
+static bool is_needed_for_floor(const struct step *s)
 {
     const struct coord *c = s->c;
     if (!view_pulse(s->view, c->head) || (c->node.known && !c->node.reachable) ||
@@ -53,16 +59,18 @@ static bool is_needed(const struct step *s)
     return level.live < level.floor;
 }
 
+/* Returns whether the requested restart or maintenance can start now, without a turn. */
 bool alone_may_begin(const struct step *s)
 {
     const struct coord_memory *m = &s->c->memory;
-    /* a join that no block will hold, since none comes */
+    /* A halted chain will never include a pending join. */
     bool stuck = coord_has_halted(s->c) && m->flight.kind == TX_JOIN;
     return m->errand != ERRAND_NONE && !m->held && !s->c->store_broken &&
-           (stuck || !turn_in_flight(s)) && !is_missed(s) && !is_needed(s) &&
+           (stuck || !turn_in_flight(s)) && !would_node_be_missed(s) && !is_needed_for_floor(s) &&
            !rules_must_return(s->c, s->view, rules_chain_now(s->c, s->event->now));
 }
 
+/* Starts the requested restart or maintenance without a turn, if alone_may_begin() allows it. */
 void alone_begin(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
@@ -71,9 +79,9 @@ void alone_begin(struct step *s)
     if (!alone_may_begin(s))
         return;
     turn_forget_flight(s);
-    if (!reboot) /* by hand, it is its operator's matter */
+    if (!reboot) /* work by hand is the operator's responsibility */
         change_leave(s);
-    m->pause = HEIGHT_NONE; /* of the turn before */
+    m->pause = HEIGHT_NONE; /* it was that of the previous turn */
     m->entered =
         view_pulse(s->view, s->c->head) && coord_in_set(s->c, s->view) ? s->c->head : HEIGHT_NONE;
     m->attempts = 0;
@@ -86,10 +94,11 @@ void alone_begin(struct step *s)
         step_say(s, SAY_MAINTENANCE, 0, 0);
 }
 
-/* --- without blocks --- */
+/* --- finishing a turn while no blocks can be read --- */
 
-/* The pause has happened when the chain says so; at the latest where it would have timed out. */
-static void blind_pausing(struct step *s)
+/* Moves to PAUSED once a node reports the validator as paused. The pause is assumed to be in the
+ * last block before its transaction would have expired. */
+static void confirm_pause_without_blocks(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
     if (!s->c->own.known || s->c->own.status != COORD_IS_PAUSED)
@@ -102,14 +111,15 @@ static void blind_pausing(struct step *s)
     step_move(s, COORD_PAUSED);
 }
 
-/* Nobody could look at the floor before the node stops. */
-static void blind_paused(struct step *s)
+/* Gives the turn up and unpauses, because the floor cannot be checked before the node stops. */
+static void give_up_turn_without_blocks(struct step *s)
 {
     step_tell(s, (struct coord_say){.line = SAY_GIVEN_BACK, .reason = REASON_HISTORY});
     step_move(s, COORD_UNPAUSING);
 }
 
-static void blind_return(struct step *s)
+/* Waits for the node to sync, unpauses, and moves to SETTLING once the validator is active. */
+static void return_to_set_without_blocks(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
     if (s->c->own.known && s->c->own.status == COORD_ACTIVE) {
@@ -122,12 +132,16 @@ static void blind_return(struct step *s)
         turn_ask_back(s);
 }
 
+/* Runs the current state's handler for the case that no blocks can be read. */
 void alone_step(struct step *s)
 {
     static void (*const states[COORD_STATE_COUNT])(struct step *) = {
-        [COORD_IDLE] = alone_begin,     [COORD_PAUSING] = blind_pausing,
-        [COORD_PAUSED] = blind_paused,  [COORD_OFFLINE] = turn_work,
-        [COORD_SYNCING] = blind_return, [COORD_UNPAUSING] = blind_return,
+        [COORD_IDLE] = alone_begin,
+        [COORD_PAUSING] = confirm_pause_without_blocks,
+        [COORD_PAUSED] = give_up_turn_without_blocks,
+        [COORD_OFFLINE] = turn_work,
+        [COORD_SYNCING] = return_to_set_without_blocks,
+        [COORD_UNPAUSING] = return_to_set_without_blocks,
     };
     if (states[s->c->memory.state])
         states[s->c->memory.state](s);

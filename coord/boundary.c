@@ -1,24 +1,25 @@
+/* Follows blocks, and runs the open draw at each boundary. */
 #include "coord/boundary.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define TIMES 128 /* more than a quarter has blocks */
+#define TIMES 128 /* header times kept; more than the blocks of a quarter */
 #define AHEAD 64
 
 struct boundaries {
     char chain_id[CHAIN_ID_MAX];
     struct open_terms terms;
     bool reserve;
-    bool open;                 /* the terms are known, and there are some */
-    struct height begun, last; /* taken, without a gap */
-    struct height full;        /* from here on with last commits, HEIGHT_NONE: not yet */
-    struct height era;         /* the last multiple of OPEN_ERA, HEIGHT_NONE: none was taken */
+    bool open;                 /* the terms are known, and allow a draw */
+    struct height begun, last; /* the range of blocks seen without a gap */
+    struct height full;        /* commits are known from here; HEIGHT_NONE: not yet */
+    struct height era;         /* the last multiple of OPEN_ERA; HEIGHT_NONE: none was seen */
     struct instant times[TIMES], era_time;
     struct open_table *table, *ahead;
     struct open_boundary at[2];
-    uint32_t now;                 /* which of the two is the latest */
+    uint32_t now;                 /* index of the latest boundary in `at` */
     const struct open_draw *draw; /* NULL: there is none */
 };
 
@@ -51,8 +52,8 @@ void boundaries_destroy(struct boundaries **boundaries)
     *boundaries = NULL;
 }
 
-/* The times between two eras say how long the next quarters are. */
-static void take_era(struct boundaries *b, struct instant time)
+/* Computes the terms of the draw from the duration of the era that ends with this block. */
+static void start_era(struct boundaries *b, struct instant time)
 {
     bool whole = b->era.n > 0 && b->era.n + OPEN_ERA == b->last.n;
     b->open = whole && open_terms(&b->terms, b->chain_id, instant_since(time, b->era_time));
@@ -62,8 +63,10 @@ static void take_era(struct boundaries *b, struct instant time)
     b->era_time = time;
 }
 
-/* V(E + 1), as the view has it right behind block E. False: more than there can be. */
-static bool fill(struct boundaries *b, struct open_boundary *at, const struct view *view)
+/* Copies the validator set V(E + 1) from the view, right after block E. Returns false if it has
+ * more than OPEN_MEMBERS_MAX members. */
+static bool copy_members_from_view(struct boundaries *b, struct open_boundary *at,
+                                   const struct view *view)
 {
     struct height next = height_after(b->last, 1);
     at->count = 0;
@@ -82,7 +85,8 @@ static bool fill(struct boundaries *b, struct open_boundary *at, const struct vi
     return true;
 }
 
-static void take_boundary(struct boundaries *b, const struct view *view)
+/* Assembles the boundary at the latest block, runs its draw and makes it the current one. */
+static void draw_at_boundary(struct boundaries *b, const struct view *view)
 {
     const struct open_boundary *before = &b->at[b->now];
     struct open_boundary *at = &b->at[1 - b->now];
@@ -91,7 +95,7 @@ static void take_boundary(struct boundaries *b, const struct view *view)
     at->quarter = quarter;
     at->time = b->times[b->last.n % TIMES];
     at->begin = b->times[(b->last.n - quarter) % TIMES];
-    if (!fill(b, at, view))
+    if (!copy_members_from_view(b, at, view))
         return;
     open_follow(at, before->height.n > 0 ? before : NULL);
     b->draw = open_make(b->table, &b->terms, at);
@@ -114,10 +118,10 @@ void boundaries_take(struct boundaries *b, const struct view *view, const struct
     else if (b->full.n == 0)
         b->full = b->last;
     if (b->last.n % OPEN_ERA == 0)
-        take_era(b, block->time);
+        start_era(b, block->time);
     if (b->open && b->full.n > 0 && b->full.n + b->terms.quarter <= b->last.n + 1 &&
         open_is_boundary(&b->terms, b->last))
-        take_boundary(b, view);
+        draw_at_boundary(b, view);
 }
 
 bool boundaries_latest(const struct boundaries *b, struct boundary *latest)
@@ -129,7 +133,7 @@ bool boundaries_latest(const struct boundaries *b, struct boundary *latest)
 struct height boundaries_first(const struct boundaries *b)
 {
     uint64_t step = 4 * (uint64_t)b->terms.quarter;
-    uint64_t eras = (b->begun.n + OPEN_ERA - 1) / OPEN_ERA + 1; /* two of them make the terms */
+    uint64_t eras = (b->begun.n + OPEN_ERA - 1) / OPEN_ERA + 1; /* the terms need two era heights */
     if (b->open)
         return height_at(b->last.n + step - b->last.n % step);
     return b->last.n < eras * OPEN_ERA ? height_at(eras * OPEN_ERA) : HEIGHT_NEVER;

@@ -1,18 +1,20 @@
-/* A change of the node: the steps that install a version, whether that version works, and how the previous one returns. A plain restart
- * is one as well.
+/* A change of the node consists of the steps that install a version, the trial that shows whether
+ * it works, and the rollback to the previous one. A plain restart is a change too.
  *
  *     STOP --> REINIT --> START --> on trial --> the validator signs with it, or, out of the set, its node is in step --> done
  *              back up,              |
  *              install               +-- exits, stalls, or signs nothing: again, and after `attempts` RESTORE:
  *                                                                         the previous version and its data
  *
- * All changes follow it: a turn's, that of an upgrade at a height, and the restart with other settings. They differ in two things: when
- * they begin, and whether the previous version can return. After an upgrade's height it cannot, since the chain has the new rules; there
- * the new version is tried until it works, or until its operator brings one that does.
+ * All changes follow this: that of a turn, an upgrade at a height, and a restart with new settings.
+ * They differ only in when they start and whether they can be rolled back. After an upgrade's
+ * height they cannot, because the chain has the new rules. Then the new version is retried until it
+ * works, or until the operator provides one that does.
  *
- * A process that runs proves nothing: it may exit a moment later, hang, or follow the chain and sign nothing. Only the validator's
- * signature proves a version, or, while the validator is out of the set, that its node is in step with the chain; and after a turn either
- * only if the node has followed the chain for TRIAL_YOUNG_MS without a break, since it may sign a few blocks and exit after each start, and
+ * A running process proves nothing: it might exit a moment later, hang, or follow the chain without
+ * signing. A version is proved only by the validator's signature or, while the validator is out of
+ * the set, by a node that is in sync. After a turn the node must also have followed the chain for
+ * TRIAL_YOUNG_MS without a break, since it might sign a few blocks and exit after each start, and
  * for TRIAL_EXITS_MS without an exit, since some exit as late as that.
  *
  *     the node                                          is it stalled?
@@ -29,7 +31,7 @@
 
 #define CHANGE_NO_WAY_BACK UINT32_MAX
 
-/* All zero: there is none. */
+/* All zero if no change is in progress. */
 struct change {
     enum coord_step_kind step; /* in progress */
     uint32_t attempts;         /* failures of this step in a row, or exits of a version on trial */
@@ -38,42 +40,44 @@ struct change {
 
 enum change_next {
     CHANGE_RESTS,   /* no step is left */
-    CHANGE_STEPS,   /* `step` follows */
-    CHANGE_REPEATS, /* `step` follows after a pause */
+    CHANGE_STEPS,   /* run `step` next */
+    CHANGE_REPEATS, /* retry `step` after a delay */
     CHANGE_LEAVES,  /* the node cannot be stopped, and stays as it was */
-    CHANGE_RETURNS, /* the previous version does */
+    CHANGE_RETURNS, /* roll back to the previous version */
 };
 
-/* The step has ended. After `attempts` failures the change leads back; CHANGE_NO_WAY_BACK: it never does. */
+/* Records that the current step has ended, and returns what to do next. The change is rolled
+ * back after `attempts` failures, or never with CHANGE_NO_WAY_BACK. */
 enum change_next change_ended(struct change *change, bool ok, uint32_t attempts);
 
-/* The node has exited by itself, with a version on trial. */
+/* Records that the node has exited with a version on trial, and returns whether to retry or roll
+ * back. */
 enum change_next change_exited(struct change *change, uint32_t attempts);
 
 /* --- the trial --- */
 
-#define TRIAL_LIMIT_MS 600000 /* the usual limit */
+#define TRIAL_LIMIT_MS 600000 /* the default limit */
 #define TRIAL_MUTE_MS 60000
 #define TRIAL_YOUNG_MS 60000
 #define TRIAL_EXITS_MS 300000
 
 struct trial_facts {
     struct instant now;
-    bool in_step;     /* it answers, and follows the chain */
-    bool expected;    /* the validator is in the set, and blocks are made */
-    bool signs;       /* the latest block has its signature */
-    bool progresses;  /* its process works, or its height rises */
-    int64_t limit_ms; /* that its operator allows */
-    int64_t
-        patience_ms; /* for so long the chain still forgives missing signatures; INT64_MAX: for good */
+    bool in_step;        /* the node answers, and is in sync */
+    bool expected;       /* the validator is in the set, and blocks are made */
+    bool signs;          /* the latest block has its signature */
+    bool progresses;     /* its process works, or its height rises */
+    int64_t limit_ms;    /* set by the operator */
+    int64_t patience_ms; /* until the chain punishes missed blocks; INT64_MAX: never */
 };
 
-/* All zero in the beginning, and whenever the node is started. */
+/* Set to zeros at first, and whenever the node is started. */
 struct trial {
     struct instant since; /* of the latest sign of life */
 };
 
-/* To be called every few seconds. */
+/* Returns whether the version on trial has shown no sign of life for too long, by the table
+ * above. Call it every few seconds. */
 bool trial_is_stalled(struct trial *trial, const struct trial_facts *facts);
 
 #endif

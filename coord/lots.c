@@ -1,9 +1,10 @@
+/* Computes lots, and sorts them with heapsort. */
 #include "coord/lots.h"
 
 #include <assert.h>
 #include <string.h>
 
-static void append(struct lots *lots, const void *bytes, size_t size)
+static void append_to_prefix(struct lots *lots, const void *bytes, size_t size)
 {
     assert(size <= sizeof lots->text - lots->size);
     if (size)
@@ -18,10 +19,10 @@ struct lots lots_begin(struct digest *digest, const char *tag, const char *chain
     uint8_t big_endian[8];
     for (int b = 0; b < 8; b++)
         big_endian[b] = (uint8_t)(number >> (56 - 8 * b));
-    append(&lots, tag, strlen(tag));
-    append(&lots, chain_id, strlen(chain_id));
-    append(&lots, big_endian, sizeof big_endian);
-    append(&lots, more, more_size);
+    append_to_prefix(&lots, tag, strlen(tag));
+    append_to_prefix(&lots, chain_id, strlen(chain_id));
+    append_to_prefix(&lots, big_endian, sizeof big_endian);
+    append_to_prefix(&lots, more, more_size);
     digest_begin(digest, lots.text, lots.size);
     return lots;
 }
@@ -38,7 +39,8 @@ struct lot lots_draw(const struct lots *lots, uint64_t place, uint32_t validator
     return lot;
 }
 
-static bool before(const struct lot *a, const struct lot *b)
+/* Compares two lots by place, then by hash, then by address. */
+static bool lot_sorts_before(const struct lot *a, const struct lot *b)
 {
     if (a->place != b->place)
         return a->place < b->place;
@@ -48,13 +50,14 @@ static bool before(const struct lot *a, const struct lot *b)
     return (order ? order : memcmp(a->address, b->address, ADDRESS_SIZE)) < 0;
 }
 
+/* Restores the max-heap of `count` lots below `root`. */
 static void sift_down(struct lot *lots, uint32_t root, uint32_t count)
 {
     struct lot moving = lots[root];
     for (uint32_t child; (child = 2 * root + 1) < count; root = child) {
-        if (child + 1 < count && before(&lots[child], &lots[child + 1]))
+        if (child + 1 < count && lot_sorts_before(&lots[child], &lots[child + 1]))
             child++;
-        if (!before(&moving, &lots[child]))
+        if (!lot_sorts_before(&moving, &lots[child]))
             break;
         lots[root] = lots[child];
     }

@@ -1,4 +1,4 @@
-/* The open draw (OPEN.md). */
+/* Computes the open draw, as OPEN.md specifies it. */
 #include "coord/open.h"
 
 #include <assert.h>
@@ -12,7 +12,7 @@
 #define QUARTER_MIN_MS 4000
 #define HURRIED_MS 2000
 #define BLOCK_MAX_MS 60000
-#define FAST_BLOCK_MS 1000 /* up to here a silent proposer costs several blocks */
+#define FAST_BLOCK_MS 1000 /* up to this block time, an absent proposer costs several blocks */
 #define LONG_AGO ((struct instant){INT64_MIN})
 
 struct open_table {
@@ -65,11 +65,12 @@ bool open_terms(struct open_terms *terms, const char *chain_id, int64_t span_ms)
     return true;
 }
 
-/* --- from one boundary to the next --- */
+/* --- carrying history from one boundary to the next --- */
 
-/* Sets change little, so it mostly stands where it stood. */
-static const struct open_member *find(const struct open_boundary *b, const struct open_member *m,
-                                      uint32_t hint)
+/* Returns the member of `b` with the address of `m`, or NULL. Tries index `hint` first, because
+ * sets change little. */
+static const struct open_member *find_member_by_address(const struct open_boundary *b,
+                                                        const struct open_member *m, uint32_t hint)
 {
     if (hint < b->count && memcmp(b->members[hint].address, m->address, ADDRESS_SIZE) == 0)
         return &b->members[hint];
@@ -86,7 +87,7 @@ void open_follow(struct open_boundary *now, const struct open_boundary *before)
     now->grown = now->height.n % OPEN_ERA == 0 && !(next && now->quarter <= before->quarter);
     for (uint32_t i = 0; i < now->count; i++) {
         struct open_member *m = &now->members[i];
-        const struct open_member *was = next ? find(before, m, i) : NULL;
+        const struct open_member *was = next ? find_member_by_address(before, m, i) : NULL;
         m->seen = was && !m->live ? was->seen : now->time;
         m->rested = was ? was->rested : LONG_AGO;
         if (was && !was->live && !m->live)
@@ -94,21 +95,24 @@ void open_follow(struct open_boundary *now, const struct open_boundary *before)
     }
 }
 
-/* --- the rule --- */
+/* --- handing out permits --- */
 
-static int64_t thousandths(int64_t total, uint32_t part)
+/* Returns total * part / 1000, without overflow. */
+static int64_t thousandths_of(int64_t total, uint32_t part)
 {
     return total / 1000 * part + total % 1000 * part / 1000;
 }
 
-static bool within_turn(const struct open_boundary *b, struct instant then)
+/* Returns whether `then` is less than the longest turn before the boundary. */
+static bool is_within_turn(const struct open_boundary *b, struct instant then)
 {
     return instant_since(b->time, then) < OPEN_TURN_MS;
 }
 
-/* The heaviest live member but for this one; a permit must leave room for its loss. */
-static int64_t reserve_for(const struct open_draw *d, const struct open_boundary *b,
-                           uint32_t member)
+/* Returns the power whose sudden loss a permit for this member must leave room for: that of the
+ * heaviest other live member, and at least the draw's reserve. */
+static int64_t reserve_for_member(const struct open_draw *d, const struct open_boundary *b,
+                                  uint32_t member)
 {
     int64_t heaviest = d->reserve;
     for (uint32_t i = 0; !d->no_reserve && i < b->count; i++)
@@ -117,20 +121,25 @@ static int64_t reserve_for(const struct open_draw *d, const struct open_boundary
     return heaviest;
 }
 
-static bool under_cap(const struct open_draw *d, int64_t given, int64_t power)
+/* Returns whether `power` more can go down, in addition to what is away and `given`. For a heavy
+ * member the cap rises to its own power plus a quarter of the cap. */
+static bool fits_under_cap(const struct open_draw *d, int64_t given, int64_t power)
 {
     int64_t alone = power + d->cap / 4;
     return d->away + given + power <= (alone > d->cap ? alone : d->cap);
 }
 
-static bool over_two_thirds(const struct open_draw *d, int64_t lacking, int64_t power,
-                            int64_t reserve)
+/* Returns whether more than two thirds still sign without `lacking`, `power` and `reserve`. */
+static bool leaves_two_thirds(const struct open_draw *d, int64_t lacking, int64_t power,
+                              int64_t reserve)
 {
     return lacking + power + reserve <= (d->total - 1) / 3;
 }
 
-static bool count(struct open_draw *d, const struct open_terms *terms,
-                  const struct open_boundary *b)
+/* Computes the draw's total, lacking and away power, cap and reserve. Returns false for an empty
+ * set or a power that is out of range. */
+static bool sum_member_powers(struct open_draw *d, const struct open_terms *terms,
+                              const struct open_boundary *b)
 {
     for (uint32_t i = 0; i < b->count; i++) {
         const struct open_member *m = &b->members[i];
@@ -138,17 +147,18 @@ static bool count(struct open_draw *d, const struct open_terms *terms,
             return false;
         d->total += m->power;
         d->lacking += m->latest ? 0 : m->power;
-        d->away += !m->live && within_turn(b, m->seen) ? m->power : 0;
+        d->away += !m->live && is_within_turn(b, m->seen) ? m->power : 0;
     }
-    d->cap = thousandths(d->total, terms->cap);
-    d->reserve = thousandths(d->total, terms->reserve);
+    d->cap = thousandths_of(d->total, terms->cap);
+    d->reserve = thousandths_of(d->total, terms->reserve);
     d->no_reserve = terms->reserve == 0;
     return b->count > 0;
 }
 
-/* Every 16 boundaries a new order; each of them begins another sixteenth further on. */
-static void line_up(struct open_table *t, const struct open_terms *terms,
-                    const struct open_boundary *b)
+/* Puts the eligible live members into the queue, ordered by lot. The order is new every 16
+ * boundaries, and each boundary starts a sixteenth further into it. */
+static void build_queue(struct open_table *t, const struct open_terms *terms,
+                        const struct open_boundary *b)
 {
     struct open_draw *d = &t->draw;
     uint64_t number = b->height.n / (4 * (uint64_t)terms->quarter);
@@ -161,19 +171,20 @@ static void line_up(struct open_table *t, const struct open_terms *terms,
     for (uint32_t i = 0; i < b->count; i++) {
         uint32_t member = t->lots[(first + i) % b->count].validator;
         const struct open_member *m = &b->members[member];
-        if (m->live && (d->for_rested || !within_turn(b, m->rested)))
+        if (m->live && (d->for_rested || !is_within_turn(b, m->rested)))
             t->order[d->listed++] = member;
     }
 }
 
-static void hand_out(struct open_draw *d, const struct open_boundary *b)
+/* Grants permits from the front of the queue, and stops at the first member that does not fit. */
+static void grant_permits(struct open_draw *d, const struct open_boundary *b)
 {
     int64_t heaviest = 0;
     while (!b->grown && d->permits < d->listed) {
         uint32_t member = d->order[d->permits];
         int64_t power = b->members[member].power;
-        if (!under_cap(d, d->given, power) ||
-            !over_two_thirds(d, d->lacking + d->given, power, reserve_for(d, b, member)))
+        if (!fits_under_cap(d, d->given, power) ||
+            !leaves_two_thirds(d, d->lacking + d->given, power, reserve_for_member(d, b, member)))
             break;
         assert(b->members[member].live);
         d->given += power;
@@ -190,29 +201,31 @@ const struct open_draw *open_make(struct open_table *table, const struct open_te
     struct open_draw *d = &table->draw;
     assert(open_is_boundary(terms, boundary->height) && boundary->quarter == terms->quarter);
     *d = (struct open_draw){.order = table->order};
-    if (boundary->count > table->capacity || !count(d, terms, boundary))
+    if (boundary->count > table->capacity || !sum_member_powers(d, terms, boundary))
         return NULL;
-    line_up(table, terms, boundary);
-    hand_out(d, boundary);
+    build_queue(table, terms, boundary);
+    grant_permits(d, boundary);
     return d;
 }
 
-/* --- for one member --- */
+/* --- the result for one member --- */
 
-/* The heaviest of those that are silent, or that lack in the last commit. */
-static uint32_t heaviest_missing(const struct open_boundary *b, bool silent)
+/* Returns the heaviest member that is away (if `silent`) or absent from the last commit (if
+ * not), or VALIDATOR_NONE. */
+static uint32_t find_heaviest_missing(const struct open_boundary *b, bool silent)
 {
     uint32_t who = VALIDATOR_NONE;
     for (uint32_t i = 0; i < b->count; i++) {
         const struct open_member *m = &b->members[i];
-        bool missing = silent ? !m->live && within_turn(b, m->seen) : !m->latest;
+        bool missing = silent ? !m->live && is_within_turn(b, m->seen) : !m->latest;
         if (missing && (who == VALIDATOR_NONE || m->power > b->members[who].power))
             who = i;
     }
     return who;
 }
 
-static uint32_t place_of(const struct open_draw *d, uint32_t member)
+/* Returns the member's position in the queue, or the queue's length if it is not in it. */
+static uint32_t position_in_queue(const struct open_draw *d, uint32_t member)
 {
     uint32_t place = 0;
     while (place < d->listed && d->order[place] != member)
@@ -220,25 +233,27 @@ static uint32_t place_of(const struct open_draw *d, uint32_t member)
     return place;
 }
 
-/* As if the list began with it. */
-static enum open_reason judge_alone(const struct open_draw *d, const struct open_boundary *b,
-                                    uint32_t member, bool fresh)
+/* Returns what would deny the member a permit even if it were first in the queue, or
+ * OPEN_IN_LINE if nothing would. */
+static enum open_reason find_obstacle_to_permit(const struct open_draw *d,
+                                                const struct open_boundary *b, uint32_t member,
+                                                bool fresh)
 {
     const struct open_member *m = &b->members[member];
-    int64_t reserve = reserve_for(d, b, member);
+    int64_t reserve = reserve_for_member(d, b, member);
     if (!m->live)
         return OPEN_SILENT;
-    if (!over_two_thirds(d, 0, m->power, reserve))
+    if (!leaves_two_thirds(d, 0, m->power, reserve))
         return OPEN_TOO_HEAVY;
-    if (!under_cap(d, 0, m->power))
+    if (!fits_under_cap(d, 0, m->power))
         return OPEN_OTHERS_AWAY;
-    if (!over_two_thirds(d, d->lacking, m->power, reserve))
+    if (!leaves_two_thirds(d, d->lacking, m->power, reserve))
         return OPEN_TOO_FEW;
     if (b->grown)
         return OPEN_NEW_PACE;
-    if (!d->for_rested && within_turn(b, m->rested))
+    if (!d->for_rested && is_within_turn(b, m->rested))
         return OPEN_RESTED;
-    return !d->for_rested && !fresh && within_turn(b, b->since) ? OPEN_UNKNOWN : OPEN_IN_LINE;
+    return !d->for_rested && !fresh && is_within_turn(b, b->since) ? OPEN_UNKNOWN : OPEN_IN_LINE;
 }
 
 struct open_answer open_answer(const struct open_draw *draw, const struct open_boundary *boundary,
@@ -247,12 +262,12 @@ struct open_answer open_answer(const struct open_draw *draw, const struct open_b
     struct open_answer a = {.reason = OPEN_NOT_MEMBER, .who = VALIDATOR_NONE};
     if (member >= boundary->count)
         return a;
-    a.reason = judge_alone(draw, boundary, member, fresh);
+    a.reason = find_obstacle_to_permit(draw, boundary, member, fresh);
     if (a.reason == OPEN_OTHERS_AWAY || a.reason == OPEN_TOO_FEW)
-        a.who = heaviest_missing(boundary, a.reason == OPEN_OTHERS_AWAY);
+        a.who = find_heaviest_missing(boundary, a.reason == OPEN_OTHERS_AWAY);
     if (a.reason != OPEN_IN_LINE)
         return a;
-    a.before = place_of(draw, member);
+    a.before = position_in_queue(draw, member);
     if (a.before < draw->permits)
         a.reason = OPEN_PERMIT;
     else

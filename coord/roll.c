@@ -1,9 +1,10 @@
+/* Stores what each validator says about an upgrade, and sums the voting power that says it. */
 #include "coord/roll.h"
 
 #include <assert.h>
 #include <string.h>
 
-#define CHANGES_PART 16 /* of the voices, between two questions */
+#define CHANGES_PART 16 /* the cache is dropped if more than 1/16 of the voices change */
 
 bool roll_init(struct roll *roll, struct roll_voice *voices, uint32_t count)
 {
@@ -19,18 +20,22 @@ bool roll_init(struct roll *roll, struct roll_voice *voices, uint32_t count)
     return count > 0;
 }
 
+/* Returns whether the validator's current record says STALLED or BARRED for this attempt. */
 static bool says_stalled(const struct roll_voice *voice, uint32_t attempt)
 {
     return voice->record.attempt == attempt &&
            (voice->record.word == ROLL_STALLED || voice->record.word == ROLL_BARRED);
 }
 
-static bool names(const uint8_t named[HASH_SIZE], const uint8_t *wanted)
+/* Returns whether a reported hash is the wanted one. If `wanted` is NULL, any hash that is set
+ * matches. */
+static bool hash_matches(const uint8_t named[HASH_SIZE], const uint8_t *wanted)
 {
     return wanted ? memcmp(named, wanted, HASH_SIZE) == 0 : roll_hash_set(named);
 }
 
-static bool so(const struct roll_voice *voice, const struct roll_question *q)
+/* Returns whether what one validator has said answers the question with yes. */
+static bool voice_matches(const struct roll_voice *voice, const struct roll_question *q)
 {
     const struct roll_record *record = &voice->record;
     bool left = voice->left > q->attempt, here = record->attempt == q->attempt;
@@ -47,25 +52,27 @@ static bool so(const struct roll_voice *voice, const struct roll_question *q)
         return here && record->word == ROLL_BARRED;
     case ROLL_SEEN:
         return here && record->seen.n >= q->height.n &&
-               (!q->hash || names(record->genesis, q->hash));
+               (!q->hash || hash_matches(record->genesis, q->hash));
     case ROLL_LAST:
-        return names(record->last_hash, q->hash);
+        return hash_matches(record->last_hash, q->hash);
     case ROLL_GENESIS:
-        return here && names(record->genesis, q->hash);
+        return here && hash_matches(record->genesis, q->hash);
     }
     return false;
 }
 
-static bool has_begun(const struct roll_record *record)
+/* Returns whether the record is past HALTED and reports the last block. */
+static bool has_begun_attempt(const struct roll_record *record)
 {
     return record->word > ROLL_HALTED && roll_hash_set(record->last_hash);
 }
 
-/* --- the sums --- */
+/* --- the cache of sums --- */
 
-/* They follow each voice that changes, unless so many do that counting anew is cheaper. */
-static void follow_sums(struct roll *roll, const struct roll_voice *voice,
-                        const struct roll_voice *next)
+/* Adjusts the cached sums for a voice that changes to `next`. Drops the cache if so many have
+ * changed since the last question that counting again is cheaper. */
+static void update_cached_sums(struct roll *roll, const struct roll_voice *voice,
+                               const struct roll_voice *next)
 {
     struct roll_sums *sums = roll->sums;
     if (++sums->changes > roll->count / CHANGES_PART) {
@@ -74,23 +81,24 @@ static void follow_sums(struct roll *roll, const struct roll_voice *voice,
     }
     for (uint32_t i = 0; i < sums->count && i < ROLL_SUMS; i++) {
         const struct roll_question *question = &sums->sum[i].question;
-        sums->sum[i].power += so(next, question) ? voice->power : 0;
-        sums->sum[i].power -= so(voice, question) ? voice->power : 0;
+        sums->sum[i].power += voice_matches(next, question) ? voice->power : 0;
+        sums->sum[i].power -= voice_matches(voice, question) ? voice->power : 0;
         assert(sums->sum[i].power >= 0 && sums->sum[i].power <= roll->total);
     }
-    if (has_begun(&voice->record) != has_begun(&next->record) ||
+    if (has_begun_attempt(&voice->record) != has_begun_attempt(&next->record) ||
         memcmp(voice->record.last_hash, next->record.last_hash, HASH_SIZE) != 0)
         sums->last_known = false;
 }
 
-static void replace(struct roll *roll, uint32_t who, const struct roll_voice *next)
+/* Stores the new voice of validator `who`, and keeps the cached sums up to date. */
+static void replace_voice(struct roll *roll, uint32_t who, const struct roll_voice *next)
 {
     if (roll->sums && roll->sums->asked)
-        follow_sums(roll, &roll->voices[who], next);
+        update_cached_sums(roll, &roll->voices[who], next);
     roll->voices[who] = *next;
 }
 
-/* --- what is said --- */
+/* --- records, statements and questions --- */
 
 void roll_hear(struct roll *roll, uint32_t who, const struct roll_record *record)
 {
@@ -99,7 +107,7 @@ void roll_hear(struct roll *roll, uint32_t who, const struct roll_record *record
     if (record->attempt < next.record.attempt)
         return;
     next.record = *record;
-    replace(roll, who, &next);
+    replace_voice(roll, who, &next);
 }
 
 void roll_claim(struct roll *roll, uint32_t who, uint32_t left, uint32_t against)
@@ -110,7 +118,7 @@ void roll_claim(struct roll *roll, uint32_t who, uint32_t left, uint32_t against
         return;
     next.left = left > next.left ? left : next.left;
     next.against = against > next.against ? against : next.against;
-    replace(roll, who, &next);
+    replace_voice(roll, who, &next);
 }
 
 void roll_keep(struct roll *roll, uint32_t attempt, uint32_t self)
@@ -123,34 +131,36 @@ void roll_keep(struct roll *roll, uint32_t attempt, uint32_t self)
 bool roll_says(const struct roll *roll, uint32_t who, const struct roll_question *question)
 {
     assert(who < roll->count);
-    return so(&roll->voices[who], question);
+    return voice_matches(&roll->voices[who], question);
 }
 
-static int64_t count_power(const struct roll *roll, const struct roll_question *question)
+/* Sums the power of all voices that match the question, without the cache. */
+static int64_t count_matching_power(const struct roll *roll, const struct roll_question *question)
 {
     int64_t power = 0;
     for (uint32_t i = 0; i < roll->count; i++)
-        if (so(&roll->voices[i], question))
+        if (voice_matches(&roll->voices[i], question))
             power += roll->voices[i].power;
     return power;
 }
 
-static bool same_question(const struct roll_question *a, const struct roll_question *b)
+static bool is_same_question(const struct roll_question *a, const struct roll_question *b)
 {
     return a->ask == b->ask && a->attempt == b->attempt && a->height.n == b->height.n &&
            !a->hash == !b->hash && (!a->hash || memcmp(a->hash, b->hash, HASH_SIZE) == 0);
 }
 
-/* Of all voices; nobody is left out. */
-static int64_t whole_power(const struct roll *roll, const struct roll_question *question)
+/* Returns the power of all voices that match the question, ignoring its `except`. Uses and fills
+ * the cache, if the roll has one. */
+static int64_t cached_matching_power(const struct roll *roll, const struct roll_question *question)
 {
     struct roll_sums *sums = roll->sums;
     if (!sums)
-        return count_power(roll, question);
+        return count_matching_power(roll, question);
     sums->asked = true;
     sums->changes = 0;
     for (uint32_t i = 0; i < sums->count && i < ROLL_SUMS; i++)
-        if (same_question(&sums->sum[i].question, question))
+        if (is_same_question(&sums->sum[i].question, question))
             return sums->sum[i].power;
     uint32_t at = sums->count++ % ROLL_SUMS;
     sums->sum[at].question = *question;
@@ -158,13 +168,14 @@ static int64_t whole_power(const struct roll *roll, const struct roll_question *
         memcpy(sums->sum[at].hash, question->hash, HASH_SIZE);
         sums->sum[at].question.hash = sums->sum[at].hash;
     }
-    return sums->sum[at].power = count_power(roll, question);
+    return sums->sum[at].power = count_matching_power(roll, question);
 }
 
 int64_t roll_power(const struct roll *roll, struct roll_question question)
 {
-    int64_t power = whole_power(roll, &question);
-    if (question.except == VALIDATOR_NONE || !so(&roll->voices[question.except], &question))
+    int64_t power = cached_matching_power(roll, &question);
+    if (question.except == VALIDATOR_NONE ||
+        !voice_matches(&roll->voices[question.except], &question))
         return power;
     return power - roll->voices[question.except].power;
 }
@@ -177,7 +188,8 @@ int64_t roll_rival(const struct roll *roll, struct roll_question question)
         const struct roll_record *record = &roll->voices[i].record;
         question.hash = question.ask == ROLL_LAST ? record->last_hash : record->genesis;
         if (i == question.except || !roll_hash_set(question.hash) ||
-            memcmp(question.hash, mine, HASH_SIZE) == 0 || !so(&roll->voices[i], &question))
+            memcmp(question.hash, mine, HASH_SIZE) == 0 ||
+            !voice_matches(&roll->voices[i], &question))
             continue;
         int64_t power = roll_power(roll, question);
         most = power > most ? power : most;
@@ -185,17 +197,18 @@ int64_t roll_rival(const struct roll *roll, struct roll_question question)
     return most;
 }
 
-/* Whoever has more than half of the power outlasts all others that are set against it, one after the other; and among
- * these the honest have more than half, or there is nothing to find. */
-static const struct roll_record *find_last(const struct roll *roll)
+/* Implements roll_last() as a majority vote weighted by power, in one pass. A hash with more
+ * than half of the power outlasts all that are set against it. Among the validators that have
+ * begun, the honest ones have more than half, or there is nothing to find. */
+static const struct roll_record *find_agreed_last_block(const struct roll *roll)
 {
     const struct roll_record *best = NULL;
     int64_t ahead = 0, power = 0;
     for (uint32_t i = 0; i < roll->count; i++) {
         const struct roll_voice *voice = &roll->voices[i];
-        if (!has_begun(&voice->record))
+        if (!has_begun_attempt(&voice->record))
             continue;
-        if (best && names(best->last_hash, voice->record.last_hash)) {
+        if (best && hash_matches(best->last_hash, voice->record.last_hash)) {
             ahead += voice->power;
         } else if (voice->power > ahead) {
             ahead = voice->power - ahead;
@@ -205,8 +218,8 @@ static const struct roll_record *find_last(const struct roll *roll)
         }
     }
     for (uint32_t i = 0; best && i < roll->count; i++)
-        if (has_begun(&roll->voices[i].record) &&
-            names(best->last_hash, roll->voices[i].record.last_hash))
+        if (has_begun_attempt(&roll->voices[i].record) &&
+            hash_matches(best->last_hash, roll->voices[i].record.last_hash))
             power += roll->voices[i].power;
     return roll_third(roll, power) ? best : NULL;
 }
@@ -215,10 +228,10 @@ const struct roll_record *roll_last(const struct roll *roll)
 {
     struct roll_sums *sums = roll->sums;
     if (!sums)
-        return find_last(roll);
+        return find_agreed_last_block(roll);
     sums->asked = true;
     if (!sums->last_known) {
-        sums->last = find_last(roll);
+        sums->last = find_agreed_last_block(roll);
         sums->last_known = true;
     }
     return sums->last;

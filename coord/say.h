@@ -1,6 +1,7 @@
-/* The sentences of a turn. $h is the head when it was said, $1 to $4 the sentence's numbers, $r the reason's sentence; $s, $t, $k
- * and $c name number 1 as a state, transaction, step or command, $v number 2 as a verdict. Journals hold the places in this list: a
- * new one goes to the end. */
+/* The log messages of a turn. $h is the height at the time, $1 to $4 are the message's numbers,
+ * and $r is the sentence of its reason. $s, $t, $k and $c show number 1 as a state, transaction,
+ * step or command, and $v shows number 2 as a verdict. Journals store indices into this list, so
+ * a new message goes at the end. */
 #ifndef STAGGER_COORD_SAY_H
 #define STAGGER_COORD_SAY_H
 

@@ -1,3 +1,4 @@
+/* Expands the placeholders of a log message. */
 #include "coord/sentence.h"
 
 #include <assert.h>

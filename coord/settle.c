@@ -1,39 +1,43 @@
-/* In the set again: the turn ends when the validator signs. */
+/* The SETTLING state: the validator is back in the set, and the turn ends when it signs. */
 #include "coord/coord_internal.h"
 
-#define ENTER_BLOCKS 4 /* from an unpause to the set, before we ask what is wrong */
+#define ENTER_BLOCKS 4 /* allowed from an unpause to the set, before the status is queried */
 
-/* Without empty blocks the next one may be long in coming, and nobody waits for it: in the set and in step is enough. */
-static bool is_resting(const struct step *s)
+/* Returns whether the node is in sync on an idle chain without empty blocks. That is enough to
+ * end the turn, because the next block might be a long time away. */
+static bool is_synced_on_idle_chain(const struct step *s)
 {
     return !view_empty_blocks(s->view) && turn_node_in_step(s->c, s->view) &&
            s->event->now.ms >= wake_resting(s->c, s->view).ms;
 }
 
-static bool settled(const struct step *s)
+/* Records the first block with this validator's signature. Returns whether `settle_blocks` have
+ * passed since, or the chain is idle. */
+static bool check_turn_settled(const struct step *s)
 {
     struct coord *c = s->c;
-    /* the commit in a block is of the block before it: a new version may have come between the two */
+    /* A block carries the previous block's commit, which the old version might have signed. */
     uint64_t first = c->memory.entered.n + c->memory.trial;
     if (c->signing.n <= c->memory.entered.n && c->head.n > first &&
         view_signed(s->view, c->self, c->head))
         c->signing = c->head;
     uint64_t m = view_charter(s->view)->settle_blocks;
-    if (is_resting(s))
+    if (is_synced_on_idle_chain(s))
         return true;
     return c->signing.n > c->memory.entered.n && c->head.n + 1 >= c->signing.n + m;
 }
 
+/* Ends the turn, and joins the queue again if another request is waiting. */
 static void finish_turn(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
     bool signing = s->c->signing.n > m->entered.n;
-    m->step = STEP_NONE; /* one that failed, on a node that signs */
+    m->step = STEP_NONE; /* a failed step no longer matters, as the node signs */
     if (signing)
         change_sign(s);
     m->lost = false;
     m->forced = false;
-    s->c->own.status = COORD_ACTIVE; /* seen signing: as good as an answer */
+    s->c->own.status = COORD_ACTIVE; /* a signature shows it as well as a query would */
     command_take_later(m);
     if (m->errand != ERRAND_NONE) {
         step_move(s, COORD_JOINING);
@@ -44,11 +48,13 @@ static void finish_turn(struct step *s)
              (int64_t)(signing ? s->c->signing.n : m->entered.n), 0);
 }
 
+/* Handles the SETTLING state: ends the turn once the validator signs, or finds out why it has
+ * not entered the set. */
 void settle_act(struct step *s)
 {
     struct coord *c = s->c;
     if (coord_in_set(c, s->view)) {
-        if (settled(s) && !step_runtime_works(s))
+        if (check_turn_settled(s) && !step_runtime_works(s))
             finish_turn(s);
         else if (c->memory.trial && c->memory.errand != ERRAND_NONE && change_is_mute(s))
             change_begin(s);
@@ -57,7 +63,7 @@ void settle_act(struct step *s)
     if (c->head.n < c->memory.entered.n + ENTER_BLOCKS)
         return;
     if (c->asked.n < c->memory.entered.n + ENTER_BLOCKS) {
-        step_ask_self(s); /* what was heard before is stale */
+        step_ask_self(s); /* the known status is stale */
     } else if (c->own.known && c->own.status == COORD_INACTIVE) {
         change_disprove(s);
         c->memory.entered = HEIGHT_NONE;

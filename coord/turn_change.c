@@ -1,17 +1,19 @@
-/* The version that a turn has installed is on trial until the validator has signed with it for a while (change.h), which may be after the
- * turn. If it exits too often or stalls, the previous version returns with its data. What the operator asks for in the meantime replaces
- * what does not work. */
+/* Runs the version change of a turn (change.h). The installed version is on trial until the
+ * validator has signed with it for a while, which can be after the turn. If it exits too often
+ * or stalls, it is rolled back with its data. A new request of the operator replaces a version
+ * that does not work. */
 #include <assert.h>
 
 #include "coord/change.h"
 #include "coord/coord_internal.h"
 
-#define MUTE_BLOCKS 4 /* in the set and without a signature */
+#define MUTE_BLOCKS 4 /* in the set without signing, before the version counts as mute */
 #define START_RETRIES                                                                              \
-    12 /* so long may a node that was started be silent, before it is started again */
+    12 /* retry intervals before a started node that does not answer is started again */
 
-/* Nobody knows when the validator may return, and nothing but a node in step can be expected of a version. */
-static bool is_barred(const struct step *s)
+/* Returns whether the validator is out of the set with no known time of return. Then a node in
+ * sync is all that can be expected of a version. */
+static bool is_out_indefinitely(const struct step *s)
 {
     const struct coord *c = s->c;
     bool out = view_pulse(s->view, c->head) && !coord_in_set(c, s->view);
@@ -20,21 +22,23 @@ static bool is_barred(const struct step *s)
                                                               c->own.by_trustees || by_hand)));
 }
 
-/* The commit in a block is of the block before it, and the node may have been replaced between the two. */
-static bool has_signed(const struct step *s)
+/* Returns whether the latest block has a signature that the new version must have made. A block
+ * carries the previous block's commit, so the first one after entering does not count. */
+static bool has_signed_with_new_version(const struct step *s)
 {
     const struct coord *c = s->c;
     return view_pulse(s->view, c->head) && c->head.n > c->memory.entered.n + 1 &&
            view_signed(s->view, c->self, c->head);
 }
 
-/* Until the node has been asked, nobody knows for how long it has run. */
-static bool has_lasted(const struct coord *c)
+/* Returns whether the version on trial is known to have followed the chain for long enough. */
+static bool has_run_long_enough(const struct coord *c)
 {
     return c->node.known && !c->node.young;
 }
 
-static void prove(struct step *s)
+/* Ends the trial, and keeps the installed version. */
+static void end_trial(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
     m->trial = false;
@@ -42,18 +46,23 @@ static void prove(struct step *s)
     s->dirty = true;
 }
 
+/* Takes note that the validator has signed. That ends the trial if the version has run long
+ * enough. */
 void change_sign(struct step *s)
 {
-    if (!s->c->memory.trial || has_lasted(s->c))
-        prove(s);
+    if (!s->c->memory.trial || has_run_long_enough(s->c))
+        end_trial(s);
 }
 
+/* Ends a trial without a rollback, because the next turn starts or an upgrade has replaced the
+ * version. */
 void change_leave(struct step *s)
 {
     if (s->c->memory.trial)
-        prove(s);
+        end_trial(s);
 }
 
+/* Starts the rollback to the previous version and its data. */
 void change_back(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
@@ -63,13 +72,14 @@ void change_back(struct step *s)
     step_runtime(s, STEP_RESTORE);
 }
 
-static void fail(struct step *s)
+static void fail_and_roll_back(struct step *s)
 {
     s->c->memory.failed = true;
     change_back(s);
 }
 
-/* A maintenance, or a turn that was given back, has ended the trial here, and the host still has the previous version. */
+/* Resumes a trial that a maintenance or an abandoned turn ended here, if the host still reports
+ * the version as unproven. */
 static void resume_trial(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
@@ -81,7 +91,9 @@ static void resume_trial(struct step *s)
     s->dirty = true;
 }
 
-static bool is_overdue(const struct coord *c)
+/* Returns whether an installation or a start on trial has used up the turn's budget of missed
+ * blocks, and can still be rolled back. */
+static bool is_change_overdue(const struct coord *c)
 {
     const struct coord_memory *m = &c->memory;
     bool installs = m->state == COORD_OFFLINE && m->step == STEP_REINIT;
@@ -89,56 +101,61 @@ static bool is_overdue(const struct coord *c)
            (installs || (m->trial && m->step == STEP_START));
 }
 
-/* In a maintenance a trial waits, until the operator gives the node back. */
+/* Checks the version on trial at every event: accepts it, rolls it back, or keeps its node
+ * running. During a maintenance the trial waits until the operator hands the node back. */
 void change_look(struct step *s)
 {
     struct coord *c = s->c;
     const struct coord_memory *m = &c->memory;
     bool in_step = turn_node_in_step(c, s->view);
-    bool lasts = has_lasted(c);
+    bool lasts = has_run_long_enough(c);
     resume_trial(s);
-    if (is_overdue(c)) {
+    if (is_change_overdue(c)) {
         if (m->step == STEP_REINIT)
             c->memory.errand = ERRAND_NONE;
         step_say(s, SAY_OVERDUE, 0, 0);
-        fail(s);
+        fail_and_roll_back(s);
     }
     if (!m->trial || coord_in_maintenance(m) || step_runtime_works(s))
         return;
-    if (lasts && ((in_step && is_barred(s)) || (coord_between_turns(m->state) && has_signed(s)))) {
-        prove(s);
+    if (lasts && ((in_step && is_out_indefinitely(s)) ||
+                  (coord_between_turns(m->state) && has_signed_with_new_version(s)))) {
+        end_trial(s);
     } else if (c->node.known && c->node.stalled && !c->node.final) {
         bool mute = in_step || (c->node.reachable && !c->node.key_matches);
         step_say(s, mute ? SAY_MUTE : SAY_STALLED, 0, 0);
-        fail(s);
+        fail_and_roll_back(s);
     } else if (m->state != COORD_OFFLINE) {
-        turn_keep_up(s); /* not every driver starts it again */
+        turn_keep_up(s); /* not every driver restarts it */
     }
 }
 
+/* Rolls back a version on trial whose node is in sync, after the chain has put the validator out
+ * for not signing. */
 void change_disprove(struct step *s)
 {
     if (!s->c->memory.trial || s->c->node.final || !turn_node_in_step(s->c, s->view))
         return;
     step_say(s, SAY_MUTE, 0, 0);
-    fail(s);
+    fail_and_roll_back(s);
 }
 
-/* --- what becomes of the steps --- */
+/* --- results of steps, and exits of the node --- */
 
-static struct change change_of(const struct coord_memory *m)
+static struct change change_from_memory(const struct coord_memory *m)
 {
     return (struct change){.step = m->step, .attempts = m->attempts, .trial = m->trial};
 }
 
-static void exited(struct step *s)
+/* Counts an exit against the version on trial, and rolls back after too many. */
+static void on_node_exited(struct step *s)
 {
     struct coord *c = s->c;
     struct coord_memory *m = &c->memory;
-    struct change change = change_of(m);
-    c->node.known = false; /* what it said was before */
+    struct change change = change_from_memory(m);
+    c->node.known = false; /* its last answer is stale */
     step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
-    bool starts = m->step == STEP_START; /* that it is down may be heard first */
+    bool starts = m->step == STEP_START; /* the exit can be reported before the start */
     if (!m->trial || c->node.final || coord_in_maintenance(m) || (m->step != STEP_NONE && !starts))
         return;
     enum change_next next = change_exited(&change, c->policy->attempts_max);
@@ -146,13 +163,14 @@ static void exited(struct step *s)
     s->dirty = true;
     step_say(s, SAY_EXITED, m->attempts, c->policy->attempts_max);
     if (next == CHANGE_RETURNS)
-        fail(s);
-    else if (!starts) /* most drivers start it again by themselves, and sooner: change_look() */
+        fail_and_roll_back(s);
+    else if (!starts) /* most drivers restart it sooner; otherwise change_look() does */
         c->again = instant_after(s->event->now, c->policy->retry_ms);
 }
 
-/* A start after work by hand, or of a version that has signed, has nothing to return to. */
-static bool leads_back(const struct coord *c)
+/* Returns whether a step that keeps failing leads to a rollback. A start after work by hand, or
+ * of a version that has signed, has nothing to roll back to. */
+static bool can_roll_back(const struct coord *c)
 {
     const struct coord_memory *m = &c->memory;
     if (c->node.final && m->step == STEP_START)
@@ -160,13 +178,14 @@ static bool leads_back(const struct coord *c)
     return c->policy->trial ? m->state == COORD_OFFLINE || m->trial : m->state < COORD_UNPAUSING;
 }
 
-static void step_failed(struct step *s)
+/* Retries the failed step later, or after too many failures rolls back or gives the turn up. */
+static void on_step_failed(struct step *s)
 {
     struct coord *c = s->c;
     struct coord_memory *m = &c->memory;
-    struct change change = change_of(m);
-    enum change_next next =
-        change_ended(&change, false, leads_back(c) ? c->policy->attempts_max : CHANGE_NO_WAY_BACK);
+    struct change change = change_from_memory(m);
+    enum change_next next = change_ended(
+        &change, false, can_roll_back(c) ? c->policy->attempts_max : CHANGE_NO_WAY_BACK);
     m->attempts = change.attempts;
     s->dirty = true;
     step_say(s, SAY_STEP_FAILED, m->step, m->attempts);
@@ -180,23 +199,24 @@ static void step_failed(struct step *s)
         m->attempts = 0;
         step_runtime_over(s);
     } else if (m->step == STEP_STOP && silent_chain(s->view)) {
-        step_runtime_over(s); /* the permit may have lapsed */
-    } else { /* the deadline does the step again; meanwhile the node may run all the same */
+        step_runtime_over(s); /* the permit might have expired */
+    } else { /* the step is retried at the deadline; the node might be running anyway */
         c->again = instant_after(s->event->now, c->policy->retry_ms);
         step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
     }
 }
 
-static void step_done(struct step *s)
+/* Records that the current step succeeded, and starts the next one if there is one. */
+static void on_step_done(struct step *s)
 {
     struct coord *c = s->c;
     struct coord_memory *m = &c->memory;
-    struct change change = change_of(m);
+    struct change change = change_from_memory(m);
     enum change_next next = change_ended(&change, true, CHANGE_NO_WAY_BACK);
     step_say(s, SAY_STEP, m->step, 0);
     m->attempts = change.attempts;
     if (m->step == STEP_REINIT) {
-        m->errand = ERRAND_NONE; /* what the turn was for is through, once the validator signs */
+        m->errand = ERRAND_NONE; /* the request is fulfilled once the validator signs */
         m->trial = c->policy->trial;
         m->failed = false;
     }
@@ -214,24 +234,27 @@ static void step_done(struct step *s)
     step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
 }
 
+/* Handles EVENT_RUNTIME: the result of a step, or an exit of the node. */
 void change_on_runtime(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
     enum coord_step_kind step = s->event->runtime.step;
     bool ok = s->event->runtime.ok;
     if (step == STEP_NONE && !ok)
-        exited(s);
+        on_node_exited(s);
     if (m->step == STEP_NONE && (m->failed || m->trial) && step == STEP_REINIT && ok) {
-        m->failed = false; /* a different version runs now than the one that a turn has left */
+        m->failed = false; /* the version that a turn left has been replaced */
         s->dirty = true;
         change_leave(s);
     }
     if (m->step != STEP_NONE && step == m->step)
-        (ok ? step_done : step_failed)(s);
+        (ok ? on_step_done : on_step_failed)(s);
 }
 
-/* --- what the operator asks for instead --- */
+/* --- new requests of the operator during a change --- */
 
+/* Returns whether the node is in sync and the validator is in the set, but has not signed for
+ * more than MUTE_BLOCKS. */
 bool change_is_mute(const struct step *s)
 {
     const struct coord *c = s->c;
@@ -241,8 +264,9 @@ bool change_is_mute(const struct step *s)
            c->head.n > m->entered.n + MUTE_BLOCKS;
 }
 
-/* It may be slow for a moment, or not have been asked since its start, and sign all the same. */
-static bool is_out_of_step(const struct step *s)
+/* Returns whether the node is not in sync and does not sign. Both are checked because a node
+ * that is slow for a moment, or has not been queried yet, can still sign. */
+static bool is_neither_signing_nor_synced(const struct step *s)
 {
     const struct coord *c = s->c;
     bool signs = view_pulse(s->view, c->head) && coord_in_set(c, s->view) &&
@@ -250,8 +274,9 @@ static bool is_out_of_step(const struct step *s)
     return !signs && !turn_node_in_step(c, s->view);
 }
 
-/* It cannot return yet, whatever its node does: work on it costs nothing now, and may be what it needs. */
-static bool is_kept_out(const struct step *s)
+/* Returns whether the chain does not let the validator return yet, whatever its node does. Work
+ * on the node then costs nothing, and might be what it needs. */
+static bool is_kept_out_by_chain(const struct step *s)
 {
     const struct coord_self *own = &s->c->own;
     bool waits = own->status == COORD_INACTIVE &&
@@ -259,22 +284,25 @@ static bool is_kept_out(const struct step *s)
     return own->known && (waits || own->by_trustees || own->status == COORD_JAILED);
 }
 
+/* Returns whether the node neither signs nor is about to, so that a new request can start at
+ * once. */
 bool change_is_useless(const struct step *s)
 {
     switch (s->c->memory.state) {
     case COORD_OFFLINE:
         return !step_runtime_works(s);
     case COORD_SYNCING:
-        return is_out_of_step(s);
+        return is_neither_signing_nor_synced(s);
     case COORD_UNPAUSING:
-        return (is_out_of_step(s) || is_kept_out(s)) && !turn_in_flight(s);
+        return (is_neither_signing_nor_synced(s) || is_kept_out_by_chain(s)) && !turn_in_flight(s);
     case COORD_SETTLING:
-        return is_out_of_step(s) || change_is_mute(s);
+        return is_neither_signing_nor_synced(s) || change_is_mute(s);
     default:
         return false;
     }
 }
 
+/* Starts the operator's new request at once, in place of the change in progress. */
 void change_begin(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
@@ -293,6 +321,7 @@ void change_begin(struct step *s)
         step_say(s, SAY_MAINTENANCE, 0, 0);
 }
 
+/* Cancels a turn whose node is already down: starts the node again, or rolls back. */
 void change_cancel(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;

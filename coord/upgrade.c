@@ -1,4 +1,5 @@
-/* ladder_step(): takes an event into what is known, then looks at what follows from it until nothing moves. */
+/* Implements ladder_step(): applies one event to the upgrade's state, then makes state
+ * transitions until none is left. */
 #include "coord/upgrade.h"
 
 #include <assert.h>
@@ -6,9 +7,9 @@
 
 #include "coord/upgrade_internal.h"
 
-#define MOVES_MAX 16 /* in one step; more would be a circle */
+#define MOVES_MAX 16 /* in one step; more would be a cycle */
 
-static const uint16_t moves[LADDER_STATE_COUNT] = {
+static const uint16_t allowed_transitions[LADDER_STATE_COUNT] = {
 #define TO(state) (1u << LADDER_##state)
     [LADDER_NONE] = TO(PREPARING),
     [LADDER_PREPARING] = TO(NONE) | TO(READY) | TO(HALTED),
@@ -25,7 +26,7 @@ static const uint16_t moves[LADDER_STATE_COUNT] = {
 #undef TO
 };
 
-static const char *const names[LADDER_STATE_COUNT] = {
+static const char *const state_names[LADDER_STATE_COUNT] = {
     "NONE",     "PREPARING", "READY",    "HALTED",   "STOPPING", "BUILDING",
     "AGREEING", "BARRED",    "LAUNCHED", "ENROLLED", "FAILED",   "PROVEN",
 };
@@ -33,18 +34,18 @@ static const char *const names[LADDER_STATE_COUNT] = {
 bool ladder_moves(enum ladder_state from, enum ladder_state to)
 {
     assert((unsigned)from < LADDER_STATE_COUNT && (unsigned)to < LADDER_STATE_COUNT);
-    return moves[from] >> to & 1;
+    return allowed_transitions[from] >> to & 1;
 }
 
 const char *ladder_state_name(enum ladder_state state)
 {
     assert((unsigned)state < LADDER_STATE_COUNT);
-    return names[state];
+    return state_names[state];
 }
 
 /* --- effects --- */
 
-/* The list's first place is kept for PERSIST. */
+/* Appends an effect. The first entry of the list is reserved for PERSIST. */
 void attempt_effect(struct attempt_step *c, struct ladder_effect effect)
 {
     assert(c->effects->count < LADDER_EFFECTS_MAX);
@@ -56,7 +57,6 @@ void attempt_say(struct attempt_step *c, enum ladder_line line, int64_t a, int64
     attempt_effect(c, (struct ladder_effect){.kind = LADDER_SAY, .say = {line, {a, b, third}}});
 }
 
-/* What would be true again at every look. */
 void attempt_say_once(struct attempt_step *c, enum ladder_line line, int64_t a, int64_t b)
 {
     if (c->l->told != line)
@@ -82,8 +82,9 @@ void attempt_again(struct attempt_step *c)
     c->l->again = instant_after(c->event->now, c->l->policy->retry_ms);
 }
 
-/* What the state wants of the shell; asked for again after a crash. */
-static void work(struct attempt_step *c)
+/* Emits the effect that the current state needs: prepare, stop, build or launch. It is emitted
+ * again after a crash. */
+static void request_state_work(struct attempt_step *c)
 {
     static const uint8_t jobs[LADDER_STATE_COUNT] = {
         [LADDER_PREPARING] = LADDER_PREPARE, [LADDER_STOPPING] = LADDER_STOP,
@@ -94,7 +95,7 @@ static void work(struct attempt_step *c)
                                 .node = {ladder_here(c->l), *own_signed(c->l), c->m->borrow}};
     assert(job.kind != LADDER_LAUNCH || c->m->launched); /* L4 */
     c->l->stopped &= job.kind != LADDER_STOP;
-    if (job.kind != LADDER_PERSIST) /* none */
+    if (job.kind != LADDER_PERSIST) /* the table's zero: this state has no work */
         attempt_effect(c, job);
 }
 
@@ -107,6 +108,7 @@ void attempt_stop(struct attempt_step *c)
 
 /* --- events --- */
 
+/* Restores the upgrade's state from the journal, if there is one. */
 static void on_start(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
@@ -120,6 +122,8 @@ static void on_start(struct attempt_step *c)
     c->work = c->tell = true;
 }
 
+/* Starts preparing for a new upgrade plan, or forgets a cancelled one. Ignored between the halt
+ * and the end of an upgrade. */
 static void on_plan(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
@@ -146,6 +150,7 @@ static void on_plan(struct attempt_step *c)
     attempt_say(c, LINE_PLAN, 0, 0, 0);
 }
 
+/* Moves to READY if the preparation succeeded, and otherwise schedules a retry. */
 static void on_prepared(struct attempt_step *c)
 {
     if (c->m->state != LADDER_PREPARING)
@@ -165,7 +170,9 @@ bool ladder_stands(const struct ladder_plan *plan, struct height stored, struct 
     return plan->height.n ? stored.n == plan->height.n : time.ms >= plan->time.ms;
 }
 
-static void on_node(struct attempt_step *c)
+/* Records since when the node has been halted at the plan, or notices that it has continued past
+ * the halt. */
+static void on_node_progress(struct attempt_step *c)
 {
     struct ladder *l = c->l;
     struct height stored = c->event->node.stored, applied = c->event->node.applied;
@@ -184,7 +191,8 @@ static void on_node(struct attempt_step *c)
     }
 }
 
-static void on_stopped(struct attempt_step *c)
+/* Requests the signing state once the node has stopped, or retries a failed stop. */
+static void on_node_stopped(struct attempt_step *c)
 {
     if (c->m->state != LADDER_STOPPING)
         return;
@@ -198,13 +206,15 @@ static void on_stopped(struct attempt_step *c)
     c->l->stopped = true;
 }
 
-static void on_signed(struct attempt_step *c)
+static void on_signing_state_read(struct attempt_step *c)
 {
     if (c->m->state == LADDER_STOPPING && c->l->stopped)
         attempt_judge(c);
 }
 
-static void on_built(struct attempt_step *c)
+/* Retries a failed build of the attempt's data. After a good one, launches the node, or first
+ * waits for agreement on the genesis. */
+static void on_build_ended(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     if (m->state != LADDER_BUILDING || c->event->built.attempt != m->attempt)
@@ -227,7 +237,8 @@ static void on_built(struct attempt_step *c)
     attempt_say(c, LINE_NAMED, m->attempt, 0, 0);
 }
 
-static void on_answered(struct attempt_step *c)
+/* Records the first RPC answer of the launched node, which restarts the wait for a block. */
+static void on_node_answered(struct attempt_step *c)
 {
     if (!is_started(c->m) || c->m->answered)
         return;
@@ -236,7 +247,8 @@ static void on_answered(struct attempt_step *c)
         c->m->since = c->event->now;
 }
 
-static void on_ended(struct attempt_step *c)
+/* Counts an exit of the launched node, and schedules another launch. */
+static void on_node_exited(struct attempt_step *c)
 {
     if (!is_started(c->m))
         return;
@@ -246,11 +258,13 @@ static void on_ended(struct attempt_step *c)
     attempt_again(c);
 }
 
+/* Records a new block of the current attempt. That withdraws STALLED, unless the operator has
+ * given up. */
 static void on_block(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     struct height height = c->event->block.height;
-    if (!m->begun) { /* while blocks come it misses nothing */
+    if (!m->begun) { /* a node that gets blocks has not missed the halt */
         c->l->beyond = c->event->block.attempt + 1;
         c->l->missed = INSTANT_NEVER;
     }
@@ -265,7 +279,9 @@ static void on_block(struct attempt_step *c)
     c->dirty = c->tell = true;
 }
 
-static void retry(struct attempt_step *c)
+/* Clears the failures of the current attempt and requests its work again. A genesis that is not
+ * agreed yet is built again. */
+static void retry_attempt(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     m->given_up = m->stalled = m->answered = false;
@@ -276,7 +292,8 @@ static void retry(struct attempt_step *c)
         attempt_build(c);
 }
 
-static void on_operator(struct attempt_step *c)
+/* Applies give-up, retry or trust, or reports that the current state does not allow it. */
+static void on_operator_command(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     bool inside = m->begun && m->state != LADDER_STOPPING && m->state != LADDER_FAILED &&
@@ -287,7 +304,7 @@ static void on_operator(struct attempt_step *c)
         attempt_say(c, LINE_GIVE_UP, m->attempt, 0, 0);
     } else if (command == LADDER_RETRY && inside) {
         attempt_say(c, LINE_RETRY, m->attempt, 0, 0);
-        retry(c);
+        retry_attempt(c);
     } else if (command == LADDER_TRUST &&
                (m->state == LADDER_AGREEING || m->state == LADDER_HALTED)) {
         m->trusted = c->dirty = true;
@@ -297,7 +314,8 @@ static void on_operator(struct attempt_step *c)
     }
 }
 
-static void on_time(struct attempt_step *c)
+/* Requests the state's work again if a retry is due. */
+static void on_deadline(struct attempt_step *c)
 {
     if (c->event->now.ms < c->l->again.ms)
         return;
@@ -305,33 +323,43 @@ static void on_time(struct attempt_step *c)
     c->work = true;
 }
 
-/* Of LADDER_HEARD the roll tells. */
+/* LADDER_HEARD needs no handler, because its news is in the roll. */
 static void (*const handlers[LADDER_EVENT_COUNT])(struct attempt_step *) = {
-    [LADDER_START] = on_start, [LADDER_PLAN] = on_plan,         [LADDER_PREPARED] = on_prepared,
-    [LADDER_NODE] = on_node,   [LADDER_STOPPED] = on_stopped,   [LADDER_SIGNED] = on_signed,
-    [LADDER_BUILT] = on_built, [LADDER_ANSWERED] = on_answered, [LADDER_ENDED] = on_ended,
-    [LADDER_BLOCK] = on_block, [LADDER_OPERATOR] = on_operator, [LADDER_TIME] = on_time,
+    [LADDER_START] = on_start,
+    [LADDER_PLAN] = on_plan,
+    [LADDER_PREPARED] = on_prepared,
+    [LADDER_NODE] = on_node_progress,
+    [LADDER_STOPPED] = on_node_stopped,
+    [LADDER_SIGNED] = on_signing_state_read,
+    [LADDER_BUILT] = on_build_ended,
+    [LADDER_ANSWERED] = on_node_answered,
+    [LADDER_ENDED] = on_node_exited,
+    [LADDER_BLOCK] = on_block,
+    [LADDER_OPERATOR] = on_operator_command,
+    [LADDER_TIME] = on_deadline,
 };
 
-/* --- the whole --- */
+/* --- the step --- */
 
-/* A clock that was set back must not make us wait for what it once showed. */
-static void no_later(struct instant *since, struct instant now)
+/* Moves *since back to `now` if it is later, so that a clock that was set back does not prolong
+ * a wait. */
+static void clamp_instant(struct instant *since, struct instant now)
 {
     if (since->ms != INSTANT_NEVER.ms && since->ms > now.ms)
         *since = now;
 }
 
-static void take_now(struct attempt_step *c)
+/* Stores the event's time, and clamps the timers in case the clock was set back. */
+static void update_clock(struct attempt_step *c)
 {
     struct ladder *l = c->l;
     struct instant now = c->event->now;
     l->now = now;
-    no_later(&c->m->since, now);
-    no_later(&l->still, now);
-    no_later(&l->missed, now);
+    clamp_instant(&c->m->since, now);
+    clamp_instant(&l->still, now);
+    clamp_instant(&l->missed, now);
     if (l->again.ms != INSTANT_NEVER.ms)
-        no_later(&l->again, instant_after(now, l->policy->retry_ms));
+        clamp_instant(&l->again, instant_after(now, l->policy->retry_ms));
 }
 
 void ladder_step(struct ladder *ladder, const struct ladder_event *event,
@@ -344,12 +372,12 @@ void ladder_step(struct ladder *ladder, const struct ladder_event *event,
     effects->count = 1;
     if (handlers[event->kind])
         handlers[event->kind](&c);
-    take_now(&c);
+    update_clock(&c);
     for (int i = 0; attempt_look(&c); i++)
         assert(i < MOVES_MAX);
     assert(ladder_memory_valid(c.m));
     if (c.work)
-        work(&c);
+        request_state_work(&c);
     if (c.tell)
         attempt_effect(&c, (struct ladder_effect){.kind = LADDER_ANNOUNCE});
     effects->list[0] = (struct ladder_effect){.kind = LADDER_PERSIST, .keep = c.keep};

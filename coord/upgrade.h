@@ -1,17 +1,19 @@
-/* The upgrade: how one validator's agent carries its node over a halt of the chain, and back (UPGRADE.md).
+/* The upgrade state machine: how one validator's agent takes its node through a halt of the chain,
+ * and rolls it back (UPGRADE.md).
  *
- * The member (coord.h) decides who may leave a chain that runs. Here the chain has stopped: no block tells what the others
- * do, so decisions rest on blocks where there are some, and on signed records and statements (roll.h) where there are none.
- * What follows a halt is a ladder of attempts; each has a program, a state and a first height h0, and its first T blocks
- * are its trial.
+ * The member (coord.h) decides who can leave a running chain. Here the chain has halted, and no
+ * block shows what the others do. So decisions rest on blocks if there are any, and otherwise on
+ * signed records and statements (roll.h). A halt is followed by a ladder of attempts. Each has a
+ * binary, a state and a first height h0, and its first T blocks are its trial.
  *
  *     node, chain, operator, clock -- event --> ladder_step(ladder, &event, &effects) -- effects --> shell
  *                                                     ^
  *     records and statements ------> roll ------------+  borrowed for the step
  *
- * A step is a plain function of the ladder's state, the event and the roll: no clock, file, entropy or allocation. PERSIST
- * is always the first effect, and nothing after it may run until the memory is durable. All other effects may be carried
- * out twice, since they are asked for again after a crash.
+ * A step is a pure function of the ladder's state, the event and the roll: no clock, file, entropy
+ * or allocation. PERSIST is always the first effect, and nothing after it can run until the memory
+ * is durable. All other effects must be safe to run twice, because they are requested again after a
+ * crash.
  *
  *     NONE -> PREPARING -> READY -> HALTED -> STOPPING -> BUILDING -> AGREEING -> LAUNCHED -> ENROLLED -> PROVEN
  *                                                ^  |  ^                             |            |
@@ -34,7 +36,7 @@
  *   L6 the data of the halt may go only when an attempt is proven.
  *   L7 so never are two attempts of one upgrade both proven, while less than a third lie.
  *
- * The names begin with ladder_, since node/upgrade/ has those with upgrade_.
+ * The names start with ladder_, because node/upgrade/ uses the prefix upgrade_.
  *
  * Memory: struct ladder is a plain value of the caller; it points to the policy only.
  */
@@ -46,18 +48,18 @@
 #include "coord/roll.h"
 
 #define LADDER_TRIAL 60                                  /* T */
-#define LADDER_ENROLMENT_MIN_MS (INT64_C(5) * 60 * 1000) /* public plans name 60 s */
+#define LADDER_ENROLMENT_MIN_MS (INT64_C(5) * 60 * 1000) /* public plans specify 60 s */
 
-/* Journals hold the numbers: new ones go to the end. */
+/* Journals store these numbers, so new ones go at the end. */
 enum ladder_state {
     LADDER_NONE,
-    LADDER_PREPARING, /* a plan is seen; the program is fetched and tried */
+    LADDER_PREPARING, /* a plan is known; the binary is fetched and tested */
     LADDER_READY,
-    LADDER_HALTED,   /* the chain stands; the agents compare which block was the last */
+    LADDER_HALTED,   /* the chain has halted; agents compare their last blocks */
     LADDER_STOPPING, /* the node is being stopped, then its signing state is read */
     LADDER_BUILDING, /* data and genesis of the attempt are being made from those of the halt */
-    LADDER_AGREEING, /* the genesis is named; the others' are awaited */
-    LADDER_BARRED,   /* has signed at these heights before: joins when they are past */
+    LADDER_AGREEING, /* the genesis is reported; waiting for those of the others */
+    LADDER_BARRED,   /* has signed at these heights before; joins after them */
     LADDER_LAUNCHED,
     LADDER_ENROLLED, /* a block of this attempt was seen */
     LADDER_FAILED,   /* has left this attempt, and waits for the others to do so */
@@ -66,41 +68,44 @@ enum ladder_state {
 };
 
 enum ladder_kind {
-    LADDER_SWITCH, /* the same chain, a new program */
-    LADDER_SWITCH_SKIP, /* the same, and the old program can pass over the plan: of no chain that our agents know */
-    LADDER_FORK,    /* a new genesis under the same id */
-    LADDER_FORK_ID, /* a new genesis under a new id */
+    LADDER_SWITCH,      /* the same chain, a new binary */
+    LADDER_SWITCH_SKIP, /* the same, and the old binary can skip the plan; no supported chain can */
+    LADDER_FORK,        /* a new genesis under the same id */
+    LADDER_FORK_ID,     /* a new genesis under a new id */
     LADDER_KIND_COUNT,
 };
 
 struct ladder_plan {
     uint8_t id[HASH_SIZE]; /* tells plans apart */
     enum ladder_kind kind;
-    struct height height; /* the block that the old program cannot execute, or HEIGHT_NONE and */
-    struct instant time;  /* the header time from which on it executes one block, and no other */
+    struct height height; /* the block that the old binary cannot execute, or HEIGHT_NONE */
+    struct instant time;  /* without a height: it executes just one block from this header time */
     int64_t enrolment_ms; /* the plan's max_enrolment_duration; 0: the policy's */
 };
 
-/* Whether a node stands at this plan, by the latest block that it has stored, the latest that its program has executed, and that one's
- * time: the plan is due, and the program cannot execute the next block. */
+/* Returns whether a node has halted for this plan: the plan is due, and the binary cannot
+ * execute the next block. `stored` is its latest stored block, `applied` its latest executed
+ * one, and `time` the time of that one. */
 bool ladder_stands(const struct ladder_plan *plan, struct height stored, struct height applied,
                    struct instant time);
 
 enum ladder_form {
     FORM_DATA,     /* the data of the halt */
-    FORM_UPDATED,  /* a genesis for the new program, made from the state of the halt */
-    FORM_RETURNED, /* a genesis for the old program, made from the same, without the plan */
+    FORM_UPDATED,  /* a genesis for the new binary, made from the state of the halt */
+    FORM_RETURNED, /* a genesis for the old binary, made from the same, without the plan */
 };
 
-/* One attempt, as UPGRADE.md's table has it. */
+/* One attempt: a row of the table in UPGRADE.md. */
 struct ladder_rung {
     uint32_t attempt;
     bool new_program, new_id;
-    bool skip; /* the old program is told to pass over the plan */
+    bool skip; /* the old binary is told to skip the plan */
     enum ladder_form form;
     struct height first; /* h0 */
 };
 
+/* Returns the binary, form of data and first height of an attempt, after a halt at block `last`
+ * and with trials of `trial` blocks. */
 struct ladder_rung ladder_rung(enum ladder_kind kind, struct height last, uint32_t trial,
                                uint32_t attempt);
 
@@ -110,6 +115,7 @@ struct ladder_signed {
     uint32_t round, step;
 };
 
+/* Returns whether `a` is later than `b`, by height, round and step. */
 static inline bool ladder_signed_after(struct ladder_signed a, struct ladder_signed b)
 {
     if (a.height.n != b.height.n)
@@ -120,55 +126,56 @@ static inline bool ladder_signed_after(struct ladder_signed a, struct ladder_sig
 /* The operator's settings and the protocol's constants: const, shared. */
 struct ladder_policy {
     uint32_t trial; /* T; tests make it short */
-    /* The state stands one block behind for so long: halted. Time for two looks of the shell, since a program that can execute a
-     * block that is due may be seen in the middle of one. */
+    /* The node counts as halted once its state has been one block behind for this long. That
+     * allows two polls, because a single one can catch a working binary in the middle of a
+     * block. */
     int64_t still_ms;
-    int64_t agree_ms;     /* awaits the others' words where agents hold too little power */
-    int64_t enrolment_ms; /* without a block, where the plan names nothing */
-    int64_t build_ms;     /* a build that ends neither well nor badly */
+    int64_t agree_ms;     /* wait for the others' reports if agents hold too little power */
+    int64_t enrolment_ms; /* wait for a block, unless the plan specifies it */
+    int64_t build_ms;     /* limit for a build that does not end */
     int64_t retry_ms;
-    bool asks;    /* the operator has not said yet that it may begin: READY stays */
-    bool vouches; /* where agents hold too little power for a genesis, the operator has to */
+    bool asks;    /* waits in READY for the operator's confirmation */
+    bool vouches; /* the operator must confirm a genesis if agents hold too little power */
 };
 
 struct ladder_policy ladder_policy_default(void);
 
-/* What must survive the agent. */
+/* The state that must survive a restart of the agent. */
 struct ladder_memory {
     enum ladder_state state;
     struct ladder_plan plan;
     struct height last; /* s */
     uint8_t last_hash[HASH_SIZE];
-    uint8_t genesis[HASH_SIZE]; /* what we name for this attempt */
+    uint8_t genesis[HASH_SIZE]; /* the hash that this agent reports for this attempt */
     uint32_t attempt;
-    uint32_t left;               /* what our latest statement says */
-    int64_t agents;              /* the greatest power that was heard of at once, ours included */
+    uint32_t left;  /* as in this agent's latest statement */
+    int64_t agents; /* the greatest power of agents heard at once, including this one */
     struct ladder_signed own[2]; /* under the old id and the new one */
     struct height seen;          /* the latest block of this attempt */
     struct instant since;        /* the halt, the certificate, the launch or the latest block */
     uint32_t ends;               /* builds or starts in a row that failed */
-    bool begun;                  /* the first attempt has */
+    bool begun;                  /* the first attempt has begun */
     bool launched, answered;     /* in this attempt: the node was started; its RPC has answered */
-    bool stalled;                /* we say so */
-    bool given_up;               /* the operator says so */
-    bool voted;                  /* our validator has signed the proving block of this attempt */
+    bool stalled;                /* this agent reports STALLED */
+    bool given_up;               /* the operator has run give-up */
+    bool voted;                  /* this validator has signed the proving block of this attempt */
     bool over;                   /* the proving block of this attempt exists */
     bool blind;                  /* the signing state cannot be read: a remote signer */
-    bool lost;    /* a journal before this one was: the node may have signed in any attempt */
-    bool trusted; /* the operator vouches for our genesis */
-    bool borrow;  /* our own data do not reach to s */
+    bool lost;    /* an earlier journal was lost: the node might have signed in any attempt */
+    bool trusted; /* the operator vouches for this node's genesis */
+    bool borrow;  /* this node's data does not reach s */
 };
 
 enum ladder_event_kind {
     LADDER_START,    /* the agent starts, with the memory of its journal or without */
     LADDER_PLAN,     /* an upgrade is scheduled, or no longer */
     LADDER_PREPARED, /* answers PREPARE */
-    LADDER_NODE,     /* how far our node is: now and at every change */
+    LADDER_NODE,     /* the node's heights: at first and at every change */
     LADDER_STOPPED,  /* answers STOP */
     LADDER_SIGNED,   /* answers READ */
     LADDER_BUILT,    /* answers BUILD */
     LADDER_ANSWERED, /* the RPC of the launched node answers */
-    LADDER_ENDED,    /* the program has ended by itself, or could not be started */
+    LADDER_ENDED,    /* the node has exited, or could not be started */
     LADDER_BLOCK,    /* a committed block of this attempt, with its commit verified */
     LADDER_HEARD,    /* the roll has changed */
     LADDER_OPERATOR,
@@ -178,8 +185,8 @@ enum ladder_event_kind {
 
 enum ladder_command {
     LADDER_GIVE_UP, /* leave this attempt, if the others do */
-    LADDER_RETRY,   /* the same attempt with another program, or with data that were repaired */
-    LADDER_TRUST,   /* launch with our genesis whatever the others name */
+    LADDER_RETRY,   /* the same attempt with a different binary, or repaired data */
+    LADDER_TRUST,   /* launch with this node's genesis, whatever the others report */
     LADDER_COMMAND_COUNT,
 };
 
@@ -187,7 +194,7 @@ struct ladder_event {
     enum ladder_event_kind kind;
     struct instant now;
     const struct roll *roll; /* borrowed for the step */
-    uint32_t self; /* our place in it; VALIDATOR_NONE: not in U, which follows and does not count */
+    uint32_t self; /* this validator's index in it; VALIDATOR_NONE: not in U, so it only follows */
     union {
         struct {
             bool kept;
@@ -200,7 +207,7 @@ struct ladder_event {
         bool ok; /* PREPARED, STOPPED */
         struct {
             struct height stored, applied; /* latest in the store, and in the application's state */
-            struct instant time;     /* of the applied one; of the stored one if we know no other */
+            struct instant time;     /* of the applied block or, if unknown, of the stored one */
             uint8_t hash[HASH_SIZE]; /* the stored one's */
         } node;
         struct {
@@ -222,14 +229,14 @@ struct ladder_event {
 
 enum ladder_effect_kind {
     LADDER_PERSIST, /* store ladder_memory() and every statement of the roll; with `keep`, roll_keep() first */
-    LADDER_PREPARE, /* fetch what the plan names, verify, try, look for room */
-    LADDER_STOP, /* stop the node so that nothing but a later LAUNCH starts it again, no reboot either; calls off
-                       a BUILD or LAUNCH that is under way */
-    LADDER_READ,  /* read the signing state of the node, which has stopped */
-    LADDER_BUILD, /* copy the data of the halt once, then make those of `rung` from the copy. They come with a signing state of at
- least `own`: the journal may be lost before the launch */
-    LADDER_LAUNCH, /* see to it that the node runs as `rung` says; its signing state is at least `own` */
-    LADDER_ANNOUNCE, /* our record has changed */
+    LADDER_PREPARE, /* fetch, verify and test the plan's binary; check disk space */
+    LADDER_STOP, /* stop the node until a later LAUNCH, even across a reboot; cancels a BUILD or LAUNCH */
+    LADDER_READ, /* read the signing state of the node, which has stopped */
+    /* Copy the data of the halt once, and build that of `rung` from the copy. It gets a signing
+     * state of at least `own`, because the journal might be lost before the launch. */
+    LADDER_BUILD,
+    LADDER_LAUNCH,   /* run the node as `rung` says, with a signing state of at least `own` */
+    LADDER_ANNOUNCE, /* this agent's record has changed */
     LADDER_SAY,
 };
 
@@ -247,7 +254,7 @@ struct ladder_effect {
         struct {
             struct ladder_rung rung;
             struct ladder_signed own;
-            bool borrow; /* our data do not reach to s: take the others' genesis or their data */
+            bool borrow; /* this node's data does not reach s: fetch the others' genesis or data */
         } node;
         struct ladder_say say;
     };
@@ -263,50 +270,53 @@ struct ladder_effects {
 struct ladder {
     const struct ladder_policy *policy;
     struct ladder_memory memory;
-    /* learnt again after a restart */
-    struct instant now, again; /* the latest event's; when a failed step is tried again */
-    struct height behind;      /* the block that our node has stored and not executed, */
+    /* The fields below are not stored, but learned again after a restart. */
+    struct instant now, again; /* the latest event's time; when a failed step is retried */
+    struct height behind;      /* the block that the node has stored but not executed */
     uint8_t behind_hash[HASH_SIZE];
-    struct instant still;  /* since when */
-    struct instant missed; /* since when the others name a last block that our node does not have */
+    struct instant still;  /* since when it has been one block behind */
+    struct instant missed; /* since when the others report a last block that this node lacks */
     bool stopped;          /* the node has stopped, its signing state is awaited */
-    uint32_t
-        beyond; /* one more than the attempt whose blocks it makes, though no journal knows of it; 0: none */
-    uint32_t told; /* the latest sentence about waiting: each is said once in a row */
+    uint32_t beyond; /* 1 + the attempt whose blocks the node makes without a journal; 0: none */
+    uint32_t told;   /* the latest waiting message, which is not repeated */
 };
 
 void ladder_init(struct ladder *ladder, const struct ladder_policy *policy);
 
-/* One step. `effects` is overwritten. */
+/* Applies one event, and overwrites `effects` with what the caller must do. */
 void ladder_step(struct ladder *ladder, const struct ladder_event *event,
                  struct ladder_effects *effects);
 
-/* When LADDER_TIME can matter next; INSTANT_NEVER. */
+/* Returns when to send the next LADDER_TIME, or INSTANT_NEVER. */
 struct instant ladder_deadline(const struct ladder *ladder);
-/* Until when it waits for blocks before it says STALLED; INSTANT_NEVER: it says so already, or cannot. */
+/* Returns when the agent will report STALLED if no block comes, or INSTANT_NEVER if it already
+ * does or cannot. */
 struct instant ladder_patience(const struct ladder *ladder);
 
 const struct ladder_memory *ladder_memory(const struct ladder *ladder);
-/* Whether one that was read back from a journal can be what ladder_step() wrote. */
+/* Returns whether a memory that was read from a journal could have been written by
+ * ladder_step(). */
 bool ladder_memory_valid(const struct ladder_memory *memory);
 
-struct roll_record ladder_record(const struct ladder *ladder); /* what ours says */
-bool ladder_may_drop(const struct ladder *ladder); /* the data of the halt are needed no more */
+struct roll_record ladder_record(const struct ladder *ladder); /* to publish */
+bool ladder_may_drop(const struct ladder *ladder); /* the data of the halt can be deleted */
 
-/* Whom the upgrade waits for, and what people can do about it. */
+/* Which validators the upgrade waits for, and what operators can do about it. */
 struct ladder_wait {
     struct ladder_say say;
-    struct roll_question question; /* who is missing: for whom it is not so, roll_says() */
+    struct roll_question question; /* the missing validators fail it in roll_says() */
 };
 
-/* False when it waits for nobody. `self` is our place in the roll, as in events. The question's hash is the ladder's. */
+/* Describes what the upgrade waits for, or returns false if it waits for no one. `self` is as in
+ * events. The question's hash points into the ladder. */
 bool ladder_wait(const struct ladder *ladder, const struct roll *roll, uint32_t self,
                  struct ladder_wait *wait);
 
+/* Returns whether the state machine allows this transition. */
 bool ladder_moves(enum ladder_state from, enum ladder_state to);
 const char *ladder_state_name(enum ladder_state state); /* "ENROLLED" */
 
-/* Puts a narration into words; returns `text`. */
+/* Formats a log message of the upgrade. Returns `text`. */
 const char *ladder_sentence(const struct ladder_say *say, char *text, size_t size);
 enum ladder_level ladder_level(const struct ladder_say *say);
 

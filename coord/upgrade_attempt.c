@@ -1,5 +1,6 @@
-/* What each state does with what is known, and what begins and ends an attempt. The way back begins where look_verdict() leaves one:
- * the node stops, and begin() makes the data of the next. */
+/* The transitions of each upgrade state, and the start and end of an attempt. A rollback starts
+ * when check_attempt_outcome() leaves an attempt: the node stops, and begin_attempt() builds the
+ * data of the next one. */
 #include <assert.h>
 #include <string.h>
 
@@ -15,8 +16,8 @@ void attempt_build(struct attempt_step *c)
     attempt_say(c, LINE_BUILDING, m->attempt, (int64_t)ladder_here(c->l).first.n, 0);
 }
 
-/* The first attempt from this one on that has not been given up. */
-static void begin(struct attempt_step *c, uint32_t attempt)
+/* Starts building the first attempt, from this number on, that the network has not abandoned. */
+static void begin_attempt(struct attempt_step *c, uint32_t attempt)
 {
     struct ladder_memory *m = c->m;
     while (attempt + 1 < ROLL_ATTEMPTS_MAX && rules_certificate(c, attempt))
@@ -36,7 +37,7 @@ void attempt_launch(struct attempt_step *c)
     struct ladder_memory *m = c->m;
     struct ladder_rung rung = ladder_here(c->l);
     struct height last = own_signed(c->l)->height;
-    bool past = m->over || rules_exists(c, last); /* who is proven tells no later block */
+    bool past = m->over || rules_exists(c, last); /* proven agents report no later blocks */
     bool barred = last.n >= rung.first.n && !past;
     if (barred && m->state == LADDER_BARRED)
         return;
@@ -54,8 +55,9 @@ void attempt_launch(struct attempt_step *c)
     c->work = true;
 }
 
-/* Into the attempt again that we have stopped in: it is proven, or our validator has signed the block that proves it. */
-static void resume(struct attempt_step *c)
+/* Returns to the attempt in which the node was stopped, because it is proven or this validator
+ * has signed the block that proves it. */
+static void resume_attempt(struct attempt_step *c)
 {
     if (!c->m->launched) {
         attempt_build(c);
@@ -66,9 +68,10 @@ static void resume(struct attempt_step *c)
     c->work = true;
 }
 
-/* Whether our validator may have signed the block that proves this attempt. A remote signer does not tell, and a lost journal
- * not where a signature belongs. What was signed before a launch that the journal knows is none of this. */
-static bool has_voted(const struct attempt_step *c)
+/* Returns whether this validator might have signed the block that proves this attempt. A remote
+ * signer does not tell, and after a lost journal a signature could be of any attempt. Signatures
+ * from before a launch that the journal knows do not count. */
+static bool may_have_signed_proof(const struct attempt_step *c)
 {
     const struct ladder_signed *now = &c->event->signing.own[ladder_here(c->l).new_id];
     if (!c->m->launched && !c->m->lost)
@@ -76,8 +79,9 @@ static bool has_voted(const struct attempt_step *c)
     return !c->event->signing.known || now->height.n >= ladder_proof(c->l).n;
 }
 
-/* No signing state goes down. Of one that cannot be read, the most is assumed that it can be. */
-static void take_signed(struct attempt_step *c)
+/* Raises the remembered signing state to the one that was read; it never goes down. If it cannot
+ * be read, assumes the highest that it can be. */
+static void merge_signing_state(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     for (int id = 0; id < 2 && c->event->signing.known; id++)
@@ -97,22 +101,22 @@ static void take_signed(struct attempt_step *c)
 void attempt_judge(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
-    bool voted = has_voted(c);
+    bool voted = may_have_signed_proof(c);
     assert(c->l->stopped); /* L3 */
-    take_signed(c);
+    merge_signing_state(c);
     if (!m->begun) {
         m->lost = m->blind || m->own[0].height.n > m->last.n || m->own[1].height.n > 0;
-        begin(c, 0);
+        begin_attempt(c, 0);
     } else if (m->over) {
-        resume(c);
+        resume_attempt(c);
     } else if (m->attempt + 1 < ROLL_ATTEMPTS_MAX && rules_certificate(c, m->attempt)) {
         attempt_say(c, LINE_FOLLOWING, m->attempt, 0, 0);
-        begin(c, m->attempt + 1);
+        begin_attempt(c, m->attempt + 1);
     } else if (voted) {
         m->voted = true;
         m->stalled = false;
         attempt_say(c, LINE_VOTED, m->attempt, 0, 0);
-        resume(c);
+        resume_attempt(c);
     } else {
         m->left = m->left > m->attempt ? m->left : m->attempt + 1;
         attempt_move(c, LADDER_FAILED);
@@ -120,10 +124,12 @@ void attempt_judge(struct attempt_step *c)
     }
 }
 
-/* --- what each state does with what is known; true when something has moved --- */
+/* --- the check of each state, which returns true if it made a transition --- */
 
-static void halt(struct attempt_step *c, struct height last, const uint8_t hash[HASH_SIZE],
-                 bool borrow)
+/* Moves to HALTED with this last block. `borrow` says that the node does not have that block
+ * itself. */
+static void record_halt(struct attempt_step *c, struct height last, const uint8_t hash[HASH_SIZE],
+                        bool borrow)
 {
     assert(!c->m->begun && last.n > 0);
     c->m->last = last;
@@ -137,8 +143,9 @@ static void halt(struct attempt_step *c, struct height last, const uint8_t hash[
     attempt_say(c, borrow ? LINE_BORROW : LINE_HALTED, (int64_t)last.n, 0, 0);
 }
 
-/* The others have agreed on a last block, and our node does not come to it: it is no further, nor in an attempt that is proven. */
-static bool missed(struct attempt_step *c)
+/* Halts at the last block that the others have agreed on, if this node has not reached it for
+ * agree_ms and is not in a proven attempt. Returns whether it did. */
+static bool adopt_last_block_of_others(struct attempt_step *c)
 {
     const struct roll_record *theirs = roll_last(c->roll);
     struct instant now = c->event->now;
@@ -152,29 +159,32 @@ static bool missed(struct attempt_step *c)
         c->l->missed = now;
     if (instant_since(now, c->l->missed) < c->l->policy->agree_ms)
         return false;
-    halt(c, theirs->last, theirs->last_hash, true);
+    record_halt(c, theirs->last, theirs->last_hash, true);
     return true;
 }
 
-static bool look_planned(struct attempt_step *c)
+/* In PREPARING and READY: moves to HALTED once the node has been halted for still_ms, or has
+ * missed the halt. */
+static bool check_for_halt(struct attempt_step *c)
 {
     if (c->l->policy->asks)
         return false;
     if (c->l->still.ms == INSTANT_NEVER.ms ||
         instant_since(c->event->now, c->l->still) < c->l->policy->still_ms)
-        return missed(c);
-    halt(c, c->l->behind, c->l->behind_hash, false);
+        return adopt_last_block_of_others(c);
+    record_halt(c, c->l->behind, c->l->behind_hash, false);
     return true;
 }
 
-static bool look_halted(struct attempt_step *c)
+/* In HALTED: stops the node once enough validators report the same last block. */
+static bool check_last_block_agreed(struct attempt_step *c)
 {
     enum rules_accord accord = rules_accord(c, ROLL_LAST);
     if (accord == ACCORD_WAIT)
         return false;
     if (accord != ACCORD_OURS) {
         attempt_say_once(c, LINE_OTHER_LAST, (int64_t)c->m->last.n, 0);
-        return missed(c);
+        return adopt_last_block_of_others(c);
     }
     if (!roll_two_thirds(c->roll, c->m->agents))
         attempt_say(c, LINE_FEW_AGENTS, c->m->agents, c->roll->total, 0);
@@ -182,7 +192,8 @@ static bool look_halted(struct attempt_step *c)
     return true;
 }
 
-static bool look_agreeing(struct attempt_step *c)
+/* In AGREEING: launches the node once enough validators report the same genesis. */
+static bool check_genesis_agreed(struct attempt_step *c)
 {
     enum rules_accord accord = rules_accord(c, ROLL_GENESIS);
     if (accord == ACCORD_OURS)
@@ -192,13 +203,16 @@ static bool look_agreeing(struct attempt_step *c)
     return accord == ACCORD_OURS;
 }
 
-static bool look_barred(struct attempt_step *c)
+/* In BARRED: launches the node once the chain has reached the height that this validator signed
+ * last. */
+static bool check_bar_lifted(struct attempt_step *c)
 {
     attempt_launch(c);
     return c->m->state != LADDER_BARRED;
 }
 
-static bool look_launched(struct attempt_step *c)
+/* In LAUNCHED: moves to ENROLLED at the first block of the attempt. */
+static bool check_first_block_seen(struct attempt_step *c)
 {
     if (c->m->seen.n < ladder_here(c->l).first.n)
         return false;
@@ -207,8 +221,8 @@ static bool look_launched(struct attempt_step *c)
     return true;
 }
 
-/* The upgrade is over when our own node has the block. */
-static bool look_enrolled(struct attempt_step *c)
+/* In ENROLLED: completes the upgrade once this node itself has the proving block. */
+static bool check_proof_reached(struct attempt_step *c)
 {
     struct height proof = ladder_proof(c->l);
     if (!c->m->over || !c->m->answered || c->m->seen.n < proof.n)
@@ -218,10 +232,12 @@ static bool look_enrolled(struct attempt_step *c)
     return true;
 }
 
-static bool look_failed(struct attempt_step *c)
+/* In FAILED: begins the next attempt once two thirds have left this one, or resumes this one if
+ * it is proven after all. */
+static bool check_others_have_left(struct attempt_step *c)
 {
     if (c->m->over) {
-        resume(c);
+        resume_attempt(c);
         return true;
     }
     if (!rules_certificate(c, c->m->attempt))
@@ -231,19 +247,19 @@ static bool look_failed(struct attempt_step *c)
         return false;
     }
     attempt_say(c, LINE_FOLLOWING, c->m->attempt, 0, 0);
-    begin(c, c->m->attempt + 1);
+    begin_attempt(c, c->m->attempt + 1);
     return true;
 }
 
-static bool (*const looks[LADDER_STATE_COUNT])(struct attempt_step *) = {
-    [LADDER_PREPARING] = look_planned, [LADDER_READY] = look_planned,
-    [LADDER_HALTED] = look_halted,     [LADDER_AGREEING] = look_agreeing,
-    [LADDER_BARRED] = look_barred,     [LADDER_LAUNCHED] = look_launched,
-    [LADDER_ENROLLED] = look_enrolled, [LADDER_FAILED] = look_failed,
+static bool (*const state_checks[LADDER_STATE_COUNT])(struct attempt_step *) = {
+    [LADDER_PREPARING] = check_for_halt,       [LADDER_READY] = check_for_halt,
+    [LADDER_HALTED] = check_last_block_agreed, [LADDER_AGREEING] = check_genesis_agreed,
+    [LADDER_BARRED] = check_bar_lifted,        [LADDER_LAUNCHED] = check_first_block_seen,
+    [LADDER_ENROLLED] = check_proof_reached,   [LADDER_FAILED] = check_others_have_left,
 };
 
-/* Whether we say STALLED. */
-static void look_stalled(struct attempt_step *c)
+/* Starts or stops reporting STALLED for the current attempt. */
+static void update_stalled_claim(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     bool may = rules_may_stall(c->l) && m->state != LADDER_STOPPING && m->state != LADDER_FAILED;
@@ -259,8 +275,9 @@ static void look_stalled(struct attempt_step *c)
     }
 }
 
-/* What ends an attempt, whatever its state: its proof, or that it is given up. */
-static bool look_verdict(struct attempt_step *c)
+/* Checks, in any state, whether the attempt is proven or must be abandoned. Returns true if it
+ * starts to stop the node in order to leave. */
+static bool check_attempt_outcome(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     struct height proof = ladder_proof(c->l);
@@ -268,7 +285,7 @@ static bool look_verdict(struct attempt_step *c)
         m->over = c->dirty = c->tell = true;
         attempt_say(c, LINE_OVER, m->attempt, (int64_t)proof.n, 0);
     }
-    look_stalled(c);
+    update_stalled_claim(c);
     if (m->over || m->state == LADDER_STOPPING || m->state == LADDER_FAILED ||
         m->state == LADDER_PROVEN)
         return false;
@@ -280,8 +297,9 @@ static bool look_verdict(struct attempt_step *c)
     return true;
 }
 
-/* What we have said for good stays so, also when our journal is lost: the others pass it on. */
-static void recall(struct attempt_step *c)
+/* Restores from the roll which attempts this validator has left. That stays final even if the
+ * journal is lost, because the others pass it on. */
+static void recover_own_statement(struct attempt_step *c)
 {
     uint32_t self = c->event->self;
     uint32_t left = self == VALIDATOR_NONE ? 0 : c->roll->voices[self].left;
@@ -294,10 +312,10 @@ static void recall(struct attempt_step *c)
 bool attempt_look(struct attempt_step *c)
 {
     if (c->m->state != LADDER_NONE && c->m->state != LADDER_PROVEN) {
-        recall(c);
+        recover_own_statement(c);
         rules_count_agents(c);
     }
-    if (c->m->begun && look_verdict(c))
+    if (c->m->begun && check_attempt_outcome(c))
         return true;
-    return looks[c->m->state] && looks[c->m->state](c);
+    return state_checks[c->m->state] && state_checks[c->m->state](c);
 }

@@ -1,4 +1,5 @@
-/* What is kept and what is shown of an upgrade: the memory and its bounds, our record, the next occasion. */
+/* The upgrade's stored state and its validation, the record that the agent publishes, and the
+ * next deadline. */
 #include <string.h>
 
 #include "coord/upgrade_internal.h"
@@ -41,7 +42,8 @@ bool ladder_memory_valid(const struct ladder_memory *m)
            (m->state != LADDER_PROVEN || m->over);
 }
 
-static enum roll_word word(const struct ladder_memory *m)
+/* Returns the phase that this agent's gossip record reports for its upgrade state. */
+static enum roll_word phase_to_report(const struct ladder_memory *m)
 {
     static const uint8_t words[LADDER_STATE_COUNT] = {
         [LADDER_NONE] = ROLL_SILENT,       [LADDER_PREPARING] = ROLL_PREPARING,
@@ -51,8 +53,11 @@ static enum roll_word word(const struct ladder_memory *m)
         [LADDER_ENROLLED] = ROLL_ENROLLED, [LADDER_FAILED] = ROLL_GIVEN_UP,
         [LADDER_PROVEN] = ROLL_PROVEN,
     };
-    if (m->state == LADDER_STOPPING && !m->stalled)
-        return m->launched ? ROLL_LAUNCHED : m->begun ? ROLL_BUILDING : ROLL_HALTED;
+    if (m->state == LADDER_STOPPING && !m->stalled) {
+        if (m->launched)
+            return ROLL_LAUNCHED;
+        return m->begun ? ROLL_BUILDING : ROLL_HALTED;
+    }
     if (m->stalled && m->state != LADDER_FAILED)
         return m->state == LADDER_BARRED ? ROLL_BARRED : ROLL_STALLED;
     return (enum roll_word)words[m->state];
@@ -61,7 +66,8 @@ static enum roll_word word(const struct ladder_memory *m)
 struct roll_record ladder_record(const struct ladder *ladder)
 {
     const struct ladder_memory *m = &ladder->memory;
-    struct roll_record record = {.word = word(m), .attempt = m->attempt, .seen = m->seen};
+    struct roll_record record = {
+        .word = phase_to_report(m), .attempt = m->attempt, .seen = m->seen};
     if (m->begun || m->state == LADDER_HALTED || m->state == LADDER_STOPPING) {
         record.last = m->last;
         memcpy(record.last_hash, m->last_hash, HASH_SIZE);
@@ -75,7 +81,8 @@ bool ladder_may_drop(const struct ladder *ladder)
     return ladder->memory.state == LADDER_PROVEN;
 }
 
-static void sooner(struct instant *best, struct instant now, struct instant at)
+/* Lowers *best to `at` if that is earlier and still in the future. */
+static void keep_earliest_deadline(struct instant *best, struct instant now, struct instant at)
 {
     if (at.ms > now.ms && at.ms < best->ms)
         *best = at;
@@ -91,11 +98,11 @@ struct instant ladder_deadline(const struct ladder *ladder)
 {
     const struct ladder_memory *m = &ladder->memory;
     const struct ladder_policy *policy = ladder->policy;
-    struct instant best = ladder->again, now = ladder->now; /* due until LADDER_TIME has come */
-    sooner(&best, now, instant_after(ladder->still, policy->still_ms));
-    sooner(&best, now, instant_after(ladder->missed, policy->agree_ms));
+    struct instant best = ladder->again, now = ladder->now; /* stays due until LADDER_TIME */
+    keep_earliest_deadline(&best, now, instant_after(ladder->still, policy->still_ms));
+    keep_earliest_deadline(&best, now, instant_after(ladder->missed, policy->agree_ms));
     if (m->state == LADDER_HALTED || m->state == LADDER_AGREEING)
-        sooner(&best, now, instant_after(m->since, policy->agree_ms));
-    sooner(&best, now, ladder_patience(ladder));
+        keep_earliest_deadline(&best, now, instant_after(m->since, policy->agree_ms));
+    keep_earliest_deadline(&best, now, ladder_patience(ladder));
     return best;
 }

@@ -1,3 +1,4 @@
+/* Formats the log messages of an upgrade. */
 #include "coord/upgrade_say.h"
 
 #include <assert.h>
@@ -22,7 +23,8 @@ enum ladder_level ladder_level(const struct ladder_say *say)
     return lines[say->line].level;
 }
 
-static const char *fill(const void *of, char key, char number[SENTENCE_NUMBER])
+/* Returns the text for `$s` or `$1` to `$3` in the message `of`. */
+static const char *expand_placeholder(const void *of, char key, char number[SENTENCE_NUMBER])
 {
     const struct ladder_say *say = of;
     if (key == 's')
@@ -34,5 +36,5 @@ static const char *fill(const void *of, char key, char number[SENTENCE_NUMBER])
 const char *ladder_sentence(const struct ladder_say *say, char *text, size_t size)
 {
     assert(say->line < LINE_COUNT);
-    return sentence_write(lines[say->line].text, fill, say, text, size);
+    return sentence_write(lines[say->line].text, expand_placeholder, say, text, size);
 }

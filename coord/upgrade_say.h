@@ -1,5 +1,5 @@
-/* The sentences of the upgrade. $1 to $3 are the sentence's numbers, $s names number 1 as a state. Journals hold the places
- * in this list: a new one goes to the end. */
+/* The log messages of an upgrade. $1 to $3 are the message's numbers, and $s shows number 1 as a
+ * state. Journals store indices into this list, so a new message goes at the end. */
 #ifndef STAGGER_COORD_UPGRADE_SAY_H
 #define STAGGER_COORD_UPGRADE_SAY_H
 

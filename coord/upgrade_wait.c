@@ -1,7 +1,7 @@
-/* Whom an upgrade waits for: the sentence, and the question that those who are missing would answer. */
+/* Works out which validators an upgrade waits for, and the message that explains it. */
 #include "coord/upgrade_internal.h"
 
-#define BLOCK_MS 40000 /* a chain that works has made a block by then */
+#define BLOCK_MS 40000 /* a working chain makes a block within this time */
 
 struct awaited {
     enum ladder_line line;
@@ -16,7 +16,9 @@ static const struct awaited by_state[LADDER_STATE_COUNT] = {
     [LADDER_FAILED] = {LINE_WAIT_LEFT, ROLL_LEFT},
 };
 
-static struct awaited awaited(const struct ladder *l)
+/* Returns the waiting message for the current state, and what the missing validators must
+ * report. */
+static struct awaited find_what_is_awaited(const struct ladder *l)
 {
     const struct ladder_memory *m = &l->memory;
     bool none = is_started(m) && !m->over && instant_since(l->now, m->since) >= BLOCK_MS;
@@ -27,8 +29,9 @@ static struct awaited awaited(const struct ladder *l)
     return none ? (struct awaited){LINE_WAIT_NO_BLOCKS, ROLL_STOPPED} : by_state[m->state];
 }
 
-/* The others make blocks in this attempt, and our node has none of them: it exits, hangs, or lacks its peers. */
-static bool is_left(const struct ladder *l, const struct roll *roll, uint32_t self)
+/* Returns whether the others make blocks in this attempt that this node does not get, because it
+ * exits, hangs or lacks peers. */
+static bool is_left_behind(const struct ladder *l, const struct roll *roll, uint32_t self)
 {
     const struct ladder_memory *m = &l->memory;
     struct roll_question next = {.ask = ROLL_SEEN, .attempt = m->attempt, .except = self};
@@ -41,21 +44,25 @@ bool ladder_wait(const struct ladder *ladder, const struct roll *roll, uint32_t 
                  struct ladder_wait *wait)
 {
     const struct ladder_memory *m = &ladder->memory;
-    const struct awaited what = awaited(ladder);
+    const struct awaited what = find_what_is_awaited(ladder);
     struct roll_question q = {
         .ask = what.ask, .attempt = m->attempt, .height = m->seen, .except = self};
-    if (is_left(ladder, roll, self)) {
+    if (is_left_behind(ladder, roll, self)) {
         *wait = (struct ladder_wait){.say = {LINE_WAIT_OURS, {m->attempt, 0, 0}}, .question = q};
         wait->question.ask = ROLL_SEEN;
         return true;
     }
     if (what.line == LINE_NONE)
         return false;
-    q.hash = q.ask == ROLL_LAST ? m->last_hash : q.ask == ROLL_GENESIS ? m->genesis : NULL;
-    bool own = self != VALIDATOR_NONE && what.line != LINE_WAIT_NO_BLOCKS; /* we say it as well */
+    if (q.ask == ROLL_LAST)
+        q.hash = m->last_hash;
+    else if (q.ask == ROLL_GENESIS)
+        q.hash = m->genesis;
+    bool own = self != VALIDATOR_NONE && what.line != LINE_WAIT_NO_BLOCKS; /* counts itself too */
     int64_t power = roll_power(roll, q) + (own ? roll->voices[self].power : 0);
     int64_t needed = 2 * roll->total / 3 + 1 - power;
-    bool patch = what.line == LINE_WAIT_BLOCKS && needed <= 0; /* all are there, and none comes */
+    bool patch =
+        what.line == LINE_WAIT_BLOCKS && needed <= 0; /* all are there, yet no block comes */
     *wait = (struct ladder_wait){
         .say = {patch ? LINE_WAIT_PATCH : what.line, {m->attempt, needed, roll->total}},
         .question = q};

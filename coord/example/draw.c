@@ -1,4 +1,5 @@
-/* Whose turn is it? Ten validators on a chain of our own; number 3 asks for five minutes, and a draw tells when it may go. */
+/* An example of the draw: on a made-up chain of ten validators, number 3 asks for five minutes,
+ * and the draw says when it can pause. */
 #include <stdio.h>
 
 #include "coord/view.h"
@@ -17,7 +18,7 @@ int main(void)
         struct view_block block = {.height = height_at(h),
                                    .hash = (uint8_t[HASH_SIZE]){(uint8_t)h},
                                    .txs = &join,
-                                   .tx_count = h == 1}; /* it stands in the first block */
+                                   .tx_count = h == 1}; /* the join is in the first block */
         const struct draw *draw = view_block(view, &block);
         view_results(view, &join, block.tx_count);
         for (uint32_t i = 0; draw && i < draw->permits; i++)
