@@ -1,5 +1,6 @@
-/* Stands in for coord/digest.c where millions of worlds are tried: an order that is as good, for a tenth of the time. Nothing
- * that open_search.c looks for depends on which order it is. */
+/* A fast, non-cryptographic replacement for coord/digest.c, for searches of millions of worlds.
+ * It takes a tenth of the time, and nothing that open_search.c checks depends on the order that
+ * it yields. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +11,8 @@ struct digest {
     uint64_t begun;
 };
 
-static uint64_t take_in(uint64_t state, const uint8_t *bytes, size_t size)
+/* Mixes the bytes into a 64-bit hash state, and returns the new state. */
+static uint64_t mix_bytes(uint64_t state, const uint8_t *bytes, size_t size)
 {
     uint64_t word;
     for (; size > 0; bytes += size < 8 ? size : 8, size -= size < 8 ? size : 8) {
@@ -35,13 +37,14 @@ void digest_destroy(struct digest **digest)
 
 void digest_begin(struct digest *digest, const void *data, size_t size)
 {
-    digest->begun = take_in(1, data, size);
+    digest->begun = mix_bytes(1, data, size);
 }
 
+/* Hashes `data` as a continuation of the prefix from digest_begin(). Always succeeds. */
 bool digest_behind(struct digest *digest, const void *data, size_t size, uint8_t out[HASH_SIZE])
 {
-    uint64_t state = take_in(digest->begun, data, size);
-    for (size_t i = 0; i < HASH_SIZE / 8; i++, state = take_in(state, out, 8))
+    uint64_t state = mix_bytes(digest->begun, data, size);
+    for (size_t i = 0; i < HASH_SIZE / 8; i++, state = mix_bytes(state, out, 8))
         memcpy(out + 8 * i, &state, 8);
     return true;
 }

@@ -1,7 +1,9 @@
-/* Fuzzing the upgrade's core: a network of up to ten in any upgrade, and any order of what can happen to it.
+/* Fuzzes the upgrade state machine with a network of up to ten validators, any kind of upgrade, and
+ * events in any order.
  *
- * The first bytes set the world up; then every two bytes pick one of the actions that are possible. The world checks itself after each
- * (upgrade_world.h), and the core its own assertions. */
+ * The first bytes set up the world, and then every two bytes pick one of the possible actions. The
+ * world checks its invariants after each (upgrade_world.h), and the core has its own assertions.
+ */
 #include <assert.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -12,7 +14,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static struct world_setup take_setup(const uint8_t head[HEAD_SIZE])
+/* Derives the world's setup from the first bytes of the fuzzer's input. */
+static struct world_setup setup_from_bytes(const uint8_t head[HEAD_SIZE])
 {
     struct world_setup s = {.kind = (enum ladder_kind)(head[0] % LADDER_KIND_COUNT)};
     s.count = 4 + head[1] % (HOSTS_MAX - 3);
@@ -24,8 +27,9 @@ static struct world_setup take_setup(const uint8_t head[HEAD_SIZE])
     return s;
 }
 
-/* More than one lost journal is more than an upgrade can bear. */
-static bool is_allowed(const struct world *w, const struct world_action *a)
+/* Returns whether the action stays within what the world models: not too many attempts, and lost
+ * journals on one host only, which is all that an upgrade tolerates. */
+static bool is_action_allowed(const struct world *w, const struct world_action *a)
 {
     return w->hosts[a->who].ladder.memory.attempt + 4 < ATTEMPTS_SEEN &&
            (a->act != ACT_FORGET || a->who == world_honest(w) - 1);
@@ -37,13 +41,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct world w;
     if (size < HEAD_SIZE)
         return 0;
-    struct world_setup setup = take_setup(data);
+    struct world_setup setup = setup_from_bytes(data);
     w.by_time = data[0] & 128;
     world_begin(&w, &setup);
     for (size_t i = HEAD_SIZE; i + 1 < size && !w.broken; i += 2) {
         uint32_t count = world_actions(&w, actions);
         const struct world_action *a = &actions[(data[i] | (uint32_t)data[i + 1] << 8) % count];
-        if (is_allowed(&w, a))
+        if (is_action_allowed(&w, a))
             world_act(&w, a);
     }
     assert(!w.broken);

@@ -1,4 +1,4 @@
-/* What coord/open.h answers, for test_open_oracle.py. It reads from standard input
+/* Exposes coord/open.h to test_open_oracle.py. It reads these commands from standard input:
  *
  *     terms CHAIN-ID SPAN                  and writes "q quarter-ms cap", or "none"
  *     careful CAP RESERVE                  an operator's own
@@ -17,8 +17,9 @@
 
 #define MEMBERS 256
 
-static struct open_member rooms[2][MEMBERS];
+static struct open_member member_buffers[2][MEMBERS];
 
+/* Reads "address power live latest" from standard input. */
 static void read_member(struct open_member *m)
 {
     char hex[2 * ADDRESS_SIZE + 1];
@@ -31,7 +32,8 @@ static void read_member(struct open_member *m)
     m->latest = latest;
 }
 
-static void write_draw(const struct open_draw *d, const struct open_boundary *b)
+/* Prints the draw as "away lacking given grown | permits | rest of the queue | reasons". */
+static void print_draw(const struct open_draw *d, const struct open_boundary *b)
 {
     printf("%" PRId64 " %" PRId64 " %" PRId64 " %d |", d->away, d->lacking, d->given, b->grown);
     for (uint32_t i = 0; i < d->listed; i++)
@@ -66,7 +68,8 @@ int main(void)
             read = scanf("%" SCNu32 " %" SCNu32, &terms.cap, &terms.reserve) == 2;
         } else if (strcmp(word, "boundary") == 0) {
             b = &boundaries[++turn % 2];
-            *b = (struct open_boundary){.quarter = terms.quarter, .members = rooms[turn % 2]};
+            *b = (struct open_boundary){.quarter = terms.quarter,
+                                        .members = member_buffers[turn % 2]};
             read = scanf("%" SCNu64 " %" SCNd64 " %" SCNd64 " %" SCNu32, &b->height.n, &b->time.ms,
                          &b->begin.ms, &b->count) == 4;
             assert(b->count <= MEMBERS);
@@ -76,7 +79,7 @@ int main(void)
             followed = true;
             const struct open_draw *d = open_make(table, &terms, b);
             if (d)
-                write_draw(d, b);
+                print_draw(d, b);
             else
                 puts("none");
         } else if (strcmp(word, "forget") == 0) {

@@ -1,4 +1,5 @@
-/* Blocks make the open draw's boundaries: when the first one is, what a gap undoes, and whose permit comes next. */
+/* Tests the boundaries of the open draw: when the first one comes, what a gap in the blocks
+ * resets, and who gets the next permit. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,13 +20,13 @@ static struct {
     int64_t block_ms, time_ms;
 } chain;
 
-static void address_of(uint32_t member, uint8_t address[ADDRESS_SIZE])
+static void make_member_address(uint32_t member, uint8_t address[ADDRESS_SIZE])
 {
     memset(address, (int)member + 1, ADDRESS_SIZE);
 }
 
-/* The view begins behind this height. */
-static void begin(uint64_t height, bool reserve)
+/* Creates a chain of ten equal validators whose view starts after this height. */
+static void create_chain(uint64_t height, bool reserve)
 {
     struct view_change set[MEMBERS];
     struct view_config config = {.charter = charter_default("story-1", 1, BLOCK_MS),
@@ -37,7 +38,7 @@ static void begin(uint64_t height, bool reserve)
     chain.boundaries = boundaries_create("story-1", reserve);
     assert_true(chain.view && chain.boundaries);
     for (uint32_t v = 0; v < MEMBERS; v++) {
-        address_of(v, address);
+        make_member_address(v, address);
         assert_int_equal(view_enrol(chain.view, address), v);
         set[v] = (struct view_change){v, 10};
     }
@@ -48,7 +49,7 @@ static void begin(uint64_t height, bool reserve)
     chain.time_ms = INT64_C(1790000000000);
 }
 
-static int end(void **state)
+static int destroy_chain(void **state)
 {
     (void)state;
     view_destroy(&chain.view);
@@ -56,7 +57,8 @@ static int end(void **state)
     return 0;
 }
 
-static void blocks(uint32_t count, bool with_commit)
+/* Feeds `count` blocks to the view and the boundaries. All members sign, except chain.silent. */
+static void produce_blocks(uint32_t count, bool with_commit)
 {
     const uint8_t hash[HASH_SIZE] = {0};
     for (; count > 0; count--) {
@@ -75,16 +77,16 @@ static void a_new_chain_has_its_first_draw_behind_two_eras(void **state)
 {
     (void)state;
     struct boundary latest;
-    begin(0, true);
-    blocks(1, true);
+    create_chain(0, true);
+    produce_blocks(1, true);
     assert_int_equal(boundaries_first(chain.boundaries).n, 2 * OPEN_ERA);
-    blocks(2 * OPEN_ERA - 2, true);
+    produce_blocks(2 * OPEN_ERA - 2, true);
     assert_false(boundaries_latest(chain.boundaries, &latest));
-    blocks(1, true);
+    produce_blocks(1, true);
     assert_true(boundaries_latest(chain.boundaries, &latest));
     assert_int_equal(latest.at->height.n, 2 * OPEN_ERA);
     assert_int_equal(latest.draw->permits, 0); /* the pace is new */
-    blocks(4, true);
+    produce_blocks(4, true);
     assert_true(boundaries_latest(chain.boundaries, &latest));
     assert_int_equal(latest.at->height.n, 2 * OPEN_ERA + 4);
     assert_int_equal(latest.draw->permits, 1);
@@ -95,10 +97,10 @@ static void headers_alone_tell_the_pace_but_nobody_who_signs(void **state)
 {
     (void)state;
     struct boundary latest;
-    begin(OPEN_ERA - 1, true);
-    blocks(OPEN_ERA + 3, false);
+    create_chain(OPEN_ERA - 1, true);
+    produce_blocks(OPEN_ERA + 3, false);
     assert_false(boundaries_latest(chain.boundaries, &latest));
-    blocks(2, true);
+    produce_blocks(2, true);
     assert_true(boundaries_latest(chain.boundaries, &latest));
     assert_int_equal(latest.at->height.n, 2 * OPEN_ERA + 4);
 }
@@ -107,12 +109,12 @@ static void behind_a_gap_it_begins_anew(void **state)
 {
     (void)state;
     struct boundary latest;
-    begin(0, true);
-    blocks(2 * OPEN_ERA + 8, true);
+    create_chain(0, true);
+    produce_blocks(2 * OPEN_ERA + 8, true);
     assert_true(boundaries_latest(chain.boundaries, &latest));
-    end(NULL);
-    begin(3 * OPEN_ERA, true);
-    blocks(1, true);
+    destroy_chain(NULL);
+    create_chain(3 * OPEN_ERA, true);
+    produce_blocks(1, true);
     assert_int_equal(boundaries_first(chain.boundaries).n, 5 * OPEN_ERA);
 }
 
@@ -121,33 +123,33 @@ static void who_is_silent_is_away_and_gets_no_permit(void **state)
     (void)state;
     struct boundary latest;
     uint8_t address[ADDRESS_SIZE];
-    begin(0, true);
-    blocks(2 * OPEN_ERA, true);
+    create_chain(0, true);
+    produce_blocks(2 * OPEN_ERA, true);
     chain.silent = 3;
-    blocks(4, true);
+    produce_blocks(4, true);
     assert_true(boundaries_latest(chain.boundaries, &latest));
     assert_int_equal(latest.draw->away, 10);
     assert_int_equal(latest.draw->permits, 0);
-    address_of(3, address);
+    make_member_address(3, address);
     assert_int_equal(boundary_member(&latest, address), 3);
     assert_int_equal(open_answer(latest.draw, latest.at, 3, true).reason, OPEN_SILENT);
     memset(address, 0xff, sizeof address);
     assert_int_equal(boundary_member(&latest, address), VALIDATOR_NONE);
 }
 
-/* What is promised for later comes true when nothing changes. */
+/* The predicted boundary of a member's permit is right, if nothing changes. */
 static void the_next_permit_comes_when_it_was_told(void **state)
 {
     (void)state;
     struct boundary latest;
-    begin(0, true);
-    blocks(2 * OPEN_ERA + 4, true);
+    create_chain(0, true);
+    produce_blocks(2 * OPEN_ERA + 4, true);
     for (uint32_t v = 0; v < MEMBERS; v++) {
         struct height next = boundaries_next(chain.boundaries, v, true);
         assert_true(next.n > chain.height && next.n % 4 == 0);
         while (chain.height < next.n) {
             assert_true(boundaries_latest(chain.boundaries, &latest));
-            blocks(4, true);
+            produce_blocks(4, true);
         }
         assert_true(boundaries_latest(chain.boundaries, &latest));
         assert_int_equal(open_answer(latest.draw, latest.at, v, true).reason, OPEN_PERMIT);
@@ -158,16 +160,16 @@ static void blocks_that_are_too_rare_have_no_draw(void **state)
 {
     (void)state;
     struct boundary latest;
-    begin(0, true);
+    create_chain(0, true);
     chain.block_ms = 61000;
-    blocks(2 * OPEN_ERA + 4, true);
+    produce_blocks(2 * OPEN_ERA + 4, true);
     assert_false(boundaries_latest(chain.boundaries, &latest));
     assert_int_equal(boundaries_first(chain.boundaries).n, HEIGHT_NEVER.n);
 }
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_teardown(name, end)
+#define TEST(name) cmocka_unit_test_teardown(name, destroy_chain)
     const struct CMUnitTest tests[] = {
         TEST(a_new_chain_has_its_first_draw_behind_two_eras),
         TEST(headers_alone_tell_the_pace_but_nobody_who_signs),

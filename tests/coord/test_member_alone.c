@@ -1,6 +1,7 @@
-/* A member that sees no blocks: whatever state a journal left it in, and whatever becomes of its questions, transactions
- * and steps, its validator does not stay paused. A hundred seeds of refused, lost and late answers, then none; the judge
- * is the chain's own word for us. And a node that nobody misses gets its version without a turn. */
+/* Tests a member that sees no blocks: whatever state its journal has, and whatever happens to
+ * its queries, transactions and steps, its validator does not stay paused. Each seed has a phase
+ * of refused, lost and late answers and then a calm one, and the status on the chain decides.
+ * Also tests that a node that the network does not need gets its version without a turn. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,30 +18,34 @@
 static struct member_world world;
 
 struct blind {
-    uint64_t chance;
+    uint64_t random_state;
     bool calm; /* the faults have ended */
     struct view *view;
     struct coord_policy policy;
     struct coord core;
     struct instant now;
-    enum coord_status status; /* the chain's word for us */
-    bool up;                  /* our node */
+    enum coord_status status; /* the validator's status on the chain */
+    bool up;                  /* the node runs */
     enum coord_step_kind step;
     enum tx_kind sent;
 };
 
-static uint32_t roll(struct blind *b, uint32_t sides)
+static uint32_t random_below(struct blind *b, uint32_t sides)
 {
-    b->chance = b->chance * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-    return (uint32_t)(b->chance >> 33) % sides;
+    b->random_state =
+        b->random_state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
+    return (uint32_t)(b->random_state >> 33) % sides;
 }
 
-static bool goes_wrong(struct blind *b)
+/* Returns true two times in three, until the faults have ended. */
+static bool should_inject_fault(struct blind *b)
 {
-    return !b->calm && roll(b, 3) > 0;
+    return !b->calm && random_below(b, 3) > 0;
 }
 
-static void give(struct blind *b, struct coord_event event)
+/* Passes an event to the member and records the transaction or step that it requests. Asserts
+ * that it never joins or pauses. */
+static void send_event(struct blind *b, struct coord_event event)
 {
     struct coord_effects effects;
     event.now = b->now;
@@ -58,86 +63,94 @@ static void give(struct blind *b, struct coord_event event)
     }
 }
 
-/* In a block with code 0, in one with another code, refused, or never heard of until it has timed out. */
-static void settle_sent(struct blind *b)
+/* Lets the pending transaction be refused, succeed without a report, or succeed with one. */
+static void resolve_sent_transaction(struct blind *b)
 {
     enum tx_kind tx = b->sent;
     if (tx == TX_OTHER)
         return;
     b->sent = TX_OTHER;
-    if (goes_wrong(b)) {
+    if (should_inject_fault(b)) {
         struct coord_event event = {.kind = EVENT_REFUSED, .refused = {.tx = tx, .code = 4}};
-        give(b, event);
+        send_event(b, event);
         return;
     }
     b->status = COORD_ACTIVE;
-    if (goes_wrong(b))
-        return; /* and nobody tells */
+    if (should_inject_fault(b))
+        return; /* it succeeded, but the member is not told */
     struct coord_event event = {.kind = EVENT_INCLUDED};
     event.included.tx = tx;
     event.included.height = height_at(500);
     event.included.happened = true;
-    give(b, event);
+    send_event(b, event);
 }
 
-static void settle_step(struct blind *b)
+/* Lets the pending runtime step succeed or fail, and reports that to the member. */
+static void resolve_runtime_step(struct blind *b)
 {
     enum coord_step_kind step = b->step;
     if (step == STEP_NONE)
         return;
-    bool ok = !goes_wrong(b);
+    bool ok = !should_inject_fault(b);
     b->step = STEP_NONE;
     b->up = ok && (step == STEP_START || step == STEP_RESTORE);
     struct coord_event event = {.kind = EVENT_RUNTIME, .runtime = {.step = step, .ok = ok}};
-    give(b, event);
+    send_event(b, event);
 }
 
-static void one_round(struct blind *b)
+/* Advances the clock by STEP_MS, resolves what is pending, and reports the validator's and
+ * node's status. */
+static void run_one_round(struct blind *b)
 {
     b->now.ms += STEP_MS;
-    settle_sent(b);
-    settle_step(b);
-    if (!goes_wrong(b))
-        give(b, (struct coord_event){.kind = EVENT_SELF, .own = {true, b->status, .funded = true}});
-    struct coord_node node = {.known = true, .reachable = b->up && !goes_wrong(b)};
+    resolve_sent_transaction(b);
+    resolve_runtime_step(b);
+    if (!should_inject_fault(b))
+        send_event(
+            b, (struct coord_event){.kind = EVENT_SELF, .own = {true, b->status, .funded = true}});
+    struct coord_node node = {.known = true, .reachable = b->up && !should_inject_fault(b)};
     node.key_matches = node.reachable;
     node.new_blocks = node.reachable;
-    give(b, (struct coord_event){.kind = EVENT_NODE, .node = node});
+    send_event(b, (struct coord_event){.kind = EVENT_NODE, .node = node});
     if (coord_deadline(&b->core, b->view).at.ms <= b->now.ms)
-        give(b, (struct coord_event){.kind = EVENT_TIME});
+        send_event(b, (struct coord_event){.kind = EVENT_TIME});
 }
 
-static struct coord_memory left_by(struct blind *b)
+/* Returns a memory from the middle of a turn, as a crashed agent could have left it. */
+static struct coord_memory random_journal_memory(struct blind *b)
 {
     static const enum coord_state states[] = {COORD_PAUSING, COORD_PAUSED, COORD_OFFLINE,
                                               COORD_SYNCING, COORD_UNPAUSING};
-    struct coord_memory m = {.state = states[roll(b, 5)], .expected_ms = WORLD_WORK_MS};
-    bool working = m.state == COORD_OFFLINE || roll(b, 2) > 0;
+    struct coord_memory m = {.state = states[random_below(b, 5)], .expected_ms = WORLD_WORK_MS};
+    bool working = m.state == COORD_OFFLINE || random_below(b, 2) > 0;
     m.errand = working && m.state <= COORD_OFFLINE ? ERRAND_REBOOT : ERRAND_NONE;
     m.pause = m.state == COORD_PAUSING ? HEIGHT_NONE : height_at(400);
-    m.step = m.state == COORD_OFFLINE ? STEP_STOP + roll(b, 3) : STEP_NONE;
+    m.step = m.state == COORD_OFFLINE ? STEP_STOP + random_below(b, 3) : STEP_NONE;
     if (m.state == COORD_PAUSING)
         m.flight = (struct coord_flight){.kind = TX_PAUSE, .timeout = height_at(403)};
-    if (m.state == COORD_UNPAUSING && roll(b, 2) > 0) /* noted, and perhaps never sent */
+    if (m.state == COORD_UNPAUSING && random_below(b, 2) > 0) /* recorded, and perhaps never sent */
         m.flight = (struct coord_flight){.kind = TX_UNPAUSE, .timeout = HEIGHT_NEVER};
     if (m.state == COORD_OFFLINE && m.step == STEP_START)
         m.errand = ERRAND_NONE;
     return m;
 }
 
-static void open_blind(struct blind *b, uint64_t seed, struct charter *charter)
+/* Creates a member with a paused validator and a view without blocks. */
+static void create_blind_member(struct blind *b, uint64_t seed, struct charter *charter)
 {
     static const uint8_t address[ADDRESS_SIZE] = {7};
-    *b = (struct blind){.chance = seed, .now = {WORLD_START_MS}, .status = COORD_IS_PAUSED};
+    *b = (struct blind){.random_state = seed, .now = {WORLD_START_MS}, .status = COORD_IS_PAUSED};
     const struct view_config config = {
         .charter = *charter, .chain = CHAIN_KIRA, .empty_blocks = true, .capacity = 1};
     b->policy = coord_policy_default();
     b->view = view_create(&config);
     assert_non_null(b->view);
-    b->up = roll(b, 2) > 0;
+    b->up = random_below(b, 2) > 0;
     coord_init(&b->core, &b->policy, view_enrol(b->view, address));
 }
 
+/* From any journal and after any faults, a member without blocks gets its validator active
+ * again. */
 static void nobody_stays_paused(void **state)
 {
     (void)state;
@@ -145,17 +158,17 @@ static void nobody_stays_paused(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct blind b;
         uint32_t rounds = 0;
-        open_blind(&b, seed, &world.charter);
+        create_blind_member(&b, seed, &world.charter);
         struct coord_event event = {.kind = EVENT_START};
         event.start.journal = JOURNAL_KEPT;
-        event.start.memory = left_by(&b);
+        event.start.memory = random_journal_memory(&b);
         enum coord_state began = event.start.memory.state;
-        give(&b, event);
+        send_event(&b, event);
         while (rounds++ < TROUBLE_STEPS)
-            one_round(&b);
+            run_one_round(&b);
         b.calm = true;
         while (b.status != COORD_ACTIVE && rounds++ < STEPS_MAX)
-            one_round(&b);
+            run_one_round(&b);
         if (b.status != COORD_ACTIVE)
             fail_msg("seed %llu: left paused in %s, begun in %s", (unsigned long long)seed,
                      coord_state_name(b.core.memory.state), coord_state_name(began));
@@ -164,7 +177,7 @@ static void nobody_stays_paused(void **state)
     world_close(&world);
 }
 
-/* --- a node that nobody misses --- */
+/* --- a node that the network does not need --- */
 
 static void a_silent_node_is_rebooted_at_once(void **state)
 {
@@ -183,7 +196,8 @@ static void a_silent_node_is_rebooted_at_once(void **state)
     world_close(&world);
 }
 
-/* It follows the chain, so it is not down; the draw has no place for who does not sign. */
+/* A node that runs but does not sign is restarted at once too, because the draw would never give
+ * it a permit. */
 static void one_that_runs_and_signs_nothing_too(void **state)
 {
     (void)state;
@@ -198,7 +212,8 @@ static void one_that_runs_and_signs_nothing_too(void **state)
     world_close(&world);
 }
 
-/* After a minute without network it is shown all blocks of that time at once, none with its signature. It signs the next one. */
+/* A node that was cut off for a minute gets all blocks of that time at once, none with its
+ * signature. It still needs a turn, because it signs the next one. */
 static void one_that_was_cut_off_is_missed(void **state)
 {
     (void)state;
@@ -221,7 +236,7 @@ static void one_that_signs_takes_its_turn(void **state)
     world_begin(&world, NULL);
     world.manual = true;
     struct coord_event silent = {.kind = EVENT_NODE, .node = {.known = true}};
-    world_event(&world, silent); /* its RPC alone: its signatures come */
+    world_event(&world, silent); /* only its RPC is down; it still signs */
     world_command(&world, COMMAND_REBOOT, WORLD_WORK_MS);
     world_blocks(&world, 4);
     assert_int_equal(world_state(&world), COORD_IDLE);
@@ -229,8 +244,8 @@ static void one_that_signs_takes_its_turn(void **state)
     world_close(&world);
 }
 
-/* A turn lies behind us, somebody has paused us since, and an upgrade comes without our YES: back into the set, and no
- * new work meanwhile. */
+/* Someone paused the validator after its turn, and an upgrade approaches without its YES. It
+ * must return to the set, and start no work in the meantime. */
 static void no_work_alone_while_an_upgrade_calls_back(void **state)
 {
     (void)state;
@@ -245,7 +260,8 @@ static void no_work_alone_while_an_upgrade_calls_back(void **state)
     world_close(&world);
 }
 
-/* Blocks are rare and our node is not in step: time alone changes nothing, and no instant is asked for again and again. */
+/* On a chain with rare blocks, a turn does not end by time alone while the node is out of sync,
+ * and the member does not request deadlines in a loop. */
 static void a_return_on_a_resting_chain_waits_for_its_node(void **state)
 {
     (void)state;
@@ -267,7 +283,7 @@ static void a_return_on_a_resting_chain_waits_for_its_node(void **state)
     world_close(&world);
 }
 
-/* --- what waits is called off --- */
+/* --- cancelling a queued request --- */
 
 static void a_queued_reboot_is_called_off(void **state)
 {

@@ -1,5 +1,6 @@
-/* A member on a chain that can pause nobody: it waits for a permit, stops its node, and is done when it signs again. Whatever
- * happens on the way, no node that signs is stopped without a permit, and none stays down. */
+/* Tests a member on a chain without a pause: it waits for a permit, stops its node, and is done
+ * when it signs again. Whatever happens, no signing node is stopped without a permit, and none
+ * stays down. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,50 +16,54 @@
 
 static struct member_world world;
 
-static int end(void **state)
+static int close_world(void **state)
 {
     (void)state;
     world_close(&world);
     return 0;
 }
 
-static struct member_world *begin(void)
+/* Starts a member's world on a chain without a pause. */
+static struct member_world *begin_open_chain(void)
 {
     struct world_setup setup = world_usual();
     setup.chain = CHAIN_OPEN;
     return world_begin(&world, &setup);
 }
 
-static void permit(struct member_world *w)
+static void grant_permit(struct member_world *w)
 {
     world_event(w, (struct coord_event){.kind = EVENT_PERMIT});
 }
 
-/* A block, and a permit with every fourth. Without one nobody stops a node that signs. */
-static void block(struct member_world *w)
+/* Produces a block, and grants a permit with every fourth. Asserts that the block alone stops no
+ * node. */
+static void produce_block_and_permit(struct member_world *w)
 {
     bool up = w->node.up;
     uint64_t since = w->height;
     world_block(w);
     assert_true(w->node.up || !up || since < 4);
     if (w->height % PERMIT_BLOCKS == 0)
-        permit(w);
+        grant_permit(w);
 }
 
-static bool rests(const struct member_world *w)
+/* Returns whether the agent and its node run, with no turn, request or step in progress. */
+static bool is_at_rest(const struct member_world *w)
 {
     const struct coord_memory *m = coord_memory(&w->core);
     return w->alive && (m->state == COORD_DONE || m->state == COORD_IDLE) && w->node.up &&
            m->errand == ERRAND_NONE && m->step == STEP_NONE;
 }
 
-static void until_rest(struct member_world *w)
+/* Produces blocks and permits until the member is at rest. Fails after BLOCKS_MAX. */
+static void run_until_rest(struct member_world *w)
 {
-    for (int i = 0; !rests(w); i++) {
+    for (int i = 0; !is_at_rest(w); i++) {
         if (i == BLOCKS_MAX)
             fail_msg("it does not come to rest; still in %s, node %s\n%s",
                      coord_state_name(world_state(w)), w->node.up ? "up" : "down", w->story);
-        block(w);
+        produce_block_and_permit(w);
         world_wait(w, w->block_ms);
     }
 }
@@ -66,12 +71,12 @@ static void until_rest(struct member_world *w)
 static void a_reboot_waits_for_its_permit(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
     world_blocks(w, 3);
     assert_int_equal(world_state(w), COORD_WAITING);
-    permit(w);
-    until_rest(w);
+    grant_permit(w);
+    run_until_rest(w);
     assert_int_equal(w->reinits, 1);
     assert_int_equal(w->send_count, 0);
     world_story(w, "the operator's command: reboot\n"
@@ -92,18 +97,19 @@ static void a_reboot_waits_for_its_permit(void **state)
                    "-> DONE\n");
 }
 
+/* A member on hold does not use its permit, and takes its turn once the hold ends. */
 static void whoever_is_held_leaves_it_unused(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
     world_command(w, COMMAND_HOLD, 0);
-    permit(w);
+    grant_permit(w);
     assert_int_equal(world_state(w), COORD_WAITING);
     assert_true(w->given[REASON_HOLD]);
     world_command(w, COMMAND_UNHOLD, 0);
-    permit(w);
-    until_rest(w);
+    grant_permit(w);
+    run_until_rest(w);
     assert_int_equal(w->reinits, 1);
 }
 
@@ -111,19 +117,19 @@ static void work_by_hand_lasts_until_it_is_ended(void **state)
 {
     (void)state;
     for (int by_start = 0; by_start < 2; by_start++) {
-        struct member_world *w = begin();
+        struct member_world *w = begin_open_chain();
         world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
-        permit(w);
+        grant_permit(w);
         assert_false(w->node.up);
         for (int i = 0; i < 20; i++)
-            block(w);
+            produce_block_and_permit(w);
         assert_int_equal(world_state(w), COORD_OFFLINE);
         assert_false(w->node.up);
-        if (by_start) /* the operator starts it, and says nothing */
+        if (by_start) /* the operator starts the node without a command */
             w->node = (struct world_node){.up = true};
         else
             world_command(w, COMMAND_UNPAUSE, 0);
-        until_rest(w);
+        run_until_rest(w);
         assert_int_equal(w->reinits, 0);
     }
 }
@@ -131,15 +137,16 @@ static void work_by_hand_lasts_until_it_is_ended(void **state)
 static void a_force_needs_no_permit(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     world_command(w, COMMAND_FORCE, WORLD_WORK_MS);
     assert_false(w->node.up);
     world_command(w, COMMAND_UNPAUSE, 0);
-    until_rest(w);
+    run_until_rest(w);
     assert_false(coord_memory(&w->core)->forced);
 }
 
-/* Who is away stays in the set: of five, four have to sign. */
+/* A forced pause is refused if it would stop the chain. A validator that is down stays in the
+ * set, so four of five must sign. */
 static void a_force_stops_no_chain(void **state)
 {
     (void)state;
@@ -161,48 +168,51 @@ static void a_force_stops_no_chain(void **state)
 static void a_stop_that_fails_needs_another_permit(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     world_fail_step(w, STEP_STOP, 1);
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
-    permit(w);
+    grant_permit(w);
     assert_true(w->node.up);
-    until_rest(w);
+    run_until_rest(w);
     assert_int_equal(w->reinits, 1);
     assert_false(coord_memory(&w->core)->failed);
     world_fail_step(w, STEP_STOP, 100);
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
-    until_rest(w);
+    run_until_rest(w);
     assert_true(coord_memory(&w->core)->failed);
     assert_int_equal(w->reinits, 1);
 }
 
+/* A version that cannot be started is rolled back. */
 static void what_does_not_run_is_undone(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     world_fail_step(w, STEP_START, 100);
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
-    permit(w);
-    until_rest(w);
+    grant_permit(w);
+    run_until_rest(w);
     assert_int_equal(w->restores, 1);
 }
 
+/* A node that does not sign is restarted without a permit. */
 static void nobody_misses_who_signs_nothing(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     w->silent[US] = true;
     world_blocks(w, 8);
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
     assert_int_equal(w->reinits, 1);
     w->silent[US] = false;
-    until_rest(w);
+    run_until_rest(w);
 }
 
+/* A node that only missed blocks while it was cut off still needs a permit. */
 static void who_was_cut_off_is_missed(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     w->silent[US] = true;
     for (int i = 0; i < 12; i++)
         world_commit(w);
@@ -211,58 +221,61 @@ static void who_was_cut_off_is_missed(void **state)
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
     world_blocks(w, 3);
     assert_int_equal(w->reinits, 0);
-    permit(w);
-    until_rest(w);
+    grant_permit(w);
+    run_until_rest(w);
     assert_int_equal(w->reinits, 1);
 }
 
+/* A jailed validator is reported as such, and its node is restarted all the same. */
 static void who_is_jailed_is_told(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     w->self.status = COORD_JAILED;
     world_put(w, US, false);
     world_blocks(w, 4);
     world_tell_self(w);
     assert_true(w->given[REASON_JAILED]);
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
-    until_rest(w);
+    run_until_rest(w);
     assert_int_equal(w->reinits, 1);
-    world_put(w, US, true); /* by its operator's key */
+    world_put(w, US, true); /* its operator unjails it */
     w->self.status = COORD_ACTIVE;
     world_blocks(w, 8);
-    assert_true(rests(w));
+    assert_true(is_at_rest(w));
 }
 
-/* Dies after every effect of a turn, and comes back with its journal or without. */
+/* The agent is killed after each effect of a turn and restarted, with and without its journal.
+ * It always comes to rest. */
 static void killed_at_any_moment_it_is_done_in_the_end(void **state)
 {
     (void)state;
     for (int journal = JOURNAL_NONE; journal <= JOURNAL_KEPT; journal++)
         for (int64_t after = 0; after < 40; after++) {
-            struct member_world *w = begin();
+            struct member_world *w = begin_open_chain();
             w->crash_after = after;
             world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
             for (int i = 0; w->alive && i < 20; i++)
-                block(w);
+                produce_block_and_permit(w);
             if (w->alive)
                 break;
             world_commit(w);
             world_start(w, (enum coord_journal)journal);
-            until_rest(w);
+            run_until_rest(w);
             assert_int_equal(w->send_count, 0);
         }
 }
 
-/* Only a turn that nobody remembers can have stopped a node that is down at the start. */
+/* A node that is stopped by hand stays down. Only one that is down when the agent starts without
+ * a journal can be from a forgotten turn. */
 static void a_node_that_people_stop_stays_down(void **state)
 {
     (void)state;
     for (int runs = 0; runs < 2; runs++) {
-        struct member_world *w = begin();
+        struct member_world *w = begin_open_chain();
         w->node.up = runs;
         world_start(w, JOURNAL_NONE);
-        until_rest(w);
+        run_until_rest(w);
         world_blocks(w, 12);
         assert_false(coord_memory(&w->core)->lost);
         w->node.up = false;
@@ -271,81 +284,88 @@ static void a_node_that_people_stop_stays_down(void **state)
     }
 }
 
-/* Its steps had no such correction, and are replayed as they were. */
+/* Under an older agent's policy `lost` is never cleared, so that its journals replay as they
+ * were recorded. */
 static void a_journal_of_an_older_agent_stays_as_it_was(void **state)
 {
     (void)state;
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     w->setup.policy.trial = false;
     world_start(w, JOURNAL_NONE);
-    until_rest(w);
+    run_until_rest(w);
     world_blocks(w, 12);
     assert_true(coord_memory(&w->core)->lost);
 }
 
-/* What a journal of another kind of chain holds, when chain.kind was changed. */
+/* The member comes to rest from any state in a journal of a different kind of chain, as after a
+ * change of chain.kind. */
 static void a_state_of_other_chains_is_left(void **state)
 {
     (void)state;
     for (int from = 0; from < COORD_STATE_COUNT; from++) {
-        struct member_world *w = begin();
+        struct member_world *w = begin_open_chain();
         w->journal = (struct coord_memory){.state = (enum coord_state)from};
         w->journal.pause = height_at(2);
         if (!coord_memory_valid(&w->journal))
             continue;
         world_start(w, JOURNAL_KEPT);
-        until_rest(w);
+        run_until_rest(w);
     }
 }
 
-static uint32_t roll(uint64_t *chance, uint32_t sides)
+static uint32_t random_below(uint64_t *chance, uint32_t sides)
 {
     *chance = *chance * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
     return (uint32_t)(*chance >> 33) % sides;
 }
 
-static void trouble(struct member_world *w, uint64_t *chance)
+/* Does one random thing to the member: a command, a failing step, a crash, a restart or a wait. */
+static void inject_random_trouble(struct member_world *w, uint64_t *chance)
 {
-    uint32_t what = roll(chance, 12);
+    uint32_t what = random_below(chance, 12);
     if (what < COMMAND_COUNT && w->alive)
         world_command(w, (enum coord_command)what, WORLD_WORK_MS);
     else if (what == COMMAND_COUNT)
-        world_fail_step(w, (enum coord_step_kind)(1 + roll(chance, STEP_RESTORE)), roll(chance, 4));
+        world_fail_step(w, (enum coord_step_kind)(1 + random_below(chance, STEP_RESTORE)),
+                        random_below(chance, 4));
     else if (what == COMMAND_COUNT + 1 && w->alive)
-        w->crash_after = roll(chance, 10);
+        w->crash_after = random_below(chance, 10);
     else if (!w->alive)
-        world_start(w, roll(chance, 3) ? JOURNAL_KEPT : JOURNAL_NONE);
+        world_start(w, random_below(chance, 3) ? JOURNAL_KEPT : JOURNAL_NONE);
     else
-        world_wait(w, roll(chance, 20) * 1000);
+        world_wait(w, random_below(chance, 20) * 1000);
 }
 
+/* After any sequence of commands, failures and crashes, the member comes to rest with its node
+ * running. */
 static void behind_any_trouble_the_node_runs(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct member_world *w = begin();
+        struct member_world *w = begin_open_chain();
         uint64_t chance = seed;
         w->tale = TALE_NONE;
         for (int i = 0; i < TROUBLE_BLOCKS; i++) {
-            trouble(w, &chance);
+            inject_random_trouble(w, &chance);
             world_block(w);
             if (w->height % PERMIT_BLOCKS == 0)
-                permit(w);
+                grant_permit(w);
         }
         w->crash_after = -1;
         w->failing_left = 0;
         if (!w->alive)
             world_start(w, JOURNAL_KEPT);
         world_command(w, COMMAND_UNHOLD, 0);
-        for (int i = 0; i < 3 && !rests(w); i++) { /* one for each work that waits */
+        for (int i = 0; i < 3 && !is_at_rest(w);
+             i++) { /* one round for each request that can be waiting */
             if (coord_memory(&w->core)->errand == ERRAND_MAINTENANCE)
                 world_command(w, COMMAND_UNPAUSE, 0);
-            for (int b = 0; !rests(w) && b < 40; b++) {
-                block(w);
+            for (int b = 0; !is_at_rest(w) && b < 40; b++) {
+                produce_block_and_permit(w);
                 world_wait(w, w->block_ms);
             }
         }
-        if (!rests(w))
+        if (!is_at_rest(w))
             fail_msg("seed %d: %s, errand %d, node %s", (int)seed, coord_state_name(world_state(w)),
                      (int)coord_memory(&w->core)->errand, w->node.up ? "up" : "down");
         assert_int_equal(w->send_count, 0);
@@ -354,7 +374,7 @@ static void behind_any_trouble_the_node_runs(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_teardown(name, end)
+#define TEST(name) cmocka_unit_test_teardown(name, close_world)
     const struct CMUnitTest tests[] = {
         TEST(a_reboot_waits_for_its_permit),
         TEST(whoever_is_held_leaves_it_unused),

@@ -1,5 +1,6 @@
-/* A version that a turn has installed is good when the validator signs with it. Until then each exit, stall and missing signature
- * counts, the previous version returns, and whatever the operator asks for takes effect. */
+/* Tests the trial of a version that a turn has installed, which lasts until the validator signs
+ * with it. Exits, stalls and missing signatures lead to a rollback, and the operator's commands
+ * still take effect. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,20 +13,21 @@
 
 static struct member_world world;
 
-static int end(void **state)
+static int close_world(void **state)
 {
     (void)state;
     world_close(&world);
     return 0;
 }
 
-/* The node exits by itself, and its driver starts it again. */
-static void exit_once(struct member_world *w)
+/* Reports that the node has exited. Its driver restarts it. */
+static void report_node_exit(struct member_world *w)
 {
     world_event(w, (struct coord_event){.kind = EVENT_RUNTIME});
 }
 
-static void previous_is_back(struct member_world *w)
+/* Asserts one rollback, and that the turn then ends as failed with the validator in the set. */
+static void assert_rolled_back(struct member_world *w)
 {
     assert_int_equal(w->restores, 1);
     w->silent[US] = w->node.catching_up = w->node.stalled = false;
@@ -35,7 +37,7 @@ static void previous_is_back(struct member_world *w)
     assert_true(world_in_set(w, US));
 }
 
-/* The usual way in which a new version fails: each start succeeds, and seconds later it exits. */
+/* A version that exits seconds after each successful start is rolled back at the third exit. */
 static void it_exits_again_and_again(void **state)
 {
     (void)state;
@@ -46,22 +48,22 @@ static void it_exits_again_and_again(void **state)
     world_tell_node(w);
     assert_int_equal(world_state(w), COORD_SYNCING);
     world_forget(w);
-    exit_once(w);
+    report_node_exit(w);
     world_block(w);
-    exit_once(w);
+    report_node_exit(w);
     assert_int_equal(w->restores, 0);
     world_block(w);
-    exit_once(w);
+    report_node_exit(w);
     world_story(w, "BROKEN: the new version has exited during its trial (1 of 3 times)\n"
                    "BROKEN: the new version has exited during its trial (2 of 3 times)\n"
                    "BROKEN: the new version has exited during its trial (3 of 3 times)\n"
                    "BROKEN: restoring the previous version and its data\n"
                    "run restore\n"
                    "step done: restore\n");
-    previous_is_back(w);
+    assert_rolled_back(w);
 }
 
-/* That it is down may be heard before that it has exited, and it is being started by then. */
+/* Exits count even if the node was reported down first, and is already being started again. */
 static void exits_count_while_it_is_started(void **state)
 {
     (void)state;
@@ -72,26 +74,27 @@ static void exits_count_while_it_is_started(void **state)
         w->node.up = false;
         world_tell_node(w);
         assert_int_equal(coord_memory(&w->core)->step, STEP_START);
-        exit_once(w);
+        report_node_exit(w);
     }
     assert_int_equal(coord_memory(&w->core)->step, STEP_RESTORE);
 }
 
-/* A restart of the agent takes back no exit that was counted. */
+/* The count of exits survives a restart of the agent. */
 static void exits_survive_the_agent(void **state)
 {
     (void)state;
     struct member_world *w = world_begin_turn(&world, COORD_SETTLING);
     w->silent[US] = true;
-    exit_once(w);
-    exit_once(w);
+    report_node_exit(w);
+    report_node_exit(w);
     world_kill(w);
     world_start(w, JOURNAL_KEPT);
     world_block(w);
-    exit_once(w);
-    previous_is_back(w);
+    report_node_exit(w);
+    assert_rolled_back(w);
 }
 
+/* A version that stalls while syncing or settling is rolled back. */
 static void it_stalls(void **state)
 {
     (void)state;
@@ -108,13 +111,13 @@ static void it_stalls(void **state)
         assert_int_equal(w->restores, 0);
         w->node.stalled = true;
         world_tell_node(w);
-        previous_is_back(w);
+        assert_rolled_back(w);
         world_close(w);
     }
 }
 
-/* The turn is over: nobody waits for what may yet happen. */
-static struct member_world *signs_for_a_moment(struct member_world *w)
+/* Runs a turn to its end with a version that has signed only briefly, and so is still on trial. */
+static struct member_world *finish_turn_with_trial_open(struct member_world *w)
 {
     world_begin_turn(w, COORD_SETTLING);
     w->node.young = true;
@@ -124,44 +127,46 @@ static struct member_world *signs_for_a_moment(struct member_world *w)
     return w;
 }
 
-/* The commonest failure of all: it follows the chain, signs, and exits some seconds after each start. */
+/* A version that syncs and signs, but exits some seconds after each start, is rolled back. This
+ * is the most common failure. */
 static void it_signs_and_exits(void **state)
 {
     (void)state;
-    struct member_world *w = signs_for_a_moment(&world);
+    struct member_world *w = finish_turn_with_trial_open(&world);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(w->restores, 0);
-        exit_once(w);
+        report_node_exit(w);
         world_kill(w);
         world_start(w, JOURNAL_KEPT);
         world_block(w);
     }
     w->node.young = false;
-    previous_is_back(w);
+    assert_rolled_back(w);
 }
 
-/* Its driver does not start it again, and the turn is over. */
+/* After the turn, the agent restarts a version on trial if the driver does not, and counts its
+ * exits. */
 static void it_is_started_again(void **state)
 {
     (void)state;
-    struct member_world *w = signs_for_a_moment(&world);
+    struct member_world *w = finish_turn_with_trial_open(&world);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(w->restores, 0);
         w->node.up = false;
-        exit_once(w);
+        report_node_exit(w);
         world_wait(w, MINUTE_MS);
         assert_true(w->node.up);
     }
     w->node.young = false;
-    previous_is_back(w);
+    assert_rolled_back(w);
 }
 
-/* It has signed for a minute. */
+/* The trial ends once the version has signed for long enough, despite an earlier exit. */
 static void it_lasts(void **state)
 {
     (void)state;
-    struct member_world *w = signs_for_a_moment(&world);
-    exit_once(w);
+    struct member_world *w = finish_turn_with_trial_open(&world);
+    report_node_exit(w);
     w->node.young = false;
     world_tell_node(w);
     world_block(w);
@@ -169,8 +174,8 @@ static void it_lasts(void **state)
     assert_int_equal(coord_memory(&w->core)->attempts, 0);
 }
 
-/* Paused and taken down by hand, and changed by us. */
-static struct member_world *is_changed_while_paused(struct member_world *w)
+/* Installs a version on a node that was paused and stopped by hand, and leaves it on trial. */
+static struct member_world *install_version_while_paused(struct member_world *w)
 {
     world_begin(w, NULL);
     world_tx(w, US, TX_PAUSE, 0);
@@ -186,12 +191,13 @@ static struct member_world *is_changed_while_paused(struct member_world *w)
     return w;
 }
 
-/* Nobody knows how long it stays paused: a node that has followed the chain for a while is all there is. */
+/* If the validator stays paused, the trial ends once the node has followed the chain for long
+ * enough. */
 static void it_stays_paused(void **state)
 {
     (void)state;
-    struct member_world *w = is_changed_while_paused(&world);
-    exit_once(w);
+    struct member_world *w = install_version_while_paused(&world);
+    report_node_exit(w);
     w->node.young = false;
     world_tell_node(w);
     world_block(w);
@@ -200,11 +206,12 @@ static void it_stays_paused(void **state)
     assert_int_equal(coord_memory(&w->core)->attempts, 0);
 }
 
-/* Unpaused by hand before that: no turn of ours sees it return. */
+/* If the validator is unpaused by hand, its signature ends the trial although no turn is in
+ * progress. */
 static void it_signs_without_a_turn(void **state)
 {
     (void)state;
-    struct member_world *w = is_changed_while_paused(&world);
+    struct member_world *w = install_version_while_paused(&world);
     world_tx(w, US, TX_UNPAUSE, 0);
     world_blocks(w, 5);
     assert_true(world_in_set(w, US));
@@ -215,7 +222,8 @@ static void it_signs_without_a_turn(void **state)
     assert_false(coord_memory(&w->core)->trial);
 }
 
-/* On a chain without pauses nobody knows whether it ever returns to the set: a node that follows the chain is all there is. */
+/* On a chain without a pause a validator might never return to the set, so a node that follows
+ * the chain ends the trial. */
 static void it_is_never_elected(void **state)
 {
     (void)state;
@@ -235,14 +243,14 @@ static void it_is_never_elected(void **state)
     assert_false(coord_memory(&w->core)->trial);
 }
 
-/* The previous version cannot be brought back, so its operator takes the node into his own hands. */
+/* A failing rollback is no longer retried once the operator starts a maintenance. */
 static void nothing_is_restored_under_his_hands(void **state)
 {
     (void)state;
-    struct member_world *w = signs_for_a_moment(&world);
+    struct member_world *w = finish_turn_with_trial_open(&world);
     world_fail_step(w, STEP_RESTORE, 100);
     for (int i = 0; i < 3; i++)
-        exit_once(w);
+        report_node_exit(w);
     assert_int_equal(coord_memory(&w->core)->step, STEP_RESTORE);
     world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
     world_until(w, COORD_OFFLINE);
@@ -251,25 +259,26 @@ static void nothing_is_restored_under_his_hands(void **state)
     world_story(w, "");
 }
 
-/* An upgrade has installed another version: that one is not the turn's, and what was before it fits no more. */
+/* An upgrade that installs a different version ends the trial, because the turn's backup no
+ * longer fits. */
 static void an_upgrade_ends_it(void **state)
 {
     (void)state;
-    struct member_world *w = signs_for_a_moment(&world);
-    exit_once(w);
+    struct member_world *w = finish_turn_with_trial_open(&world);
+    report_node_exit(w);
     world_event(w, (struct coord_event){.kind = EVENT_RUNTIME, .runtime = {STEP_REINIT, true}});
     assert_false(coord_memory(&w->core)->trial);
     assert_int_equal(coord_memory(&w->core)->attempts, 0);
     for (int i = 0; i < 5; i++)
-        exit_once(w);
+        report_node_exit(w);
     assert_int_equal(w->restores, 0);
 }
 
-/* What is done to the node in the next turn is no failure of it. */
+/* The next turn ends the trial, so that what happens to the node then causes no rollback. */
 static void the_next_turn_ends_it(void **state)
 {
     (void)state;
-    struct member_world *w = signs_for_a_moment(&world);
+    struct member_world *w = finish_turn_with_trial_open(&world);
     world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
     world_until(w, COORD_OFFLINE);
     assert_false(coord_memory(&w->core)->trial);
@@ -278,7 +287,7 @@ static void the_next_turn_ends_it(void **state)
     assert_int_equal(w->restores, 0);
 }
 
-/* Its operator looks at a version that hangs, changes nothing, and gives the node back. */
+/* A maintenance only suspends the trial: a version that still hangs afterwards is rolled back. */
 static void work_by_hand_does_not_end_it(void **state)
 {
     (void)state;
@@ -287,7 +296,7 @@ static void work_by_hand_does_not_end_it(void **state)
     world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
     assert_int_equal(world_state(w), COORD_OFFLINE);
     world_tell_node(w);
-    exit_once(w);
+    report_node_exit(w);
     assert_int_equal(w->restores, 0);
     assert_true(coord_memory(&w->core)->trial);
     world_command(w, COMMAND_UNPAUSE, 0);
@@ -295,7 +304,7 @@ static void work_by_hand_does_not_end_it(void **state)
     assert_int_equal(w->restores, 1);
 }
 
-/* Once the validator has signed for a while, an exit is an accident like any other. */
+/* Once the trial is over, exits and stalls cause no rollback. */
 static void what_has_signed_stays(void **state)
 {
     (void)state;
@@ -304,15 +313,16 @@ static void what_has_signed_stays(void **state)
     world_until(w, COORD_DONE);
     assert_false(coord_memory(&w->core)->trial);
     for (int i = 0; i < 5; i++)
-        exit_once(w);
+        report_node_exit(w);
     w->node.stalled = true;
     world_tell_node(w);
     assert_int_equal(w->restores, 0);
     assert_false(coord_memory(&w->core)->failed);
 }
 
-/* --- what the operator asks for meanwhile --- */
+/* --- the operator's commands during a trial --- */
 
+/* A new reboot request replaces a version that does not sign at once, within the same turn. */
 static void a_newer_request_replaces_it(void **state)
 {
     (void)state;
@@ -336,7 +346,8 @@ static void a_newer_request_replaces_it(void **state)
     }
 }
 
-/* It has just returned, and its node is slow for a moment or has not been asked yet: no restart begins without a turn. */
+/* A node that signs is not restarted without a turn, even if it lags for a moment or has not
+ * been queried yet. */
 static void one_that_signs_is_not_replaced(void **state)
 {
     (void)state;
@@ -350,7 +361,7 @@ static void one_that_signs_is_not_replaced(void **state)
         if (asked)
             world_tell_node(w);
         else
-            exit_once(w); /* what is known of the node is of before */
+            report_node_exit(w); /* makes the node's status unknown */
         world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
         assert_int_equal(world_state(w), COORD_SETTLING);
         assert_int_equal(w->reinits, 1);
@@ -358,6 +369,7 @@ static void one_that_signs_is_not_replaced(void **state)
     }
 }
 
+/* A cancel before the installation changes nothing, and one after it rolls back. */
 static void cancelled_in_the_middle(void **state)
 {
     (void)state;
@@ -375,7 +387,8 @@ static void cancelled_in_the_middle(void **state)
     assert_false(coord_memory(&w->core)->failed);
 }
 
-static const char *refusal(const struct member_world *w)
+/* Returns the sentence with which the member has refused a command, or NULL. */
+static const char *find_refusal(const struct member_world *w)
 {
     static const enum coord_reason reasons[] = {REASON_BUSY, REASON_AT_WORK, REASON_NOT_PAUSED,
                                                 REASON_NOTHING};
@@ -385,8 +398,10 @@ static const char *refusal(const struct member_world *w)
     return NULL;
 }
 
-/* A turn in this state; its node works, or does not. */
-static struct member_world *in_state(enum coord_command errand, enum coord_state state, bool works)
+/* Starts a turn with this command and runs it up to `state`. `works` says whether the validator
+ * signs. */
+static struct member_world *begin_turn_in_state(enum coord_command errand, enum coord_state state,
+                                                bool works)
 {
     struct member_world *w = world_begin(&world, NULL);
     world_command(w, errand, WORLD_WORK_MS);
@@ -404,14 +419,15 @@ static struct member_world *in_state(enum coord_command errand, enum coord_state
     return w;
 }
 
-static bool is_back(const struct member_world *w)
+/* Returns whether the validator is in the set, with no turn or request left. */
+static bool is_back_in_set(const struct member_world *w)
 {
     const struct coord_memory *m = coord_memory(&w->core);
     return (m->state == COORD_DONE || m->state == COORD_IDLE) && m->errand == ERRAND_NONE &&
            world_in_set(w, US);
 }
 
-/* A command takes effect, or its refusal names one that does. */
+/* In every state of a turn, each command takes effect, or its refusal suggests one that does. */
 static void every_command_leads_on(void **state)
 {
     (void)state;
@@ -421,10 +437,10 @@ static void every_command_leads_on(void **state)
     for (size_t e = 0; e < 2; e++)
         for (enum coord_state at = COORD_WAITING; at <= COORD_SETTLING; at++)
             for (size_t c = 0; at != COORD_LEFT && c < sizeof commands / sizeof *commands; c++) {
-                struct member_world *w = in_state(errands[e], at, c % 2 == 0);
+                struct member_world *w = begin_turn_in_state(errands[e], at, c % 2 == 0);
                 world_forget(w);
                 world_command(w, commands[c], WORLD_WORK_MS);
-                const char *why = refusal(w);
+                const char *why = find_refusal(w);
                 const char *line = why ? strchr(why, '`') : NULL;
                 if (line) {
                     world_forget(w);
@@ -432,7 +448,7 @@ static void every_command_leads_on(void **state)
                                   strncmp(line, "`stagger cancel`", 16) == 0 ? COMMAND_CANCEL
                                                                              : COMMAND_UNPAUSE,
                                   0);
-                    assert_null(refusal(w));
+                    assert_null(find_refusal(w));
                 }
                 w->manual = w->node.catching_up = w->silent[US] = false;
                 world_answer(w);
@@ -440,16 +456,17 @@ static void every_command_leads_on(void **state)
                     world_until(w, COORD_OFFLINE);
                     world_command(w, COMMAND_UNPAUSE, 0);
                 }
-                for (int block = 0; block < 60 && !is_back(w); block++)
+                for (int block = 0; block < 60 && !is_back_in_set(w); block++)
                     world_block(w);
-                assert_true(is_back(w));
+                assert_true(is_back_in_set(w));
                 world_close(w);
             }
 }
 
 /* --- a chain that has halted --- */
 
-/* No block could give anybody a turn, and none lacks a signature: the patched version is installed at once. */
+/* On a halted chain a patched version is installed at once: no block could give a turn, and no
+ * signature is lost. */
 static void a_halted_chain_needs_no_turn(void **state)
 {
     (void)state;
@@ -463,7 +480,7 @@ static void a_halted_chain_needs_no_turn(void **state)
     assert_true(world_in_set(w, US));
 }
 
-/* Our node is the only one that we hear, and it is silent. */
+/* A node that is down while no blocks come from anywhere is restarted at once. */
 static void a_silent_node_without_blocks_needs_no_turn(void **state)
 {
     (void)state;
@@ -475,7 +492,7 @@ static void a_silent_node_without_blocks_needs_no_turn(void **state)
     assert_int_equal(w->reinits, 1);
 }
 
-/* The turn was asked for before, and its join is in no block. */
+/* If the chain halts before the join is included, the requested restart starts without a turn. */
 static void halted_while_it_waits(void **state)
 {
     (void)state;
@@ -490,7 +507,8 @@ static void halted_while_it_waits(void **state)
     world_until(w, COORD_DONE);
 }
 
-/* What it signed before the halt is in the chain's latest block, and in the first one after it. */
+/* A maintenance on a halted chain is not ended by old signatures, which are in the last block
+ * before the halt and the first one after it. */
 static void work_by_hand_on_a_halted_chain_lasts(void **state)
 {
     (void)state;
@@ -533,10 +551,12 @@ static void a_change_leads_back_or_is_repeated(void **state)
         assert_int_equal(change_ended(&change, false, CHANGE_NO_WAY_BACK), CHANGE_REPEATS);
 }
 
-/* --- the judge --- */
+/* --- detecting a stalled version --- */
 
 #define SECOND INT64_C(1000)
 
+/* Returns whether, with these facts, a version first counts as stalled after exactly this many
+ * seconds. */
 static bool stalls_after(struct trial_facts facts, int64_t seconds)
 {
     struct trial trial = {{0}};
@@ -547,6 +567,7 @@ static bool stalls_after(struct trial_facts facts, int64_t seconds)
     return false;
 }
 
+/* Checks each row of the table in coord/change.h. */
 static void when_a_version_stalls(void **state)
 {
     (void)state;
@@ -570,7 +591,7 @@ static void when_a_version_stalls(void **state)
     assert_false(stalls_after(mute, 7200));
 }
 
-#define TEST(name) cmocka_unit_test_teardown(name, end)
+#define TEST(name) cmocka_unit_test_teardown(name, close_world)
 
 int main(void)
 {

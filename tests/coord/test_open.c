@@ -1,4 +1,5 @@
-/* The open draw: the pace of a chain, the page's example, permits that lapse, sets that no chain has. */
+/* Tests the open draw: its terms at each block time, the example of OPEN.md, expiring permits
+ * and invalid sets. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,13 +12,14 @@
 
 #define START INT64_C(1700000000000)
 
-static struct open_terms terms_at(int64_t block_ms)
+static struct open_terms terms_for_block_time(int64_t block_ms)
 {
     struct open_terms terms;
     assert_true(open_terms(&terms, "test-1", OPEN_ERA * block_ms));
     return terms;
 }
 
+/* Quarter and cap follow from the block time, and impossible times or chain IDs give no terms. */
 static void test_pace(void **state)
 {
     static const struct {
@@ -28,7 +30,7 @@ static void test_pace(void **state)
     struct open_terms terms;
     (void)state;
     for (size_t i = 0; i < sizeof chains / sizeof *chains; i++) {
-        terms = terms_at(chains[i].block_ms);
+        terms = terms_for_block_time(chains[i].block_ms);
         assert_int_equal(terms.quarter, chains[i].quarter);
         assert_int_equal(terms.cap, chains[i].cap);
         assert_int_equal(terms.quarter_ms, chains[i].quarter * chains[i].block_ms);
@@ -42,9 +44,9 @@ static void test_pace(void **state)
     assert_false(open_terms(&terms, name, OPEN_ERA * 5900));
 }
 
-/* A boundary of live members, each with the power that is given. */
-static struct open_boundary boundary_of(struct open_member *members, const int64_t *powers,
-                                        uint32_t count, uint64_t height)
+/* Returns a boundary at this height whose members are all live and have these powers. */
+static struct open_boundary make_live_boundary(struct open_member *members, const int64_t *powers,
+                                               uint32_t count, uint64_t height)
 {
     struct open_boundary b = {.height = height_at(height),
                               .time = {START},
@@ -60,15 +62,16 @@ static struct open_boundary boundary_of(struct open_member *members, const int64
     return b;
 }
 
+/* A permit needs seven equal validators, or four without a reserve. */
 static void test_too_few_validators(void **state)
 {
-    struct open_terms terms = terms_at(5900);
+    struct open_terms terms = terms_for_block_time(5900);
     struct open_table *table = open_create(8);
     int64_t powers[] = {1, 1, 1, 1, 1, 1, 1};
     struct open_member members[7];
     (void)state;
     for (uint32_t count = 1; count <= 7; count++) {
-        struct open_boundary b = boundary_of(members, powers, count, 1000);
+        struct open_boundary b = make_live_boundary(members, powers, count, 1000);
         open_follow(&b, NULL);
         terms.reserve = 50;
         assert_int_equal(open_make(table, &terms, &b)->permits, count == 7);
@@ -81,23 +84,23 @@ static void test_too_few_validators(void **state)
     open_destroy(&table);
 }
 
-/* Section 1 of the page, with three of 5 % and one of 60 beside the four in line. */
+/* Checks the example in section 1 of OPEN.md, in a set of 40 members. */
 static void test_worked_example(void **state)
 {
     enum { A, B, C, D, GONE, COUNT = 40 };
-    struct open_terms terms = terms_at(5900);
+    struct open_terms terms = terms_for_block_time(5900);
     struct open_table *table = open_create(COUNT);
     struct open_member members[COUNT], *m = members;
     int64_t powers[COUNT];
     (void)state;
     for (uint32_t i = 0; i < COUNT; i++)
         powers[i] = 25;
-    struct open_boundary b = boundary_of(members, powers, COUNT, 1000);
+    struct open_boundary b = make_live_boundary(members, powers, COUNT, 1000);
     open_follow(&b, NULL);
     const struct open_draw *d = open_make(table, &terms, &b);
     assert_int_equal(d->listed, COUNT);
     uint32_t line[COUNT];
-    memcpy(line, d->order, sizeof line); /* the order knows of no power */
+    memcpy(line, d->order, sizeof line); /* the order does not depend on power */
     int64_t rest = 1000 - 60 - 10 - 8 - 1 - 25;
     for (uint32_t i = 0; i < COUNT; i++)
         m[line[i]].power = i < 5 ? (int64_t[]){60, 10, 8, 1, 25}[i] : rest / (COUNT - 5);
@@ -122,18 +125,19 @@ static void test_worked_example(void **state)
     open_destroy(&table);
 }
 
-/* Who stands in the way is named: the heaviest of those who are away, or who lack. */
+/* The answer reports who is in the way: the heaviest member that is away, or that is missing
+ * from the last commit. */
 static void test_in_the_way(void **state)
 {
     enum { COUNT = 20 };
-    struct open_terms terms = terms_at(5900);
+    struct open_terms terms = terms_for_block_time(5900);
     struct open_table *table = open_create(COUNT);
     struct open_member members[COUNT];
     int64_t powers[COUNT];
     (void)state;
     for (uint32_t i = 0; i < COUNT; i++)
         powers[i] = 100 + (int64_t)i;
-    struct open_boundary b = boundary_of(members, powers, COUNT, 1000);
+    struct open_boundary b = make_live_boundary(members, powers, COUNT, 1000);
     members[3].live = members[3].latest = members[7].live = members[7].latest = false;
     open_follow(&b, NULL);
     struct open_answer a = open_answer(open_make(table, &terms, &b), &b, 0, true);
@@ -151,11 +155,12 @@ static void test_in_the_way(void **state)
     open_destroy(&table);
 }
 
-/* One that was away twice in a row stands in line at even boundaries only, and nobody can forget it for itself. */
+/* A member that was away at two boundaries in a row is queued at even boundaries only. An agent
+ * that does not know its own history takes no permit at odd ones. */
 static void test_rested(void **state)
 {
     enum { COUNT = 20 };
-    struct open_terms terms = terms_at(5900);
+    struct open_terms terms = terms_for_block_time(5900);
     struct open_table *table = open_create(COUNT);
     struct open_member members[3][COUNT];
     struct open_boundary b[3];
@@ -164,7 +169,7 @@ static void test_rested(void **state)
     for (uint32_t i = 0; i < COUNT; i++)
         powers[i] = 1;
     for (uint32_t i = 0; i < 3; i++) {
-        b[i] = boundary_of(members[i], powers, COUNT, 1004 + 4 * i); /* 251 is odd */
+        b[i] = make_live_boundary(members[i], powers, COUNT, 1004 + 4 * i); /* 251 is odd */
         b[i].time.ms += i * 4 * 5900;
         members[i][5].live = members[i][5].latest = i == 2;
         open_follow(&b[i], i ? &b[i - 1] : NULL);
@@ -183,11 +188,11 @@ static void test_rested(void **state)
     open_destroy(&table);
 }
 
-/* Who signs nothing for two hours is no turn any more. */
+/* A member that has not signed for two hours no longer counts as away. */
 static void test_lost(void **state)
 {
     enum { COUNT = 20 };
-    struct open_terms terms = terms_at(5900);
+    struct open_terms terms = terms_for_block_time(5900);
     struct open_table *table = open_create(COUNT);
     struct open_member members[2][COUNT];
     struct open_boundary b[2];
@@ -195,8 +200,8 @@ static void test_lost(void **state)
     (void)state;
     for (uint32_t i = 0; i < COUNT; i++)
         powers[i] = 1;
-    b[0] = boundary_of(members[0], powers, COUNT, 1000);
-    b[1] = boundary_of(members[1], powers, COUNT, 1004);
+    b[0] = make_live_boundary(members[0], powers, COUNT, 1000);
+    b[1] = make_live_boundary(members[1], powers, COUNT, 1004);
     members[0][5].live = members[1][5].live = members[1][5].latest = false;
     open_follow(&b[0], NULL);
     b[1].time.ms += OPEN_TURN_MS - 1;
@@ -207,7 +212,8 @@ static void test_lost(void **state)
     open_destroy(&table);
 }
 
-/* At a boundary that was missed anybody may have been away: what was known before it is worth nothing. */
+/* After a missed boundary the earlier history is dropped, because any member might have been
+ * away. */
 static void test_gap(void **state)
 {
     enum { COUNT = 20 };
@@ -217,8 +223,8 @@ static void test_gap(void **state)
     for (uint32_t i = 0; i < COUNT; i++)
         powers[i] = 1;
     for (uint64_t missed = 0; missed < 2; missed++) {
-        struct open_boundary before = boundary_of(members[0], powers, COUNT, 1000);
-        struct open_boundary now = boundary_of(members[1], powers, COUNT, 1004 + 4 * missed);
+        struct open_boundary before = make_live_boundary(members[0], powers, COUNT, 1000);
+        struct open_boundary now = make_live_boundary(members[1], powers, COUNT, 1004 + 4 * missed);
         now.time.ms++;
         members[0][5].live = members[1][5].live = false;
         open_follow(&before, NULL);
@@ -228,6 +234,7 @@ static void test_gap(void **state)
     }
 }
 
+/* A permit is valid only within its limits of height and time, and every result has a sentence. */
 static void test_stop(void **state)
 {
     static const struct {
@@ -245,7 +252,7 @@ static void test_stop(void **state)
         {1008, -5201, OPEN_STOP_CLOCK},
         {1008, INT64_MAX - START, OPEN_STOP_STALE},
     };
-    struct open_terms terms = terms_at(2600);
+    struct open_terms terms = terms_for_block_time(2600);
     struct open_boundary b = {
         .height = height_at(1008), .time = {START}, .begin = {START - 5200}, .quarter = 2};
     (void)state;
@@ -262,15 +269,15 @@ static void test_stop(void **state)
                     strlen(open_reason_sentence((enum open_reason)i)) > 10);
 }
 
-/* What no chain has, but a broken node may say. */
+/* A set that no chain has, but that a broken node might report, gives no draw. */
 static void test_bad_sets(void **state)
 {
-    struct open_terms terms = terms_at(5900);
+    struct open_terms terms = terms_for_block_time(5900);
     struct open_table *table = open_create(3);
     struct open_member members[4];
     int64_t powers[] = {1, OPEN_POWER_MAX - 2, 1, 1};
     (void)state;
-    struct open_boundary b = boundary_of(members, powers, 3, 1000);
+    struct open_boundary b = make_live_boundary(members, powers, 3, 1000);
     open_follow(&b, NULL);
     assert_non_null(open_make(table, &terms, &b));
     members[0].power = 2;
@@ -281,7 +288,7 @@ static void test_bad_sets(void **state)
     assert_null(open_make(table, &terms, &b));
     b.count = 0;
     assert_null(open_make(table, &terms, &b));
-    b = boundary_of(members, (int64_t[]){1, 1, 1, 1}, 4, 1000);
+    b = make_live_boundary(members, (int64_t[]){1, 1, 1, 1}, 4, 1000);
     assert_null(open_make(table, &terms, &b));
     open_destroy(&table);
     assert_null(table);

@@ -1,4 +1,4 @@
-/* A roll that keeps its sums answers as one that counts anew, whatever is said in between. */
+/* Tests that a roll with a cache of sums answers like one without, under random updates. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,12 +8,12 @@
 
 #include "coord/roll.h"
 
-#define COUNT 50 /* enough that sums follow single voices */
+#define COUNT 50 /* enough that the cache is updated and not dropped */
 #define STEPS 20000
 
 static uint64_t state = 88172645463325252u;
 
-static uint32_t below(uint32_t bound)
+static uint32_t random_below(uint32_t bound)
 {
     state ^= state << 13;
     state ^= state >> 7;
@@ -23,19 +23,21 @@ static uint32_t below(uint32_t bound)
 
 static struct roll_record random_record(void)
 {
-    struct roll_record record = {.word = (enum roll_word)below(ROLL_WORD_COUNT),
-                                 .attempt = below(3),
-                                 .seen = height_at(below(4))};
-    record.last_hash[0] = (uint8_t)below(3);
-    record.genesis[HASH_SIZE - 1] = (uint8_t)below(3);
+    struct roll_record record = {.word = (enum roll_word)random_below(ROLL_WORD_COUNT),
+                                 .attempt = random_below(3),
+                                 .seen = height_at(random_below(4))};
+    record.last_hash[0] = (uint8_t)random_below(3);
+    record.genesis[HASH_SIZE - 1] = (uint8_t)random_below(3);
     return record;
 }
 
-static void something_is_said(struct roll *plain, struct roll *quick)
+/* Applies the same random record or statement to both rolls. */
+static void apply_random_update(struct roll *uncached, struct roll *cached)
 {
     struct roll_record record = random_record();
-    uint32_t who = below(COUNT), left = below(3), against = below(3), act = below(4);
-    struct roll *both[] = {plain, quick};
+    uint32_t who = random_below(COUNT), left = random_below(3), against = random_below(3),
+             act = random_below(4);
+    struct roll *both[] = {uncached, cached};
     for (int i = 0; i < 2; i++)
         if (act == 0)
             roll_claim(both[i], who, left, against);
@@ -50,27 +52,28 @@ static void the_sums_are_right(void **unused)
     (void)unused;
     struct roll_voice voices[2][COUNT];
     struct roll_sums sums = {.count = 0};
-    struct roll plain, quick;
+    struct roll uncached, cached;
     for (uint32_t i = 0; i < COUNT; i++)
         voices[0][i].power = voices[1][i].power = 1 + i;
-    assert_true(roll_init(&plain, voices[0], COUNT) && roll_init(&quick, voices[1], COUNT));
-    quick.sums = &sums;
+    assert_true(roll_init(&uncached, voices[0], COUNT) && roll_init(&cached, voices[1], COUNT));
+    cached.sums = &sums;
     for (int step = 0; step < STEPS; step++) {
-        uint8_t hash[HASH_SIZE] = {0}; /* gone before the next question */
-        enum roll_ask ask = (enum roll_ask)below(ROLL_GENESIS + 1);
-        hash[ask == ROLL_LAST ? 0 : HASH_SIZE - 1] = (uint8_t)(1 + below(2));
+        uint8_t hash[HASH_SIZE] = {0}; /* out of scope by the next question */
+        enum roll_ask ask = (enum roll_ask)random_below(ROLL_GENESIS + 1);
+        hash[ask == ROLL_LAST ? 0 : HASH_SIZE - 1] = (uint8_t)(1 + random_below(2));
         struct roll_question question = {.ask = ask,
-                                         .attempt = below(3),
-                                         .height = height_at(below(4)),
-                                         .hash = ask >= ROLL_LAST && below(2) ? hash : NULL,
-                                         .except = below(2) ? below(COUNT) : VALIDATOR_NONE};
-        assert_int_equal(roll_power(&plain, question), roll_power(&quick, question));
+                                         .attempt = random_below(3),
+                                         .height = height_at(random_below(4)),
+                                         .hash = ask >= ROLL_LAST && random_below(2) ? hash : NULL,
+                                         .except = random_below(2) ? random_below(COUNT)
+                                                                   : VALIDATOR_NONE};
+        assert_int_equal(roll_power(&uncached, question), roll_power(&cached, question));
         if (question.hash)
-            assert_int_equal(roll_rival(&plain, question), roll_rival(&quick, question));
-        const struct roll_record *a = roll_last(&plain), *b = roll_last(&quick);
+            assert_int_equal(roll_rival(&uncached, question), roll_rival(&cached, question));
+        const struct roll_record *a = roll_last(&uncached), *b = roll_last(&cached);
         assert_true(a ? b && memcmp(a->last_hash, b->last_hash, HASH_SIZE) == 0 : !b);
-        if (below(3) == 0)
-            something_is_said(&plain, &quick);
+        if (random_below(3) == 0)
+            apply_random_update(&uncached, &cached);
     }
 }
 

@@ -1,4 +1,5 @@
-/* The upgrade's table of states against the one in coord/UPGRADE.md, and the ladder of attempts against its table. */
+/* Compares the upgrade's state transitions and its ladder of attempts with the tables in
+ * coord/UPGRADE.md. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +14,8 @@
 #define S 500 /* the last block before the halt */
 #define T LADDER_TRIAL
 
-static void render_table(char *text, size_t size)
+/* Writes the allowed transitions as UPGRADE.md lists them. */
+static void render_transitions(char *text, size_t size)
 {
     size_t used = 0;
     for (int from = 0; from < LADDER_STATE_COUNT; from++) {
@@ -43,11 +45,11 @@ static void the_page_lists_the_table(void **state)
     char *end = strstr(from, "```\n<!-- /upgrade moves -->");
     assert_non_null(end);
     *end = '\0';
-    render_table(table, sizeof table);
+    render_transitions(table, sizeof table);
     assert_string_equal(from, table);
 }
 
-/* Whatever happens, a way leads to PROVEN, and no node runs without the journal's and the signing state's leave. */
+/* PROVEN is reachable from every state. FAILED follows only STOPPING, and PROVEN only ENROLLED. */
 static void every_state_can_end_well(void **state)
 {
     (void)state;

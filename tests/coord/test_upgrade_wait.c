@@ -1,4 +1,5 @@
-/* Where an upgrade stands still, its state says who is missing and what people can do. */
+/* Tests that an upgrade that is waiting reports which validators are missing and what operators
+ * can do. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,8 +14,9 @@
 static struct world w;
 static char sentence[512];
 
-/* Those for whom agent 3 waits, one bit each; its sentence is in `sentence`. */
-static uint32_t missing(void)
+/* Returns the validators that agent 3 waits for, one bit each, and puts its message into
+ * `sentence`. */
+static uint32_t missing_validators(void)
 {
     struct roll roll = {w.hosts[3].voices, w.setup->count, w.setup->count, NULL};
     struct ladder_wait wait;
@@ -28,14 +30,16 @@ static uint32_t missing(void)
     return who;
 }
 
-static void pass(int64_t ms)
+/* Advances the clock, and sends LADDER_TIME to every agent. */
+static void advance_time(int64_t ms)
 {
     w.now.ms += ms;
     for (uint32_t i = w.setup->without_agent; i < w.setup->count; i++)
         world_step(&w, i, (struct ladder_event){.kind = LADDER_TIME});
 }
 
-/* Two of four hosts have no agent, and the new program makes no blocks. */
+/* Two of four hosts have no agent, and the new binary makes no blocks: the message asks for more
+ * agents. */
 static void test_too_few_agents(void **state)
 {
     (void)state;
@@ -43,19 +47,19 @@ static void test_too_few_agents(void **state)
         .kind = LADDER_FORK, .count = 4, .trial = 8, .without_agent = 2};
     world_plan(&w, &setup);
     world_gossip(&w);
-    assert_int_equal(missing(), 3);
+    assert_int_equal(missing_validators(), 3);
     assert_non_null(strstr(sentence, "agents with 1 more of 4"));
     world_begin(&w, &setup);
-    pass(HOUR_MS);
+    advance_time(HOUR_MS);
     world_gossip(&w);
-    assert_int_equal(w.hosts[3].ladder.memory.state, LADDER_LAUNCHED); /* nobody is left stopped */
+    assert_int_equal(w.hosts[3].ladder.memory.state, LADDER_LAUNCHED); /* no node is left stopped */
     assert_true(w.hosts[3].up);
-    assert_int_equal(missing(), 3);
+    assert_int_equal(missing_validators(), 3);
     assert_non_null(strstr(sentence, "when 1 more of 4 voting power report that too"));
     assert_non_null(strstr(sentence, "`stagger upgrade give-up`"));
 }
 
-/* All are there, and none of them has to be waited for in the end. */
+/* In a good upgrade, each phase reports whom it waits for, and in the end no one is missing. */
 static void test_each_step(void **state)
 {
     (void)state;
@@ -63,36 +67,38 @@ static void test_each_step(void **state)
         .kind = LADDER_FORK, .count = 4, .trial = 8, .works = ~UINT64_C(0)};
     world_plan(&w, &setup);
     world_gossip(&w);
-    assert_int_equal(missing(), 0);
-    pass(HOUR_MS);
-    assert_int_equal(missing(), 7);
+    assert_int_equal(missing_validators(), 0);
+    advance_time(HOUR_MS);
+    assert_int_equal(missing_validators(), 7);
     assert_non_null(strstr(sentence, "report the same last block"));
     world_gossip(&w);
     while (world_work(&w, 3))
         ;
-    assert_int_equal(missing(), 7);
+    assert_int_equal(missing_validators(), 7);
     assert_non_null(strstr(sentence, "report the same genesis for attempt 0"));
     world_begin(&w, &setup);
     assert_true(world_drain(&w));
-    assert_int_equal(missing(), 0);
+    assert_int_equal(missing_validators(), 0);
 }
 
-/* Nobody waits for half an hour to be told how to go back. */
+/* The advice on how to roll back comes after 45 seconds without blocks, and not only after half
+ * an hour. */
 static void test_no_blocks(void **state)
 {
     (void)state;
     static const struct world_setup setup = {.kind = LADDER_FORK, .count = 4, .trial = 8};
     world_begin(&w, &setup);
     world_gossip(&w);
-    assert_int_equal(missing(), 0);
-    pass(45000);
+    assert_int_equal(missing_validators(), 0);
+    advance_time(45000);
     world_gossip(&w);
-    assert_int_equal(missing(), 7);
+    assert_int_equal(missing_validators(), 7);
     assert_non_null(strstr(sentence, "makes no blocks: `stagger upgrade give-up`"));
     assert_non_null(strstr(sentence, "with 3 of 4 voting power"));
 }
 
-/* Blocks stop behind the middle of the trial: nobody can give up, and the state says so. */
+/* If blocks stop after the middle of the trial, the attempt cannot be abandoned, and the message
+ * says so. */
 static void test_too_late(void **state)
 {
     (void)state;
@@ -101,23 +107,23 @@ static void test_too_late(void **state)
     world_begin(&w, &setup);
     for (int block = 0; block < 6; block++)
         world_blocks(&w);
-    pass(HOUR_MS);
+    advance_time(HOUR_MS);
     assert_false(w.hosts[3].ladder.memory.stalled);
-    assert_int_equal(missing(), 7);
+    assert_int_equal(missing_validators(), 7);
     assert_non_null(strstr(sentence, "2 more of 4 voting power have to return"));
     world_gossip(&w);
-    assert_int_equal(missing(), 0); /* all are there */
+    assert_int_equal(missing_validators(), 0); /* all are there */
     assert_non_null(strstr(sentence, "need a patched version"));
 }
 
-/* Something else happens in the moment in which what has failed is due again: it stays due. */
+/* A retry stays due if a different event arrives at the moment of its deadline. */
 static void test_overtaken(void **state)
 {
     (void)state;
     static const struct world_setup setup = {.kind = LADDER_FORK, .count = 4, .trial = 8};
     struct host *h = &w.hosts[3];
     world_plan(&w, &setup);
-    pass(HOUR_MS);
+    advance_time(HOUR_MS);
     world_gossip(&w);
     while (!h->build)
         assert_true(world_work(&w, 3));

@@ -1,9 +1,10 @@
-/* Upgrades that go wrong in every way we know, with the core itself (upgrade_world.h has the checks).
+/* Runs the real upgrade state machine through every known kind of fault. upgrade_world.h lists the
+ * checks.
  *
  *     test_upgrade_worlds                    scenes, 600 random worlds of 4, 7 and 10 validators, and of small ones all that 5
  *                                            actions lead to
  *     test_upgrade_worlds --full             30,000 random ones, 9 actions
- *     test_upgrade_worlds --seed 17          one random world, told
+ *     test_upgrade_worlds --seed 17          one random world, with a log
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,7 +17,7 @@
 
 /* --- random worlds --- */
 
-static uint64_t draw(uint64_t *state, uint64_t below)
+static uint64_t random_below(uint64_t *state, uint64_t below)
 {
     *state ^= *state << 13;
     *state ^= *state >> 7;
@@ -24,54 +25,58 @@ static uint64_t draw(uint64_t *state, uint64_t below)
     return (*state >> 11) % below;
 }
 
-static struct world_setup random_setup(uint64_t *chance)
+/* Returns a random kind of upgrade and network, with less than a third of faulty validators. */
+static struct world_setup random_setup(uint64_t *random_state)
 {
-    struct world_setup s = {.kind = (enum ladder_kind)draw(chance, LADDER_KIND_COUNT)};
-    s.count = 4 + 3 * (uint32_t)draw(chance, 3);
-    s.liars = (uint32_t)draw(chance, (s.count - 1) / 3 + 1);
-    s.trial = 3 + (uint32_t)draw(chance, TRIAL_MAX - 2);
-    s.works = ~UINT64_C(1) | draw(chance, 2);
-    uint32_t rest = (s.count - 1) / 3 - s.liars; /* who may fail us besides */
-    if (draw(chance, 3) == 0 && rest)
-        s.without_agent = (uint32_t)draw(chance, rest + 1);
-    if (draw(chance, 3) == 0 && rest > s.without_agent)
-        s.blind = (uint32_t)draw(chance, rest - s.without_agent + 1);
+    struct world_setup s = {.kind =
+                                (enum ladder_kind)random_below(random_state, LADDER_KIND_COUNT)};
+    s.count = 4 + 3 * (uint32_t)random_below(random_state, 3);
+    s.liars = (uint32_t)random_below(random_state, (s.count - 1) / 3 + 1);
+    s.trial = 3 + (uint32_t)random_below(random_state, TRIAL_MAX - 2);
+    s.works = ~UINT64_C(1) | random_below(random_state, 2);
+    uint32_t rest = (s.count - 1) / 3 - s.liars; /* further validators that can be faulty */
+    if (random_below(random_state, 3) == 0 && rest)
+        s.without_agent = (uint32_t)random_below(random_state, rest + 1);
+    if (random_below(random_state, 3) == 0 && rest > s.without_agent)
+        s.blind = (uint32_t)random_below(random_state, rest - s.without_agent + 1);
     return s;
 }
 
-/* How often each action is taken, beside the others: worlds differ in what is slow and what is frequent. */
-struct mood {
+/* The relative frequency of each action, so that worlds differ in what is slow and what is
+ * frequent. */
+struct action_weights {
     uint64_t weight[ACT_COUNT];
 };
 
-static struct mood random_mood(uint64_t *chance)
+static struct action_weights random_action_weights(uint64_t *random_state)
 {
     static const uint8_t gossip[] = {1, 3, 12, 50}, lies[] = {1, 4, 15}, time[] = {1, 4, 15};
-    struct mood mood = {{[ACT_WORK] = 20, [ACT_VOTE] = 25, [ACT_BLOCK] = 25}};
-    mood.weight[ACT_GOSSIP] = gossip[draw(chance, sizeof gossip)];
-    mood.weight[ACT_LIE] = lies[draw(chance, sizeof lies)];
-    mood.weight[ACT_TIME] = time[draw(chance, sizeof time)];
-    mood.weight[ACT_CRASH] = draw(chance, 3);
-    mood.weight[ACT_GIVE_UP] = draw(chance, 2);
-    mood.weight[ACT_FORGET] = draw(chance, 4) == 0;
-    return mood;
+    struct action_weights weights = {{[ACT_WORK] = 20, [ACT_VOTE] = 25, [ACT_BLOCK] = 25}};
+    weights.weight[ACT_GOSSIP] = gossip[random_below(random_state, sizeof gossip)];
+    weights.weight[ACT_LIE] = lies[random_below(random_state, sizeof lies)];
+    weights.weight[ACT_TIME] = time[random_below(random_state, sizeof time)];
+    weights.weight[ACT_CRASH] = random_below(random_state, 3);
+    weights.weight[ACT_GIVE_UP] = random_below(random_state, 2);
+    weights.weight[ACT_FORGET] = random_below(random_state, 4) == 0;
+    return weights;
 }
 
-/* First what happens, then to whom. */
-static const struct world_action *pick(const struct world_action *list, uint32_t count,
-                                       const struct mood *mood, uint64_t *chance)
+/* Picks a kind of action by its weight, and then one of the possible actions of that kind. */
+static const struct world_action *pick_action(const struct world_action *list, uint32_t count,
+                                              const struct action_weights *weights,
+                                              uint64_t *random_state)
 {
     uint32_t kinds[ACT_COUNT] = {0};
     uint64_t total = 0, at;
     for (uint32_t i = 0; i < count; i++)
         kinds[list[i].act]++;
     for (int act = 0; act < ACT_COUNT; act++)
-        total += kinds[act] ? mood->weight[act] : 0;
-    at = draw(chance, total);
+        total += kinds[act] ? weights->weight[act] : 0;
+    at = random_below(random_state, total);
     int act = 0;
-    for (; !kinds[act] || at >= mood->weight[act]; act++)
-        at -= kinds[act] ? mood->weight[act] : 0;
-    uint64_t skip = draw(chance, kinds[act]);
+    for (; !kinds[act] || at >= weights->weight[act]; act++)
+        at -= kinds[act] ? weights->weight[act] : 0;
+    uint64_t skip = random_below(random_state, kinds[act]);
     for (uint32_t i = 0;; i++)
         if ((int)list[i].act == act && skip-- == 0)
             return &list[i];
@@ -88,8 +93,8 @@ static void print_failure(const struct world *w, const char *what, uint64_t seed
         s->blind, s->trial, s->works & 3, seed);
 }
 
-/* So high that the end could come after the last attempt whose blocks are followed. */
-static bool is_high(const struct world *w)
+/* Returns whether the upgrade could end after the last attempt whose blocks the world tracks. */
+static bool is_near_attempt_limit(const struct world *w)
 {
     uint32_t most = 0;
     for (uint32_t i = 0; i < world_honest(w); i++)
@@ -97,34 +102,35 @@ static bool is_high(const struct world *w)
     return most + 4 > ATTEMPTS_SEEN;
 }
 
-/* Whether nothing was broken. */
-static bool run_seed(uint64_t seed, bool told, uint64_t *late)
+/* Plays the random world of this seed to its end, and returns whether all invariants held.
+ * Counts it in *late if gossip was slower than half a trial. */
+static bool run_seed(uint64_t seed, bool verbose, uint64_t *late)
 {
     static struct world_action actions[ACTIONS_MAX];
     static struct world w;
-    uint64_t chance = seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
+    uint64_t random_state = seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
     for (int i = 0; i < 8; i++)
-        draw(&chance, 2);
-    struct world_setup setup = random_setup(&chance);
-    w.by_time = draw(&chance, 2);
+        random_below(&random_state, 2);
+    struct world_setup setup = random_setup(&random_state);
+    w.by_time = random_below(&random_state, 2);
     world_begin(&w, &setup);
-    /* more than one lost journal is more than this can bear */
+    /* An upgrade tolerates lost journals on one host only. */
     uint32_t forgetful = world_honest(&w) - 1;
-    uint64_t steps = draw(&chance, 500);
-    struct mood mood = random_mood(&chance);
-    for (uint64_t i = 0; i < steps && !w.broken && !is_high(&w); i++) {
+    uint64_t steps = random_below(&random_state, 500);
+    struct action_weights weights = random_action_weights(&random_state);
+    for (uint64_t i = 0; i < steps && !w.broken && !is_near_attempt_limit(&w); i++) {
         uint32_t count = world_actions(&w, actions);
-        const struct world_action *a = pick(actions, count, &mood, &chance);
+        const struct world_action *a = pick_action(actions, count, &weights, &random_state);
         if ((a->act == ACT_FORGET && a->who != forgetful) ||
             (a->act == ACT_VOTE && w.hosts[a->who].data == 0 && !(setup.works & 1)))
             continue;
         world_act(&w, a);
-        if (told)
+        if (verbose)
             world_tell(&w, a);
     }
     bool drained = !w.broken && world_drain(&w);
     *late += w.late;
-    if (told)
+    if (verbose)
         world_tell(&w, &(struct world_action){.act = ACT_TIME});
     if (!w.broken && (drained || w.late))
         return true;
@@ -132,7 +138,8 @@ static bool run_seed(uint64_t seed, bool told, uint64_t *late)
     return false;
 }
 
-static bool run_random(uint64_t seeds)
+/* Plays the worlds of seeds 1 to `seeds`. Returns false at the first violation. */
+static bool run_random_worlds(uint64_t seeds)
 {
     uint64_t late = 0;
     for (uint64_t seed = 1; seed <= seeds; seed++)
@@ -143,7 +150,7 @@ static bool run_random(uint64_t seeds)
     return true;
 }
 
-/* --- small worlds, searched through --- */
+/* --- exhaustive search of small worlds --- */
 
 static const struct small_world small_worlds[] = {
     {.name = "fork",
@@ -175,7 +182,8 @@ static const struct small_world small_worlds[] = {
      .by_time = true},
 };
 
-static bool search_all(uint32_t depth)
+/* Searches every small world to this many actions. Returns whether all invariants held. */
+static bool search_small_worlds(uint32_t depth)
 {
     bool good = true;
     for (size_t i = 0; i < sizeof small_worlds / sizeof *small_worlds; i++)
@@ -191,10 +199,10 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "--scenes") == 0)
         return !scenes_hold();
     if (argc == 3 && strcmp(argv[1], "--random") == 0)
-        return !run_random(strtoull(argv[2], NULL, 10));
+        return !run_random_worlds(strtoull(argv[2], NULL, 10));
     if (argc == 3 && strcmp(argv[1], "--search") == 0)
-        return !search_all((uint32_t)strtoul(argv[2], NULL, 10));
+        return !search_small_worlds((uint32_t)strtoul(argv[2], NULL, 10));
     bool full = argc == 2 && strcmp(argv[1], "--full") == 0;
-    bool scenes = scenes_hold(), random = run_random(full ? 30000 : 600);
-    return !(search_all(full ? 9 : 5) && scenes && random);
+    bool scenes = scenes_hold(), random = run_random_worlds(full ? 30000 : 600);
+    return !(search_small_worlds(full ? 9 : 5) && scenes && random);
 }

@@ -30,7 +30,7 @@
 
 #include <stdbool.h>
 
-/* Plays all of them; prints those that end as they must not. */
+/* Plays all scenes, and prints those that fail. Returns whether all passed. */
 bool scenes_hold(void);
 
 #endif

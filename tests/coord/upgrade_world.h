@@ -1,10 +1,12 @@
-/* A network in the middle of an upgrade: hosts with the upgrade's core itself, nodes that sign, gossip, liars.
+/* A simulated network in the middle of an upgrade: hosts that run the real state machine, nodes
+ * that sign, gossip and liars.
  *
  *     ladder_step() -- effects --> host: journal, work under way, node
  *          ^                                     |
  *          +------------- events ----------------+        votes of all nodes --> blocks of each attempt
  *
- * Nothing happens by itself: a test picks one of the actions that are possible, and the world checks after each that
+ * Nothing happens by itself. A test picks one of the possible actions, and after each the world
+ * checks these invariants:
  *
  *     one-verdict    no attempt has both the block that proves it and a certificate against it
  *     one-proven     no two attempts have the block that proves them
@@ -14,10 +16,10 @@
  *     durable-first  PERSIST is the first effect, and a node starts only when the journal knows its attempt
  *     legal-memory   the journal holds what it would take back
  *
- * A node signs the block after its latest one, in the round that is the attempt's number, when its signing state lets it.
- * Liars sign what they like, and tell everybody what they like.
+ * A node signs the block after its latest one if its signing state allows it, and uses the
+ * attempt's number as the round. Liars sign anything, and tell anyone anything.
  *
- * The world is a plain value: it can be copied, and a copy goes its own way after world_settle().
+ * The world is a plain value. It can be copied, and after world_settle() a copy is independent.
  */
 #ifndef STAGGER_TESTS_UPGRADE_WORLD_H
 #define STAGGER_TESTS_UPGRADE_WORLD_H
@@ -27,20 +29,20 @@
 #ifndef HOSTS_MAX
 #define HOSTS_MAX 10
 #endif
-#define ATTEMPTS_SEEN 12 /* whose blocks are followed */
+#define ATTEMPTS_SEEN 12 /* attempts whose blocks are tracked */
 #define TRIAL_MAX 8
 #define LAST_BLOCK 100 /* s */
-#define DUE_MS 7000    /* the header time of the block before */
+#define DUE_MS 7000    /* the header time of the block before s */
 
 struct world_setup {
     enum ladder_kind kind;
-    uint32_t count, liars; /* the last ones of them lie */
+    uint32_t count, liars; /* the last `liars` validators lie */
     uint32_t trial;
-    /* the first ones: their nodes run by themselves, and nobody stops them */
+    /* The first validators have no agent: their nodes run, and no one stops them. */
     uint32_t without_agent;
-    uint32_t blind;       /* after those: a remote signer */
-    int64_t enrolment_ms; /* as the plan names it, 0: not */
-    uint64_t works;       /* bit k: the program of attempt k makes blocks */
+    uint32_t blind;       /* the next ones have a remote signer */
+    int64_t enrolment_ms; /* as the plan specifies it; 0: it does not */
+    uint64_t works;       /* bit k: the binary of attempt k makes blocks */
 };
 
 struct host {
@@ -49,12 +51,12 @@ struct host {
     struct roll_voice kept[HOSTS_MAX]; /* statements in the journal */
     struct roll_voice voices[HOSTS_MAX];
     bool noted; /* the journal holds a memory */
-    /* asked for and not done yet */
+    /* Work that the agent has requested, and that is not done yet. */
     bool stop, read, build, launch;
     struct ladder_effect order; /* the latest BUILD or LAUNCH */
-    /* the node */
+    /* The state of the node. */
     bool up, boots; /* boots: a reboot of the host starts it */
-    bool copy;      /* the data of the halt, put aside */
+    bool copy;      /* a copy of the data of the halt exists */
     uint32_t data;  /* the attempt that its data are for */
     struct height head, first;
     struct ladder_signed file; /* the signing state, of the chain id that the data are for */
@@ -63,21 +65,22 @@ struct host {
 
 struct world {
     const struct world_setup *setup;
-    bool by_time; /* the plan names a time and no height; kept by world_plan() */
+    bool by_time; /* the plan specifies a time and no height; kept by world_plan() */
     struct ladder_policy policy;
-    /* every agent's clock between two actions; stands still unless a test moves it */
+    /* Every agent's clock between two actions. It advances only if a test moves it. */
     struct instant now;
     struct host hosts[HOSTS_MAX];
-    /* who has signed: by attempt and place in the trial */
+    /* Bit masks of the signers, by attempt and position in the trial. */
     uint32_t votes[ATTEMPTS_SEEN][TRIAL_MAX + 2];
-    uint32_t crashes, lies; /* so many have happened */
-    /* a proving block was signed while somebody stopped, had left, or was half a trial behind */
+    uint32_t crashes, lies; /* counted so far */
+    /* A proving block was signed while an agent was stopping, had left, or was half a trial
+     * behind. */
     bool late;
-    const char *broken, *detail; /* the first invariant that was broken */
+    const char *broken, *detail; /* the first violated invariant */
 };
 
 enum world_act {
-    ACT_WORK,   /* a host does what its agent has asked for */
+    ACT_WORK,   /* a host does what its agent has requested */
     ACT_VOTE,   /* a node signs the next block */
     ACT_BLOCK,  /* a node gets the next block, with signatures of liars if need be */
     ACT_GOSSIP, /* `from` tells `who` all that it knows */
@@ -97,34 +100,45 @@ struct world_action {
 };
 #define ACTIONS_MAX 256
 
-/* One step of one agent; `now` is the world's where the event names none. */
+/* Passes an event to one agent and applies its effects. An event without a time gets the
+ * world's. */
 void world_step(struct world *world, uint32_t who, struct ladder_event event);
 
-/* Everybody's node stands at the same block, and the agents have just seen it. */
+/* Resets the world: every node has halted at the same block, and the agents have just seen that. */
 void world_plan(struct world *world, const struct world_setup *setup);
 
-/* The same, and everybody has agreed, built and launched attempt 0 as far as no time had to pass. */
+/* Like world_plan(), and then lets all agents agree on, build and launch attempt 0, as far as
+ * that needs no waiting. */
 void world_begin(struct world *world, const struct world_setup *setup);
 
+/* Lists the actions that are possible now. Returns how many there are. */
 uint32_t world_actions(const struct world *world, struct world_action actions[ACTIONS_MAX]);
+/* Carries out one action, and checks the invariants. */
 void world_act(struct world *world, const struct world_action *action);
 
-/* The faults stop and the liars fall silent; true when all honest agents end in one proven attempt. */
+/* Plays to the end without faults or lies. Returns whether all honest agents reach one proven
+ * attempt. */
 bool world_drain(struct world *world);
 
-/* One host does the next thing that its agent has asked for; true when there was something. */
+/* Lets one host do the next thing that its agent has requested. Returns whether there was one. */
 bool world_work(struct world *world, uint32_t who);
-void world_gossip(struct world *world); /* everybody hears everybody */
-bool world_blocks(struct world *world); /* everybody signs, and gets the blocks that there are */
+/* Lets every agent hear every other one. */
+void world_gossip(struct world *world);
+/* Lets every working node sign, and get the blocks that have a quorum. Returns whether any did. */
+bool world_blocks(struct world *world);
 
-/* Sets what no step reads any more to one value: instants, since only their order matters here. */
+/* Normalizes instants and counters, of which only the order matters here, so that equivalent
+ * worlds are equal. */
 void world_settle(struct world *world);
 
+/* Returns the number of honest validators, which come first. */
 uint32_t world_honest(const struct world *world);
-/* Whether more than two thirds have signed this block of an attempt, or have if the liars do. */
+/* Returns whether this block of an attempt has a quorum, if the liars sign too. */
 bool world_committed(const struct world *world, uint32_t attempt, uint64_t place);
-/* Whether the next block of this node has its signatures already, those of liars aside. */
+/* Returns whether this node's next block has a quorum already, without further signatures of
+ * liars. */
 bool world_signed(const struct world *world, uint32_t who);
-void world_tell(const struct world *world, const struct world_action *action); /* on stdout */
+/* Prints the action and every host's state on one line. */
+void world_tell(const struct world *world, const struct world_action *action);
 
 #endif

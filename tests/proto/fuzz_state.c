@@ -1,4 +1,5 @@
-/* libFuzzer entry of the reader of exported states: what it takes, it writes in one spelling, and that one stays as it is. */
+/* Fuzzes the reader of exported states: any input that it accepts yields canonical JSON, which
+ * it reads back unchanged. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* memfd_create */
 #endif
@@ -14,18 +15,19 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* The text of all that a file says (free); NULL: it is refused. */
-static char *spelled(const void *data, size_t size)
+/* Reads the bytes as a state file. Returns its canonical JSON, which the caller frees, or NULL
+ * if it is refused. */
+static char *canonicalize_file(const void *data, size_t size)
 {
     char path[40];
     struct fault fault = {""};
-    size_t spelled_size;
+    size_t text_size;
     int fd = memfd_create("state", MFD_CLOEXEC);
     assert(fd >= 0 && write(fd, data, size) == (ssize_t)size);
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
     struct state *state = state_open(path, &fault);
     char *text =
-        state ? state_text(state, state_root(state), STATE_TEXT_MAX, &spelled_size, &fault) : NULL;
+        state ? state_text(state, state_root(state), STATE_TEXT_MAX, &text_size, &fault) : NULL;
     assert(text || (*fault.text && strchr(fault.text, '\n') == NULL));
     state_close(&state);
     (void)close(fd);
@@ -34,8 +36,8 @@ static char *spelled(const void *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char *once = spelled(data, size);
-    char *twice = once ? spelled(once, strlen(once)) : NULL;
+    char *once = canonicalize_file(data, size);
+    char *twice = once ? canonicalize_file(once, strlen(once)) : NULL;
     assert(!once || (twice && strcmp(once, twice) == 0));
     free(once);
     free(twice);

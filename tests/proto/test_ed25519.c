@@ -1,4 +1,5 @@
-/* Which signatures are right: those of RFC 8032, and those that CometBFT 0.38 and later accept beyond them. */
+/* Tests which signatures are valid: those of RFC 8032, and the further ones that CometBFT 0.38
+ * and later accept (ZIP-215). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,8 +17,8 @@
 static const uint8_t message[] = "vote";
 #define SIZE (sizeof message - 1)
 
-/* Every encoding of the eight points that 8 times themselves are nothing: x = 0 has two signs, and y = 0 and 1 are also
- * p and p + 1. */
+/* Every encoding of the eight points of small order: x = 0 has two signs, and y = 0 and 1 can
+ * also be written as p and p + 1. */
 static const char *const small[] = {
     "0000000000000000000000000000000000000000000000000000000000000000",
     "0000000000000000000000000000000000000000000000000000000000000080",
@@ -35,6 +36,7 @@ static const char *const small[] = {
     "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff",
 };
 
+/* A key and an R of small order are accepted with s = 0, and refused with s = 1. */
 static void test_small_points(void **state)
 {
     (void)state;
@@ -45,12 +47,12 @@ static void test_small_points(void **state)
             assert_true(hex_decode(small[r], 64, signature, 32));
             if (!ed25519_verify(key, signature, message, SIZE))
                 fail_msg("key %s, R %s: refused", small[a], small[r]);
-            signature[32] = 1; /* s = 1: B is not nothing */
+            signature[32] = 1; /* s = 1, and B is not the identity */
             assert_false(ed25519_verify(key, signature, message, SIZE));
         }
 }
 
-/* R has a point of order 2 added to it, and everything else is as it should be. */
+/* A signature whose R has a point of order 2 added is accepted, but not with any bit flipped. */
 static void test_a_point_beside(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* One exported state in the shapes in which people have it as a file. */
+/* Tests that an exported state is read in every form in which people have it as a file. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,16 +17,17 @@
 #define LOG "12:35PM INF asserting crisis invariants inv=1/13 module=x/crisis\n"
 #define LOG_JSON "{\"level\":\"info\",\"module\":\"x/crisis\",\"message\":\"asserting\"}\n"
 
-static void file_write(const char *text, size_t size, const char *mode)
+/* Writes the text to PATH, in this mode of gzopen(). */
+static void write_test_file(const char *text, size_t size, const char *mode)
 {
-    gzFile file = gzopen(PATH, mode); /* with "T" as it is, else packed */
+    gzFile file = gzopen(PATH, mode); /* "T" writes it plain, otherwise compressed */
     assert_non_null(file);
     assert_int_equal(gzwrite(file, text, (unsigned)size), size);
     assert_int_equal(gzclose(file), Z_OK);
 }
 
-/* Reads what file_write() wrote: the three validators of sample_full(). */
-static void reads_well(const char *what)
+/* Asserts that PATH can be read, and has the three validators of sample_full(). */
+static void assert_file_has_sample(const char *what)
 {
     struct genesis genesis;
     struct fault fault;
@@ -34,10 +35,11 @@ static void reads_well(const char *what)
         fail_msg("%s: %s", what, fault.text);
     assert_int_equal(genesis.record_count, 3);
     assert_int_equal(genesis.records[1].status, STATUS_PAUSED);
-    assert_true(genesis.records[0].sequence > 0); /* of the second pass */
+    assert_true(genesis.records[0].sequence > 0); /* set by the second pass */
     genesis_clear(&genesis);
 }
 
+/* The genesis is found among log lines and in RPC replies, compressed or not. */
 static void texts_around(void **state)
 {
     static const char *const around[][2] = {
@@ -57,16 +59,17 @@ static void texts_around(void **state)
         for (size_t at = 0; at < full.size; at += 256)
             text_add(&text, "%.256s", full.data + at);
         text_add(&text, "%s", around[i][1]);
-        file_write(text.data, text.size, "wT");
-        reads_well(around[i][0]);
-        file_write(text.data, text.size, "w");
-        reads_well("packed");
+        write_test_file(text.data, text.size, "wT");
+        assert_file_has_sample(around[i][0]);
+        write_test_file(text.data, text.size, "w");
+        assert_file_has_sample("packed");
         text_clear(&text);
     }
     text_clear(&full);
     (void)state;
 }
 
+/* A genesis in UTF-16 of either byte order is read. */
 static void utf16(void **state)
 {
     struct text full = sample_full();
@@ -78,14 +81,15 @@ static void utf16(void **state)
             assert_in_range(full.data[i], 1, 0x7f);
             wide[2 * i + 2 + big] = full.data[i];
         }
-        file_write(wide, 2 * full.size + 2, "wT");
-        reads_well("UTF-16");
+        write_test_file(wide, 2 * full.size + 2, "wT");
+        assert_file_has_sample("UTF-16");
         free(wide);
     }
     text_clear(&full);
     (void)state;
 }
 
+/* A genesis is joined from the replies of /genesis_chunked. */
 static void in_parts(void **state)
 {
     struct text full = sample_full(), parts = {0};
@@ -101,26 +105,27 @@ static void in_parts(void **state)
         text_add(&parts, "\"}}\n");
         at += size;
     }
-    file_write(parts.data, parts.size, "wT");
-    reads_well("/genesis_chunked");
+    write_test_file(parts.data, parts.size, "wT");
+    assert_file_has_sample("/genesis_chunked");
     text_clear(&full);
     text_clear(&parts);
     (void)state;
 }
 
-/* A folder that was packed with tar -czf. */
+/* A folder that was packed with tar -czf is refused, with advice on how to unpack it. */
 static void an_archive(void **state)
 {
     struct genesis genesis;
     char block[512] = "genesis.json";
     struct fault fault;
     memcpy(block + 257, "ustar", 5);
-    file_write(block, sizeof block, "w");
+    write_test_file(block, sizeof block, "w");
     assert_false(genesis_read(state_open(PATH, &fault), &genesis, &fault));
     assert_non_null(strstr(fault.text, "tar -xf"));
     (void)state;
 }
 
+/* A file that is not a whole genesis is refused with a message that says what it is. */
 static void what_it_is_instead(void **state)
 {
     static const char *const cases[][2] = {
@@ -139,7 +144,7 @@ static void what_it_is_instead(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct genesis genesis;
         struct fault fault;
-        file_write(cases[i][0], strlen(cases[i][0]), "wT");
+        write_test_file(cases[i][0], strlen(cases[i][0]), "wT");
         assert_false(genesis_read(state_open(PATH, &fault), &genesis, &fault));
         if (!strstr(fault.text, cases[i][1]))
             fail_msg("%s\n  is refused with: %s", cases[i][0], fault.text);
@@ -147,7 +152,7 @@ static void what_it_is_instead(void **state)
     (void)state;
 }
 
-static int file_remove(void **state)
+static int remove_test_file(void **state)
 {
     (void)state;
     return unlink(PATH);
@@ -160,5 +165,5 @@ int main(void)
         cmocka_unit_test(in_parts),           cmocka_unit_test(an_archive),
         cmocka_unit_test(what_it_is_instead),
     };
-    return cmocka_run_group_tests(tests, NULL, file_remove);
+    return cmocka_run_group_tests(tests, NULL, remove_test_file);
 }

@@ -1,4 +1,4 @@
-/* What a record says of an upgrade: written and read again, refused, and what of it counts for good. */
+/* Tests the upgrade statement of a gossip record: its encoding, invalid forms, and its standing. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 #include "proto/base/encoding.h"
 #include "proto/gossip/statement.h"
 
-/* By hand, from the table in GOSSIP.md: STALLED in attempt 2, blocks 562 and 500. */
+/* Written by hand from the table in GOSSIP.md: STALLED in attempt 2, blocks 562 and 500. */
 static const char vector[] = "0102030405060708"
                              "08020208"
                              "0000000000000232"
@@ -18,7 +18,8 @@ static const char vector[] = "0102030405060708"
                              "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
                              "cccccccccccccccccccccccccccccccc";
 
-static struct statement sample(void)
+/* Returns the statement that `vector` encodes. */
+static struct statement sample_statement(void)
 {
     struct statement s = {.plan = {1, 2, 3, 4, 5, 6, 7, 8},
                           .words = {ROLL_STALLED, 2, {562}, {500}, {0}, {0}},
@@ -30,10 +31,11 @@ static struct statement sample(void)
     return s;
 }
 
+/* A statement encodes to the documented bytes, and decodes to itself. */
 static void test_bytes(void **state)
 {
     (void)state;
-    struct statement s = sample(), again;
+    struct statement s = sample_statement(), again;
     struct record r = {.verdict_size = 0};
     uint8_t expected[RECORD_VERDICT_MAX];
     statement_write(&s, &r);
@@ -56,7 +58,8 @@ static void test_bytes(void **state)
     assert_int_equal(r.verdict_size, 0);
 }
 
-/* Whatever else stands there is of another version, and no statement; the record is good all the same. */
+/* Bytes of the wrong size or with invalid fields are read as no statement, since they can be
+ * from a different version. */
 static void test_what_is_none(void **state)
 {
     (void)state;
@@ -64,11 +67,14 @@ static void test_what_is_none(void **state)
         size_t at;
         uint8_t value;
     } changes[] = {
-        {8, ROLL_SILENT},       {8, ROLL_WORD_COUNT},
-        {9, ROLL_ATTEMPTS_MAX}, {10, ROLL_ATTEMPTS_MAX + 1},
-        {10, 1 /* is in 2 */},  {8, ROLL_GIVEN_UP},
+        {8, ROLL_SILENT},
+        {8, ROLL_WORD_COUNT},
+        {9, ROLL_ATTEMPTS_MAX},
+        {10, ROLL_ATTEMPTS_MAX + 1},
+        {10, 1 /* below attempt 2 */},
+        {8, ROLL_GIVEN_UP},
     };
-    struct statement s = sample(), none = {.left = 0}, read;
+    struct statement s = sample_statement(), none = {.left = 0}, read;
     struct record good = {.verdict_size = 0};
     statement_write(&s, &good);
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
@@ -84,10 +90,11 @@ static void test_what_is_none(void **state)
     }
 }
 
+/* The standing follows from `left` and STALLED, and never goes down in a roll. */
 static void test_standing(void **state)
 {
     (void)state;
-    struct statement s = sample();
+    struct statement s = sample_statement();
     struct roll_voice voice = {.power = 1};
     struct roll roll;
     assert_int_equal(statement_left(&s), 4);
@@ -103,6 +110,7 @@ static void test_standing(void **state)
     assert_true(voice.left == 2 && voice.against == 3);
 }
 
+/* statement_of() reflects the upgrade's state. */
 static void test_what_a_ladder_says(void **state)
 {
     (void)state;

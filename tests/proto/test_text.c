@@ -1,4 +1,5 @@
-/* Text as editors and shells save it: the same text, or a sentence that names what it is. */
+/* Tests that text is read the same however editors and shells save it, or refused with a message
+ * that says what it is. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,13 +19,14 @@
 
 #define ROOM 256
 
-/* "a\nb" in UTF-16 with U+00FC and U+1F600 behind it. */
+/* "a", CRLF, "b", U+00FC and U+1F600 in UTF-16. */
 static const char LITTLE[] = "\xff\xfe"
                              "a\0\r\0\n\0b\0\xfc\0\x3d\xd8\x00\xde";
 static const char BIG[] = "\xfe\xff"
                           "\0a\0\r\0\n\0b\0\xfc\xd8\x3d\xde\x00";
 
-static void cleans(const char *text, size_t size, const char *expected)
+/* Asserts that text_clean() accepts the text and yields `expected`. */
+static void assert_cleans_to(const char *text, size_t size, const char *expected)
 {
     char out[ROOM];
     size_t out_size = 0;
@@ -35,27 +37,29 @@ static void cleans(const char *text, size_t size, const char *expected)
     assert_int_equal(out_size, strlen(expected));
 }
 
+/* Byte-order marks, UTF-16 and all line ends are converted to UTF-8 with LF. */
 static void spellings_of_one_text(void **state)
 {
     (void)state;
-    cleans("a\nb", 3, "a\nb");
-    cleans("\xef\xbb\xbf"
-           "a\nb\n",
-           7, "a\nb\n");
-    cleans("a\r\nb\r\n", 6, "a\nb\n");
-    cleans("a\rb\r", 4, "a\nb\n");
-    cleans("a\r\n\rb", 5, "a\n\nb");
-    cleans("", 0, "");
-    cleans(LITTLE, sizeof LITTLE - 1, "a\nb\xc3\xbc\xf0\x9f\x98\x80");
-    cleans(BIG, sizeof BIG - 1, "a\nb\xc3\xbc\xf0\x9f\x98\x80");
-    cleans("\xff\xfe\x3d\xd8"
-           "a\0",
-           6,
-           "\xef\xbf\xbd"
-           "a"); /* half a pair */
-    cleans("gew\xe4hlt", 7, "gew\xe4hlt");
+    assert_cleans_to("a\nb", 3, "a\nb");
+    assert_cleans_to("\xef\xbb\xbf"
+                     "a\nb\n",
+                     7, "a\nb\n");
+    assert_cleans_to("a\r\nb\r\n", 6, "a\nb\n");
+    assert_cleans_to("a\rb\r", 4, "a\nb\n");
+    assert_cleans_to("a\r\n\rb", 5, "a\n\nb");
+    assert_cleans_to("", 0, "");
+    assert_cleans_to(LITTLE, sizeof LITTLE - 1, "a\nb\xc3\xbc\xf0\x9f\x98\x80");
+    assert_cleans_to(BIG, sizeof BIG - 1, "a\nb\xc3\xbc\xf0\x9f\x98\x80");
+    assert_cleans_to("\xff\xfe\x3d\xd8"
+                     "a\0",
+                     6,
+                     "\xef\xbf\xbd"
+                     "a"); /* an unpaired surrogate */
+    assert_cleans_to("gew\xe4hlt", 7, "gew\xe4hlt");
 }
 
+/* An unsupported encoding or file type is refused with its name. */
 static void what_it_is_instead(void **state)
 {
     static const struct {
@@ -83,7 +87,7 @@ static void what_it_is_instead(void **state)
     }
 }
 
-/* A text may be cut anywhere: what is left of a part begins the next one. */
+/* UTF-16 converts the same wherever it is split into two chunks. */
 static void utf16_in_parts(void **state)
 {
     char all[ROOM], parts[ROOM], rest[8];
@@ -104,6 +108,7 @@ static void utf16_in_parts(void **state)
     }
 }
 
+/* text_odd_line() finds the first line that is not UTF-8. */
 static void odd_lines(void **state)
 {
     (void)state;
@@ -113,6 +118,7 @@ static void odd_lines(void **state)
     assert_int_equal(text_odd_line("", 0), 0);
 }
 
+/* input_unquote() removes matching quotes, and refuses unmatched ones. */
 static void quotation_marks(void **state)
 {
     static const char *const pairs[][2] = {
@@ -132,6 +138,7 @@ static void quotation_marks(void **state)
     }
 }
 
+/* text_written() undoes what an editor changes when it saves a generated file again. */
 static void what_a_program_wrote(void **state)
 {
     static const char *const saved[] = {"a\nb c\n", "a\r\nb c\r\n",
@@ -148,7 +155,7 @@ static void what_a_program_wrote(void **state)
     }
 }
 
-/* Whoever writes to a pipe may be slower than we are, and may never write. */
+/* input_read() waits for a slow writer of a pipe, and times out if none writes. */
 static void pipes_that_wait(void **state)
 {
     char text[8] = "";
@@ -167,7 +174,7 @@ static void pipes_that_wait(void **state)
     assert_false(input_was_late());
     int terminal = open("/dev/tty", O_RDONLY | O_NOCTTY);
     if (terminal >= 0) {
-        close(terminal); /* a person could end it */
+        close(terminal); /* with a terminal it would wait for a person */
     } else {
         assert_int_equal(input_read(ends[0], text, sizeof text, 10), -1);
         assert_true(input_was_late());
