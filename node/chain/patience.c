@@ -1,19 +1,21 @@
-/* Our own state on a plain chain of Cosmos SDK: what it forgives, what it has counted of us, and whether it has jailed us.
+/* Queries this validator's slashing state on a plain Cosmos SDK chain: how many missed blocks the
+ * chain tolerates ("patience"), how many it has counted, and whether it has jailed the validator.
  *
- *     Params --> SigningInfos, one: the network's prefix --> SigningInfo --> Validators, page by page, until ours is found
+ *     Params --> SigningInfos, one: the network's prefix --> SigningInfo --> Validators, page by page, until this one is found
  *
- * A node that does not know a question is of a chain without that module. Whatever else fails leaves what was known before.
- */
+ * If a node does not know a query, the chain lacks that module. Any other failure leaves the
+ * previous facts. */
 
 #include "node/chain/internal.h"
 
-/* The questions; after the last two none follows. */
-enum question { LIMIT, PREFIX, COUNTER, OPERATORS, PROGRAM, ALL_KNOWN, NOT_TOLD };
+/* The queries, in order. The last two values end the sequence. */
+enum question { LIMIT, PREFIX, COUNTER, OPERATORS, PROGRAM, ALL_KNOWN, FAILED };
 
-static void question_put(struct ask *ask, enum question question);
+static void send_slashing_query(struct ask *ask, enum question question);
 
-/* The set is known, and says whether we are a member; memory is all that could fail, and then that stays as it was. */
-static void finish(struct ask *ask, bool known)
+/* Ends the queries, and stores their result if it is `known`. Membership comes from the validator
+ * set, which is already there; if memory runs out, it stays as it was. */
+static void finish_slashing_query(struct ask *ask, bool known)
 {
     struct chain_facts *facts = &ask->job.chain->facts;
     if (known) {
@@ -24,25 +26,30 @@ static void finish(struct ask *ask, bool known)
     ask_end(ask, CHAIN_SELF, NULL);
 }
 
-/* --- each takes its answer, which a chain without the module does not have, and names the next question --- */
+/* --- each reads its answer, absent if the chain lacks the module, and returns the next query --- */
 
-static enum question operators_first(struct ask *ask)
+/* Resets the search for this validator in x/staking's list, and returns that as the next query. */
+static enum question restart_validator_search(struct ask *ask)
 {
     ask->patience.who = (struct query_operators){0};
     return OPERATORS;
 }
 
-static enum question limit_take(struct ask *ask, struct told *told)
+/* Reads the slashing parameters and returns the next query. Without the module it skips to the list
+ * of validators. */
+static enum question read_slashing_params(struct ask *ask, struct told *told)
 {
     ask->patience.limit = (struct query_slashing){0};
     if (!told->good)
-        return operators_first(ask);
+        return restart_validator_search(ask);
     if (!query_slashing_read(told->value, told->size, &ask->patience.limit, &told->fault))
-        return NOT_TOLD;
+        return FAILED;
     return ask->patience.prefix[0] ? COUNTER : PREFIX;
 }
 
-static enum question prefix_take(struct ask *ask, struct told *told)
+/* Takes the bech32 prefix of consensus addresses from any signing info, or else derives it from the
+ * account prefix. Returns the next query. */
+static enum question read_address_prefix(struct ask *ask, struct told *told)
 {
     struct chain_patience *patience = &ask->patience;
     if (!told->good ||
@@ -51,19 +58,21 @@ static enum question prefix_take(struct ask *ask, struct told *told)
     return COUNTER;
 }
 
-/* Without an answer nobody has counted yet. */
-static enum question counter_take(struct ask *ask, struct told *told)
+/* Reads this validator's count of missed blocks; no answer means that none has been counted yet.
+ * Returns the next query, which is none for a known validator in the set. */
+static enum question read_missed_counter(struct ask *ask, struct told *told)
 {
     if (told->good && !query_missed_read(told->value, told->size, &ask->patience.own, &told->fault))
-        return NOT_TOLD;
+        return FAILED;
     if (!ask->patience.who.found || !chain_member_at(&ask->job.chain->facts, ask->account))
-        return operators_first(ask);
+        return restart_validator_search(ask);
     ask->patience.who.jailed = false;
     return ALL_KNOWN;
 }
 
-/* Who is found in no set is told how to come back, by a command of the node's program. */
-static enum question operators_take(struct ask *ask, struct told *told)
+/* Searches a page of x/staking's validators for this one, and returns the next query. If it is out
+ * of the set, the name of the node's binary is queried too, for advice on how to return. */
+static enum question read_validators_page(struct ask *ask, struct told *told)
 {
     struct query_operators *who = &ask->patience.who;
     ask->patience.staked_elsewhere = !told->good;
@@ -76,32 +85,36 @@ static enum question operators_take(struct ask *ask, struct told *told)
     return member || ask->patience.program[0] ? ALL_KNOWN : PROGRAM;
 }
 
-static enum question program_take(struct ask *ask, struct told *told)
+/* Reads the name of the node's binary. This is the last query. */
+static enum question read_binary_name(struct ask *ask, struct told *told)
 {
     if (told->good)
         (void)!query_program_read(told->value, told->size, ask->patience.program, &told->fault);
     return ALL_KNOWN;
 }
 
-/* --- one after the other --- */
+/* --- running the queries one after another --- */
 
-static void answered(struct job *job, uint32_t question, struct told *told)
+/* Passes an answer to the reader for its query, then sends the next query or finishes. */
+static void on_query_answered(struct job *job, uint32_t question, struct told *told)
 {
     static enum question (*const takes[])(struct ask *, struct told *) = {
-        [LIMIT] = limit_take,         [PREFIX] = prefix_take,   [COUNTER] = counter_take,
-        [OPERATORS] = operators_take, [PROGRAM] = program_take,
+        [LIMIT] = read_slashing_params,  [PREFIX] = read_address_prefix,
+        [COUNTER] = read_missed_counter, [OPERATORS] = read_validators_page,
+        [PROGRAM] = read_binary_name,
     };
     struct ask *ask = (struct ask *)job;
-    enum question next = NOT_TOLD;
+    enum question next = FAILED;
     if (told->good || told->missing || told->unknown)
         next = takes[question](ask, told);
-    if (next == ALL_KNOWN || next == NOT_TOLD)
-        finish(ask, next == ALL_KNOWN);
+    if (next == ALL_KNOWN || next == FAILED)
+        finish_slashing_query(ask, next == ALL_KNOWN);
     else
-        question_put(ask, next);
+        send_slashing_query(ask, next);
 }
 
-static void question_put(struct ask *ask, enum question question)
+/* Sends the ABCI query for one step of the sequence. */
+static void send_slashing_query(struct ask *ask, enum question question)
 {
     const struct chain_patience *patience = &ask->patience;
     struct query query;
@@ -118,11 +131,12 @@ static void question_put(struct ask *ask, enum question question)
     } else {
         query_program(&query);
     }
-    job_query(&ask->job, "patience", &query, 0, ask->endpoint, answered, question);
+    job_query(&ask->job, "patience", &query, 0, ask->endpoint, on_query_answered, question);
 }
 
+/* Starts the queries for this validator's slashing state, beginning from the facts known so far. */
 void ask_patience_start(struct ask *ask)
 {
     ask->patience = ask->job.chain->facts.patience;
-    question_put(ask, LIMIT);
+    send_slashing_query(ask, LIMIT);
 }

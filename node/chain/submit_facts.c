@@ -1,6 +1,7 @@
-/* What a transaction has to say of its account and its fee. Usually the nodes are asked for it. The way back into the set must
- * not depend on one kind of answer, so there it is enough to know what was last known, or nothing: a node that refuses a
- * transaction says what is wrong with it (SDK 0.45 to 0.50, and KIRA's own words for fees):
+/* Fills in a transaction's account number, sequence, fee and timeout. These usually come from
+ * queries. The return to the validator set must not depend on one kind of answer, so it can go
+ * "unaided", with the last known values or none. A node that refuses a transaction says what is
+ * wrong with it (SDK 0.45 to 0.50, and KIRA's messages about fees):
  *
  *     "account sequence mismatch, expected 8, got 7"                        the sequence; submit.c reads it
  *     "please verify account number (3), sequence (8) and chain-id (x)"     the account's number; 0: the node has just started
@@ -14,13 +15,14 @@
 
 #include "node/chain/submit_internal.h"
 
-#define FEE_LEAST 100      /* KIRA's min_tx_fee, as networks begin with it */
-#define FEE_TOLD_MAX 10000 /* what a refusal may talk us into */
+#define DEFAULT_FEE 100       /* KIRA's min_tx_fee, as networks begin with it */
+#define LEARNED_FEE_MAX 10000 /* the highest fee that is accepted from a refusal */
 
-/* --- learning --- */
+/* --- learning from refusals --- */
 
-/* The number behind these words. */
-static bool number_behind(const char *log, const char *words, uint64_t *number)
+/* Parses the decimal number that directly follows `words` in `log`. Returns false if there is none,
+ * or it has more than 18 digits. */
+static bool parse_number_after(const char *log, const char *words, uint64_t *number)
 {
     const char *at = strstr(log, words);
     size_t digits = at ? strspn(at + strlen(words), "0123456789") : 0;
@@ -30,31 +32,35 @@ static bool number_behind(const char *log, const char *words, uint64_t *number)
     return true;
 }
 
+/* Takes a corrected account number, height or fee from the node's refusal of an unaided
+ * transaction. Returns true if it found one, so that a new transaction might pass. */
 bool submit_learns(struct submit *submit)
 {
     const char *log = submit->refusal.log;
     uint64_t number, fee;
     if (!submit->unaided || submit->refusal.code == 0)
         return false;
-    if (number_behind(log, "verify account number (", &number) && number > 0 &&
+    if (parse_number_after(log, "verify account number (", &number) && number > 0 &&
         number != submit->sent.account_number) {
         submit->told_number = number;
         return true;
     }
-    if (number_behind(log, "block height: ", &number) && number >= submit->sent.timeout_height &&
-        submit->order.request->timeout_height == 0) {
+    if (parse_number_after(log, "block height: ", &number) &&
+        number >= submit->sent.timeout_height && submit->order.request->timeout_height == 0) {
         submit->told_head = (int64_t)number;
         return true;
     }
-    if ((number_behind(log, "out of range [", &fee) ||
-         number_behind(log, "max execution fee ", &fee)) &&
-        fee > submit->sent.fee && fee <= FEE_TOLD_MAX) {
+    if ((parse_number_after(log, "out of range [", &fee) ||
+         parse_number_after(log, "max execution fee ", &fee)) &&
+        fee > submit->sent.fee && fee <= LEARNED_FEE_MAX) {
         submit->told_fee = fee;
         return true;
     }
     return false;
 }
 
+/* Returns whether the transaction is sent even if no node answers the queries for its account. Only
+ * a return to the validator set is that urgent. */
 bool submit_goes_unaided(const struct submit *submit)
 {
     enum tx_action action = submit->order.request->action;
@@ -62,6 +68,7 @@ bool submit_goes_unaided(const struct submit *submit)
     return back && !submit->order.sequence_given && submit->job.chain->chain_id[0];
 }
 
+/* Advances the cached sequence of the account after the transaction was included in a block. */
 void submit_remember(const struct submit *submit)
 {
     struct chain_facts *facts = &submit->job.chain->facts;
@@ -70,9 +77,10 @@ void submit_remember(const struct submit *submit)
         facts->account.sequence = submit->sent.sequence + 1;
 }
 
-/* --- writing it down --- */
+/* --- filling in the transaction --- */
 
-/* The highest that anybody has shown lately; a timeout is counted from it. */
+/* Returns the highest block height that a node has reported lately. The timeout height is counted
+ * from it. */
 int64_t submit_head(const struct submit *submit)
 {
     const struct chain *chain = submit->job.chain;
@@ -87,7 +95,9 @@ int64_t submit_head(const struct submit *submit)
     return head;
 }
 
-static void account_fill(const struct submit *submit, struct tx_request *request)
+/* Sets the request's account number and sequence from the cached account, corrected by what
+ * refusals have reported. */
+static void fill_account_fields(const struct submit *submit, struct tx_request *request)
 {
     const struct chain_facts *facts = &submit->job.chain->facts;
     bool known = memcmp(facts->account_address, submit->account, ACCOUNT_ADDRESS_SIZE) == 0;
@@ -98,7 +108,9 @@ static void account_fill(const struct submit *submit, struct tx_request *request
     request->sequence = sequence > submit->expected ? sequence : submit->expected;
 }
 
-static bool fee_fill(const struct submit *submit, struct tx_request *request, struct fault *fault)
+/* Sets the request's fee unless it has one: by the chain's rules, or to a default if the
+ * transaction is unaided and they are not known. */
+static bool fill_fee(const struct submit *submit, struct tx_request *request, struct fault *fault)
 {
     const struct chain *chain = submit->job.chain;
     const struct chain_facts *facts = &chain->facts;
@@ -107,10 +119,12 @@ static bool fee_fill(const struct submit *submit, struct tx_request *request, st
     if (!submit->unaided || facts->properties_at.known)
         return chain_fee(chain->driver, request->action, &facts->properties, &facts->fees,
                          &request->fee_amount, fault);
-    request->fee_amount = chain->driver->denom ? FEE_LEAST : 0;
+    request->fee_amount = chain->driver->denom ? DEFAULT_FEE : 0;
     return true;
 }
 
+/* Builds the complete request to sign from the caller's order and the chain's facts. Fails if the
+ * timeout height has passed, the node is on a different chain, or no fee can be set. */
 bool submit_fill(struct submit *submit, struct tx_request *request, struct fault *fault)
 {
     struct chain *chain = submit->job.chain;
@@ -123,7 +137,7 @@ bool submit_fill(struct submit *submit, struct tx_request *request, struct fault
     request->prefix = chain->prefix;
     request->chain_id = chain_id;
     if (!submit->order.sequence_given)
-        account_fill(submit, request);
+        fill_account_fields(submit, request);
     request->fee_denom = chain_denom(chain);
     request->gas = request->gas ? request->gas : CHAIN_GAS_DEFAULT;
     memcpy(request->public_key, submit->public_key, sizeof request->public_key);
@@ -137,13 +151,14 @@ bool submit_fill(struct submit *submit, struct tx_request *request, struct fault
     if (chain->chain_id[0] && strcmp(chain->chain_id, chain_id) != 0)
         return fault_set(fault, "the node belongs to the chain \"%s\", not to \"%s\"", chain_id,
                          chain->chain_id);
-    if (!fee_fill(submit, request, fault))
+    if (!fill_fee(submit, request, fault))
         return false;
     if (submit->told_fee > request->fee_amount)
         request->fee_amount = submit->told_fee;
     return true;
 }
 
+/* Checks that the account exists on the chain and can pay the request's fee. */
 bool submit_can_pay(const struct submit *submit, const struct tx_request *request,
                     struct fault *fault)
 {

@@ -1,25 +1,31 @@
+/* Finds out whether a submitted transaction is in a block, and with what result. It checks the
+ * account's sequence, the nodes' transaction indexes, the blocks, and last the chain's state (see
+ * submit_internal.h). Every check ends in submit_looked(). */
 #include <inttypes.h>
 #include <string.h>
 
 #include "node/chain/submit_internal.h"
 
 #define RESULT_MS 10000 /* how long after its block a result may still come */
-/* that are searched for one transaction: ours are in a block soon, or never */
+/* At most this many blocks are searched: these transactions are included soon, or never. */
 #define BLOCKS_MAX 200
 
-static void block_find(struct submit *submit);
+static void search_next_block(struct submit *submit);
 
-/* The endpoint is of no use now; another one is asked at the next look. */
-static void look_vain(struct submit *submit, const char *why)
+/* Ends this check without a result because the endpoint is unusable. The next check asks a
+ * different one. */
+static void abandon_check(struct submit *submit, const char *why)
 {
     fault_set(&submit->trouble, "%s", why);
     compare_doubt(submit->job.chain, submit->endpoint, why);
     submit_looked(submit, LOOK_NOTHING);
 }
 
-/* --- one question, asked of one node after the other --- */
+/* --- asking one node after another --- */
 
-static void question_next(struct submit *submit)
+/* Sends the current question to the next usable endpoint that has not had it, or calls
+ * submit->unanswered() if none is left. */
+static void ask_next_endpoint(struct submit *submit)
 {
     uint32_t count = rpc_endpoint_count(submit->job.chain->rpc);
     for (uint32_t i = 0; i < count; i++) {
@@ -33,48 +39,56 @@ static void question_next(struct submit *submit)
     submit->unanswered(submit);
 }
 
-static void question_put(struct submit *submit,
-                         void (*question)(struct submit *submit, uint32_t endpoint),
-                         void (*unanswered)(struct submit *submit))
+/* Starts a new question, which `question` sends to one endpoint after another. `unanswered` is
+ * called if none answers it. */
+static void ask_endpoints_in_order(struct submit *submit,
+                                   void (*question)(struct submit *submit, uint32_t endpoint),
+                                   void (*unanswered)(struct submit *submit))
 {
     submit->question = question;
     submit->unanswered = unanswered;
     submit->asked = 0;
     submit->open = false;
-    question_next(submit);
+    ask_next_endpoint(submit);
 }
 
-/* Whether it answers the question; where it does not the next node is asked. `no` is how a node says that it never
- * will: anything else leaves the question open. */
-static bool is_answer(struct submit *submit, const struct rpc_answer *answer, enum rpc_refusal no,
-                      enum rpc_refusal no_too)
+/* Returns true if the call succeeded; otherwise asks the next endpoint and returns false. The two
+ * given refusals are definite answers. Any other failure sets submit->open, as a later try might
+ * succeed. */
+static bool accept_or_ask_next(struct submit *submit, const struct rpc_answer *answer,
+                               enum rpc_refusal definite, enum rpc_refusal also_definite)
 {
-    enum rpc_refusal says = answer->outcome == RPC_REFUSED ? rpc_refusal(answer) : RPC_SAYS_NOTHING;
+    enum rpc_refusal refusal =
+        answer->outcome == RPC_REFUSED ? rpc_refusal(answer) : RPC_SAYS_NOTHING;
     if (answer->outcome == RPC_OK)
         return true;
-    if (says == RPC_SAYS_NOTHING || (says != no && says != no_too)) {
+    if (refusal == RPC_SAYS_NOTHING || (refusal != definite && refusal != also_definite)) {
         submit->open = true;
         fault_set(&submit->trouble, "%s", answer->text);
     }
-    question_next(submit);
+    ask_next_endpoint(submit);
     return false;
 }
 
-static void unreadable(struct submit *submit, uint32_t endpoint, const char *text)
+/* Records why an endpoint's answer is unusable, leaves the question open and asks the next
+ * endpoint. */
+static void skip_bad_answer(struct submit *submit, uint32_t endpoint, const char *text)
 {
     submit->open = true;
     fault_set(&submit->trouble, "%s: %s", rpc_endpoint_url(submit->job.chain->rpc, endpoint), text);
-    question_next(submit);
+    ask_next_endpoint(submit);
 }
 
-/* What it showed is not what it claims. */
-static void liar_caught(struct submit *submit, uint32_t endpoint, const char *text)
+/* Marks an endpoint as caught with false data, and asks the next one. */
+static void skip_false_answer(struct submit *submit, uint32_t endpoint, const char *text)
 {
     compare_caught(submit->job.chain, endpoint, text);
-    unreadable(submit, endpoint, text);
+    skip_bad_answer(submit, endpoint, text);
 }
 
-static void look_found(struct submit *submit, int64_t height, const struct reply_result *result)
+/* Ends the check: the transaction is in the block at `height`, with this result. */
+static void report_included(struct submit *submit, int64_t height,
+                            const struct reply_result *result)
 {
     submit->found = height;
     submit->result = *result;
@@ -82,10 +96,11 @@ static void look_found(struct submit *submit, int64_t height, const struct reply
     submit_looked(submit, LOOK_INCLUDED);
 }
 
-/* --- nobody keeps its result: the state shows what it did --- */
+/* --- inferring the result from the state, if no node keeps it --- */
 
-/* TX_OTHER: nothing that the account's own record would show. */
-static enum tx_kind kind_of(const struct submit *submit)
+/* Returns what the submitted transaction does to its own validator, such as a pause. TX_OTHER means
+ * nothing that the validator's record would show. */
+static enum tx_kind decode_tx_kind(const struct submit *submit)
 {
     enum tx_kind kind = TX_OTHER;
     struct tx_decoded tx;
@@ -101,7 +116,9 @@ static enum tx_kind kind_of(const struct submit *submit)
     return kind;
 }
 
-static bool state_shows(const struct chain_facts *facts, enum tx_kind kind)
+/* Returns whether the validator's status is what a successful transaction of this kind leaves. A
+ * join changes no status, so it always counts. */
+static bool state_shows_effect(const struct chain_facts *facts, enum tx_kind kind)
 {
     enum coord_status status = facts->self_registered ? facts->record.status : COORD_UNKNOWN;
     if (kind == TX_PAUSE)
@@ -109,8 +126,9 @@ static bool state_shows(const struct chain_facts *facts, enum tx_kind kind)
     return kind == TX_JOIN || status == COORD_ACTIVE;
 }
 
-/* A join changes nothing: one whose sequence is used has paid, and on DCL was refused as joins are. */
-static void result_of_join(const struct chain_driver *driver, struct reply_result *result)
+/* Gives `result` the error code with which this chain refuses every join, if it has one, as DCL
+ * does. A join changes no state, but one whose sequence is used has been paid for. */
+static void infer_join_result(const struct chain_driver *driver, struct reply_result *result)
 {
     for (uint32_t i = 0; i < driver->advice_count; i++) {
         const struct chain_advice *advice = &driver->advice[i];
@@ -122,11 +140,13 @@ static void result_of_join(const struct chain_driver *driver, struct reply_resul
     }
 }
 
-static void state_done(void *owner, const struct fault *fault)
+/* Infers the included transaction's result from the validator's state, provided that the state is
+ * at least as new as its block. */
+static void on_own_state_fetched(void *owner, const struct fault *fault)
 {
     struct submit *submit = owner;
     const struct chain_facts *facts = &submit->job.chain->facts;
-    enum tx_kind kind = kind_of(submit);
+    enum tx_kind kind = decode_tx_kind(submit);
     submit->ask = 0;
     if (fault || facts->self_at.height < submit->found) {
         if (fault)
@@ -135,18 +155,21 @@ static void state_done(void *owner, const struct fault *fault)
         return;
     }
     submit->result = (struct reply_result){0};
-    submit->untold = !state_shows(facts, kind);
+    submit->untold = !state_shows_effect(facts, kind);
     if (kind == TX_JOIN)
-        result_of_join(submit->job.chain->driver, &submit->result);
+        infer_join_result(submit->job.chain->driver, &submit->result);
     submit_looked(submit, LOOK_INCLUDED);
 }
 
-static void results_unanswered(struct submit *submit)
+/* Handles an included transaction whose result no node gives. It allows RESULT_MS for one to
+ * appear, then queries the validator's state, or reports the result as unknown. */
+static void on_results_unavailable(struct submit *submit)
 {
     if ((submit->open || submit->indexed) && zclock_mono() - submit->found_ms < RESULT_MS) {
         submit_looked(submit, LOOK_NOTHING);
-    } else if (kind_of(submit) != TX_OTHER) {
-        submit->ask = chain_ask(submit->job.chain, CHAIN_SELF, submit->account, state_done, submit);
+    } else if (decode_tx_kind(submit) != TX_OTHER) {
+        submit->ask =
+            chain_ask(submit->job.chain, CHAIN_SELF, submit->account, on_own_state_fetched, submit);
     } else {
         submit->result = (struct reply_result){0};
         submit->untold = true;
@@ -156,37 +179,40 @@ static void results_unanswered(struct submit *submit)
 
 /* --- the results of its block --- */
 
-static void results_done(struct job *job, uint32_t endpoint, const struct rpc_answer *answer)
+/* Takes the transaction's result from the results of its block, or asks the next endpoint. */
+static void on_block_results(struct job *job, uint32_t endpoint, const struct rpc_answer *answer)
 {
     struct submit *submit = (struct submit *)job;
     struct reply_results reply;
     struct fault fault;
-    if (!is_answer(submit, answer, RPC_SAYS_KEEPS_NO_RESULTS, RPC_SAYS_PRUNED))
+    if (!accept_or_ask_next(submit, answer, RPC_SAYS_KEEPS_NO_RESULTS, RPC_SAYS_PRUNED))
         return;
     if (!reply_results(answer->result, &reply, &fault)) {
-        unreadable(submit, endpoint, fault.text);
+        skip_bad_answer(submit, endpoint, fault.text);
         return;
     }
-    bool good = reply.height == submit->found && submit->found_index < reply.count;
+    bool ok = reply.height == submit->found && submit->found_index < reply.count;
     struct reply_result result = {0};
-    if (good)
+    if (ok)
         result = reply.results[submit->found_index];
     reply_results_destroy(&reply);
-    if (good)
-        look_found(submit, submit->found, &result);
+    if (ok)
+        report_included(submit, submit->found, &result);
     else
-        unreadable(submit, endpoint, "the results of a block do not fit it");
+        skip_bad_answer(submit, endpoint, "the results of a block do not fit it");
 }
 
-static void results_ask(struct submit *submit, uint32_t endpoint)
+static void request_block_results(struct submit *submit, uint32_t endpoint)
 {
-    job_call(&submit->job, "block_results", params_height(submit->found), endpoint, results_done,
-             endpoint);
+    job_call(&submit->job, "block_results", params_height(submit->found), endpoint,
+             on_block_results, endpoint);
 }
 
 /* --- the blocks in which the sequence was used --- */
 
-static int64_t last_height(const struct submit *submit)
+/* Returns the highest block that can hold the transaction: where its sequence was seen used, or the
+ * latest if that is not known, but not above its timeout height. */
+static int64_t last_height_to_search(const struct submit *submit)
 {
     int64_t last = submit->account_untold ? submit->head : submit->used;
     return submit->sent.timeout_height > 0 && submit->sent.timeout_height < (uint64_t)last
@@ -194,7 +220,8 @@ static int64_t last_height(const struct submit *submit)
                : last;
 }
 
-static bool block_holds(struct submit *submit, const struct reply_block *block)
+/* Returns whether the block holds the submitted transaction, and if so sets submit->found_index. */
+static bool find_tx_in_block(struct submit *submit, const struct reply_block *block)
 {
     for (uint32_t i = 0; i < block->tx_count; i++) {
         uint8_t hash[HASH_SIZE];
@@ -207,70 +234,79 @@ static bool block_holds(struct submit *submit, const struct reply_block *block)
     return false;
 }
 
-static void block_done(struct job *job, uint32_t endpoint, const struct rpc_answer *answer)
+/* Verifies a block and searches it for the transaction, then requests its results or moves to the
+ * next block. */
+static void on_block_fetched(struct job *job, uint32_t endpoint, const struct rpc_answer *answer)
 {
     struct submit *submit = (struct submit *)job;
     struct reply_block block;
     struct fault fault;
-    if (!is_answer(submit, answer, RPC_SAYS_PRUNED, RPC_SAYS_MISSING))
+    if (!accept_or_ask_next(submit, answer, RPC_SAYS_PRUNED, RPC_SAYS_MISSING))
         return;
     if (!reply_block(answer->result, &block, &fault)) {
-        unreadable(submit, endpoint, fault.text);
+        skip_bad_answer(submit, endpoint, fault.text);
         return;
     }
     bool right = block.header.height == submit->at &&
                  header_check_data(&block.header, block.txs, block.tx_count, &fault);
-    bool holds = right && block_holds(submit, &block);
+    bool holds = right && find_tx_in_block(submit, &block);
     reply_block_destroy(&block);
     if (!right) {
-        liar_caught(submit, endpoint, "it shows blocks that are not what they claim");
+        skip_false_answer(submit, endpoint, "it shows blocks that are not what they claim");
     } else if (holds) {
         if (submit->found != submit->at)
             submit->found_ms = zclock_mono();
         submit->found = submit->at;
-        question_put(submit, results_ask, results_unanswered);
+        ask_endpoints_in_order(submit, request_block_results, on_results_unavailable);
     } else {
         submit->at++;
-        block_find(submit);
+        search_next_block(submit);
     }
 }
 
-static void block_ask(struct submit *submit, uint32_t endpoint)
+static void request_block(struct submit *submit, uint32_t endpoint)
 {
-    job_call(&submit->job, "block", params_height(submit->at), endpoint, block_done, endpoint);
+    job_call(&submit->job, "block", params_height(submit->at), endpoint, on_block_fetched,
+             endpoint);
 }
 
-static void block_unanswered(struct submit *submit)
+/* Ends the check when no node gives the block: without a result if one might later, or else with
+ * the outcome unknown. */
+static void on_block_unavailable(struct submit *submit)
 {
     submit_looked(submit, submit->open ? LOOK_NOTHING : LOOK_UNKNOWN);
 }
 
-static void block_find(struct submit *submit)
+/* Requests the block at submit->at, or ends the check if all candidate blocks have been searched or
+ * there are too many. */
+static void search_next_block(struct submit *submit)
 {
-    if (submit->at > last_height(submit) && submit->account_untold) {
+    if (submit->at > last_height_to_search(submit) && submit->account_untold) {
         submit->unused = submit->at - 1;
         submit_looked(submit, LOOK_UNUSED);
-    } else if (submit->at > last_height(submit))
+    } else if (submit->at > last_height_to_search(submit))
         submit_looked(submit, LOOK_OVERTAKEN);
     else if (submit->at - submit->sent.since > BLOCKS_MAX)
         submit_looked(submit, LOOK_UNKNOWN);
     else
-        question_put(submit, block_ask, block_unanswered);
+        ask_endpoints_in_order(submit, request_block, on_block_unavailable);
 }
 
-/* --- the indexes --- */
+/* --- the nodes' transaction indexes --- */
 
-static void tx_done(struct job *job, uint32_t endpoint, const struct rpc_answer *answer)
+/* Handles the answer of a node's transaction index: reports the transaction as included, or asks
+ * the next endpoint. */
+static void on_tx_lookup(struct job *job, uint32_t endpoint, const struct rpc_answer *answer)
 {
     struct submit *submit = (struct submit *)job;
     struct reply_tx tx;
     struct fault fault;
     if (answer->outcome == RPC_REFUSED && rpc_refusal(answer) == RPC_SAYS_NO_SUCH_TX)
         submit->indexed = true;
-    if (!is_answer(submit, answer, RPC_SAYS_NO_SUCH_TX, RPC_SAYS_KEEPS_NO_INDEX))
+    if (!accept_or_ask_next(submit, answer, RPC_SAYS_NO_SUCH_TX, RPC_SAYS_KEEPS_NO_INDEX))
         return;
     if (!reply_tx(answer->result, &tx, &fault)) {
-        unreadable(submit, endpoint, fault.text);
+        skip_bad_answer(submit, endpoint, fault.text);
         return;
     }
     uint8_t hash[HASH_SIZE];
@@ -280,27 +316,31 @@ static void tx_done(struct job *job, uint32_t endpoint, const struct rpc_answer 
     int64_t height = tx.height;
     reply_tx_destroy(&tx);
     if (ours)
-        look_found(submit, height, &result);
+        report_included(submit, height, &result);
     else
-        liar_caught(submit, endpoint, "it answers with a different transaction than requested");
+        skip_false_answer(submit, endpoint,
+                          "it answers with a different transaction than requested");
 }
 
-static void tx_ask(struct submit *submit, uint32_t endpoint)
+static void request_tx_by_hash(struct submit *submit, uint32_t endpoint)
 {
     job_call(&submit->job, "tx", params_bytes("hash", submit->sent.hash, HASH_SIZE), endpoint,
-             tx_done, endpoint);
+             on_tx_lookup, endpoint);
 }
 
-/* An index is written a moment after its block, so it is not the last word. */
-static void tx_unanswered(struct submit *submit)
+/* Starts searching the blocks themselves. An index is written a moment after its block, so a miss
+ * proves nothing. */
+static void on_tx_not_indexed(struct submit *submit)
 {
     submit->at = submit->unused + 1;
-    block_find(submit);
+    search_next_block(submit);
 }
 
 /* --- the account: has its sequence been used? --- */
 
-static void account_done(struct job *job, uint32_t endpoint, struct told *told)
+/* Looks the transaction up by hash if the account's sequence has passed it. Otherwise it reports
+ * that no block holds it yet. */
+static void on_account_fetched(struct job *job, uint32_t endpoint, struct told *told)
 {
     struct submit *submit = (struct submit *)job;
     struct query_account account = {0};
@@ -310,35 +350,37 @@ static void account_done(struct job *job, uint32_t endpoint, struct told *told)
     submit->account_untold &= !answered;
     if (!answered || (told->good && !query_account_read(job->chain->driver->query, told->value,
                                                         told->size, &account, &told->fault))) {
-        unreadable(submit, endpoint, told->fault.text);
+        skip_bad_answer(submit, endpoint, told->fault.text);
     } else if (account.exists && account.sequence > submit->sent.sequence) {
         submit->used = submit->used && submit->used < height ? submit->used : height;
         submit->indexed = false;
-        question_put(submit, tx_ask, tx_unanswered);
+        ask_endpoints_in_order(submit, request_tx_by_hash, on_tx_not_indexed);
     } else {
         submit->unused = submit->unused > height ? submit->unused : height;
         submit_looked(submit, LOOK_UNUSED);
     }
 }
 
-static void account_ask(struct submit *submit, uint32_t endpoint)
+static void request_account(struct submit *submit, uint32_t endpoint)
 {
     struct query query;
     char address[BECH32_TEXT_MAX];
     chain_address(submit->job.chain, submit->account, "", address);
     query_account(submit->job.chain->driver->query, address, &query);
-    job_query(&submit->job, "account", &query, 0, endpoint, account_done, endpoint);
+    job_query(&submit->job, "account", &query, 0, endpoint, on_account_fetched, endpoint);
 }
 
-/* Then the transaction itself is looked for, in every block so far. */
-static void account_unanswered(struct submit *submit)
+/* Looks for the transaction itself, by hash and then in every block so far, since no node reports
+ * the account's sequence. */
+static void on_account_unavailable(struct submit *submit)
 {
     submit->account_untold = true;
     submit->indexed = false;
-    question_put(submit, tx_ask, tx_unanswered);
+    ask_endpoints_in_order(submit, request_tx_by_hash, on_tx_not_indexed);
 }
 
-static void status_done(struct job *job, uint32_t tag, const struct rpc_answer *answer)
+/* Checks the node's chain id and notes its height, then queries the account. */
+static void on_node_status(struct job *job, uint32_t tag, const struct rpc_answer *answer)
 {
     (void)tag;
     struct submit *submit = (struct submit *)job;
@@ -346,21 +388,23 @@ static void status_done(struct job *job, uint32_t tag, const struct rpc_answer *
     struct reply_status status;
     struct fault fault;
     if (answer->outcome != RPC_OK || !reply_status(answer->result, &status, &fault)) {
-        look_vain(submit, answer->outcome == RPC_OK ? fault.text : answer->text);
+        abandon_check(submit, answer->outcome == RPC_OK ? fault.text : answer->text);
         return;
     }
     submit->endpoint = answer->endpoint;
     if (chain->chain_id[0] && strcmp(status.chain_id, chain->chain_id) != 0) {
-        look_vain(submit, "the node belongs to a different chain");
+        abandon_check(submit, "the node belongs to a different chain");
         return;
     }
     if (status.latest_height > submit->head) {
         submit->head = status.latest_height;
         submit->head_ms = zclock_mono();
     }
-    question_put(submit, account_ask, account_unanswered);
+    ask_endpoints_in_order(submit, request_account, on_account_unavailable);
 }
 
+/* Starts one check of whether the transaction is in a block, on the best endpoint. It ends in
+ * submit_looked(). */
 void submit_look(struct submit *submit)
 {
     struct chain *chain = submit->job.chain;
@@ -369,5 +413,5 @@ void submit_look(struct submit *submit)
     if (!compare_best(chain, &submit->endpoint, &submit->trouble))
         submit_looked(submit, LOOK_NOTHING);
     else
-        job_call(&submit->job, "status", NULL, submit->endpoint, status_done, 0);
+        job_call(&submit->job, "status", NULL, submit->endpoint, on_node_status, 0);
 }

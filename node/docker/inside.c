@@ -1,3 +1,5 @@
+/* Finds, stops and starts a node that runs as an exec in its container, and saves its start
+ * command. */
 #include "node/docker/inside.h"
 
 #include <assert.h>
@@ -8,36 +10,39 @@
 #include "node/base/json_value.h"
 #include "node/base/launch.h"
 
-#define KEPT "docker-start"
-#define KEPT_MAX 16384
-#define PROCESSES_MAX 4096 /* a chain of parents is no longer */
-#define BEGIN_MS 10000     /* in which a node that was started has to be there */
-#define SIGHT_MS 30000     /* so long is what was seen taken for so */
-#define SIGHT_AGAIN_MS 5000
+#define SAVED_FILE "docker-start"
+#define SAVED_MAX 16384
+#define PROCESSES_MAX 4096     /* bounds the walk up a chain of parents */
+#define START_TIMEOUT_MS 10000 /* a started node must appear within this time */
+#define OBSERVATION_VALID_MS 30000
+#define REINSPECT_MS 5000
 #define BLANKS " \t"
 #define LINE_ROOM 1024
 
-/* In a shell, since the Engine has no call for it: who is told to `start` something is the node, or who would start it anew. */
-#define END                                                                                        \
+/* Sends SIGTERM to each process with "start" in its command line: the node, and whatever would
+ * restart it. It is a shell script because Docker's API has no call for this. */
+#define STOP_SCRIPT                                                                                \
     "for p in /proc/[0-9]*; do c=; read -r c <$p/cmdline; case $c in *start*) "                    \
     "[ $p = /proc/1 ] || [ $p = /proc/$$ ] || kill -TERM ${p#/proc/};; esac; done 2>/dev/null"
 
-static void finish(struct docker_inside *inside, bool ok, const char *text)
+static void report_done(struct docker_inside *inside, bool ok, const char *text)
 {
     inside->done(inside->owner, ok, text);
 }
 
-/* --- words --- */
+/* --- the container's own command --- */
 
-static bool is_idle(const char *command)
+/* Returns whether a command line is a lone sleep, tail or pause. */
+static bool is_idle_command(const char *command)
 {
     static const char *const idle[] = {"sleep", "tail", "pause", NULL};
     return launch_is(command, idle) && strpbrk(command, ";&|") == NULL;
 }
 
-/* "/scaller wait", "sleep infinity", "sh -c 'tail -f /dev/null'", a shell that waits for input; also behind `tini --`. Whatever else it
- * is may start the node. */
-static bool only_waits(const json_t *container)
+/* Returns whether the container's own command does nothing but wait: "/scaller wait", "sleep
+ * infinity", "sh -c 'tail -f /dev/null'" or a bare shell, even after `tini --`. Any other command
+ * might start the node. */
+static bool container_only_waits(const json_t *container)
 {
     static const char *const inits[] = {"tini", "dumb-init", "docker-init", NULL};
     const json_t *arguments = json_object_get(container, "Args");
@@ -48,9 +53,9 @@ static bool only_waits(const json_t *container)
     if (at > count)
         return false;
     size_t left = count - at;
-    return is_idle(program) || (launch_is_shell(program) && left == 0) ||
+    return is_idle_command(program) || (launch_is_shell(program) && left == 0) ||
            (left == 1 && strcmp(in_list(arguments, at), "wait") == 0) ||
-           (launch_is_shell(program) && left == 2 && is_idle(in_list(arguments, at + 1)));
+           (launch_is_shell(program) && left == 2 && is_idle_command(in_list(arguments, at + 1)));
 }
 
 /* --- the processes --- */
@@ -59,8 +64,9 @@ struct columns {
     size_t pid, parent;
 };
 
-/* The number of titles if none is called so. */
-static size_t column_find(const json_t *top, const char *title)
+/* Returns the index of the column with this title in Docker's process list, or the number of
+ * columns if there is none. */
+static size_t find_column(const json_t *top, const char *title)
 {
     const json_t *titles = json_object_get(top, "Titles");
     size_t at = 0;
@@ -69,54 +75,59 @@ static size_t column_find(const json_t *top, const char *title)
     return at;
 }
 
-static int64_t number_at(const json_t *process, size_t column)
+static int64_t read_number_column(const json_t *process, size_t column)
 {
     return strtoll(in_list(process, column), NULL, 10);
 }
 
-static const json_t *process_find(const json_t *processes, const struct columns *columns,
+/* Returns the row of Docker's process list with this pid, or NULL. */
+static const json_t *find_process(const json_t *processes, const struct columns *columns,
                                   int64_t pid)
 {
     const json_t *process;
     size_t index;
     json_array_foreach(processes, index, process)
     {
-        if (number_at(process, columns->pid) == pid)
+        if (read_number_column(process, columns->pid) == pid)
             return process;
     }
     return NULL;
 }
 
-/* The first of those that led to the node, unless it is a child of the container's own: then that one has started it. */
-static int64_t root_find(const json_t *processes, const struct columns *columns, int64_t first,
-                         int64_t pid)
+/* Returns the topmost ancestor of `pid` in the container, which is the process that an exec
+ * started. Returns 0 if `pid` descends from `first`, the container's own process. */
+static int64_t find_exec_root(const json_t *processes, const struct columns *columns, int64_t first,
+                              int64_t pid)
 {
     for (int i = 0; i < PROCESSES_MAX && pid != first; i++) {
-        const json_t *process = process_find(processes, columns, pid);
-        int64_t parent = number_at(process, columns->parent);
-        if (process_find(processes, columns, parent) == NULL)
+        const json_t *process = find_process(processes, columns, pid);
+        int64_t parent = read_number_column(process, columns->parent);
+        if (find_process(processes, columns, parent) == NULL)
             return pid;
         pid = parent;
     }
     return 0;
 }
 
-/* "/sekaid start --home /sekai" */
-static void program_read(struct docker_inside *inside, const char *line)
+/* Stores the absolute path at the start of a command line such as "/sekaid start --home /sekai",
+ * and marks it as unsaved if it has changed. */
+static void remember_binary_path(struct docker_inside *inside, const char *line)
 {
     size_t length = strcspn(line, BLANKS);
     if (*line != '/' || length >= sizeof inside->program ||
         (strncmp(line, inside->program, length) == 0 && inside->program[length] == '\0'))
         return;
     (void)snprintf(inside->program, sizeof inside->program, "%.*s", (int)length, line);
-    inside->news = true;
+    inside->program_unsaved = true;
 }
 
-static void processes_read(struct docker_inside *inside, const json_t *top)
+/* Searches Docker's process list for the node, or else for a process that is starting it, and
+ * stores its state, pid and exec root. */
+static void find_node_process(struct docker_inside *inside, const json_t *top)
 {
     const json_t *processes = json_object_get(top, "Processes"), *process;
     const json_t *state = json_object_get(inside->container, "State");
-    const struct columns columns = {column_find(top, "PID"), column_find(top, "PPID")};
+    const struct columns columns = {find_column(top, "PID"), find_column(top, "PPID")};
     size_t index, count = json_array_size(json_object_get(top, "Titles"));
     if (columns.pid == count || columns.parent == count)
         return;
@@ -127,26 +138,27 @@ static void processes_read(struct docker_inside *inside, const json_t *top)
         if (!launch_starts_node(line) || inside->process == DOCKER_PROCESS_RUNS)
             continue;
         if (node)
-            program_read(inside, line);
+            remember_binary_path(inside, line);
         inside->process = node ? DOCKER_PROCESS_RUNS : DOCKER_PROCESS_BEGINS;
-        inside->pid = number_at(process, columns.pid);
-        inside->root = root_find(processes, &columns, in_number(state, "Pid"), inside->pid);
+        inside->pid = read_number_column(process, columns.pid);
+        inside->root = find_exec_root(processes, &columns, in_number(state, "Pid"), inside->pid);
     }
 }
 
-/* --- how it was started --- */
+/* --- how the node was started --- */
 
-/* A new reference. */
-static json_t *words_read(const json_t *config)
+/* Returns a new JSON array with the entrypoint and the arguments of an exec. */
+static json_t *make_exec_argv(const json_t *config)
 {
     json_t *words = json_pack("[s]", in_text(config, "entrypoint"));
     (void)json_array_extend(words, json_object_get(config, "arguments"));
     return words;
 }
 
-/* Whether this exec has begun the node, whatever that calls itself by now. */
-static bool has_begun_node(const struct docker_inside *inside, const json_t *exec,
-                           const json_t *words)
+/* Returns whether this running exec started the node, judged by its pid or its command line. The
+ * node's process can have a different name by now. */
+static bool has_started_node(const struct docker_inside *inside, const json_t *exec,
+                             const json_t *words)
 {
     char line[LINE_ROOM];
     (void)snprintf(line, sizeof line, "%s %s", in_list(words, 0), in_list(words, 1));
@@ -155,8 +167,9 @@ static bool has_begun_node(const struct docker_inside *inside, const json_t *exe
             launch_starts_node(line) || json_equal(words, json_object_get(inside->how, "Cmd")));
 }
 
-/* Takes the words. A shell that somebody works in has started it at his word, which nobody has kept. */
-static json_t *how_make(const json_t *config, json_t *words)
+/* Returns the API body that repeats an exec, and takes ownership of its argv, `words`. Returns NULL
+ * for an interactive shell, because what was typed in it is not known. */
+static json_t *make_start_request(const json_t *config, json_t *words)
 {
     const char *user = in_text(config, "user");
     if (launch_is_shell(in_text(config, "entrypoint")) && json_array_size(words) == 1) {
@@ -170,135 +183,148 @@ static json_t *how_make(const json_t *config, json_t *words)
     return how;
 }
 
-/* Written only when it is news. */
-static bool keep(struct docker_inside *inside, json_t *how, struct fault *fault)
+/* Makes `how` the way to start the node, and takes ownership of it. It is written to disk only if
+ * it or the binary's path has changed. NULL changes nothing, and a configured command is never
+ * replaced. Returns false if the write fails. */
+static bool save_start_request(struct docker_inside *inside, json_t *how, struct fault *fault)
 {
     bool same = how == NULL || inside->given || json_equal(how, inside->how);
-    bool known = how == NULL || (same && !inside->news);
+    bool known = how == NULL || (same && !inside->program_unsaved);
     json_t *kept = known ? NULL
                          : json_pack("{s:s, s:O, s:s}", "container", inside->name, "exec", how,
                                      "program", inside->program);
-    bool good = known || json_save(inside->folder, KEPT, kept, fault);
-    inside->news = inside->news && (known || !good);
-    if (same || !good) {
+    bool ok = known || json_save(inside->folder, SAVED_FILE, kept, fault);
+    inside->program_unsaved = inside->program_unsaved && (known || !ok);
+    if (same || !ok) {
         json_decref(how);
-        return good;
+        return ok;
     }
     json_decref(inside->how);
     inside->how = how;
     return true;
 }
 
-/* The next time it may take its container a while, in which what was kept would begin a second node. */
-static void forget(struct docker_inside *inside)
+/* Erases the saved start command, once the container is seen to start the node itself. If the
+ * container were slow to do so next time, the saved command would start a second node. */
+static void forget_start_request(struct docker_inside *inside)
 {
     if (inside->given || inside->how == NULL)
         return;
-    (void)!file_save(inside->folder, KEPT, "", 0, NULL);
+    (void)!file_save(inside->folder, SAVED_FILE, "", 0, NULL);
     json_decref(inside->how);
     inside->how = NULL;
 }
 
-static void exec_next(struct docker_inside *inside);
+static void inspect_next_exec(struct docker_inside *inside);
 
-static void on_exec(void *owner, const struct docker_reply *reply)
+/* Saves the exec's command and finishes if it started the node. Otherwise it inspects the next
+ * exec. */
+static void on_exec_inspected(void *owner, const struct docker_reply *reply)
 {
     struct docker_inside *inside = owner;
     struct fault fault = {""};
     const json_t *config = json_object_get(reply->body, "ProcessConfig");
-    json_t *words = words_read(config);
-    if (!reply->ok || !has_begun_node(inside, reply->body, words)) {
+    json_t *words = make_exec_argv(config);
+    if (!reply->ok || !has_started_node(inside, reply->body, words)) {
         json_decref(words);
-        exec_next(inside);
+        inspect_next_exec(inside);
         return;
     }
     if (inside->process == DOCKER_NO_PROCESS) {
         inside->process = DOCKER_PROCESS_RUNS;
         inside->pid = in_number(reply->body, "Pid");
     }
-    bool good = keep(inside, how_make(config, words), &fault);
-    finish(inside, good, fault.text);
+    bool ok = save_start_request(inside, make_start_request(config, words), &fault);
+    report_done(inside, ok, fault.text);
 }
 
-static void exec_next(struct docker_inside *inside)
+/* Requests the details of the container's next exec. Finishes if none is left, or the container's
+ * own command runs the node. */
+static void inspect_next_exec(struct docker_inside *inside)
 {
-    const struct docker_request request = {.owner = inside, .done = on_exec};
+    const struct docker_request request = {.owner = inside, .done = on_exec_inspected};
     const json_t *ids = json_object_get(inside->container, "ExecIDs");
     const char *id = in_list(ids, inside->exec++);
     if (*id == '\0' || inside->own)
-        finish(inside, true, "");
+        report_done(inside, true, "");
     else
         docker_send(inside->docker, &inside->call, &request, "/exec/%.80s/json", id);
 }
 
-static void on_top(void *owner, const struct docker_reply *reply)
+/* Updates the state of the node's process from the container's process list, then inspects the
+ * execs. */
+static void on_processes_listed(void *owner, const struct docker_reply *reply)
 {
     struct docker_inside *inside = owner;
-    inside->looked_ms = zclock_mono(); /* until now what was seen before counts */
+    inside->inspected_ms = zclock_mono(); /* the previous observation counted until now */
     inside->process = DOCKER_NO_PROCESS;
     inside->root = inside->pid = 0;
     if (reply->ok)
-        processes_read(inside, reply->body);
-    inside->own = inside->container != NULL && !inside->waits &&
+        find_node_process(inside, reply->body);
+    inside->own = inside->container != NULL && !inside->container_idles &&
                   inside->process == DOCKER_PROCESS_RUNS && inside->root == 0;
     if (inside->own)
-        forget(inside);
-    if (!reply->ok && inside->waits && reply->status != 409) /* 409: it does not run */
-        finish(inside, false, reply->text);
+        forget_start_request(inside);
+    if (!reply->ok && inside->container_idles && reply->status != 409) /* 409: it does not run */
+        report_done(inside, false, reply->text);
     else
-        exec_next(inside);
+        inspect_next_exec(inside);
 }
 
 void docker_inside_look(struct docker_inside *inside, json_t *container)
 {
-    const struct docker_request request = {.owner = inside, .done = on_top};
+    const struct docker_request request = {.owner = inside, .done = on_processes_listed};
     json_t *before = inside->container;
     inside->container = json_incref(container);
     json_decref(before);
     inside->exec = 0;
-    inside->waits = only_waits(container);
+    inside->container_idles = container_only_waits(container);
     docker_send(inside->docker, &inside->call, &request, "/containers/%s/top", inside->name);
 }
 
-/* --- ending and beginning --- */
+/* --- stopping and starting the node --- */
 
-/* Who cannot be told to end is killed with its container: that is no reason to leave it as it is. */
-static void on_run(void *owner, const struct docker_reply *reply)
+/* Reports the outcome of an exec that starts or stops the node. A failed stop counts as a success
+ * whose grace time is over, so the node is then killed with its container. */
+static void on_exec_started(void *owner, const struct docker_reply *reply)
 {
     struct docker_inside *inside = owner;
     if (!reply->ok && inside->ended)
-        inside->told_ms = INT64_MIN / 2;
-    finish(inside, reply->ok || inside->ended, reply->text);
+        inside->sent_ms = INT64_MIN / 2;
+    report_done(inside, reply->ok || inside->ended, reply->text);
 }
 
-static void on_made(void *owner, const struct docker_reply *reply)
+/* Starts the exec that Docker has just created, detached. */
+static void on_exec_created(void *owner, const struct docker_reply *reply)
 {
     struct docker_inside *inside = owner;
     if (!reply->ok) {
-        on_run(inside, reply);
+        on_exec_started(inside, reply);
         return;
     }
     const struct docker_request request = {.method = "POST",
                                            .body = json_pack("{s:b}", "Detach", true),
                                            .owner = inside,
-                                           .done = on_run};
+                                           .done = on_exec_started};
     docker_send(inside->docker, &inside->call, &request, "/exec/%.80s/start",
                 in_text(reply->body, "Id"));
 }
 
-/* Takes the body. */
-static void run(struct docker_inside *inside, bool begins, json_t *body)
+/* Creates and starts an exec in the container, and takes ownership of `body`. `begins` is true if
+ * it starts the node, and false if it stops it. */
+static void run_exec(struct docker_inside *inside, bool begins, json_t *body)
 {
     const struct docker_request request = {
-        .method = "POST", .body = body, .owner = inside, .done = on_made};
+        .method = "POST", .body = body, .owner = inside, .done = on_exec_created};
     inside->begun = begins;
     inside->ended = !begins;
-    inside->told_ms = zclock_mono();
+    inside->sent_ms = zclock_mono();
     docker_send(inside->docker, &inside->call, &request, "/containers/%s/exec", inside->name);
 }
 
-/* Where the processes of others can be seen too they would be told as well. */
-static bool is_alone(const struct docker_inside *inside)
+/* Returns whether the container sees only its own processes. Otherwise STOP_SCRIPT would signal
+ * those of others too. */
+static bool has_private_pid_namespace(const struct docker_inside *inside)
 {
     const char *mode = in_text(json_object_get(inside->container, "HostConfig"), "PidMode");
     return *mode == '\0' || strcmp(mode, "private") == 0;
@@ -306,22 +332,24 @@ static bool is_alone(const struct docker_inside *inside)
 
 void docker_inside_end(struct docker_inside *inside)
 {
-    json_t *body = json_pack("{s:[s, s, s]}", "Cmd", "sh", "-c", is_alone(inside) ? END : ":");
+    json_t *body = json_pack("{s:[s, s, s]}", "Cmd", "sh", "-c",
+                             has_private_pid_namespace(inside) ? STOP_SCRIPT : ":");
     json_t *user = json_object_get(inside->how, "User");
     if (user != NULL)
         (void)json_object_set(body, "User", user);
-    run(inside, false, body);
+    run_exec(inside, false, body);
 }
 
 void docker_inside_begin(struct docker_inside *inside)
 {
     assert(inside->how != NULL);
-    run(inside, true, json_deep_copy(inside->how));
+    run_exec(inside, true, json_deep_copy(inside->how));
 }
 
-/* --- what is known --- */
+/* --- the stored state --- */
 
-static json_t *how_given(char *const words[])
+/* Returns the API body of an exec that runs `words`, which ends with NULL. */
+static json_t *make_configured_request(char *const words[])
 {
     json_t *list = json_array();
     for (size_t i = 0; words[i] != NULL; i++)
@@ -329,13 +357,14 @@ static json_t *how_given(char *const words[])
     return json_pack("{s:o}", "Cmd", list);
 }
 
-/* What was kept for a container of another name is not for this one. */
-static json_t *how_kept(struct docker_inside *inside)
+/* Returns the saved body of the exec that starts the node, and restores the binary's path. Returns
+ * NULL if none is saved for a container of this name. */
+static json_t *load_start_request(struct docker_inside *inside)
 {
-    char text[KEPT_MAX];
+    char text[SAVED_MAX];
     bool missing = false;
     size_t size = 0;
-    if (!file_load(inside->folder, KEPT, text, sizeof text, &size, &missing, NULL))
+    if (!file_load(inside->folder, SAVED_FILE, text, sizeof text, &size, &missing, NULL))
         return NULL;
     json_t *kept = json_loadb(text, size, 0, NULL), *how = json_object_get(kept, "exec");
     bool ours = strcmp(in_text(kept, "container"), inside->name) == 0 &&
@@ -351,11 +380,11 @@ void docker_inside_recall(struct docker_inside *inside, char *const words[])
 {
     json_decref(inside->how);
     inside->given = words != NULL;
-    inside->how = how_kept(inside);
+    inside->how = load_start_request(inside);
     if (words == NULL)
         return;
     json_decref(inside->how);
-    inside->how = how_given(words);
+    inside->how = make_configured_request(words);
 }
 
 void docker_inside_reset(struct docker_inside *inside)
@@ -366,13 +395,13 @@ void docker_inside_reset(struct docker_inside *inside)
 
 void docker_inside_tell(const struct docker_inside *inside, struct docker_seen *seen)
 {
-    int64_t patience_ms = inside->begun ? BEGIN_MS : inside->grace_ms;
+    int64_t patience_ms = inside->begun ? START_TIMEOUT_MS : inside->grace_ms;
     seen->inside = inside->how != NULL && !inside->own;
-    seen->lost = inside->waits && inside->how == NULL;
+    seen->lost = inside->container_idles && inside->how == NULL;
     seen->process = inside->process;
     seen->ended = inside->ended;
     seen->begun = inside->begun;
-    seen->late = (inside->begun || inside->ended) && zclock_mono() - inside->told_ms >= patience_ms;
+    seen->late = (inside->begun || inside->ended) && zclock_mono() - inside->sent_ms >= patience_ms;
 }
 
 int64_t docker_inside_pid(const struct docker_inside *inside)
@@ -383,9 +412,9 @@ int64_t docker_inside_pid(const struct docker_inside *inside)
 
 bool docker_inside_runs(struct docker_inside *inside)
 {
-    int64_t age_ms = zclock_mono() - inside->looked_ms;
-    bool runs = inside->process == DOCKER_PROCESS_RUNS && age_ms < SIGHT_MS;
-    if (inside->call == NULL && age_ms >= SIGHT_AGAIN_MS) {
+    int64_t age_ms = zclock_mono() - inside->inspected_ms;
+    bool runs = inside->process == DOCKER_PROCESS_RUNS && age_ms < OBSERVATION_VALID_MS;
+    if (inside->call == NULL && age_ms >= REINSPECT_MS) {
         inside->done = inside->sight;
         docker_inside_look(inside, inside->container);
     }

@@ -1,13 +1,14 @@
-/* A node that somebody starts in a container whose own command only waits: in KIRA's stack it is `docker exec NAME /scaller start`.
- * Whoever stops such a container, or makes it anew, has to start the node in it again.
+/* Handles a node that is started by `docker exec` in a container whose own command only waits. In
+ * KIRA's stack that is `docker exec NAME /scaller start`. After such a container is stopped or
+ * recreated, the node must be started in it again.
  *
- *     docker_inside_look()    GET /containers/ID/top     the node's process, and the one that began it
- *                             GET /exec/ID/json          the exec that this was: its words, its user
- *     docker_inside_end()     POST /containers/ID/exec, /exec/ID/start    SIGTERM to the node: with its container it is killed
- *     docker_inside_begin()   the same with the words that were seen, kept or given
+ *     docker_inside_look()    GET /containers/ID/top     the node's process, and its first ancestor
+ *                             GET /exec/ID/json          the exec that started it: command and user
+ *     docker_inside_end()     POST /containers/ID/exec, /exec/ID/start    SIGTERM to the node: a container's stop would kill it
+ *     docker_inside_begin()   the same, with the observed, saved or configured command
  *
- * N1 What the container's own command is seen to start is none of this, and what was kept is forgotten then.
- * N2 Before a node is ended, how it was started is durable: who dies in between knows it again.
+ * N1 If the container's own command runs the node, none of this applies, and the saved command is erased.
+ * N2 The start command is durable before the node is stopped, so an agent that crashes in between finds it.
  */
 #ifndef STAGGER_NODE_DOCKER_INSIDE_H
 #define STAGGER_NODE_DOCKER_INSIDE_H
@@ -16,53 +17,60 @@
 #include "node/docker/pair.h"
 
 struct docker_inside {
-    /* the caller's; done() comes once for each call of a function below, never from within it, unless that is cancelled */
+    /* The caller sets these. done() is called once for each inspection, stop or start, never from
+     * within the call, and not if it is cancelled. */
     struct docker *docker;
     const char *name;   /* docker.container */
-    const char *folder; /* of the agent, where `how` is kept */
-    int64_t grace_ms;   /* which a node has to end */
+    const char *folder; /* the agent's, where `how` is saved */
+    int64_t grace_ms;   /* how long the node gets to exit */
     void *owner;
     void (*done)(void *owner, bool ok, const char *text);
     void (*sight)(void *owner, bool ok, const char *text); /* the same for docker_inside_runs() */
 
     struct docker_call *call;
-    json_t *container; /* as inspected, NULL: it was not */
-    size_t exec;       /* which of its execs is looked at */
-    int64_t root;      /* the process that the exec has begun, 0: none has */
+    json_t *container; /* as inspected; NULL if it was not */
+    size_t exec;       /* index of the next exec to inspect */
+    int64_t root;      /* the process that the exec started; 0: none */
 
     enum docker_process process; /* of the node */
-    int64_t pid;                 /* its number, 0: none */
-    int64_t looked_ms;
-    bool waits;  /* the container's own command does nothing else, */
-    bool own;    /* or it runs the node */
-    bool given;  /* `how` is the operator's */
-    json_t *how; /* the body of POST /containers/ID/exec that starts the node */
-    char program
-        [200]; /* what is told to `start` then, as its command line begins; "": it was not seen */
-    bool news; /* and is not kept yet */
+    int64_t pid;                 /* of the node; 0: none */
+    int64_t inspected_ms;
+    bool container_idles; /* the container's own command only waits */
+    bool own;             /* the container's own command runs the node */
+    bool given;           /* `how` comes from the setting docker.start */
+    json_t *how;          /* the body of POST /containers/ID/exec that starts the node */
+    char program[200];    /* the node's binary, from its command line; "": not seen */
+    bool program_unsaved; /* `program` has changed and is not saved yet */
 
-    bool ended, begun; /* it was told so, since docker_inside_reset() */
-    int64_t told_ms;
+    bool ended, begun; /* a stop or a start was sent since docker_inside_reset() */
+    int64_t sent_ms;
 };
 
-/* `how` anew: by the words of docker.start, or without them (NULL) as it was kept. */
+/* Sets the command that starts the node: `words` from the setting docker.start, or the saved
+ * command if `words` is NULL. */
 void docker_inside_recall(struct docker_inside *inside, char *const words[]);
-void docker_inside_reset(struct docker_inside *inside); /* another step */
+/* Cancels the call in progress and forgets that a stop or start was sent, for the next step. */
+void docker_inside_reset(struct docker_inside *inside);
 
-/* The container as inspected; NULL: only its processes count. */
+/* Starts finding the node's process in the container and the exec that started it, which it saves.
+ * `container` is the inspected container, or NULL to check only the processes. */
 void docker_inside_look(struct docker_inside *inside, json_t *container);
+/* Sends SIGTERM to the node through an exec in its container. */
 void docker_inside_end(struct docker_inside *inside);
+/* Starts the node through an exec in its container. `how` must be known. */
 void docker_inside_begin(struct docker_inside *inside);
 
-/* What there is to know for a decision. */
+/* Copies what is known about the node's process into `seen`, for the driver's next decision. */
 void docker_inside_tell(const struct docker_inside *inside, struct docker_seen *seen);
-/* A process of the node was seen a moment ago. Looks anew for who asks again. */
+/* Returns whether the node's process was seen recently. If that is getting old, it also starts a
+ * new inspection for the next call. */
 bool docker_inside_runs(struct docker_inside *inside);
 
-/* The process of a node that was started inside, as last seen; 0: none, or the container's own command runs it. */
+/* Returns the last seen pid of a node that an exec started. Returns 0 if there is none, or the
+ * container's own command runs the node. */
 int64_t docker_inside_pid(const struct docker_inside *inside);
 
-/* Ends what is under way, and frees what was seen. */
+/* Cancels the call in progress and frees what the struct holds. */
 void docker_inside_leave(struct docker_inside *inside);
 
 #endif

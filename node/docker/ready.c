@@ -1,17 +1,21 @@
+/* Runs the checks of the node's container, one after another. */
 #include "node/docker/ready.h"
 
 #include <stdio.h>
 #define TEXT_MAX 600
 
-static void finish(struct docker_ready *ready, bool ok, const char *text)
+/* Frees what was inspected and reports the outcome to the owner. */
+static void finish_check(struct docker_ready *ready, bool ok, const char *text)
 {
-    char copy[TEXT_MAX]; /* the text may be what is freed */
+    char copy[TEXT_MAX]; /* `text` can point into what is freed */
     (void)snprintf(copy, sizeof copy, "%s", text);
     docker_look_end(&ready->look);
     ready->done(ready->owner, ok, copy);
 }
 
-static void finish_well(struct docker_ready *ready)
+/* Finishes once the container has passed all checks. It fails only if a wanted image is not on this
+ * host. */
+static void finish_with_image_check(struct docker_ready *ready)
 {
     const char *image = ready->look.seen.image;
     char text[TEXT_MAX];
@@ -23,43 +27,47 @@ static void finish_well(struct docker_ready *ready)
         (void)snprintf(text, sizeof text, "the image %s is here: %s", ready->target, image);
     else
         (void)snprintf(text, sizeof text, "the container %s can be created anew", ready->name);
-    finish(ready, is_here, text);
+    finish_check(ready, is_here, text);
 }
 
-static void on_others(void *owner, const struct docker_reply *reply)
+/* Checks that no other container uses the node's network, then finishes. */
+static void on_containers_listed(void *owner, const struct docker_reply *reply)
 {
     struct docker_ready *ready = owner;
     struct fault fault;
     if (!reply->ok)
-        finish(ready, false, reply->text);
+        finish_check(ready, false, reply->text);
     else if (!docker_is_alone(reply->body, &ready->look.seen, &fault))
-        finish(ready, false, fault.text);
+        finish_check(ready, false, fault.text);
     else
-        finish_well(ready);
+        finish_with_image_check(ready);
 }
 
-static void on_inside(void *owner, bool ok, const char *text)
+/* Checks that the node would run again in a restarted container, then lists the other
+ * containers. */
+static void on_processes_inspected(void *owner, bool ok, const char *text)
 {
     struct docker_ready *ready = owner;
-    const struct docker_request others = {.owner = ready, .done = on_others};
+    const struct docker_request others = {.owner = ready, .done = on_containers_listed};
     struct fault fault;
     docker_inside_tell(&ready->inside, &ready->look.seen);
     if (!ok)
-        finish(ready, false, text);
+        finish_check(ready, false, text);
     else if (!docker_check_inside(&ready->look.seen, &fault))
-        finish(ready, false, fault.text);
+        finish_check(ready, false, fault.text);
     else
         docker_send(ready->docker, &ready->others, &others, "/containers/json");
 }
 
-static void on_look(void *owner, bool ok, const char *text)
+/* Checks the container's configuration, then inspects the processes in it. */
+static void on_container_inspected(void *owner, bool ok, const char *text)
 {
     struct docker_ready *ready = owner;
     struct fault fault;
     if (!ok)
-        finish(ready, false, text);
+        finish_check(ready, false, text);
     else if (!docker_check(&ready->look.seen, &fault))
-        finish(ready, false, fault.text);
+        finish_check(ready, false, fault.text);
     else
         docker_inside_look(&ready->inside,
                            ready->look.node != NULL ? ready->look.node : ready->look.previous);
@@ -70,14 +78,14 @@ void docker_ready(struct docker_ready *ready, const char *target)
     docker_ready_end(ready);
     (void)snprintf(ready->target, sizeof ready->target, "%s", target);
     ready->inside.owner = ready;
-    ready->inside.done = on_inside;
+    ready->inside.done = on_processes_inspected;
     ready->look = (struct docker_look){
         .docker = ready->docker,
         .name = ready->name,
         .with_image = true,
         .target = ready->target,
         .owner = ready,
-        .done = on_look,
+        .done = on_container_inspected,
     };
     docker_look(&ready->look);
 }

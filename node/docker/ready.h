@@ -1,8 +1,8 @@
-/* Whether the node's container can be taken through a turn, asked before anything is touched.
+/* Checks, before anything is changed, whether the node's container can go through a turn.
  *
  *     docker/look.h     the containers, and the image that is wanted
  *     docker/inside.h   whether the node would run again in them
- *     GET /containers/json   whether others live in its network
+ *     GET /containers/json   whether other containers share its network
  *
  * For node/runtime/docker.c.
  */
@@ -13,10 +13,10 @@
 #include "node/docker/look.h"
 
 struct docker_ready {
-    /* the caller's; a target is copied */
+    /* The caller sets these. */
     struct docker *docker;
     const char *name;            /* docker.container */
-    struct docker_inside inside; /* given or recalled */
+    struct docker_inside inside; /* with the configured or saved start command */
     void *owner;
     void (*done)(void *owner, bool ok, const char *text);
 
@@ -25,8 +25,10 @@ struct docker_ready {
     struct docker_call *others;
 };
 
-/* Ends in one done(), never from within the call. One that is under way is given up. */
+/* Starts the check for the image `target`, which is copied, and cancels one in progress. done() is
+ * called once, never from within this call. */
 void docker_ready(struct docker_ready *ready, const char *target);
+/* Cancels a check in progress, without calling done(). */
 void docker_ready_end(struct docker_ready *ready);
 
 #endif

@@ -1,3 +1,4 @@
+/* Splits a container's log stream into lines, and keeps the one that explains the node's exit. */
 #include "node/docker/words.h"
 
 #include <assert.h>
@@ -7,11 +8,13 @@
 
 #include "node/base/reason.h"
 
-#define LINES "500" /* a stack is long */
-#define HEAD_SIZE 8 /* the stream, three zeros, and the size with its high byte first */
-#define PATIENCE_MS 5000
+#define LINES "500"   /* enough for a long stack trace */
+#define HEADER_SIZE 8 /* the stream, three zeros, and the size with its high byte first */
+#define TIMEOUT_MS 5000
 
-static void take(struct docker_words *words, char c)
+/* Appends a byte to the current line. At a newline it updates the exit reason from the line and
+ * passes it to line_read(). */
+static void add_log_byte(struct docker_words *words, char c)
 {
     if (c != '\n') {
         if (words->size + 1 < sizeof words->line)
@@ -28,31 +31,34 @@ static void take(struct docker_words *words, char c)
     words->size = 0;
 }
 
-static void on_bytes(void *owner, const char *bytes, size_t size)
+/* Strips Docker's frame headers from a piece of the log, unless it is a terminal's plain log, and
+ * collects the lines. */
+static void on_log_bytes(void *owner, const char *bytes, size_t size)
 {
     struct docker_words *words = owner;
     for (size_t i = 0; i < size; i++) {
         uint8_t byte = (uint8_t)bytes[i];
         words->plain = words->plain || (words->head == 0 && byte > 2);
         if (words->plain) {
-            take(words, bytes[i]);
-        } else if (words->head == HEAD_SIZE) {
-            take(words, bytes[i]);
+            add_log_byte(words, bytes[i]);
+        } else if (words->head == HEADER_SIZE) {
+            add_log_byte(words, bytes[i]);
             words->left--;
-        } else if (++words->head > HEAD_SIZE / 2) {
+        } else if (++words->head > HEADER_SIZE / 2) {
             words->left = words->left << 8 | byte;
         }
-        if (words->head == HEAD_SIZE && words->left == 0)
+        if (words->head == HEADER_SIZE && words->left == 0)
             words->head = 0;
     }
 }
 
-static void on_end(void *owner, const struct docker_reply *reply)
+/* Reports the failure to the owner, with the reason from the log if one was found. */
+static void on_log_ended(void *owner, const struct docker_reply *reply)
 {
     struct docker_words *words = owner;
     struct fault text = words->text;
     (void)reply; /* some logs cannot be read */
-    take(words, '\n');
+    add_log_byte(words, '\n');
     if (*words->reason != '\0')
         (void)fault_set(&text, "%.250s; it said: %s", words->text.text, words->reason);
     words->done(words->owner, false, text.text);
@@ -61,7 +67,7 @@ static void on_end(void *owner, const struct docker_reply *reply)
 void docker_words(struct docker_words *words, const char *id, const char *text)
 {
     const struct docker_request request = {
-        .timeout_ms = PATIENCE_MS, .part = on_bytes, .owner = words, .done = on_end};
+        .timeout_ms = TIMEOUT_MS, .part = on_log_bytes, .owner = words, .done = on_log_ended};
     assert(words->call == NULL);
     if (*id == '\0') {
         words->done(words->owner, false, text);

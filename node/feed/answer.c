@@ -1,21 +1,23 @@
-/* What comes back: handed to whom it is for, or asked once more, of the same endpoint or of another. */
+/* Handles the answers to the feed's RPC calls: passes each to its handler, or retries the call on
+ * the same or a different endpoint. */
 #include <stdlib.h>
 
 #include "node/feed/internal.h"
 #include "node/rpc/refusal.h"
 
-/* Of a set that is read anew. */
-static bool is_too_late(const struct call *call)
+/* Returns whether the call is for a page of a validator set whose download has since been
+ * restarted. */
+static bool is_stale_set_call(const struct call *call)
 {
     return call->into && call->attempt != call->into->attempt;
 }
 
-/* The same call once more, of somebody else. False when there is nobody. */
-static bool ask_another(struct feed *feed, struct call *call)
+/* Repeats the call on an endpoint that has not been tried. Returns false if there is none. */
+static bool retry_on_other_endpoint(struct feed *feed, struct call *call)
 {
     uint32_t *tried = call->into ? &call->into->tried : &call->tried;
     *tried |= UINT32_C(1) << call->endpoint;
-    if (call->into) { /* pages of one set come from one endpoint */
+    if (call->into) { /* All pages of a set must come from one endpoint, so it starts again. */
         struct set_ask *into = call->into;
         uint32_t had = *tried;
         uint64_t height = into->height;
@@ -29,7 +31,9 @@ static bool ask_another(struct feed *feed, struct call *call)
     return feed_ask(feed, call->kind, call->height, call->count, call->tried);
 }
 
-static void give_up(struct feed *feed, const struct call *call, const char *why)
+/* Reports that a call has failed for good, for the reason `why`, to the part of the feed that waits
+ * for it. */
+static void fail_call(struct feed *feed, const struct call *call, const char *why)
 {
     struct fault fault;
     if (call->kind == CALL_STATUS)
@@ -45,145 +49,156 @@ static void give_up(struct feed *feed, const struct call *call, const char *why)
     }
 }
 
-/* Connections break; an answer that is merely refused would be refused again. */
-static bool is_worth_repeating(const struct call *call, const struct rpc_answer *answer)
+/* Returns whether a call failed in transport and has retries and time left. A call that the node
+ * refused would only be refused again. */
+static bool should_retry_same_endpoint(const struct call *call, const struct rpc_answer *answer)
 {
     return answer->outcome == RPC_FAILED && call->kind != CALL_STATUS &&
            call->tries + 1 < FEED_TRIES && zclock_mono() - call->since_ms < FEED_TRIES_MS;
 }
 
-/* A node that keeps no results will not have them later either, nor those of a block below its head, which it has
- * executed. */
-static bool is_without_results(const struct feed *feed, const struct call *call,
-                               const struct rpc_answer *answer)
+/* Returns whether the node's refusal means that it will not have this block's results later either:
+ * it keeps none at all, or lacks those of a block that it has already executed. */
+static bool will_never_have_results(const struct feed *feed, const struct call *call,
+                                    const struct rpc_answer *answer)
 {
     if (answer->outcome != RPC_REFUSED)
         return false;
-    enum rpc_refusal says = rpc_refusal(answer);
+    enum rpc_refusal refusal = rpc_refusal(answer);
     bool executed = feed->endpoints[call->endpoint].latest > call->height;
-    return says == RPC_SAYS_KEEPS_NO_RESULTS ||
-           (executed && (says == RPC_SAYS_PRUNED || says == RPC_SAYS_MISSING));
+    return refusal == RPC_SAYS_KEEPS_NO_RESULTS ||
+           (executed && (refusal == RPC_SAYS_PRUNED || refusal == RPC_SAYS_MISSING));
 }
 
-static void try_again(struct feed *feed, struct call *call, const struct rpc_answer *answer)
+/* Retries a failed call on the same endpoint, or else on a different one, or else gives it up. */
+static void handle_failed_call(struct feed *feed, struct call *call,
+                               const struct rpc_answer *answer)
 {
-    if (is_too_late(call))
+    if (is_stale_set_call(call))
         return;
-    if (is_worth_repeating(call, answer)) {
+    if (should_retry_same_endpoint(call, answer)) {
         feed_ask_again(feed, call);
         return;
     }
     if (call->kind == CALL_RESULTS)
-        feed_slot(feed, call->height)->results_later |= !is_without_results(feed, call, answer);
-    if (call->kind != CALL_STATUS && ask_another(feed, call))
+        feed_slot(feed, call->height)->results_later |=
+            !will_never_have_results(feed, call, answer);
+    if (call->kind != CALL_STATUS && retry_on_other_endpoint(feed, call))
         return;
-    give_up(feed, call, answer->text);
+    fail_call(feed, call, answer->text);
 }
 
-/* An answer that is no reply of its kind at all. */
-static void refuse(struct feed *feed, struct call *call, struct fault *fault)
+/* Blames the endpoint for an answer that cannot be parsed, and asks a different one if possible. A
+ * malformed status counts as no status. */
+static void handle_malformed_answer(struct feed *feed, struct call *call, struct fault *fault)
 {
     uint32_t *tried = call->into ? &call->into->tried : &call->tried;
     struct fault whole;
-    if (is_too_late(call))
+    if (is_stale_set_call(call))
         return;
     if (call->kind == CALL_STATUS) {
         fault_set(&whole, "status from %s: %s", feed_url(feed, call->endpoint), fault->text);
         feed_take_status(feed, call->endpoint, NULL, whole.text);
     } else if (feed_contradicted(feed, call->kind, call->height, call->endpoint, tried, fault)) {
-        ask_another(feed, call);
+        retry_on_other_endpoint(feed, call);
     }
 }
 
-#define TAKE(type, take)                                                                           \
+/* Parses `result` as a struct `type` and passes it to the handler `take`. */
+#define PARSE_AND_HANDLE(type, take)                                                               \
     do {                                                                                           \
         struct type reply;                                                                         \
         if (!type(result, &reply, &fault)) {                                                       \
-            refuse(feed, call, &fault);                                                            \
+            handle_malformed_answer(feed, call, &fault);                                           \
             return;                                                                                \
         }                                                                                          \
         take(feed, call, &reply);                                                                  \
         type##_destroy(&reply);                                                                    \
     } while (0)
 
-static void take_status(struct feed *feed, struct call *call, const json_t *result)
+static void handle_status_result(struct feed *feed, struct call *call, const json_t *result)
 {
     struct reply_status status;
     struct fault fault;
     if (reply_status(result, &status, &fault))
         feed_take_status(feed, call->endpoint, &status, NULL);
     else
-        refuse(feed, call, &fault);
+        handle_malformed_answer(feed, call, &fault);
 }
 
-static void take_result(struct feed *feed, struct call *call, const json_t *result)
+/* Parses the result of a successful call and passes it to the handler for its kind. */
+static void dispatch_result(struct feed *feed, struct call *call, const json_t *result)
 {
     struct fault fault;
     switch (call->kind) {
     case CALL_STATUS:
-        take_status(feed, call, result);
+        handle_status_result(feed, call, result);
         break;
     case CALL_HEADERS:
-        TAKE(reply_headers, feed_take_headers);
+        PARSE_AND_HANDLE(reply_headers, feed_take_headers);
         break;
     case CALL_BLOCK:
-        TAKE(reply_block, feed_take_block);
+        PARSE_AND_HANDLE(reply_block, feed_take_block);
         break;
     case CALL_RESULTS:
-        TAKE(reply_results, feed_take_results);
+        PARSE_AND_HANDLE(reply_results, feed_take_results);
         break;
     case CALL_SET:
-        TAKE(reply_validators, feed_set_take);
+        PARSE_AND_HANDLE(reply_validators, feed_set_take);
         break;
     case CALL_COMMIT:
-        TAKE(reply_commit, feed_take_commit);
+        PARSE_AND_HANDLE(reply_commit, feed_take_commit);
         break;
     case CALL_HEAD:
-        TAKE(reply_commit, feed_take_head);
+        PARSE_AND_HANDLE(reply_commit, feed_take_head);
         break;
     case CALL_LAST:
-        TAKE(reply_commit, feed_take_last);
+        PARSE_AND_HANDLE(reply_commit, feed_take_last);
         break;
     }
 }
 
+/* Handles the outcome of one RPC call: passes its result on, or retries it. */
 void feed_answer(struct feed *feed, struct call *call, const struct rpc_answer *answer)
 {
     if (answer->outcome == RPC_OK)
-        take_result(feed, call, answer->result);
+        dispatch_result(feed, call, answer->result);
     else
-        try_again(feed, call, answer);
+        handle_failed_call(feed, call, answer);
 }
 
-/* --- answers that take long --- */
+/* --- slow answers --- */
 
-static bool is_late(const struct feed *feed, const struct call *call, int64_t now)
+/* Returns whether the call has waited FEED_LATE_MS for its answer, and a different endpoint could
+ * take it over. */
+static bool is_call_overdue(const struct feed *feed, const struct call *call, int64_t now)
 {
     if (call->kind == CALL_STATUS || !call->ticket || now - call->sent_ms < FEED_LATE_MS ||
-        is_too_late(call))
+        is_stale_set_call(call))
         return false;
     uint32_t tried = (call->into ? call->into->tried : call->tried) | UINT32_C(1) << call->endpoint;
     return feed_pick(feed, call->kind, call->height, call->count, tried) != RPC_ANY;
 }
 
-static struct call *late_call(const struct feed *feed, int64_t now)
+static struct call *find_overdue_call(const struct feed *feed, int64_t now)
 {
     struct call *call = zlistx_first(feed->calls);
-    while (call && !is_late(feed, call, now))
+    while (call && !is_call_overdue(feed, call, now))
         call = zlistx_next(feed->calls);
     return call;
 }
 
-/* Each time from the first: giving one call up may end others. */
+/* Cancels each overdue call and sends it to a different endpoint. The search restarts each time,
+ * because giving up one call can end others. */
 void feed_hedge(struct feed *feed)
 {
     int64_t now = zclock_mono();
     struct call *call;
     while ((feed->phase == FEED_RANGE || feed->phase == FEED_SEAL) &&
-           (call = late_call(feed, now))) {
+           (call = find_overdue_call(feed, now))) {
         feed_call_cancel(feed, call);
-        if (!ask_another(feed, call))
-            give_up(feed, call, "no answer");
+        if (!retry_on_other_endpoint(feed, call))
+            fail_call(feed, call, "no answer");
         free(call);
     }
     feed_pump(feed);

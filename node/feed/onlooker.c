@@ -1,3 +1,4 @@
+/* Builds the JSON summary of validators, permits and queue for the live page. */
 #include "node/feed/onlooker.h"
 
 #include <stdlib.h>
@@ -15,16 +16,22 @@ const struct draw *onlooker_draw(const struct view *view)
 int64_t onlooker_live(const struct view *view)
 {
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
-    return !pulse ? 0 : view_by_power(view) ? pulse->live_weight : pulse->live;
+    if (!pulse)
+        return 0;
+    return view_by_power(view) ? pulse->live_weight : pulse->live;
 }
 
 int64_t onlooker_members(const struct view *view)
 {
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
-    return !pulse ? 0 : view_by_power(view) ? pulse->members_weight : pulse->members;
+    if (!pulse)
+        return 0;
+    return view_by_power(view) ? pulse->members_weight : pulse->members;
 }
 
-static json_t *head_json(const struct view *view)
+/* Returns the "head" object: the latest block, the live validators, and the limits of the current
+ * draw if there is one. */
+static json_t *make_head_json(const struct view *view)
 {
     const struct draw *draw = onlooker_draw(view);
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
@@ -45,7 +52,8 @@ static json_t *head_json(const struct view *view)
     return head;
 }
 
-static char state_of(const struct feed *feed, uint32_t validator)
+/* Returns the validator's letter in the "states" string (see onlooker.h). */
+static char get_state_letter(const struct feed *feed, uint32_t validator)
 {
     static const char letters[] = {
         [TURNS_PRESENT] = 'L', [TURNS_SILENT] = 'S', [TURNS_GOING] = 'G',
@@ -54,15 +62,17 @@ static char state_of(const struct feed *feed, uint32_t validator)
     return letters[turns_absence(feed_view(feed), &seen, validator)];
 }
 
-static json_t *name_json(const struct feed *feed, uint32_t validator)
+/* Returns [moniker, consensus address] for a validator. */
+static json_t *make_name_json(const struct feed *feed, uint32_t validator)
 {
     const struct query_record *record = feed_validator(feed, validator).record;
     return json_pack("[o, o]", json_text(record ? record->moniker : ""),
                      json_hex(view_validator(feed_view(feed), validator)->address, ADDRESS_SIZE));
 }
 
-/* Since when, and of a turn how many minutes it was to take. */
-static json_t *out_json(const struct feed *feed, uint32_t validator)
+/* Returns since when a validator has been absent and, if it is taking a turn, how many minutes it
+ * announced. */
+static json_t *make_absence_json(const struct feed *feed, uint32_t validator)
 {
     const struct view_validator *v = view_validator(feed_view(feed), validator);
     struct height since;
@@ -77,8 +87,9 @@ static json_t *out_json(const struct feed *feed, uint32_t validator)
     return out;
 }
 
-/* Of the blocks that the view keeps, for which it stood in the set; or in a row, if that is longer. */
-static uint32_t missed_of(const struct feed *feed, uint32_t validator)
+/* Returns how many of the blocks in the view the validator missed while in the set, or its run of
+ * missed blocks if that is longer. */
+static uint32_t count_missed_blocks(const struct feed *feed, uint32_t validator)
 {
     const struct view *view = feed_view(feed);
     uint32_t count = 0, row = feed_validator(feed, validator).silence.blocks;
@@ -88,22 +99,23 @@ static uint32_t missed_of(const struct feed *feed, uint32_t validator)
     return count > row ? count : row;
 }
 
-static void set_validators(const struct feed *feed, json_t *object)
+/* Adds "names", "out", "missed" and "states" for all validators to `object`. */
+static void add_validator_fields(const struct feed *feed, json_t *object)
 {
     uint32_t count = view_count(feed_view(feed));
     json_t *names = json_object(), *out = json_object(), *missed = json_object();
     char *states = calloc(count + 1, 1), key[12];
     for (uint32_t i = 0; states && i < count; i++) {
-        states[i] = state_of(feed, i);
+        states[i] = get_state_letter(feed, i);
         if (states[i] == '.')
             continue;
         snprintf(key, sizeof key, "%u", i);
-        json_set(names, key, name_json(feed, i));
+        json_set(names, key, make_name_json(feed, i));
         if (states[i] != 'L')
-            json_set(out, key, out_json(feed, i));
-        uint32_t gone = missed_of(feed, i);
-        if (gone > 0)
-            json_set(missed, key, json_integer(gone));
+            json_set(out, key, make_absence_json(feed, i));
+        uint32_t missed_count = count_missed_blocks(feed, i);
+        if (missed_count > 0)
+            json_set(missed, key, json_integer(missed_count));
     }
     json_set(object, "names", names);
     json_set(object, "out", out);
@@ -112,8 +124,9 @@ static void set_validators(const struct feed *feed, json_t *object)
     free(states);
 }
 
-/* Who may go in this epoch, by number, used or not; and who stands behind them. */
-static json_t *line_json(const struct view *view)
+/* Returns the indexes of the validators with a permit in this epoch, used or not, those next in the
+ * queue, and the number that wait. */
+static json_t *make_queue_json(const struct view *view)
 {
     const struct draw *draw = onlooker_draw(view);
     json_t *line = json_object(), *permits = json_array(), *next = json_array();
@@ -132,10 +145,10 @@ json_t *onlooker_json(const struct feed *feed)
         return NULL;
     json_t *object = json_object();
     json_set(object, "chain", json_text(view_charter(view)->chain_id));
-    json_set(object, "head", head_json(view));
-    json_set(object, "line", line_json(view));
+    json_set(object, "head", make_head_json(view));
+    json_set(object, "line", make_queue_json(view));
     if (view_chain(view) == CHAIN_OPEN)
         json_set(object, "open", json_object());
-    set_validators(feed, object);
+    add_validator_fields(feed, object);
     return object;
 }

@@ -1,5 +1,5 @@
-/* What is known, kept in one place: it judges nothing and asks nobody. An end or a step back is only marked here, and
- * carried out when the event is over. */
+/* Basic operations on the feed's state, which decide nothing and make no RPC calls. A stop or a
+ * retry is only marked here, and carried out when the current event ends. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +9,7 @@
 
 #define NOTE_AGAIN_MS 60000
 
+/* Returns `memory`, or aborts the program if it is NULL because an allocation failed. */
 void *feed_must(void *memory)
 {
     if (!memory) {
@@ -18,14 +19,16 @@ void *feed_must(void *memory)
     return memory;
 }
 
+/* Reallocates `memory` for `count` elements of `size` bytes. Aborts if memory runs out. */
 void *feed_room(void *memory, size_t count, size_t size)
 {
     assert(count > 0 && count <= SIZE_MAX / size);
     return feed_must(realloc(memory, count * size));
 }
 
-/* --- how it stands --- */
+/* --- the feed's phase and log --- */
 
+/* Marks the feed as stopped, with its outcome and an optional fault. Only the first call counts. */
 void feed_stop(struct feed *feed, enum feed_end end, const struct fault *fault)
 {
     if (feed->phase == FEED_STOPPED)
@@ -36,6 +39,8 @@ void feed_stop(struct feed *feed, enum feed_end end, const struct fault *fault)
         feed->fault = *fault;
 }
 
+/* Passes a log line to the feed's owner, unless it repeats the previous line within
+ * NOTE_AGAIN_MS. */
 void feed_note(struct feed *feed, const char *line)
 {
     int64_t now_ms = zclock_mono();
@@ -47,6 +52,7 @@ void feed_note(struct feed *feed, const char *line)
     feed->config.note(feed->config.owner, line);
 }
 
+/* Marks that the feed cannot follow the chain, and logs the reason once until a round succeeds. */
 void feed_lost(struct feed *feed, const char *why)
 {
     if (!feed->lost)
@@ -54,6 +60,8 @@ void feed_lost(struct feed *feed, const char *why)
     feed->lost = true;
 }
 
+/* Returns the delay `ms` scaled down for a chain whose blocks come faster than FEED_BLOCK_MS, to a
+ * tenth at least. */
 int64_t feed_wait(const struct feed *feed, int64_t ms)
 {
     int64_t block_ms = view_block_ms(feed->view, view_head(feed->view));
@@ -62,6 +70,8 @@ int64_t feed_wait(const struct feed *feed, int64_t ms)
     return block_ms * 10 > FEED_BLOCK_MS ? ms * block_ms / FEED_BLOCK_MS : ms / 10;
 }
 
+/* Abandons the current round of reading blocks, to retry it after a short pause. With `all`, every
+ * block that the view does not have yet is read again. */
 void feed_stand_back(struct feed *feed, const char *why, bool all)
 {
     assert(feed->config.follow);
@@ -74,6 +84,8 @@ void feed_stand_back(struct feed *feed, const char *why, bool all)
     feed_lost(feed, why);
 }
 
+/* Handles a failure: a feed that follows the chain retries later, and any other stops with the
+ * fault. */
 void feed_trouble(struct feed *feed, const struct fault *fault)
 {
     if (feed->config.follow)
@@ -84,11 +96,13 @@ void feed_trouble(struct feed *feed, const struct fault *fault)
 
 /* --- endpoints --- */
 
+/* Returns an endpoint's URL for messages, or "nobody" for RPC_ANY. */
 const char *feed_url(const struct feed *feed, uint32_t endpoint)
 {
     return endpoint == RPC_ANY ? "nobody" : rpc_endpoint_url(feed->config.rpc, endpoint);
 }
 
+/* Returns whether the RPC client currently distrusts the endpoint, which is then used last. */
 bool feed_is_suspect(const struct feed *feed, uint32_t endpoint)
 {
     return rpc_suspect_ms(feed->config.rpc, endpoint) > 0;
@@ -96,6 +110,7 @@ bool feed_is_suspect(const struct feed *feed, uint32_t endpoint)
 
 /* --- hashes of the last blocks --- */
 
+/* Remembers a block's hash in a ring of the latest FEED_HASHES_KEPT heights. */
 void feed_keep_hash(struct feed *feed, struct height height, const uint8_t hash[HASH_SIZE])
 {
     struct kept_hash *place = &feed->hashes[height.n % FEED_HASHES_KEPT];
@@ -103,14 +118,16 @@ void feed_keep_hash(struct feed *feed, struct height height, const uint8_t hash[
     memcpy(place->hash, hash, HASH_SIZE);
 }
 
+/* Returns the remembered hash of the block at `height`, or NULL. */
 const uint8_t *feed_known_hash(const struct feed *feed, uint64_t height)
 {
     const struct kept_hash *place = &feed->hashes[height % FEED_HASHES_KEPT];
     return height > 0 && place->height == height ? place->hash : NULL;
 }
 
-/* --- sets --- */
+/* --- reference-counted validator sets --- */
 
+/* Takes a reference to a validator set, which can be NULL, and returns it. */
 struct set *feed_set_hold(struct set *set)
 {
     if (set)
@@ -118,6 +135,7 @@ struct set *feed_set_hold(struct set *set)
     return set;
 }
 
+/* Releases a reference to a validator set and clears the pointer. The last one frees the set. */
 void feed_set_drop(struct set **set)
 {
     struct set *s = *set;
@@ -129,6 +147,7 @@ void feed_set_drop(struct set **set)
     free(s);
 }
 
+/* Returns the cached validator set with this hash, without taking a reference, or NULL. */
 struct set *feed_set_kept(const struct feed *feed, const struct hash *hash)
 {
     for (uint32_t i = 0; i < FEED_SETS_KEPT; i++)
@@ -138,6 +157,8 @@ struct set *feed_set_kept(const struct feed *feed, const struct hash *hash)
     return NULL;
 }
 
+/* Discards the download of a validator set and counts a new attempt, so that late answers are
+ * ignored. */
 void feed_set_reset(struct set_ask *into)
 {
     feed_set_drop(&into->set);
@@ -145,13 +166,15 @@ void feed_set_reset(struct set_ask *into)
     *into = (struct set_ask){.attempt = into->attempt + 1};
 }
 
-/* --- heights under way --- */
+/* --- the window of blocks that are being fetched --- */
 
+/* Returns the slot for this height in the window, which can still hold a different height. */
 struct slot *feed_slot(struct feed *feed, uint64_t height)
 {
     return &feed->slots[height % FEED_WINDOW];
 }
 
+/* Frees what a slot holds and empties it. Late answers for its validator set are ignored. */
 void feed_slot_reset(struct slot *slot)
 {
     reply_results_destroy(&slot->results);

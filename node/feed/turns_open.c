@@ -1,3 +1,4 @@
+/* Formats the "open" draw, the one for chains without a pause, as JSON and as text. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -7,7 +8,9 @@
 #include "node/feed/onlooker.h"
 #include "node/feed/turns.h"
 
-static json_t *line_json(const struct boundary *boundary, const uint8_t *self)
+/* Returns the draw's validators in order, each with position, permit, address and power. The one
+ * with the address `self` is marked "me". */
+static json_t *make_queue_json(const struct boundary *boundary, const uint8_t *self)
 {
     const struct open_draw *d = boundary->draw;
     json_t *line = json_array();
@@ -22,6 +25,8 @@ static json_t *line_json(const struct boundary *boundary, const uint8_t *self)
     return line;
 }
 
+/* Returns the draw at an epoch boundary as a new JSON object, with the keys of node/guide/JSON.md.
+ * `self` is this validator's address, or NULL. */
 json_t *turns_open_json(const struct boundary *boundary, const char *chain_id, const uint8_t *self)
 {
     const struct open_draw *d = boundary->draw;
@@ -32,9 +37,11 @@ json_t *turns_open_json(const struct boundary *boundary, const char *chain_id, c
                      "power", json_integer(d->total), "power_away", json_integer(d->away),
                      "power_lacking", json_integer(d->lacking), "power_given",
                      json_integer(d->given), "power_cap", json_integer(d->cap), "permit_count",
-                     (int)d->permits, "order", line_json(boundary, self));
+                     (int)d->permits, "order", make_queue_json(boundary, self));
 }
 
+/* Returns the "open" and "line" members for the live page, with validators as indexes in the
+ * view. */
 json_t *turns_open_page(const struct boundary *boundary, const struct view *view)
 {
     const struct open_draw *d = boundary->draw;
@@ -51,23 +58,26 @@ json_t *turns_open_page(const struct boundary *boundary, const struct view *view
                      (int)(d->listed - d->permits));
 }
 
-static double percent(const json_t *object, const char *key)
+/* Returns the number at `key` as a percentage of the object's total "power". */
+static double percent_of_power(const json_t *object, const char *key)
 {
     int64_t whole = in_number(object, "power");
     return whole > 0 ? 100.0 * (double)in_number(object, key) / (double)whole : 0;
 }
 
+/* Writes a one-line summary of an object from turns_open_json() into `text`, and returns it. */
 const char *turns_open_line(const json_t *object, char text[TURNS_OPEN_MAX])
 {
     snprintf(text, TURNS_OPEN_MAX,
              "block %" PRId64 ": %.1f %% of the voting power is down and %.1f %% may be; %" PRId64
              " of %" PRId64 " validators may go now",
-             in_number(object, "boundary"), percent(object, "power_away"),
-             percent(object, "power_cap"), in_number(object, "permit_count"),
+             in_number(object, "boundary"), percent_of_power(object, "power_away"),
+             percent_of_power(object, "power_cap"), in_number(object, "permit_count"),
              in_number(object, "members"));
     return text;
 }
 
+/* Prints an object from turns_open_json() as a summary line and a table of the queue. */
 void turns_open_print(const json_t *object, FILE *out)
 {
     const json_t *order = json_object_get(object, "order");

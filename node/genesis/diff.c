@@ -153,9 +153,9 @@ static const char *format_record_identity(const char *text, size_t size, char ou
 static bool on_record_to_hash(void *owner, uint64_t index, const char *text, size_t size)
 {
     struct list_hasher *list = owner;
-    char identity_hash[160];
-    (void)format_record_identity(text, size, identity_hash);
-    const struct sorted_record record = {hash_text(identity_hash, strlen(identity_hash), 1),
+    char identity[160];
+    (void)format_record_identity(text, size, identity);
+    const struct sorted_record record = {hash_text(identity, strlen(identity), 1),
                                          hash_text(text, size, 2), (uint32_t)index};
     return sorted_add(list->records, &record, list->fault);
 }
@@ -344,11 +344,11 @@ static bool load_record_texts(const struct comparison *s, const struct state_par
 /* Reports how the two records of a pair differ, and frees their texts. */
 static void report_pair(struct diff *diff, const char *place, struct loaded_pair *pair)
 {
-    char identity_hash[160], inner[PLACE_MAX];
+    char identity[160], inner[PLACE_MAX];
     const char *one = pair->text[0], *other = pair->text[1], *any = one ? one : other;
     if (any)
         snprintf(inner, sizeof inner, "%.200s[%.150s]", place,
-                 format_record_identity(any, strlen(any), identity_hash));
+                 format_record_identity(any, strlen(any), identity));
     if (one && other && (strlen(one) > MEMBER_MAX || strlen(other) > MEMBER_MAX))
         report_difference(diff, "~ %s: differs, and is too large to show", inner);
     else if (one && other && *text_skip_value(one) == ':') /* "name":value */

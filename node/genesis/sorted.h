@@ -3,7 +3,7 @@
  *     hashes, index  --top bits of identity-->  part 0, 1 ... 127, each with a chunk in memory
  *                                                   |  full: to the end of a temporary file, which links the chunks of a part
  *                                                   v
- *     sorted_load_part()     <--------------------  one part as a whole, in order
+ *     sorted_load_part()  <------------------  one part as a whole, in order
  *
  * So a million records take 1 MB of memory, and short lists no file.
  */

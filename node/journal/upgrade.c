@@ -1,4 +1,6 @@
-/* What is kept of an upgrade: where it stands, and whose word counts. */
+/* The journal's records of an upgrade: its progress, the validators whose statements count
+ * (voters), and their final statements. Each code_*() function both encodes and decodes, depending
+ * on `code`. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -6,8 +8,9 @@
 
 #define UPGRADE_VERSION 3
 
-/* --- where it stands --- */
+/* --- the progress of the upgrade --- */
 
+/* Encodes or decodes the fields of an upgrade plan. */
 static void code_plan(struct code *code, struct ladder_plan *p)
 {
     code_bytes(code, p->id, sizeof p->id);
@@ -17,13 +20,15 @@ static void code_plan(struct code *code, struct ladder_plan *p)
     p->enrolment_ms = code_signed(code, p->enrolment_ms);
 }
 
-static void code_signing(struct code *code, struct ladder_signed *s)
+/* Encodes or decodes the height, round and step that the validator signed last. */
+static void code_last_signed(struct code *code, struct ladder_signed *s)
 {
     s->height.n = code_number(code, s->height.n);
     s->round = code_small(code, s->round);
     s->step = code_small(code, s->step);
 }
 
+/* Encodes or decodes the upgrade's flags. Their order is part of the stored format. */
 static void code_flags(struct code *code, struct ladder_memory *m)
 {
     bool *const flags[] = {&m->begun,    &m->launched, &m->answered, &m->stalled,
@@ -33,7 +38,8 @@ static void code_flags(struct code *code, struct ladder_memory *m)
         *flags[i] = code_flag(code, *flags[i]);
 }
 
-static void ladder_fields(struct code *code, struct ladder_memory *m)
+/* Encodes or decodes the persistent state of the upgrade's state machine. */
+static void code_ladder_memory(struct code *code, struct ladder_memory *m)
 {
     m->state = (enum ladder_state)code_choice(code, m->state, LADDER_STATE_COUNT);
     code_plan(code, &m->plan);
@@ -43,20 +49,22 @@ static void ladder_fields(struct code *code, struct ladder_memory *m)
     m->attempt = code_small(code, m->attempt);
     m->left = code_small(code, m->left);
     m->agents = code_signed(code, m->agents);
-    code_signing(code, &m->own[0]);
-    code_signing(code, &m->own[1]);
+    code_last_signed(code, &m->own[0]);
+    code_last_signed(code, &m->own[1]);
     m->seen.n = code_number(code, m->seen.n);
     m->since.ms = code_signed(code, m->since.ms);
     m->ends = code_small(code, m->ends);
     code_flags(code, m);
 }
 
+/* Encodes or decodes a whole upgrade record. It writes the newest version of the format and reads
+ * all. */
 static void code_upgrade(struct code *code, struct journal_upgrade *u)
 {
     uint64_t version = code_number(code, UPGRADE_VERSION);
     if (version < 1 || version > UPGRADE_VERSION)
         code->bad = true;
-    ladder_fields(code, &u->memory);
+    code_ladder_memory(code, &u->memory);
     code_text(code, u->name, sizeof u->name);
     code_text(code, u->chain_id, sizeof u->chain_id);
     u->charter = code_small(code, u->charter);
@@ -70,6 +78,7 @@ static void code_upgrade(struct code *code, struct journal_upgrade *u)
     }
 }
 
+/* Appends the upgrade's state to the journal, and keeps it as the latest one. */
 void journal_append_upgrade(struct journal *journal, const struct journal_upgrade *upgrade)
 {
     assert(ladder_memory_valid(&upgrade->memory));
@@ -80,6 +89,7 @@ void journal_append_upgrade(struct journal *journal, const struct journal_upgrad
     journal_append_code(journal, RECORD_UPGRADE, &code);
 }
 
+/* Decodes an upgrade record. Returns false if it is malformed or its state is not valid. */
 bool journal_read_upgrade(const struct journal_record *record, struct journal_upgrade *upgrade)
 {
     struct code code = code_read(record->bytes, record->size);
@@ -88,8 +98,9 @@ bool journal_read_upgrade(const struct journal_record *record, struct journal_up
     return code_finished(&code) && ladder_memory_valid(&upgrade->memory);
 }
 
-/* --- whose word counts --- */
+/* --- the voters --- */
 
+/* Encodes or decodes a voter's addresses and power. */
 static void code_voter(struct code *code, struct journal_voter *voter)
 {
     code_bytes(code, voter->validator, sizeof voter->validator);
@@ -97,6 +108,7 @@ static void code_voter(struct code *code, struct journal_voter *voter)
     voter->power = code_signed(code, voter->power);
 }
 
+/* Appends a new list of voters to the journal. Earlier final statements are forgotten. */
 void journal_append_voters(struct journal *journal, const struct journal_voter *voters,
                            uint32_t count)
 {
@@ -109,6 +121,7 @@ void journal_append_voters(struct journal *journal, const struct journal_voter *
     journal_append_code(journal, RECORD_VOTERS, &code);
 }
 
+/* Keeps a copy of an encoded list of voters in memory, and forgets all final statements. */
 void journal_keep_voters(struct journal *journal, const uint8_t *bytes, size_t size)
 {
     struct code content = {0};
@@ -117,6 +130,8 @@ void journal_keep_voters(struct journal *journal, const uint8_t *bytes, size_t s
     journal_keep(journal, &journal->finals, (struct code){0});
 }
 
+/* Returns the latest list of voters with its *count, or NULL if there is none. The caller frees
+ * it. */
 struct journal_voter *journal_voters(const struct journal *journal, uint32_t *count)
 {
     struct code code = code_read(journal->voters.into, journal->voters.at);
@@ -131,8 +146,9 @@ struct journal_voter *journal_voters(const struct journal *journal, uint32_t *co
     return NULL;
 }
 
-/* --- what they have said for good --- */
+/* --- the voters' final statements --- */
 
+/* Keeps a copy of the content of a RECORD_FINAL in memory. */
 void journal_keep_final(struct journal *journal, const uint8_t *bytes, size_t size)
 {
     code_number(&journal->finals, size);
@@ -140,6 +156,8 @@ void journal_keep_final(struct journal *journal, const uint8_t *bytes, size_t si
     journal->memory_short |= journal->finals.bad;
 }
 
+/* Appends a voter's final statement to the journal, with its standing
+ * (proto/gossip/statement.h). */
 void journal_append_final(struct journal *journal, uint32_t standing, const uint8_t *bytes,
                           size_t size)
 {
@@ -150,8 +168,9 @@ void journal_append_final(struct journal *journal, uint32_t standing, const uint
     journal_append_code(journal, RECORD_FINAL, &code);
 }
 
-/* The next content of a RECORD_FINAL. */
-static bool final_next(const struct journal *journal, size_t *at, struct code *content)
+/* Points `content` at the kept RECORD_FINAL at offset *at, and advances *at. Returns false at the
+ * end. */
+static bool read_next_final(const struct journal *journal, size_t *at, struct code *content)
 {
     struct code all = code_read(journal->finals.into, journal->finals.at);
     all.at = *at;
@@ -163,11 +182,13 @@ static bool final_next(const struct journal *journal, size_t *at, struct code *c
     return true;
 }
 
+/* Iterates over the kept final statements; *at starts at 0. The bytes are borrowed. Returns false
+ * at the end. */
 bool journal_final(const struct journal *journal, size_t *at, uint32_t *standing,
                    const uint8_t **bytes, size_t *size)
 {
     struct code content;
-    if (!final_next(journal, at, &content))
+    if (!read_next_final(journal, at, &content))
         return false;
     *standing = code_small(&content, 0);
     *bytes = content.from + content.at;
@@ -175,14 +196,16 @@ bool journal_final(const struct journal *journal, size_t *at, uint32_t *standing
     return true;
 }
 
-/* --- all of it --- */
+/* --- writing all of it again --- */
 
+/* Appends the kept voters, final statements and upgrade state again, so that a new journal file has
+ * them. */
 void journal_append_kept_upgrade(struct journal *journal)
 {
     struct code content;
     if (journal->voters.at > 0)
         journal_append(journal, RECORD_VOTERS, journal->voters.into, journal->voters.at);
-    for (size_t at = 0; final_next(journal, &at, &content);)
+    for (size_t at = 0; read_next_final(journal, &at, &content);)
         journal_append(journal, RECORD_FINAL, content.from, content.size);
     if (journal->found.upgraded)
         journal_append_upgrade(journal, &journal->found.upgrade);

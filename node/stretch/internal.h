@@ -1,4 +1,4 @@
-/* For node/stretch/ only. */
+/* The state that the files of this folder share while they read past blocks. */
 #ifndef STAGGER_NODE_STRETCH_INTERNAL_H
 #define STAGGER_NODE_STRETCH_INTERNAL_H
 
@@ -7,26 +7,33 @@
 #include "node/stretch/stretch.h"
 #include "node/rpc/reply.h"
 
-struct pages { /* of one height's set, until all are there */
+/* The validator set of one height, collected page by page. */
+struct set_pages {
     int64_t height;
     struct member *members; /* owned */
     uint32_t count, total;
 };
 
-struct taking {
+/* One read of past blocks that is in progress. */
+struct stretch_import {
     const struct stretch_request *request;
     struct stretch *stretch;
-    struct pages *pages; /* owned */
+    struct set_pages *pages; /* owned */
     uint32_t page_count;
-    char refused[200]; /* the first error among the answers */
+    char first_error[200]; /* the first error among the answers */
 };
 
-/* One answer of a node, with or without its envelope; one that says nothing of the past is passed over. False with a fault when
- * it is spoilt. */
-MUST_CHECK bool stretch_take(struct taking *taking, const json_t *answer, struct fault *fault);
-void stretch_taken(struct taking *taking); /* frees what it owns */
+/* Adds one RPC answer, with or without its JSON-RPC envelope, to the stretch. An answer of an
+ * unknown kind is ignored. Returns false with a fault if it is malformed. */
+MUST_CHECK bool stretch_import_answer(struct stretch_import *taking, const json_t *answer,
+                                      struct fault *fault);
+/* Frees the pages of validator sets that the import has collected. */
+void stretch_import_free(struct stretch_import *taking);
 
-MUST_CHECK bool stretch_ask(struct taking *taking, struct fault *fault);
-MUST_CHECK bool stretch_load(struct taking *taking, struct fault *fault);
+/* Downloads the requested blocks from the node at request->source. If that stops early, the blocks
+ * so far are kept and stretch->ended has the reason. */
+MUST_CHECK bool stretch_fetch_from_node(struct stretch_import *taking, struct fault *fault);
+/* Loads the requested blocks from the file or folder of saved answers at request->source. */
+MUST_CHECK bool stretch_load_saved(struct stretch_import *taking, struct fault *fault);
 
 #endif

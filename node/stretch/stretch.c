@@ -1,3 +1,4 @@
+/* Chooses between a node and saved answers as the source of past blocks. */
 #include "node/stretch/stretch.h"
 
 #include <string.h>
@@ -7,7 +8,8 @@
 
 #define URL_MAX 2100
 
-/* "localhost:26657" is one as well, unless a file has that name. */
+/* Returns whether the source is a node's address. "localhost:26657" counts too, unless a file has
+ * that name. */
 static bool is_url(const char *source)
 {
     return strstr(source, "://") || (strchr(source, ':') && access(source, F_OK) != 0);
@@ -18,12 +20,13 @@ bool stretch_read(const struct stretch_request *request, struct stretch *stretch
 {
     char url[URL_MAX];
     struct stretch_request whole = *request;
-    struct taking taking = {.request = &whole, .stretch = stretch};
-    bool asks = is_url(request->source);
+    struct stretch_import import = {.request = &whole, .stretch = stretch};
+    bool from_node = is_url(request->source);
     (void)snprintf(url, sizeof url, "%s%s", strstr(request->source, "://") ? "" : "http://",
                    request->source);
-    whole.source = asks ? url : request->source;
-    bool good = asks ? stretch_ask(&taking, fault) : stretch_load(&taking, fault);
-    stretch_taken(&taking);
-    return good;
+    whole.source = from_node ? url : request->source;
+    bool ok =
+        from_node ? stretch_fetch_from_node(&import, fault) : stretch_load_saved(&import, fault);
+    stretch_import_free(&import);
+    return ok;
 }

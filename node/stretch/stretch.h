@@ -1,19 +1,20 @@
-/* Blocks of the past, from a node or from saved answers, for proto/block/stretch.h.
+/* Reads a range of past blocks (a "stretch", proto/block/stretch.h) from a node or from saved RPC
+ * answers.
  *
  *     http://..., https://..., tcp://..., HOST:PORT    ask.c     commits, a set where one is needed, names from staking
- *     a file, a folder                                 saved.c   the same answers, as curl or we have written them
+ *     a file, a folder                                 saved.c   the same answers, as curl or stagger has saved them
  *                                                        |
- *                                            take.c  <---+  one answer: what it is tells itself by its keys
+ *                                            take.c  <---+  parses one answer, recognized by its keys
  *
- * A node is asked for little at a time: CALLS_MAX calls at once, and as slowly as it wants (rpc/pace.h). SIGINT and SIGTERM end the
- * asking, and what has been read is kept.
- */
+ * A node gets at most CALLS_MAX calls at once, at the pace that it asks for (rpc/pace.h). SIGINT
+ * and SIGTERM stop the download, and what has been read is kept. */
 #ifndef STAGGER_NODE_STRETCH_H
 #define STAGGER_NODE_STRETCH_H
 
 #include "proto/block/stretch.h"
 
-/* A stretch_reader. *stretch begins as zeros; stretch_destroy() is due in either case. */
+/* Reads the requested blocks from request->source, a URL or a path; it is a stretch_reader.
+ * *stretch must be zeroed before, and needs stretch_destroy() even after a failure. */
 MUST_CHECK bool stretch_read(const struct stretch_request *request, struct stretch *stretch,
                              struct fault *fault);
 

@@ -1,3 +1,5 @@
+/* Recognizes one RPC answer by its keys, and adds its headers, commits, validators or names to the
+ * stretch. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -5,53 +7,67 @@
 #include "node/stretch/internal.h"
 #include "proto/base/encoding.h"
 
-static bool is_wanted(const struct taking *t, int64_t height)
+static bool is_height_requested(const struct stretch_import *import, int64_t height)
 {
-    return height >= t->request->from && (t->request->to == 0 || height <= t->request->to);
+    return height >= import->request->from &&
+           (import->request->to == 0 || height <= import->request->to);
 }
 
-static bool take_header(struct taking *t, const struct header *header, struct fault *fault)
+static bool add_header_if_requested(struct stretch_import *import, const struct header *header,
+                                    struct fault *fault)
 {
-    return !is_wanted(t, header->height) || stretch_take_header(t->stretch, header, fault);
+    return !is_height_requested(import, header->height) ||
+           stretch_take_header(import->stretch, header, fault);
 }
 
-static bool take_last(struct taking *t, const struct commit *commit, struct fault *fault)
+static bool add_commit_if_requested(struct stretch_import *import, const struct commit *commit,
+                                    struct fault *fault)
 {
-    return !is_wanted(t, commit->height) || stretch_take_commit(t->stretch, commit, fault);
+    return !is_height_requested(import, commit->height) ||
+           stretch_take_commit(import->stretch, commit, fault);
 }
 
-static bool take_commit(struct taking *t, const json_t *result, struct fault *fault)
+/* Adds the header and the commit in a result of /commit. */
+static bool import_commit_answer(struct stretch_import *import, const json_t *result,
+                                 struct fault *fault)
 {
     struct reply_commit reply;
     if (!reply_commit(result, &reply, fault))
         return false;
-    bool good = take_header(t, &reply.header, fault) && take_last(t, &reply.commit, fault);
+    bool ok = add_header_if_requested(import, &reply.header, fault) &&
+              add_commit_if_requested(import, &reply.commit, fault);
     reply_commit_destroy(&reply);
-    return good;
+    return ok;
 }
 
-static bool take_block(struct taking *t, const json_t *result, struct fault *fault)
+/* Adds the header in a result of /block, and the commit of the block before it. */
+static bool import_block_answer(struct stretch_import *import, const json_t *result,
+                                struct fault *fault)
 {
     struct reply_block reply;
     if (!reply_block(result, &reply, fault))
         return false;
-    bool good = take_header(t, &reply.header, fault) && take_last(t, &reply.last_commit, fault);
+    bool ok = add_header_if_requested(import, &reply.header, fault) &&
+              add_commit_if_requested(import, &reply.last_commit, fault);
     reply_block_destroy(&reply);
-    return good;
+    return ok;
 }
 
-static struct pages *pages_of(struct taking *t, int64_t height)
+/* Returns the pages collected for the validator set at `height`, creating an empty entry if there
+ * is none. */
+static struct set_pages *find_or_add_set_pages(struct stretch_import *import, int64_t height)
 {
-    for (uint32_t i = 0; i < t->page_count; i++)
-        if (t->pages[i].height == height)
-            return &t->pages[i];
-    t->pages = realloc(t->pages, (t->page_count + (size_t)1) * sizeof *t->pages);
-    assert(t->pages);
-    t->pages[t->page_count] = (struct pages){.height = height};
-    return &t->pages[t->page_count++];
+    for (uint32_t i = 0; i < import->page_count; i++)
+        if (import->pages[i].height == height)
+            return &import->pages[i];
+    import->pages =
+        realloc(import->pages, (import->page_count + (size_t)1) * sizeof *import->pages);
+    assert(import->pages);
+    import->pages[import->page_count] = (struct set_pages){.height = height};
+    return &import->pages[import->page_count++];
 }
 
-static bool is_there(const struct pages *pages, const struct member *member)
+static bool has_member(const struct set_pages *pages, const struct member *member)
 {
     for (uint32_t i = 0; i < pages->count; i++)
         if (memcmp(pages->members[i].address, member->address, ADDRESS_SIZE) == 0)
@@ -59,29 +75,32 @@ static bool is_there(const struct pages *pages, const struct member *member)
     return false;
 }
 
-/* A page that comes twice adds nothing. */
-static bool take_set(struct taking *t, const json_t *result, struct fault *fault)
+/* Collects one page of /validators, and adds the set to the stretch once it is complete. A repeated
+ * page adds nothing. */
+static bool import_validators_page(struct stretch_import *import, const json_t *result,
+                                   struct fault *fault)
 {
     struct reply_validators reply;
     if (!reply_validators(result, &reply, fault))
         return false;
-    struct pages *pages = pages_of(t, reply.height);
-    bool good = true, was_whole = pages->total > 0 && pages->count == pages->total;
+    struct set_pages *pages = find_or_add_set_pages(import, reply.height);
+    bool ok = true, was_whole = pages->total > 0 && pages->count == pages->total;
     pages->members =
         realloc(pages->members, (pages->count + reply.count + (size_t)1) * sizeof *pages->members);
     assert(pages->members);
     for (uint32_t i = 0; i < reply.count && !was_whole; i++)
-        if (!is_there(pages, &reply.members[i]))
+        if (!has_member(pages, &reply.members[i]))
             pages->members[pages->count++] = reply.members[i];
     pages->total = reply.total;
     if (!was_whole && pages->count == pages->total)
-        good = stretch_take_set(t->stretch, pages->height, pages->members, pages->count, fault);
+        ok = stretch_take_set(import->stretch, pages->height, pages->members, pages->count, fault);
     reply_validators_destroy(&reply);
-    return good;
+    return ok;
 }
 
-/* {"names": {"CONSENSUS ADDRESS": "MONIKER"}}: what we write, since staking answers in protobuf. */
-static void take_names(struct taking *t, const json_t *names)
+/* Adds the monikers in {"CONSENSUS ADDRESS": "MONIKER"}. stagger saves names in this form, because
+ * the staking query answers in protobuf. */
+static void import_saved_names(struct stretch_import *import, const json_t *names)
 {
     uint8_t address[ADDRESS_SIZE];
     const char *key;
@@ -89,11 +108,12 @@ static void take_names(struct taking *t, const json_t *names)
     json_object_foreach((json_t *)names, key,
                         name) if (json_is_string(name) &&
                                   hex_decode(key, strlen(key), address, sizeof address))
-        stretch_take_name(t->stretch, address, json_string_value(name));
+        stretch_take_name(import->stretch, address, json_string_value(name));
 }
 
-/* /cosmos/staking/v1beta1/validators, as the REST server of a node has it. */
-static void take_staking(struct taking *t, const json_t *list)
+/* Adds the monikers in the list that a node's REST server gives for
+ * /cosmos/staking/v1beta1/validators. */
+static void import_staking_names(struct stretch_import *import, const json_t *list)
 {
     size_t i, size;
     json_t *one;
@@ -108,47 +128,49 @@ static void take_staking(struct taking *t, const json_t *list)
             !base64_decode(key, 44, bytes, sizeof bytes, &size) || size != ED25519_KEY_SIZE)
             continue;
         member_address(bytes, address);
-        stretch_take_name(t->stretch, address, name);
+        stretch_take_name(import->stretch, address, name);
     }
 }
 
-static void note_refusal(struct taking *t, const json_t *error)
+/* Keeps the text of a JSON-RPC error, unless an earlier one is already kept. */
+static void remember_first_error(struct stretch_import *import, const json_t *error)
 {
     const char *data = json_string_value(json_object_get(error, "data"));
     const char *message = json_string_value(json_object_get(error, "message"));
-    if (!t->refused[0])
-        (void)snprintf(t->refused, sizeof t->refused, "%s", data ? data : message ? message : "");
+    const char *text = data ? data : message;
+    if (!import->first_error[0])
+        (void)snprintf(import->first_error, sizeof import->first_error, "%s", text ? text : "");
 }
 
-bool stretch_take(struct taking *t, const json_t *answer, struct fault *fault)
+bool stretch_import_answer(struct stretch_import *import, const json_t *answer, struct fault *fault)
 {
     const json_t *result = json_object_get(answer, "result"),
                  *error = json_object_get(answer, "error");
     if (json_is_object(error))
-        note_refusal(t, error);
+        remember_first_error(import, error);
     result = json_is_object(result) ? result : answer;
     if (json_object_get(result, "signed_header"))
-        return take_commit(t, result, fault);
+        return import_commit_answer(import, result, fault);
     if (json_object_get(result, "block") && json_object_get(result, "block_id"))
-        return take_block(t, result, fault);
+        return import_block_answer(import, result, fault);
     const json_t *validators = json_object_get(result, "validators");
     if (validators && json_object_get(result, "block_height"))
-        return take_set(t, result, fault);
+        return import_validators_page(import, result, fault);
     if (validators)
-        take_staking(t, validators);
+        import_staking_names(import, validators);
     if (json_is_object(json_object_get(result, "names")))
-        take_names(t, json_object_get(result, "names"));
+        import_saved_names(import, json_object_get(result, "names"));
     const char *kind = json_string_value(json_object_get(result, "kind"));
     if (kind)
-        (void)snprintf(t->stretch->kind, sizeof t->stretch->kind, "%s", kind);
+        (void)snprintf(import->stretch->kind, sizeof import->stretch->kind, "%s", kind);
     return true;
 }
 
-void stretch_taken(struct taking *t)
+void stretch_import_free(struct stretch_import *import)
 {
-    for (uint32_t i = 0; i < t->page_count; i++)
-        free(t->pages[i].members);
-    free(t->pages);
-    t->pages = NULL;
-    t->page_count = 0;
+    for (uint32_t i = 0; i < import->page_count; i++)
+        free(import->pages[i].members);
+    free(import->pages);
+    import->pages = NULL;
+    import->page_count = 0;
 }
