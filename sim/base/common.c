@@ -1,3 +1,4 @@
+/* Implements the clock, sorting and allocation helpers of the simulator and the devnet. */
 #include "sim/base/common.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* What every part of the simulator and the devnet needs. */
+/* Small helpers for all parts of the simulator and the devnet: a clock, sorting and allocation. A
+ * failed allocation aborts the program. */
 #ifndef STAGGER_SIM_BASE_COMMON_H
 #define STAGGER_SIM_BASE_COMMON_H
 
@@ -6,24 +7,30 @@
 
 #include "coord/view.h"
 
-/* Of a clock that only goes on. */
+/* Returns the time of the monotonic clock in nanoseconds. */
 int64_t clock_ns(void);
 
-/* For qsort(), of what begins with an int64_t: the least first. */
+/* Compares, for qsort(), elements that begin with an int64_t, in ascending order. */
 int by_number(const void *a, const void *b);
 
-/* Zeroed, also one element more than that, to be freed. The program ends where memory is short, here and below. */
+/* Allocates a zeroed array of count + 1 elements, which the caller frees. Aborts if memory runs
+ * out. */
 void *array_new(size_t count, size_t size);
 
-/* Arrays that are given back together. */
+/* A pool of arrays that are freed together. */
 struct memory {
     void **arrays;
     uint32_t count, room;
 };
+
+/* Allocates a zeroed array like array_new(), which memory_clear() frees. */
 void *memory_take(struct memory *memory, size_t count, size_t size);
+
+/* Frees every array that memory_take() has allocated from this pool. */
 void memory_clear(struct memory *memory);
 
-/* The list with room for one more element; *room counts elements, 0 of a NULL list. */
+/* Grows a list of `count` elements if it is full, and returns it with space for one more. *room is
+ * its capacity in elements, 0 for a NULL list. */
 void *list_room(void *list, uint32_t count, uint32_t *room, size_t size);
 
 #endif

@@ -1,3 +1,4 @@
+/* Opens a run's output files under temporary names, and renames them when they are complete. */
 #include "sim/base/output.h"
 
 #include <errno.h>
@@ -13,8 +14,9 @@ bool output_same(const char *a, const char *b)
            !S_ISCHR(first.st_mode);
 }
 
-/* An existing file that may not be written is not replaced either. */
-static bool is_written_beside(const char *path)
+/* Returns whether the path is missing or is a writable regular file. A file that must not be
+ * written is not replaced either. */
+static bool can_replace_by_rename(const char *path)
 {
     struct stat status;
     if (lstat(path, &status) != 0)
@@ -22,7 +24,9 @@ static bool is_written_beside(const char *path)
     return S_ISREG(status.st_mode) && access(path, W_OK) == 0;
 }
 
-static bool open_one(struct output *output, char error[INPUT_ERROR_MAX])
+/* Opens one output: under its temporary name if possible, otherwise in place. Does nothing if it
+ * has no path. */
+static bool open_output(struct output *output, char error[INPUT_ERROR_MAX])
 {
     if (output->path[0] == '\0')
         return true;
@@ -30,7 +34,7 @@ static bool open_one(struct output *output, char error[INPUT_ERROR_MAX])
         output->file = stdout;
         return true;
     }
-    if (is_written_beside(output->path) && strlen(output->path) < OUTPUT_PATH_MAX) {
+    if (can_replace_by_rename(output->path) && strlen(output->path) < OUTPUT_PATH_MAX) {
         snprintf(output->part, sizeof output->part, "%s.part", output->path);
         output->file = fopen(output->part, "w");
     }
@@ -43,7 +47,9 @@ static bool open_one(struct output *output, char error[INPUT_ERROR_MAX])
                       output->option, output->path, strerror(errno));
 }
 
-static bool close_one(struct output *output, bool complete, char error[INPUT_ERROR_MAX])
+/* Closes one output. Its temporary file gets the final name if the run is complete and all was
+ * written, and is deleted otherwise. Fails only if a complete output could not be written. */
+static bool close_output(struct output *output, bool complete, char error[INPUT_ERROR_MAX])
 {
     if (!output->file)
         return true;
@@ -62,15 +68,16 @@ static bool close_one(struct output *output, bool complete, char error[INPUT_ERR
                       errno ? strerror(errno) : "");
 }
 
-bool outputs_open(struct output *o, size_t count, char error[INPUT_ERROR_MAX])
+bool outputs_open(struct output *outputs, size_t count, char error[INPUT_ERROR_MAX])
 {
     for (size_t i = 0; i < count; i++) {
-        if (!open_one(&o[i], error))
+        if (!open_output(&outputs[i], error))
             return false;
         for (size_t j = 0; j < i; j++)
-            if (output_same(o[i].path, o[j].path) || output_same(o[i].part, o[j].part))
+            if (output_same(outputs[i].path, outputs[j].path) ||
+                output_same(outputs[i].part, outputs[j].part))
                 return input_fail(error, "--%s and --%s would both write '%.200s'; name two files",
-                                  o[j].option, o[i].option, o[i].path);
+                                  outputs[j].option, outputs[i].option, outputs[i].path);
     }
     return true;
 }
@@ -79,6 +86,6 @@ bool outputs_close(struct output *outputs, size_t count, bool complete, char err
 {
     bool ok = true;
     for (size_t i = 0; i < count; i++)
-        ok = close_one(&outputs[i], complete, error) && ok;
+        ok = close_output(&outputs[i], complete, error) && ok;
     return ok;
 }

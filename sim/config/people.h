@@ -1,9 +1,9 @@
-/* When people do by hand what is due, and at what hours operators let their agents work. Everybody lives in a time zone of
- * their own, drawn from the seed.
+/* Models when operators do a task by hand, and in which hours they let their agents work. Each
+ * operator has a time zone that is drawn from the seed.
  *
- *     lognormal:2h,0.5   after so long          night    at any moment from 23 to 5 o'clock
- *     within:24h         at any moment until    day      from 9 to 17 o'clock
- *     30m                just then              never
+ *     lognormal:2h,0.5   after about so long       night   at any moment from 23:00 to 5:00
+ *     within:24h         at any moment until then  day     at any moment from 9:00 to 17:00
+ *     30m                after exactly so long     never
  */
 #ifndef STAGGER_SIM_PEOPLE_H
 #define STAGGER_SIM_PEOPLE_H
@@ -13,17 +13,21 @@
 
 #define PEOPLE_NEVER_MS INT64_MAX
 
-/* Milliseconds from now_ms, of a day in UTC, until the operator of validator `who` has done it. */
+/* Draws how long the operator of validator `who` takes to react to something that happens at
+ * now_ms, counted from a midnight in UTC. Returns PEOPLE_NEVER_MS for never. */
 int64_t people_wait_ms(const struct duration *people, uint64_t seed, uint32_t who, int64_t now_ms,
                        struct random *random);
 
-/* What they may need beyond a day. */
+/* Returns how much time a run must add to its usual limit of a day, so that the slowest operator
+ * can react. */
 int64_t people_most_ms(const struct duration *people);
 
-/* The maintenance hours of an operator in minutes of the UTC day; both the same: always. */
+/* Converts the configured maintenance hours from the local time of operator `who` to minutes of the
+ * UTC day. Two equal values mean at any time. */
 void people_hours(const struct sim_config *config, uint64_t seed, uint32_t who, int32_t hours[2]);
 
-/* For one of those durations that are the same for all, log-normal, or a list. */
+/* Returns a duration for validator `who`: the constant, a log-normal draw, or its entry in the
+ * list, depending on the kind. */
 int64_t duration_draw_ms(const struct duration *duration, uint32_t who, struct random *random);
 
 #endif

@@ -1,17 +1,19 @@
-/* A chain that can pause nobody, on which many want to restart their nodes.
+/* Simulates many validators that restart their nodes on a chain that cannot pause a validator.
  *
- * One run follows one strategy: the open draw (coord/open.h, the object file that the agent runs), or what people do today. All
- * meet the same network, restarts and chance:
+ * Each run follows one strategy: the open draw (coord/open.h, the same object file as in the
+ * agent), or one of the ways in which people do it today. All strategies get the same network,
+ * restarts and random numbers:
  *
- *     habits.c    who stops its node now?          by the strategy
+ *     habits.c    decides by the strategy who stops a node now
  *     world.c     who signs, how long the block takes, who is back
- *     checks.c    the promise of OPEN.md, after every block
- *     networks.c  powers and time-outs, made up after what is known of real chains
+ *     checks.c    checks the guarantees of OPEN.md after every block
+ *     networks.c  synthetic powers and block times, modelled on real chains
  *
- * A proposer that is silent costs the chain a round: its time-outs, and then the next one's turn. With a third silent there
- * are no blocks until enough are back.
+ * A proposer that is down costs the chain a round: its timeouts pass, and then the next validator
+ * proposes. While a third of the power is down, there are no blocks.
  *
- * What is left out: gossip, clocks, nodes that lag and liars; tests/coord/open_search.c has those. Sets do not change.
+ * Gossip, clocks, lagging nodes and liars are left out; tests/coord/open_search.c covers them. The
+ * validator set does not change.
  */
 #ifndef STAGGER_SIM_COSMOS_H
 #define STAGGER_SIM_COSMOS_H
@@ -24,9 +26,9 @@
 
 #define COSMOS_VALIDATORS_MAX OPEN_MEMBERS_MAX
 #define COSMOS_WHOLE 1000                 /* powers are shown as thousandths */
-#define COSMOS_FOREVER_MS (INT64_MAX / 4) /* of a restart: the host is lost in it */
+#define COSMOS_FOREVER_MS (INT64_MAX / 4) /* a restart that loses the host */
 
-struct cosmos_network { /* one that is made up */
+struct cosmos_network { /* a synthetic network */
     const char *name;
     uint32_t validators;
     int64_t block_ms;
@@ -34,16 +36,16 @@ struct cosmos_network { /* one that is made up */
 };
 extern const struct cosmos_network cosmos_networks[];
 
-/* Writes the powers, the heaviest first. */
+/* Writes the voting power of each of the network's validators to `powers`, the heaviest first. */
 void cosmos_powers(const struct cosmos_network *network, int64_t *powers);
 
-/* What is known of one validator, its operator and host; times count from the beginning. */
+/* What one validator will do and suffer. Times are milliseconds since the run began. */
 struct cosmos_plan {
     int64_t power;
-    int64_t reboot;   /* how long it takes; 0: none is wanted, below 0: the validator is lost */
-    int64_t by_hand;  /* has no agent, and restarts it then; -1: has one */
-    int64_t from;     /* begins no turn before */
-    int64_t down, up; /* its node fails in between; both 0: it does not */
+    int64_t reboot;   /* how long its restart takes; 0: it wants none; below 0: it is lost */
+    int64_t by_hand;  /* when its operator restarts it by hand; -1: it has an agent */
+    int64_t from;     /* it begins no turn before this time */
+    int64_t down, up; /* its node is down between these times; both 0: never */
     int32_t hours[2]; /* minutes of the UTC day in which turns may begin; both the same: always */
 };
 
@@ -52,15 +54,15 @@ struct cosmos_config {
     const char *name; /* the chain's id */
     uint32_t validators;
     int64_t block_ms;
-    int64_t round_ms; /* what a silent proposer costs, and 1 s more with each further one */
+    int64_t round_ms; /* what a proposer that is down costs; 1 s more for each further one */
     enum strategy strategy;
-    const struct genesis_record *records; /* with their addresses; NULL: made up */
+    const struct genesis_record *records; /* for their addresses; NULL: random addresses */
     const struct cosmos_plan *plans;
     int64_t until;    /* the run's end; 0: five days after the last plan */
     bool together;    /* STRATEGY_ALL_AT_ONCE: at one block, as at an upgrade's height */
     uint32_t missing; /* of 1,000 signatures, those that commits leave out */
     uint64_t seed;
-    /* after each block */
+    /* Called with `owner` after each block. */
     void (*watch)(void *owner, const struct cosmos_world *world);
     void *owner;
 };
@@ -78,30 +80,32 @@ struct cosmos_validator {
 
 struct cosmos_world {
     const struct cosmos_config *config;
-    uint32_t count, waiting, away; /* away: by choice */
+    uint32_t count, waiting, away; /* waiting for a restart; down for one */
     struct cosmos_validator v[COSMOS_VALIDATORS_MAX];
     int64_t total, begin, time, halted, last; /* last: the run ends then */
     uint64_t first, height;
     uint32_t missing[COSMOS_VALIDATORS_MAX], missing_count; /* in the next block's last commit */
     struct random rounds, commits, reactions;
-    /* of the draw */
+    /* The state of the open draw. */
     struct view *view;
     struct boundaries *boundaries;
     struct boundary latest; /* its terms are NULL before the first */
-    /* so far */
-    int64_t most_silent; /* power */
+    /* The statistics so far. */
+    int64_t most_silent; /* the most power that was down at once */
     uint64_t missed;
     uint32_t done, failed;
-    const char *violated; /* the invariant; NULL: none */
+    const char *violated; /* the name of a violated invariant; NULL: none */
 };
 
-/* Plays one run, and adds to the result what it can tell: all but who takes part, and no schedule's bound. */
-void cosmos_play(const struct cosmos_config *config, struct result *result);
+/* Simulates one run and adds its statistics to the result. The caller fills in who takes part and
+ * the lower bound. */
+void cosmos_simulate(const struct cosmos_config *config, struct result *result);
 
-/* Decides who stops, after each block. */
-void habit_decide(struct cosmos_world *world);
+/* Decides by the configured strategy which validators stop their nodes. Called after each block. */
+void cosmos_schedule_stops(struct cosmos_world *world);
 
-/* The promise, after each block of the draw. */
-void cosmos_check(struct cosmos_world *world);
+/* Checks after a block of the open draw that the power away with a permit is within the cap, and
+ * leaves a reserve below one third. Sets `violated` if not. */
+void cosmos_check_guarantees(struct cosmos_world *world);
 
 #endif

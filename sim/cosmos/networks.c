@@ -1,5 +1,6 @@
-/* Synthetic networks. What is known: how many validators there are, how long blocks and time-outs are, and on the Hub and Osmosis
- * about how much the heaviest hold (6 %; nine together a third). The curve between is made up. */
+/* Synthetic networks that are modelled on real chains. The numbers of validators and the block
+ * times are known, and for the Hub and Osmosis roughly what the heaviest hold. The curve of the
+ * other powers is invented. */
 #include <stddef.h>
 
 #include "sim/cosmos/cosmos.h"

@@ -1,3 +1,5 @@
+/* Runs the simulation of a chain without pauses, block by block: stops and restarts nodes, produces
+ * blocks and sums up the result. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,52 +14,56 @@
 
 enum stream { STREAM_PEOPLE = 300, STREAM_ROUNDS = 302, STREAM_COMMITS, STREAM_REACTIONS };
 
-/* What all agents see of a block: it holds who has signed the one before. */
-static void show(struct cosmos_world *w, uint64_t height, int64_t time)
+/* Passes a block to the view that all agents share, and updates the latest draw. The block lists
+ * who did not sign the previous one. */
+static void feed_block_to_view(struct cosmos_world *world, uint64_t height, int64_t time)
 {
     static const uint8_t hash[HASH_SIZE];
     struct view_block block = {.height = height_at(height),
                                .time = {time},
                                .hash = hash,
-                               .missing = w->missing,
-                               .missing_count = w->missing_count};
-    view_block(w->view, &block);
-    boundaries_take(w->boundaries, w->view, &block, true);
-    view_results(w->view, NULL, 0);
-    if (!boundaries_latest(w->boundaries, &w->latest))
-        w->latest.draw = NULL;
+                               .missing = world->missing,
+                               .missing_count = world->missing_count};
+    view_block(world->view, &block);
+    boundaries_take(world->boundaries, world->view, &block, true);
+    view_results(world->view, NULL, 0);
+    if (!boundaries_latest(world->boundaries, &world->latest))
+        world->latest.draw = NULL;
 }
 
-/* Agents have followed the chain for as long as the draw asks. */
-static void begin_view(struct cosmos_world *w)
+/* Creates the agents' shared view, and feeds it as many past blocks as the draw needs. */
+static void create_view(struct cosmos_world *world)
 {
-    const struct cosmos_config *c = w->config;
+    const struct cosmos_config *c = world->config;
     struct view_config config = {.charter = charter_default(c->name, 1, c->block_ms),
                                  .chain = CHAIN_OPEN,
                                  .empty_blocks = true,
-                                 .capacity = w->count};
-    struct view_change *set = array_new(w->count, sizeof *set);
-    w->view = view_create(&config);
-    w->boundaries = boundaries_create(c->name, true);
-    assert(w->view && w->boundaries);
-    for (uint32_t i = 0; i < w->count; i++)
-        set[i] = (struct view_change){view_enrol(w->view, w->v[i].address), w->v[i].power};
-    view_begin(w->view, height_at(1), height_at(w->height - FOLLOWED), set, w->count);
+                                 .capacity = world->count};
+    struct view_change *set = array_new(world->count, sizeof *set);
+    world->view = view_create(&config);
+    world->boundaries = boundaries_create(c->name, true);
+    assert(world->view && world->boundaries);
+    for (uint32_t i = 0; i < world->count; i++)
+        set[i] =
+            (struct view_change){view_enrol(world->view, world->v[i].address), world->v[i].power};
+    view_begin(world->view, height_at(1), height_at(world->height - FOLLOWED), set, world->count);
     for (uint64_t back = FOLLOWED + 1; back-- > 0;)
-        show(w, w->height - back, w->time - (int64_t)back * c->block_ms);
+        feed_block_to_view(world, world->height - back, world->time - (int64_t)back * c->block_ms);
     free(set);
 }
 
-static void note_missing(struct cosmos_world *w, uint32_t i)
+/* Leaves validator i out of the commit that the next block carries. */
+static void add_missing_signature(struct cosmos_world *world, uint32_t i)
 {
-    w->missing[w->missing_count++] = i;
+    world->missing[world->missing_count++] = i;
 }
 
-static void begin_validators(struct cosmos_world *w, struct random *people)
+/* Gives each validator its address, its power and its initial state from its plan. */
+static void init_validators(struct cosmos_world *world, struct random *people)
 {
-    const struct cosmos_config *c = w->config;
-    for (uint32_t i = 0; i < w->count; i++) {
-        struct cosmos_validator *v = &w->v[i];
+    const struct cosmos_config *c = world->config;
+    for (uint32_t i = 0; i < world->count; i++) {
+        struct cosmos_validator *v = &world->v[i];
         for (int b = 0; b < ADDRESS_SIZE; b++)
             v->address[b] = (uint8_t)random_next(people);
         if (c->records)
@@ -69,200 +75,212 @@ static void begin_validators(struct cosmos_world *w, struct random *people)
         v->signs = true;
         v->wants = v->plan->reboot > 0;
         v->lost = v->plan->reboot < 0;
-        w->waiting += v->wants;
-        w->total += v->power;
+        world->waiting += v->wants;
+        world->total += v->power;
     }
 }
 
-static void begin(struct cosmos_world *w, const struct cosmos_config *c)
+/* Sets up a run: the random streams, the validators, those that are lost or restart by hand, the
+ * time limit, and the view if the strategy is the draw. */
+static void init_world(struct cosmos_world *world, const struct cosmos_config *c)
 {
     struct random people = random_stream(c->seed, STREAM_PEOPLE, 0);
-    w->config = c;
-    w->count = c->validators;
-    w->rounds = random_stream(c->seed, STREAM_ROUNDS, 0);
-    w->commits = random_stream(c->seed, STREAM_COMMITS, 0);
-    w->reactions = random_stream(c->seed, STREAM_REACTIONS, 0);
-    begin_validators(w, &people);
-    w->first = w->height = 2 * FOLLOWED + random_below(&people, UINT64_C(1) << 32);
-    w->begin = w->time = BEGIN_MS;
-    for (uint32_t i = 0; i < w->count; i++) {
+    world->config = c;
+    world->count = c->validators;
+    world->rounds = random_stream(c->seed, STREAM_ROUNDS, 0);
+    world->commits = random_stream(c->seed, STREAM_COMMITS, 0);
+    world->reactions = random_stream(c->seed, STREAM_REACTIONS, 0);
+    init_validators(world, &people);
+    world->first = world->height = 2 * FOLLOWED + random_below(&people, UINT64_C(1) << 32);
+    world->begin = world->time = BEGIN_MS;
+    for (uint32_t i = 0; i < world->count; i++) {
         const struct cosmos_plan *plan = &c->plans[i];
-        w->v[i].lost |= plan->down == 0 && plan->up == INT64_MAX;
-        if (w->v[i].lost && w->v[i].wants) {
-            w->v[i].wants = false;
-            w->waiting--;
-            w->failed += plan->by_hand < 0;
+        world->v[i].lost |= plan->down == 0 && plan->up == INT64_MAX;
+        if (world->v[i].lost && world->v[i].wants) {
+            world->v[i].wants = false;
+            world->waiting--;
+            world->failed += plan->by_hand < 0;
         }
-        if (w->v[i].lost)
-            note_missing(w, i);
-        if (!w->v[i].wants)
+        if (world->v[i].lost)
+            add_missing_signature(world, i);
+        if (!world->v[i].wants)
             continue;
         int64_t known = plan->by_hand >= 0 ? plan->by_hand : plan->from;
         if (plan->by_hand >= 0)
-            w->v[i].stop = w->begin + plan->by_hand;
-        w->last = known > w->last ? known : w->last;
+            world->v[i].stop = world->begin + plan->by_hand;
+        world->last = known > world->last ? known : world->last;
     }
-    w->last = w->begin + (c->until ? c->until : w->last + 5 * DAY_MS);
+    world->last = world->begin + (c->until ? c->until : world->last + 5 * DAY_MS);
     if (c->strategy == STRATEGY_DRAW)
-        begin_view(w);
+        create_view(world);
 }
 
-static bool fails(const struct cosmos_world *w, const struct cosmos_validator *v)
+/* Returns whether a planned failure keeps the validator's node down at present. */
+static bool is_in_outage(const struct cosmos_world *world, const struct cosmos_validator *v)
 {
-    int64_t since = w->time - w->begin;
+    int64_t since = world->time - world->begin;
     return v->plan->down <= since && since < v->plan->up;
 }
 
-/* Whoever restarts by hand is in nobody's figures. */
+/* Returns whether an agent restarts this validator. Only those count as done or failed. */
 static bool has_agent(const struct cosmos_validator *v)
 {
     return v->plan->by_hand < 0;
 }
 
-static void stop(struct cosmos_world *w, struct cosmos_validator *v)
+/* Takes the validator's node down for its restart, and notes when it is back, if ever. */
+static void stop_node(struct cosmos_world *world, struct cosmos_validator *v)
 {
     v->lost = v->plan->reboot == COSMOS_FOREVER_MS;
-    v->waited = v->stop - w->begin;
+    v->waited = v->stop - world->begin;
     v->back = v->lost ? 0 : v->stop + v->plan->reboot;
     v->stop = INT64_MAX;
-    w->failed += v->lost && has_agent(v);
-    w->away += !v->lost;
-    w->waiting--;
+    world->failed += v->lost && has_agent(v);
+    world->away += !v->lost;
+    world->waiting--;
 }
 
-/* Who stops and who is back, up to now. */
-static void move(struct cosmos_world *w)
+/* Applies the stops and returns that are due by now, and updates who is signing. */
+static void update_nodes(struct cosmos_world *world)
 {
-    for (uint32_t i = 0; i < w->count; i++) {
-        struct cosmos_validator *v = &w->v[i];
-        if (v->back && v->back <= w->time) {
+    for (uint32_t i = 0; i < world->count; i++) {
+        struct cosmos_validator *v = &world->v[i];
+        if (v->back && v->back <= world->time) {
             v->back = 0;
-            w->away--;
-            w->done += has_agent(v);
+            world->away--;
+            world->done += has_agent(v);
         }
-        if (v->stop <= w->time)
-            stop(w, v);
-        v->signs = !v->lost && !v->back && !fails(w, v);
+        if (v->stop <= world->time)
+            stop_node(world, v);
+        v->signs = !v->lost && !v->back && !is_in_outage(world, v);
     }
 }
 
-/* When there may be enough again: as soon as somebody is back, a second later at the latest. */
-static int64_t next_back(const struct cosmos_world *w)
+/* Returns when a halted chain might have a quorum again: when the next node is back, and a second
+ * from now at the latest. */
+static int64_t find_next_return_ms(const struct cosmos_world *world)
 {
-    int64_t next = w->time + FURTHER_ROUND_MS;
-    for (uint32_t i = 0; i < w->count; i++)
-        next = w->v[i].back && w->v[i].back < next ? w->v[i].back : next;
+    int64_t next = world->time + FURTHER_ROUND_MS;
+    for (uint32_t i = 0; i < world->count; i++)
+        next = world->v[i].back && world->v[i].back < next ? world->v[i].back : next;
     return next;
 }
 
-static int64_t signing(struct cosmos_world *w)
+/* Returns the power that is signing now, and updates the record of the most power down at once. */
+static int64_t measure_signing_power(struct cosmos_world *world)
 {
     int64_t signing = 0;
-    for (uint32_t i = 0; i < w->count; i++)
-        signing += w->v[i].signs ? w->v[i].power : 0;
-    w->most_silent = w->total - signing > w->most_silent ? w->total - signing : w->most_silent;
+    for (uint32_t i = 0; i < world->count; i++)
+        signing += world->v[i].signs ? world->v[i].power : 0;
+    world->most_silent =
+        world->total - signing > world->most_silent ? world->total - signing : world->most_silent;
     return signing;
 }
 
-/* The time that rounds with silent proposers take. */
-static int64_t lose_rounds(struct cosmos_world *w)
+/* Draws proposers by power until one is running. Returns the time that the failed rounds take. */
+static int64_t draw_failed_rounds_ms(struct cosmos_world *world)
 {
     int64_t lost_ms = 0;
     for (int round = 0;; round++) {
-        int64_t place = (int64_t)random_below(&w->rounds, (uint64_t)w->total);
+        int64_t place = (int64_t)random_below(&world->rounds, (uint64_t)world->total);
         uint32_t proposer = 0;
-        while ((place -= w->v[proposer].power) >= 0)
+        while ((place -= world->v[proposer].power) >= 0)
             proposer++;
-        if (w->v[proposer].signs)
+        if (world->v[proposer].signs)
             return lost_ms;
-        lost_ms += w->config->round_ms + round * FURTHER_ROUND_MS;
+        lost_ms += world->config->round_ms + round * FURTHER_ROUND_MS;
     }
 }
 
-static void make_block(struct cosmos_world *w)
+/* Advances the time to the next block, waiting for a quorum and for a running proposer, and shows
+ * the block to the agents. */
+static void produce_block(struct cosmos_world *world)
 {
-    w->height++;
-    w->time += w->config->block_ms;
-    move(w);
-    while (3 * signing(w) <= 2 * w->total && w->time < w->last) {
-        int64_t next = next_back(w);
-        w->halted += next - w->time;
-        w->time = next;
-        move(w);
+    world->height++;
+    world->time += world->config->block_ms;
+    update_nodes(world);
+    while (3 * measure_signing_power(world) <= 2 * world->total && world->time < world->last) {
+        int64_t next = find_next_return_ms(world);
+        world->halted += next - world->time;
+        world->time = next;
+        update_nodes(world);
     }
-    w->time += w->time < w->last ? lose_rounds(w) : 0;
-    if (w->view)
-        show(w, w->height, w->time);
+    world->time += world->time < world->last ? draw_failed_rounds_ms(world) : 0;
+    if (world->view)
+        feed_block_to_view(world, world->height, world->time);
 }
 
-/* The next block holds who has signed this one. */
-static void seal(struct cosmos_world *w)
+/* Records whose signatures the latest block lacks: validators that are down, and some at random.
+ * The next block carries this list. */
+static void record_commit(struct cosmos_world *world)
 {
-    w->missing_count = 0;
-    for (uint32_t i = 0; i < w->count; i++) {
-        struct cosmos_validator *v = &w->v[i];
+    world->missing_count = 0;
+    for (uint32_t i = 0; i < world->count; i++) {
+        struct cosmos_validator *v = &world->v[i];
         v->missed += !v->signs;
-        w->missed += v->back > 0;
-        if (!v->signs || random_below(&w->commits, 1000) < w->config->missing)
-            note_missing(w, i);
+        world->missed += v->back > 0;
+        if (!v->signs || random_below(&world->commits, 1000) < world->config->missing)
+            add_missing_signature(world, i);
     }
 }
 
-/* Its turn and one loss would stop the chain, whoever else is there. */
-static bool is_barred(const struct cosmos_world *w, uint32_t i)
+/* Returns whether the draw never permits validator i, because its turn and one failure would stop
+ * the chain. */
+static bool is_too_heavy_for_turn(const struct cosmos_world *world, uint32_t i)
 {
-    return w->latest.draw &&
-           open_answer(w->latest.draw, w->latest.at, i, true).reason == OPEN_TOO_HEAVY;
+    return world->latest.draw &&
+           open_answer(world->latest.draw, world->latest.at, i, true).reason == OPEN_TOO_HEAVY;
 }
 
-static void sum_up(struct cosmos_world *w, struct result *r)
+/* Writes the run's statistics and any violation to the result. */
+static void fill_result(struct cosmos_world *world, struct result *r)
 {
     int64_t waits[COSMOS_VALIDATORS_MAX];
     uint32_t count = 0;
-    r->chain_stopped_for_good = 3 * signing(w) <= 2 * w->total;
+    r->chain_stopped_for_good = 3 * measure_signing_power(world) <= 2 * world->total;
     if (r->chain_stopped_for_good)
         snprintf(r->stopped_why, sizeof r->stopped_why, "a third of the voting power is lost");
-    int64_t silent = (int64_t)((double)w->most_silent * COSMOS_WHOLE / (double)w->total);
+    int64_t silent = (int64_t)((double)world->most_silent * COSMOS_WHOLE / (double)world->total);
     r->floor = 2 * COSMOS_WHOLE / 3 + 1;
     r->min_live = (uint64_t)(COSMOS_WHOLE - silent);
-    r->blocks = w->height - w->first;
-    r->halted_s = (double)w->halted / 1000;
-    r->done = w->done;
-    r->failed = w->failed;
-    r->missed_blocks_in_set = w->missed;
-    r->makespan_s = w->done ? (double)(w->time - w->begin) / 1000 : -1;
-    for (uint32_t i = 0; i < w->count; i++) {
-        const struct cosmos_validator *v = &w->v[i];
+    r->blocks = world->height - world->first;
+    r->halted_s = (double)world->halted / 1000;
+    r->done = world->done;
+    r->failed = world->failed;
+    r->missed_blocks_in_set = world->missed;
+    r->makespan_s = world->done ? (double)(world->time - world->begin) / 1000 : -1;
+    for (uint32_t i = 0; i < world->count; i++) {
+        const struct cosmos_validator *v = &world->v[i];
         r->permits += v->by_permit;
-        r->undone |= v->wants && v->waited < 0 && has_agent(v) && !is_barred(w, i);
+        r->undone |= v->wants && v->waited < 0 && has_agent(v) && !is_too_heavy_for_turn(world, i);
         if (v->waited >= 0)
             waits[count++] = v->waited;
     }
     qsort(waits, count, sizeof *waits, by_number);
     if (count)
         r->wait_s = (double)waits[(count - 1) / 2] / 1000;
-    if (!w->violated)
+    if (!world->violated)
         return;
     r->violation_count = 1;
     r->violations[0] = (struct violation){.validator = VALIDATOR_NONE,
                                           .text = "more is away than the open draw promises"};
-    snprintf(r->violations[0].invariant, sizeof r->violations[0].invariant, "%s", w->violated);
+    snprintf(r->violations[0].invariant, sizeof r->violations[0].invariant, "%s", world->violated);
 }
 
-void cosmos_play(const struct cosmos_config *config, struct result *result)
+void cosmos_simulate(const struct cosmos_config *config, struct result *result)
 {
-    struct cosmos_world *w = array_new(1, sizeof *w);
-    begin(w, config);
-    while ((w->waiting || w->away) && w->time < w->last && !w->violated) {
-        make_block(w);
-        config->watch(config->owner, w);
-        if (w->view)
-            cosmos_check(w);
-        habit_decide(w);
-        seal(w);
+    struct cosmos_world *world = array_new(1, sizeof *world);
+    init_world(world, config);
+    while ((world->waiting || world->away) && world->time < world->last && !world->violated) {
+        produce_block(world);
+        config->watch(config->owner, world);
+        if (world->view)
+            cosmos_check_guarantees(world);
+        cosmos_schedule_stops(world);
+        record_commit(world);
     }
-    sum_up(w, result);
-    view_destroy(&w->view);
-    boundaries_destroy(&w->boundaries);
-    free(w);
+    fill_result(world, result);
+    view_destroy(&world->view);
+    boundaries_destroy(&world->boundaries);
+    free(world);
 }

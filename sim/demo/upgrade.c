@@ -1,5 +1,6 @@
-/* `stagger demo --upgrade`: the network's chain ends at a plan's time, and the next one begins with a new version; then the same
- * with a version that does not start, and everybody returns. Seen from outside alone: nodes, their data, the chains' blocks. */
+/* `stagger demo --upgrade`: the chain halts at a plan's time, and the next chain begins with a new
+ * version. Then the same happens with a version that does not start, and all roll back. The demo
+ * observes this only from outside: the nodes, their data and the chains' blocks. */
 #include <czmq.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,10 +12,10 @@
 #include "sim/report/words.h"
 
 #define TRIAL 60   /* blocks that prove an attempt, coord/UPGRADE.md */
-#define AHEAD_S 50 /* a plan's time: the vote, and until every agent has seen it */
+#define AHEAD_S 50 /* until a plan's time: enough to vote and for all agents to see it */
 #define SHOWN_BLOCKS 4
-#define PATIENCE_S 150 /* from there until its end is proven */
-#define STAGE_MS 250   /* between two points of the picture */
+#define PATIENCE_S 150 /* from the plan's time until the upgrade must be final */
+#define STAGE_MS 250   /* between two points of the chart */
 #define GOOD "v0.4.14"
 #define BAD "v0.4.15-no-start"
 
@@ -23,15 +24,16 @@ const struct demo_plan demo_plans[DEMO_UPGRADES] = {
     {BAD, "kira-demo-2", "kira-demo-3", "A version that does not start"},
 };
 
-static struct demo_upgrade *now(struct demo *demo)
+static struct demo_upgrade *get_current_upgrade(struct demo *demo)
 {
     return &demo->upgrades[demo->upgrade];
 }
 
 /* --- chains --- */
 
-/* The one of this name, opened when a node's data are first seen on it; NULL: not whole yet, or one too many. */
-static struct demo_chain *chain_find(struct demo *demo, const uint8_t name[HASH_SIZE])
+/* Returns the devnet chain with this name, and opens it when it is first asked for. NULL if its
+ * files are not complete yet, or there are too many chains. */
+static struct demo_chain *find_or_open_chain(struct demo *demo, const uint8_t name[HASH_SIZE])
 {
     struct demo_chain *chain = demo->chains;
     char path[DEVNET_PATH_MAX];
@@ -52,7 +54,9 @@ static struct demo_chain *chain_find(struct demo *demo, const uint8_t name[HASH_
     return chain;
 }
 
-static bool block_is_applied(const struct demo_chain *chain, int64_t height)
+/* Returns whether the application has executed the stored block. A block that cannot be read counts
+ * as executed. */
+static bool is_block_applied(const struct demo_chain *chain, int64_t height)
 {
     struct stored_block block;
     struct fault fault;
@@ -63,17 +67,20 @@ static bool block_is_applied(const struct demo_chain *chain, int64_t height)
     return applied;
 }
 
-static void chain_follow(struct demo_chain *chain)
+/* Updates the chain's first and latest height from its store. It has halted if its latest block is
+ * stored but not executed. */
+static void refresh_chain(struct demo_chain *chain)
 {
     if (!chain->store || !store_refresh(chain->store))
         return;
     chain->first = store_first(chain->store);
     chain->head = store_head(chain->store);
-    chain->halted = chain->head > 0 && !block_is_applied(chain, chain->head);
+    chain->halted = chain->head > 0 && !is_block_applied(chain, chain->head);
 }
 
-/* Heights that stand in two chains of one name: whoever signed both signed twice. */
-static uint32_t heights_twice(const struct demo *demo)
+/* Counts the heights that exist on two chains with the same chain id. A validator that signed both
+ * has signed twice. */
+static uint32_t count_double_signed_heights(const struct demo *demo)
 {
     uint32_t twice = 0;
     for (uint32_t i = 0; i < demo->chain_count; i++)
@@ -88,96 +95,110 @@ static uint32_t heights_twice(const struct demo *demo)
     return twice;
 }
 
-/* --- how far everybody is --- */
+/* --- the progress of the nodes --- */
 
-static struct demo_chain *chain_of(struct demo *demo, uint32_t validator)
+/* Returns the chain that this validator's node has data for, or NULL if it has none. */
+static struct demo_chain *find_node_chain(struct demo *demo, uint32_t validator)
 {
     char home[DEVNET_PATH_MAX];
     struct devnet_data data;
     struct fault fault;
     demo_file(demo, "net/node", validator, "", home);
-    return devnet_data_read(home, &data, &fault) && data.begun ? chain_find(demo, data.chain)
-                                                               : NULL;
+    return devnet_data_read(home, &data, &fault) && data.begun
+               ? find_or_open_chain(demo, data.chain)
+               : NULL;
 }
 
-/* In the order in which a node comes to them. */
-static const char *how_far(const struct demo_node *node, bool halted, bool moved, bool sees)
+/* Returns the text that shows how far a node is in the upgrade, or NULL before its halt. */
+static const char *describe_node_progress(const struct demo_node *node, bool halted, bool moved,
+                                          bool sees)
 {
-    return !halted          ? NULL
-           : sees           ? "sees blocks of the next chain"
-           : node->pid == 0 ? "down: making the next chain's genesis"
-           : moved          ? "running again"
-                            : "halted at the plan's time";
+    if (!halted)
+        return NULL;
+    if (sees)
+        return "sees blocks of the next chain";
+    if (node->pid == 0)
+        return "down: making the next chain's genesis";
+    return moved ? "running again" : "halted at the plan's time";
 }
 
-static void node_count(struct demo *demo, struct demo_upgrade *upgrade, uint32_t validator,
-                       struct report_stage *stage)
+/* Finds out whether this validator's node has halted, runs again and sees new blocks, and adds that
+ * to the counts in `stage`. Also notes the chain that it has moved to. */
+static void count_node_progress(struct demo *demo, struct demo_upgrade *upgrade, uint32_t validator,
+                                struct report_stage *stage)
 {
     struct demo_node *node = &demo->nodes[validator];
-    const struct demo_chain *old = &demo->chains[upgrade->from], *on = chain_of(demo, validator);
+    const struct demo_chain *old = &demo->chains[upgrade->from],
+                            *on = find_node_chain(demo, validator);
     bool moved = on && on != old;
     if (moved)
         upgrade->to = (uint32_t)(on - demo->chains);
     bool halted = old->halted && (moved || !on || node->pid == 0 || node->height == old->head);
     bool launched = moved && node->version[0]; /* it answers */
     bool sees = launched && on->head > 0 && node->height >= on->first;
-    stage->ready++; /* its program lies in the tree from the beginning */
+    stage->ready++; /* its binary is installed from the start */
     stage->halted += halted;
     stage->launched += launched;
     stage->enrolled += sees;
-    node->crossing = how_far(node, halted, moved, sees);
+    node->crossing = describe_node_progress(node, halted, moved, sees);
 }
 
-static bool stage_is_news(const struct report_stage *a, const struct report_stage *b)
+static bool has_stage_changed(const struct report_stage *a, const struct report_stage *b)
 {
     return a->halted != b->halted || a->launched != b->launched || a->enrolled != b->enrolled ||
            a->blocks != b->blocks || a->proven != b->proven;
 }
 
-static void stage_add(struct demo_upgrade *upgrade, const struct report_stage *stage)
+/* Appends a snapshot to the upgrade's chart, unless it repeats one that is less than STAGE_MS
+ * old. */
+static void append_stage(struct demo_upgrade *upgrade, const struct report_stage *stage)
 {
     const struct report_stage *last =
         upgrade->stage_count > 0 ? &upgrade->stages[upgrade->stage_count - 1] : NULL;
-    if (last && !stage_is_news(last, stage) && stage->time_ms - last->time_ms < STAGE_MS)
+    if (last && !has_stage_changed(last, stage) && stage->time_ms - last->time_ms < STAGE_MS)
         return;
     upgrade->stages = list_room(upgrade->stages, upgrade->stage_count, &upgrade->stage_room,
                                 sizeof *upgrade->stages);
     upgrade->stages[upgrade->stage_count++] = *stage;
 }
 
-static void look_at(struct demo *demo, struct demo_upgrade *upgrade)
+/* Takes a snapshot of one upgrade's progress over all nodes, and records it. */
+static void measure_upgrade(struct demo *demo, struct demo_upgrade *upgrade)
 {
     struct report_stage stage = {.time_ms = zclock_mono() - upgrade->begun_ms};
     for (uint32_t i = 0; i < demo->count; i++)
-        node_count(demo, upgrade, i, &stage);
+        count_node_progress(demo, upgrade, i, &stage);
     const struct demo_chain *old = &demo->chains[upgrade->from], *to = &demo->chains[upgrade->to];
     bool begun = to != old && to->head > 0;
     stage.attempt = begun && strcmp(to->view.genesis.chain_id, old->view.genesis.chain_id) == 0;
     stage.blocks = !old->halted || begun;
     stage.proven = begun && to->head >= to->first + TRIAL;
-    stage_add(upgrade, &stage);
+    append_stage(upgrade, &stage);
     upgrade->stage = stage;
 }
 
-/* The next plan is voted upon while the chain is still on trial. */
-static void look(struct demo *demo)
+/* Refreshes the chains and measures the current upgrade. It measures the previous one too until
+ * that is final, because the next plan is voted on during its trial. */
+static void refresh_progress(struct demo *demo)
 {
-    struct demo_upgrade *upgrade = now(demo);
+    struct demo_upgrade *upgrade = get_current_upgrade(demo);
     for (uint32_t i = 0; i < demo->chain_count; i++)
-        chain_follow(&demo->chains[i]);
+        refresh_chain(&demo->chains[i]);
     if (demo->upgrade > 0 && !upgrade[-1].stage.proven && !demo->chains[upgrade->from].halted)
-        look_at(demo, upgrade - 1);
-    look_at(demo, upgrade);
+        measure_upgrade(demo, upgrade - 1);
+    measure_upgrade(demo, upgrade);
 }
 
-/* --- the story --- */
+/* --- the phases of the demo --- */
 
+/* Begins the current upgrade: sets the plan's time and the time limit, and enters the voting phase.
+ * Fails the demo if the chain's files cannot be read. */
 bool demo_upgrade_begin(struct demo *demo)
 {
     static const uint8_t first[HASH_SIZE];
-    struct demo_upgrade *upgrade = now(demo);
+    struct demo_upgrade *upgrade = get_current_upgrade(demo);
     const struct demo_chain *on = demo->upgrade == 0
-                                      ? chain_find(demo, first)
+                                      ? find_or_open_chain(demo, first)
                                       : &demo->chains[demo->upgrades[demo->upgrade - 1].to];
     if (!on) {
         (void)fault_set(&demo->fault, "the chain's files cannot be read; --keep keeps them");
@@ -189,17 +210,19 @@ bool demo_upgrade_begin(struct demo *demo)
     upgrade->due_s = time(NULL) + AHEAD_S;
     for (uint32_t i = 0; i < demo->count; i++)
         demo->nodes[i].asked = false;
-    look(demo);
+    refresh_progress(demo);
     demo->limit_ms = upgrade->begun_ms + (AHEAD_S + PATIENCE_S) * INT64_C(1000);
     demo->phase = DEMO_VOTING;
     return true;
 }
 
-static bool submit(struct demo *demo)
+/* Has validator 0 propose the current upgrade plan. It does not block: call it again until it
+ * returns true, when the command has succeeded. */
+static bool submit_plan(struct demo *demo)
 {
     const struct demo_plan *plan = &demo_plans[demo->upgrade];
     char due[24];
-    (void)snprintf(due, sizeof due, "%" PRId64, now(demo)->due_s);
+    (void)snprintf(due, sizeof due, "%" PRId64, get_current_upgrade(demo)->due_s);
     const char *words[] = {
         "tx",         "submit-upgrade", "--wait",         "--chain-id", plan->old_id,
         "--name",     plan->version,    "--upgrade-time", due,          "--old-chain-id",
@@ -207,7 +230,9 @@ static bool submit(struct demo *demo)
     return demo_order(demo, 0, words);
 }
 
-static bool vote(struct demo *demo, uint32_t validator)
+/* Has the validator vote yes on the current plan. It does not block: call it again until it returns
+ * true, when the command has succeeded. */
+static bool vote_for_plan(struct demo *demo, uint32_t validator)
 {
     char proposal[12];
     (void)snprintf(proposal, sizeof proposal, "%u", demo->upgrade + 1);
@@ -217,42 +242,48 @@ static bool vote(struct demo *demo, uint32_t validator)
     return demo_order(demo, validator, words);
 }
 
+/* Advances the voting phase by one step: submits the plan, then has all validators vote, and moves
+ * on when all have. */
 void demo_upgrade_vote(struct demo *demo)
 {
-    struct demo_upgrade *upgrade = now(demo);
+    struct demo_upgrade *upgrade = get_current_upgrade(demo);
     bool all = true;
-    look(demo);
+    refresh_progress(demo);
     if (!upgrade->submitted) {
-        upgrade->submitted = submit(demo);
+        upgrade->submitted = submit_plan(demo);
         demo->nodes[0].asked = false;
         return;
     }
     for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
-        all = vote(demo, i) && all;
+        all = vote_for_plan(demo, i) && all;
     if (all)
         demo->phase = DEMO_CROSSING;
 }
 
-/* Long enough for the agents to see it, and for who looks at their page. */
-static bool is_shown(const struct demo_chain *on)
+/* Returns whether the chain is far enough past its trial for the agents to have seen that, and for
+ * a viewer of their page. */
+static bool has_run_past_trial(const struct demo_chain *on)
 {
     return on->head >= on->first + TRIAL + SHOWN_BLOCKS;
 }
 
+/* Advances the phase of the halt by one step. Once all nodes see new blocks it begins the next
+ * upgrade, or ends the demo when the last one is final. */
 void demo_upgrade_cross(struct demo *demo)
 {
-    look(demo);
-    const struct report_stage *stage = &now(demo)->stage;
+    refresh_progress(demo);
+    const struct report_stage *stage = &get_current_upgrade(demo)->stage;
     if (stage->enrolled < demo->count)
         return;
     if (demo->upgrade + 1 < DEMO_UPGRADES) {
         demo->upgrade++;
         (void)demo_upgrade_begin(demo);
-    } else if (stage->proven && is_shown(&demo->chains[now(demo)->to])) {
+    } else if (stage->proven && has_run_past_trial(&demo->chains[get_current_upgrade(demo)->to])) {
         demo->phase = DEMO_OVER;
     }
 }
 
+/* Frees the upgrades' charts and closes the chains. */
 void demo_upgrade_clear(struct demo *demo)
 {
     for (uint32_t i = 0; i < DEMO_UPGRADES; i++)
@@ -264,8 +295,9 @@ void demo_upgrade_clear(struct demo *demo)
     }
 }
 
-/* --- in words --- */
+/* --- texts and results --- */
 
+/* Writes the id and the latest height of the current chain to `text`. */
 void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX])
 {
     const struct demo_chain *on = &demo->chains[demo->upgrades[demo->upgrade].to];
@@ -273,6 +305,7 @@ void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX])
                    on->head);
 }
 
+/* Writes a line about the current upgrade's progress to `text`, which is empty before the halt. */
 void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
 {
     const struct report_stage *stage = &demo->upgrades[demo->upgrade].stage;
@@ -286,8 +319,9 @@ void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
                        stage->halted, stage->launched, stage->enrolled);
 }
 
-/* From the last block of the old chain to the first one of the next. */
-static double standstill_s(const struct demo_upgrade *upgrade)
+/* Returns the seconds from the last block of the old chain to the first block of the next, or 0 if
+ * there is none yet. */
+static double measure_standstill_s(const struct demo_upgrade *upgrade)
 {
     int64_t from_ms = -1, to_ms = -1;
     for (uint32_t i = 0; i < upgrade->stage_count; i++) {
@@ -298,7 +332,8 @@ static double standstill_s(const struct demo_upgrade *upgrade)
     return to_ms < 0 ? 0 : (double)(to_ms - from_ms) / 1000;
 }
 
-static struct result row_of(const struct demo *demo, const struct demo_upgrade *upgrade)
+/* Returns the outcome of one upgrade of the demo as a result row of the simulator. */
+static struct result make_result_row(const struct demo *demo, const struct demo_upgrade *upgrade)
 {
     const struct report_stage *stage = &upgrade->stage;
     struct result row = {.strategy = "draw",
@@ -313,28 +348,32 @@ static struct result row_of(const struct demo *demo, const struct demo_upgrade *
                                      .ready = stage->ready,
                                      .came = stage->enrolled,
                                      .needed = demo->count * 2 / 3 + 1,
-                                     .signed_twice = heights_twice(demo),
-                                     .standstill_s = standstill_s(upgrade)}};
+                                     .signed_twice = count_double_signed_heights(demo),
+                                     .standstill_s = measure_standstill_s(upgrade)}};
     return row;
 }
 
-/* The first stays on its new version, the second comes back from it. */
-static bool is_good(const struct demo *demo, const struct result *rows, uint32_t upgrade)
+/* Returns whether all nodes came through the upgrade as intended: the first upgrade stays on its
+ * new version, and the second rolls back. */
+static bool ended_as_expected(const struct demo *demo, const struct result *rows, uint32_t upgrade)
 {
     const struct report_upgrade *u = &rows[upgrade].upgrade;
     return u->attempt == (int32_t)upgrade && u->came == demo->count;
 }
 
+/* Fills in a result row for each upgrade. Returns whether both ended as expected and no height was
+ * signed twice. */
 bool demo_upgrade_judge(const struct demo *demo, struct result rows[DEMO_UPGRADES])
 {
     bool good = true;
     for (uint32_t i = 0; i < DEMO_UPGRADES; i++) {
-        rows[i] = row_of(demo, &demo->upgrades[i]);
-        good = good && is_good(demo, rows, i) && rows[i].upgrade.signed_twice == 0;
+        rows[i] = make_result_row(demo, &demo->upgrades[i]);
+        good = good && ended_as_expected(demo, rows, i) && rows[i].upgrade.signed_twice == 0;
     }
     return good;
 }
 
+/* Prints the outcome of each upgrade, and whether any height was signed twice. */
 void demo_upgrade_findings(const struct demo *demo, const struct result rows[DEMO_UPGRADES])
 {
     char length[WORDS_MAX];
@@ -342,7 +381,7 @@ void demo_upgrade_findings(const struct demo *demo, const struct result rows[DEM
         const struct report_upgrade *u = &rows[i].upgrade;
         const struct demo_upgrade *upgrade = &demo->upgrades[i];
         words_duration(length, words_ms(u->standstill_s));
-        demo_finding(is_good(demo, rows, i), i == 0 ? "upgraded" : "returned",
+        demo_finding(ended_as_expected(demo, rows, i), i == 0 ? "upgraded" : "returned",
                      "%s: %u of %u validators see blocks of %s, after %s without any",
                      demo_plans[i].version, u->came, demo->count,
                      demo->chains[upgrade->to].view.genesis.chain_id, length);

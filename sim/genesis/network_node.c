@@ -1,4 +1,5 @@
-/* The network that a node belongs to: its set, the names that the chain knows, and who has signed nothing lately. */
+/* Reads a network from a running node: its validator set, the validators' names, and who has not
+ * signed lately. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,85 +8,90 @@
 #include "sim/genesis/network_file.h"
 #include "sim/genesis/rows.h"
 
-#define PACE_BLOCKS 20 /* whose mean is the block time */
-#define LOOK_BLOCKS 10 /* who has signed none of them is down */
+#define BLOCKS_READ 20 /* their mean interval is the block time */
+#define DOWN_BLOCKS 10 /* a validator that has signed none of them is down */
 
-static bool is_down(const struct stretch *s, uint32_t v)
+static bool missed_all_recent_blocks(const struct stretch *stretch, uint32_t v)
 {
-    for (uint32_t i = 1; i <= s->block_count && i <= LOOK_BLOCKS; i++)
-        if (stretch_mark(&s->blocks[s->block_count - i], v) != STRETCH_MISSED)
+    for (uint32_t i = 1; i <= stretch->block_count && i <= DOWN_BLOCKS; i++)
+        if (stretch_mark(&stretch->blocks[stretch->block_count - i], v) != STRETCH_MISSED)
             return false;
     return true;
 }
 
-/* The set of the latest block, the heaviest first, as nodes list it. */
-static json_t *rows_of(const struct stretch *s)
+/* Returns the validator set of the latest block as a JSON array of addresses and powers, the
+ * heaviest first, as nodes list it. */
+static json_t *list_latest_set(const struct stretch *stretch)
 {
     json_t *rows = json_array();
     char address[HEX_TEXT(ADDRESS_SIZE)];
-    for (uint32_t v = 0; v < s->validator_count; v++) {
+    for (uint32_t v = 0; v < stretch->validator_count; v++) {
         size_t at = json_array_size(rows);
-        if (stretch_mark(&s->blocks[s->block_count - 1], v) == STRETCH_OUT)
+        if (stretch_mark(&stretch->blocks[stretch->block_count - 1], v) == STRETCH_OUT)
             continue;
-        while (at > 0 && json_integer_value(json_object_get(json_array_get(rows, at - 1),
-                                                            "power")) < s->validators[v].power)
+        while (at > 0 && json_integer_value(json_object_get(
+                             json_array_get(rows, at - 1), "power")) < stretch->validators[v].power)
             at--;
-        hex_encode(s->validators[v].address, ADDRESS_SIZE, address);
+        hex_encode(stretch->validators[v].address, ADDRESS_SIZE, address);
         json_array_insert_new(rows, at,
                               json_pack("{s:s, s:I}", "address", address, "power",
-                                        (json_int_t)s->validators[v].power));
+                                        (json_int_t)stretch->validators[v].power));
     }
     return rows;
 }
 
-static void records_tell(const struct stretch *s, struct genesis *genesis)
+/* Gives each record of the genesis the name that the chain has for it, and marks those that are
+ * down. */
+static void add_names_and_liveness(const struct stretch *stretch, struct genesis *genesis)
 {
     for (uint32_t i = 0; i < genesis->record_count; i++)
-        for (uint32_t v = 0; v < s->validator_count; v++) {
+        for (uint32_t v = 0; v < stretch->validator_count; v++) {
             struct genesis_record *record = &genesis->records[i];
-            const struct stretch_validator *validator = &s->validators[v];
+            const struct stretch_validator *validator = &stretch->validators[v];
             if (memcmp(record->address, validator->address, ADDRESS_SIZE) != 0)
                 continue;
-            record->down = is_down(s, v);
+            record->down = missed_all_recent_blocks(stretch, v);
             if (validator->name[0])
                 snprintf(record->moniker, sizeof record->moniker, "%s", validator->name);
         }
 }
 
-static bool network_of(const struct stretch *s, struct genesis *genesis, int64_t *block_ms,
-                       char error[INPUT_ERROR_MAX])
+/* Builds the network from a node's latest blocks, and sets *block_ms to their mean interval. */
+static bool build_genesis_from_blocks(const struct stretch *stretch, struct genesis *genesis,
+                                      int64_t *block_ms, char error[INPUT_ERROR_MAX])
 {
-    const struct chain_driver *driver = chain_driver_named(s->kind);
-    const struct stretch_block *last = &s->blocks[s->block_count - 1];
-    json_t *documents = json_pack("[{s:o}]", "validators", rows_of(s));
+    const struct chain_driver *driver = chain_driver_named(stretch->kind);
+    const struct stretch_block *last = &stretch->blocks[stretch->block_count - 1];
+    json_t *documents = json_pack("[{s:o}]", "validators", list_latest_set(stretch));
     bool good = rows_read(documents, false, genesis, error);
     json_decref(documents);
     if (!good)
         return false;
-    snprintf(genesis->chain_id, sizeof genesis->chain_id, "%s", s->chain_id);
+    snprintf(genesis->chain_id, sizeof genesis->chain_id, "%s", stretch->chain_id);
     genesis->initial_height = (uint64_t)last->height;
-    genesis->told = driver || s->name_count > 0; /* which x/staking has told */
+    genesis->told = driver || stretch->name_count > 0; /* names come from x/staking */
     genesis->kind = driver ? driver->kind : CHAIN_OPEN;
-    if (s->min_validators)
-        genesis->properties.min_validators = s->min_validators;
-    rows_guess_kind(genesis);
-    records_tell(s, genesis);
-    *block_ms =
-        s->block_count > 1 ? (last->header_ms - s->blocks[0].header_ms) / (s->block_count - 1) : 0;
+    if (stretch->min_validators)
+        genesis->properties.min_validators = stretch->min_validators;
+    rows_guess_chain_kind(genesis);
+    add_names_and_liveness(stretch, genesis);
+    *block_ms = stretch->block_count > 1
+                    ? (last->header_ms - stretch->blocks[0].header_ms) / (stretch->block_count - 1)
+                    : 0;
     return true;
 }
 
 bool network_from_node(const char *url, stretch_reader *read, struct genesis *genesis,
                        int64_t *block_ms, char error[INPUT_ERROR_MAX])
 {
-    const struct stretch_request request = {.source = url, .most = PACE_BLOCKS};
+    const struct stretch_request request = {.source = url, .most = BLOCKS_READ};
     struct stretch stretch = {.block_count = 0};
     struct fault fault;
     char why[INPUT_ERROR_MAX];
     bool good = read(&request, &stretch, &fault);
     if (!good || stretch.ended[0])
         good = input_fail(error, "--node: %.400s", good ? stretch.ended : fault.text);
-    else if (!network_of(&stretch, genesis, block_ms, why))
+    else if (!build_genesis_from_blocks(&stretch, genesis, block_ms, why))
         good = input_fail(error, "--node: %.160s: %.300s", url, why);
     stretch_destroy(&stretch);
     return good;

@@ -1,3 +1,5 @@
+/* Turns rows of named cells into a validator set: finds the rows and their power column, parses
+ * numbers as people write them, and drops inactive validators and a row of totals. */
 #include "sim/genesis/rows.h"
 
 #include <ctype.h>
@@ -16,14 +18,14 @@
 #define NAME_MAX_SIZE 64
 #define POWER_BOUND 1e40 /* no chain writes more */
 #define CELLS_MAX 200    /* of a row */
-#define SURE_ROWS 5      /* with fewer a real validator may have that */
+#define SURE_ROWS 5      /* with fewer, a real validator might hold exactly half */
 #define NO_POINT '\1'
 #define POWER_MOST 1e15 /* of one validator, so that a set stays far below GENESIS_POWER_MAX */
 
-/* --- what a cell is --- */
+/* --- the names of cells --- */
 
-/* "Voting Power (%)" as "votingpower". */
-static void name_plain(const char *name, char plain[NAME_MAX_SIZE])
+/* Copies only the letters of a name, in lower case: "Voting Power (%)" becomes "votingpower". */
+static void normalize_name(const char *name, char plain[NAME_MAX_SIZE])
 {
     size_t used = 0;
     for (; *name && used + 1 < NAME_MAX_SIZE; name++)
@@ -32,7 +34,7 @@ static void name_plain(const char *name, char plain[NAME_MAX_SIZE])
     plain[used] = '\0';
 }
 
-uint32_t rows_power_rank(const char *name)
+uint32_t rows_rank_power_column(const char *name)
 {
     static const char *const others[] = {"cumul",  "rank",   "commission", "prior",
                                          "change", "self",   "unbond",     "delegator",
@@ -42,7 +44,7 @@ uint32_t rows_power_rank(const char *name)
                                         "delegat", "weight", "share", "amount"};
     char plain[NAME_MAX_SIZE];
     uint32_t rank = 0;
-    name_plain(name, plain);
+    normalize_name(name, plain);
     for (size_t i = 0; i < sizeof whole / sizeof *whole; i++, rank += 2)
         if (strcmp(plain, whole[i]) == 0)
             return rank + (strchr(name, '%') != NULL);
@@ -55,7 +57,8 @@ uint32_t rows_power_rank(const char *name)
     return strcmp(name, "%") == 0 ? rank : ROWS_NO_POWER;
 }
 
-static const char *power_key(json_t *row)
+/* Returns the key of the row's cell that most surely holds the voting power, or NULL. */
+static const char *find_power_key(json_t *row)
 {
     uint32_t best = ROWS_NO_POWER;
     const char *key, *found = NULL;
@@ -64,16 +67,17 @@ static const char *power_key(json_t *row)
         return NULL;
     json_object_foreach(row, key, cell)
     {
-        uint32_t rank =
-            json_is_object(cell) || json_is_array(cell) ? ROWS_NO_POWER : rows_power_rank(key);
+        uint32_t rank = json_is_object(cell) || json_is_array(cell) ? ROWS_NO_POWER
+                                                                    : rows_rank_power_column(key);
         found = rank < best ? key : found;
         best = rank < best ? rank : best;
     }
     return found;
 }
 
-/* The text of the first of these cells that there is; "" for none. Titles are compared without case and signs. */
-static const char *cell_text(json_t *row, const char *const *names)
+/* Returns the text of the cell that has the first of these names, or "". The row's keys are
+ * normalized before the comparison. */
+static const char *find_cell_text(json_t *row, const char *const *names)
 {
     const char *key;
     char plain[NAME_MAX_SIZE];
@@ -81,7 +85,7 @@ static const char *cell_text(json_t *row, const char *const *names)
     for (; *names; names++)
         json_object_foreach(row, key, cell)
         {
-            name_plain(key, plain);
+            normalize_name(key, plain);
             if (strcmp(plain, *names) == 0 && json_is_string(cell))
                 return json_string_value(cell);
         }
@@ -90,8 +94,8 @@ static const char *cell_text(json_t *row, const char *const *names)
 
 /* --- numbers as people write them --- */
 
-/* What parts digits for the eye alone: blanks, those that do not break, apostrophes. Returns its length. */
-static size_t gap_length(const char *text)
+/* Returns the length in bytes of the blank or apostrophe at `text` that can group digits, or 0. */
+static size_t measure_digit_separator(const char *text)
 {
     static const char *const gaps[] = {
         " ", "'", "\xc2\xa0", "\xe2\x80\x89", "\xe2\x80\xaf", "\xe2\x80\x99"};
@@ -101,20 +105,22 @@ static size_t gap_length(const char *text)
     return 0;
 }
 
-static bool are_thousands(const char *text)
+/* Returns whether the text begins with exactly three digits. */
+static bool starts_with_three_digits(const char *text)
 {
     return strspn(text, "0123456789") == 3;
 }
 
-static const char *first_digit(const char *text)
+static const char *skip_to_digit(const char *text)
 {
     return text + strcspn(text, "0123456789");
 }
 
-/* '.' or ',' when this cell can only mean one of them as the decimal point; 0: it does not tell. */
-static char point_of(const char *text)
+/* Returns '.' or ',' if only that can be the decimal point of this number, or 0 if the text does
+ * not show it. */
+static char infer_decimal_point(const char *text)
 {
-    const char *from = first_digit(text), *last = NULL;
+    const char *from = skip_to_digit(text), *last = NULL;
     size_t length = strspn(from, "0123456789.,"), marks[2] = {0};
     for (const char *c = from; c < from + length; c++)
         if (!isdigit((unsigned char)*c)) {
@@ -126,12 +132,14 @@ static char point_of(const char *text)
     char other = *last == ',' ? '.' : ',';
     if (marks[*last == ','] > 1)
         return other;
-    bool sure = marks[*last != ','] > 0 || !are_thousands(last + 1) || last - from > 3 ||
+    bool sure = marks[*last != ','] > 0 || !starts_with_three_digits(last + 1) || last - from > 3 ||
                 *from == '0' || strchr(text, '%');
     return sure ? *last : 0;
 }
 
-static double unit_of(const char *text)
+/* Returns the factor of a suffix k, m, b or t at the start of the text, from a thousand to a
+ * trillion, or 1. */
+static double parse_magnitude_suffix(const char *text)
 {
     static const char units[] = "kmbt";
     text += strspn(text, " ");
@@ -142,32 +150,36 @@ static double unit_of(const char *text)
     return factor;
 }
 
-/* Between two digits; how many go together differs from country to country. */
-static bool is_mark(const char *text)
+/* Returns whether the text begins with '.' or ',' before a digit. The size of the group is not
+ * checked, because it differs between countries. */
+static bool is_grouping_mark(const char *text)
 {
     return (*text == '.' || *text == ',') && isdigit((unsigned char)text[1]);
 }
 
-/* The first number in the text; below 0: there is none. */
-static double number_of(const char *text, char point)
+/* Parses the number at the start of a cell, with `point` as the decimal point. It accepts a
+ * currency sign, grouped digits, an exponent and a suffix such as k. Returns -1 if there is no
+ * number or it is negative. */
+static double parse_human_number(const char *text, char point)
 {
     double value = 0, part = 1;
-    bool behind = false;
+    bool after_point = false;
     while (*text && *text != '-' && !isalnum((unsigned char)*text) &&
            !(*text == point && isdigit((unsigned char)text[1])))
         text++; /* a currency's sign */
     if (!isdigit((unsigned char)*text) && (*text != point || !*text))
         return -1;
     for (;;) {
-        size_t gap = gap_length(text);
+        size_t gap = measure_digit_separator(text);
         if (isdigit((unsigned char)*text)) {
             value = value * 10 + (*text - '0');
-            part *= behind ? 10 : 1;
+            part *= after_point ? 10 : 1;
             text++;
-        } else if (*text == point && !behind) {
-            behind = true;
+        } else if (*text == point && !after_point) {
+            after_point = true;
             text++;
-        } else if (!behind && (gap ? are_thousands(text + gap) : is_mark(text))) {
+        } else if (!after_point &&
+                   (gap ? starts_with_three_digits(text + gap) : is_grouping_mark(text))) {
             text += gap ? gap : 1;
         } else {
             break;
@@ -178,18 +190,20 @@ static double number_of(const char *text, char point)
     for (long i = exponent < 0 ? -exponent : exponent; i > 0 && value > 0 && value < POWER_BOUND;
          i--)
         value = exponent < 0 ? value / 10 : value * 10;
-    return value * unit_of(text);
+    return value * parse_magnitude_suffix(text);
 }
 
 /* --- the rows --- */
 
-struct found { /* rows of all documents, borrowed */
+/* The rows of all documents, and what the last page reports about further ones. */
+struct found_rows {
     json_t *rows;
-    uint64_t total; /* as the last answer says it; 0: it does not */
-    bool more;      /* it says that others follow */
+    uint64_t total; /* the number of validators; 0: not reported */
+    bool more;      /* more pages follow */
 };
 
-static void ending_take(json_t *object, struct found *found)
+/* Notes the total count that this answer reports, and whether more pages follow. */
+static void read_pagination(json_t *object, struct found_rows *found)
 {
     json_t *pagination = json_object_get(object, "pagination");
     json_t *total = json_object_get(object, "total");
@@ -200,63 +214,69 @@ static void ending_take(json_t *object, struct found *found)
     found->more = next && *next && strcmp(next, "null") != 0;
 }
 
-/* KIRA's own lists have no powers: everybody has 1. */
-static bool is_of_kira(json_t *row)
+/* Returns whether the row is from one of KIRA's lists. They have no powers, because every validator
+ * has 1. */
+static bool is_kira_row(json_t *row)
 {
     return json_object_get(row, "val_key") || json_object_get(row, "valkey");
 }
 
-/* Looks for lists of objects with a power, and does not look into those. */
-static void rows_find(json_t *value, struct found *found)
+/* Searches the JSON value recursively for arrays of validators, and appends their rows to `found`.
+ * It does not search inside those rows. */
+static void collect_rows(json_t *value, struct found_rows *found)
 {
     const char *key;
     json_t *inner;
     size_t i;
     if (json_is_array(value) &&
-        (power_key(json_array_get(value, 0)) || is_of_kira(json_array_get(value, 0)))) {
+        (find_power_key(json_array_get(value, 0)) || is_kira_row(json_array_get(value, 0)))) {
         json_array_extend(found->rows, value);
         return;
     }
-    json_array_foreach(value, i, inner) rows_find(inner, found);
+    json_array_foreach(value, i, inner) collect_rows(inner, found);
     json_object_foreach(value, key, inner)
     {
         size_t before = json_array_size(found->rows);
-        rows_find(inner, found);
+        collect_rows(inner, found);
         if (json_is_array(inner) && json_array_size(found->rows) > before)
-            ending_take(value, found);
+            read_pagination(value, found);
     }
 }
 
-/* The SDK's enumeration, as a number: bonded is the highest. */
-static long status_number(json_t *row)
+/* Returns the row's status as a number of the Cosmos SDK's enumeration, or -1 if it is not a
+ * number. */
+static long read_numeric_status(json_t *row)
 {
     json_t *cell = json_object_get(row, "status");
     const char *text = json_is_string(cell) ? json_string_value(cell) : "";
-    return json_is_number(cell)                              ? (long)json_number_value(cell)
-           : *text >= '0' && *text <= '9' && text[1] == '\0' ? *text - '0'
-                                                             : -1;
+    if (json_is_number(cell))
+        return (long)json_number_value(cell);
+    return *text >= '0' && *text <= '9' && text[1] == '\0' ? *text - '0' : -1;
 }
 
-static long status_bonded(json_t *rows)
+/* Returns the highest numeric status of the rows, or -1. In the SDK's enumeration the highest means
+ * bonded. */
+static long find_bonded_status(json_t *rows)
 {
     long highest = -1;
     json_t *row;
     size_t i;
     json_array_foreach(rows, i, row)
     {
-        long status = status_number(row);
+        long status = read_numeric_status(row);
         highest = status > highest ? status : highest;
     }
     return highest;
 }
 
-static bool is_out(json_t *row)
+/* Returns whether the row describes a validator as inactive, unbonded, jailed or paused. */
+static bool is_out_of_set(json_t *row)
 {
     static const char *const words[] = {"inactive", "unbond", "jail", "tombstone", "paused"};
-    const char *status = cell_text(row, (const char *const[]){"status", "state", NULL});
-    const char *jailed = cell_text(row, (const char *const[]){"jailed", NULL});
+    const char *status = find_cell_text(row, (const char *const[]){"status", "state", NULL});
+    const char *jailed = find_cell_text(row, (const char *const[]){"jailed", NULL});
     char plain[NAME_MAX_SIZE];
-    name_plain(status, plain);
+    normalize_name(status, plain);
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (strstr(plain, words[i]))
             return true;
@@ -264,36 +284,40 @@ static bool is_out(json_t *row)
            strcasecmp(jailed, "yes") == 0;
 }
 
-/* The consensus address, or else one that follows from what the row says. */
-static void address_take(json_t *row, size_t number, uint8_t address[ADDRESS_SIZE])
+/* Writes the row's consensus address, from an address cell or its public key. Without either, it
+ * makes one up from a hash of those cells or of the row's number. */
+static void derive_address(json_t *row, size_t number, uint8_t address[ADDRESS_SIZE])
 {
     json_t *key =
         json_object_get(row, json_object_get(row, "pub_key") ? "pub_key" : "consensus_pubkey");
-    const char *text = cell_text(row, (const char *const[]){"address", "consensusaddress", NULL});
-    const char *seal = cell_text(key, (const char *const[]){"value", "key", NULL});
+    const char *text =
+        find_cell_text(row, (const char *const[]){"address", "consensusaddress", NULL});
+    const char *key_text = find_cell_text(key, (const char *const[]){"value", "key", NULL});
     struct bech32 decoded;
     uint8_t hash[SHA256_DIGEST_LENGTH];
     char named[256];
     if (hex_decode(text, strlen(text), address, ADDRESS_SIZE) ||
-        genesis_key_address(seal, strlen(seal), address))
+        genesis_key_address(key_text, strlen(key_text), address))
         return;
     if (!bech32_decode(text, strlen(text), &decoded) && decoded.size == ADDRESS_SIZE) {
         memcpy(address, decoded.bytes, ADDRESS_SIZE);
         return;
     }
-    snprintf(named, sizeof named, "%s%s", text, seal);
+    snprintf(named, sizeof named, "%s%s", text, key_text);
     if (!*named)
         snprintf(named, sizeof named, "row %zu", number);
     SHA256((const uint8_t *)named, strlen(named), hash);
     memcpy(address, hash, ADDRESS_SIZE);
 }
 
-static bool name_take(json_t *row, size_t number, char *moniker)
+/* Writes the validator's name from the row. If it has none, writes "validator N" and returns
+ * false. */
+static bool read_moniker(json_t *row, size_t number, char *moniker)
 {
     static const char *const names[] = {"moniker",  "name",    "validator", "validatorname",
                                         "operator", "address", NULL};
-    const char *name = cell_text(json_object_get(row, "description"), names);
-    name = *name ? name : cell_text(row, names);
+    const char *name = find_cell_text(json_object_get(row, "description"), names);
+    name = *name ? name : find_cell_text(row, names);
     genesis_moniker(name, strlen(name), moniker, GENESIS_MONIKER_MAX);
     if (*moniker)
         return true;
@@ -301,12 +325,13 @@ static bool name_take(json_t *row, size_t number, char *moniker)
     return false;
 }
 
-/* What is called so may be a validator all the same, unless it is the last line and has no other word. */
-static bool is_called_sum(const char *moniker, bool last)
+/* Returns whether the name begins with a word such as "total", which a real validator's name can do
+ * too. With `last`, the name must be just that word, which is sure enough in the last row. */
+static bool is_named_like_total(const char *moniker, bool last)
 {
     static const char *const words[] = {"total", "grandtotal", "sum", "summe", "gesamt", "all"};
     char plain[NAME_MAX_SIZE];
-    name_plain(moniker, plain);
+    normalize_name(moniker, plain);
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (last ? strcmp(plain, words[i]) == 0 && strcmp(plain, "all") != 0
                  : strncmp(plain, words[i], strlen(words[i])) == 0)
@@ -314,28 +339,31 @@ static bool is_called_sum(const char *moniker, bool last)
     return false;
 }
 
-/* Whether this row has what all others have together. The last one of many may have any name for that, or none. */
-static bool is_sum(const struct genesis *genesis, const double *powers, uint32_t i, double sum,
-                   bool nameless)
+/* Returns whether row i is the table's total, judging by its name and by whether its power is that
+ * of all others together. The last of many rows can have any name, or none. */
+static bool is_total_row(const struct genesis *genesis, const double *powers, uint32_t i,
+                         double sum, bool nameless)
 {
     const char *moniker = genesis->records[i].moniker;
     uint32_t count = genesis->record_count;
     bool last = i + 1 == count;
     double others = sum - powers[i], off = fabs(powers[i] - others);
-    if (last && count > 1 && is_called_sum(moniker, true))
+    if (last && count > 1 && is_named_like_total(moniker, true))
         return true;
-    if (is_called_sum(moniker, false) || (last && nameless))
+    if (is_named_like_total(moniker, false) || (last && nameless))
         return count > 2 && off < 0.001 * others;
     return last && count > SURE_ROWS && off < 1e-9 * others;
 }
 
-static void sum_drop(struct genesis *genesis, double *powers, bool nameless)
+/* Removes the first row that is a total from the records and from `powers`. `nameless` means that
+ * the last row has no name. */
+static void remove_total_row(struct genesis *genesis, double *powers, bool nameless)
 {
     double sum = 0;
     uint32_t count = genesis->record_count, i = 0;
     for (uint32_t v = 0; v < count; v++)
         sum += powers[v];
-    while (i < count && !is_sum(genesis, powers, i, sum, nameless))
+    while (i < count && !is_total_row(genesis, powers, i, sum, nameless))
         i++;
     if (i == count)
         return;
@@ -345,17 +373,19 @@ static void sum_drop(struct genesis *genesis, double *powers, bool nameless)
     memmove(&powers[i], &powers[i + 1], (count - i - 1) * sizeof *powers);
 }
 
-/* Numbers of JSON keep all of their digits as texts. */
-static double power_of(json_t *row, const char *key, char point)
+/* Returns the number in the row's cell `key`, which is a JSON number or a text. Below 0 if it holds
+ * no valid power. */
+static double read_power(json_t *row, const char *key, char point)
 {
     json_t *cell = json_object_get(row, key);
-    return json_is_number(cell)   ? json_number_value(cell)
-           : json_is_string(cell) ? number_of(json_string_value(cell), point)
-                                  : -1;
+    if (json_is_number(cell))
+        return json_number_value(cell);
+    return json_is_string(cell) ? parse_human_number(json_string_value(cell), point) : -1;
 }
 
-/* Where 900 stands beside 1.234 no cell has a decimal point: NO_POINT. */
-static char point_find(json_t *rows, const char *key)
+/* Returns the decimal point that the column `key` uses. If no cell shows it, a column with both 900
+ * and 1.234 has none (NO_POINT), and any other has '.'. */
+static char find_decimal_point(json_t *rows, const char *key)
 {
     char point = 0;
     bool marked = false, whole = false;
@@ -364,15 +394,18 @@ static char point_find(json_t *rows, const char *key)
     json_array_foreach(rows, i, row)
     {
         const char *text = json_string_value(json_object_get(row, key));
-        point = point || !text ? point : point_of(text);
+        point = point || !text ? point : infer_decimal_point(text);
         marked |= text && strpbrk(text, ".,");
         whole |= text && !strpbrk(text, ".,") && strspn(text, "0123456789") >= 2;
     }
-    return point ? point : marked && whole ? NO_POINT : '.';
+    if (point)
+        return point;
+    return marked && whole ? NO_POINT : '.';
 }
 
-/* Whole numbers stay as they are, if they are not too large; others get six places more. */
-static void powers_scale(struct genesis *genesis, const double *powers)
+/* Stores the powers in the records as integers of at least 1. They are multiplied by a million if
+ * any has a fraction, and scaled down if the largest exceeds POWER_MOST. */
+static void store_scaled_powers(struct genesis *genesis, const double *powers)
 {
     double most = 0, scale = 1;
     for (uint32_t i = 0; i < genesis->record_count; i++) {
@@ -388,63 +421,69 @@ static void powers_scale(struct genesis *genesis, const double *powers)
     }
 }
 
-static int by_address(const void *a, const void *b)
+static int compare_addresses(const void *a, const void *b)
 {
     return memcmp(a, b, ADDRESS_SIZE);
 }
 
-static bool twice(const struct genesis *genesis)
+static bool has_duplicate_address(const struct genesis *genesis)
 {
     bool same = false;
     uint8_t(*all)[ADDRESS_SIZE] = array_new(genesis->record_count, sizeof *all);
     for (uint32_t i = 0; i < genesis->record_count; i++)
         memcpy(all[i], genesis->records[i].address, ADDRESS_SIZE);
-    qsort(all, genesis->record_count, sizeof *all, by_address);
+    qsort(all, genesis->record_count, sizeof *all, compare_addresses);
     for (uint32_t i = 1; i < genesis->record_count; i++)
-        same |= by_address(all[i - 1], all[i]) == 0;
+        same |= compare_addresses(all[i - 1], all[i]) == 0;
     free(all);
     return same;
 }
 
-/* "-" and "n/a" are no power; "#REF!" and "-5" are a mistake that would leave somebody out. */
-static bool is_mistaken(json_t *cell)
+/* Returns whether a cell without a valid power is an error, such as "#REF!" or "-5", which would
+ * silently leave a validator out. "-" and "n/a" only mean that there is no power. */
+static bool is_invalid_power(json_t *cell)
 {
     const char *text = json_is_string(cell) ? json_string_value(cell) : "";
     return (json_is_number(cell) && json_number_value(cell) < 0) || *text == '#' ||
            strpbrk(text, "0123456789");
 }
 
-static bool records_take(json_t *rows, const char *key, char point, struct genesis *genesis,
-                         double *powers, char error[INPUT_ERROR_MAX])
+/* Adds a record and a power for each row that is an active validator, without a row of totals. If
+ * `key` is NULL, every power is 1. Fails if a power is invalid while others are valid. */
+static bool add_active_validators(json_t *rows, const char *key, char point,
+                                  struct genesis *genesis, double *powers,
+                                  char error[INPUT_ERROR_MAX])
 {
     char mistaken[GENESIS_MONIKER_MAX] = "";
-    long bonded = status_bonded(rows);
+    long bonded = find_bonded_status(rows);
     bool nameless = false;
     json_t *row;
     size_t i;
     json_array_foreach(rows, i, row)
     {
-        double power = key ? power_of(row, key, point) : 1;
+        double power = key ? read_power(row, key, point) : 1;
         struct genesis_record *record = &genesis->records[genesis->record_count];
-        if (power == 0 || is_out(row) || status_number(row) < bonded)
+        if (power == 0 || is_out_of_set(row) || read_numeric_status(row) < bonded)
             continue;
-        if (power < 0 && !is_mistaken(json_object_get(row, key)))
+        if (power < 0 && !is_invalid_power(json_object_get(row, key)))
             continue;
         *record =
             (struct genesis_record){.status = STATUS_ACTIVE, .balance = GENESIS_BALANCE_DEFAULT};
-        address_take(row, i, record->address);
-        nameless = !name_take(row, genesis->record_count, record->moniker);
+        derive_address(row, i, record->address);
+        nameless = !read_moniker(row, genesis->record_count, record->moniker);
         if (power < 0)
             snprintf(mistaken, sizeof mistaken, "%s", record->moniker);
         else
             powers[genesis->record_count++] = power;
     }
-    sum_drop(genesis, powers, nameless);
+    remove_total_row(genesis, powers, nameless);
     return !*mistaken || genesis->record_count == 0 ||
            input_fail(error, "the power of %s is not a number, or is below 0", mistaken);
 }
 
-static bool ending_check(const struct found *found, size_t rows, char error[INPUT_ERROR_MAX])
+/* Fails with advice if the answer reports more validators than the rows that were found. */
+static bool check_all_pages_present(const struct found_rows *found, size_t rows,
+                                    char error[INPUT_ERROR_MAX])
 {
     if (found->total <= rows && !found->more)
         return true;
@@ -460,10 +499,10 @@ static bool ending_check(const struct found *found, size_t rows, char error[INPU
 
 bool rows_read(json_t *documents, bool people, struct genesis *genesis, char error[INPUT_ERROR_MAX])
 {
-    struct found found = {.rows = json_array()};
-    rows_find(documents, &found);
+    struct found_rows found = {.rows = json_array()};
+    collect_rows(documents, &found);
     size_t count = json_array_size(found.rows);
-    const char *key = power_key(json_array_get(found.rows, 0));
+    const char *key = find_power_key(json_array_get(found.rows, 0));
     double *powers = array_new(count, sizeof *powers);
     *genesis = (struct genesis){.initial_height = 1, .plain = true, .chain_id = "network"};
     genesis->properties = genesis_properties_default(1);
@@ -472,9 +511,10 @@ bool rows_read(json_t *documents, bool people, struct genesis *genesis, char err
     if (count > VIEW_VALIDATORS_MAX)
         good = input_fail(error, "it has more than %d rows; a validator each expected",
                           VIEW_VALIDATORS_MAX);
-    else if (count && (good = ending_check(&found, count, error)))
-        good = records_take(found.rows, key, people && key ? point_find(found.rows, key) : '.',
-                            genesis, powers, error);
+    else if (count && (good = check_all_pages_present(&found, count, error)))
+        good = add_active_validators(found.rows, key,
+                                     people && key ? find_decimal_point(found.rows, key) : '.',
+                                     genesis, powers, error);
     if (good && genesis->record_count == 0)
         good = input_fail(
             error,
@@ -486,12 +526,12 @@ bool rows_read(json_t *documents, bool people, struct genesis *genesis, char err
                 input_fail(error, "the power of %.80s is out of bounds; less than 10^40 expected",
                            genesis->records[i].moniker);
     if (good) {
-        powers_scale(genesis, powers);
-        bool staked = key && strcmp(key, "tokens") == 0; /* as Cosmos SDK says it */
+        store_scaled_powers(genesis, powers);
+        bool staked = key && strcmp(key, "tokens") == 0; /* the Cosmos SDK's name */
         genesis->told = staked || !key;
         genesis->kind = staked ? CHAIN_OPEN : CHAIN_KIRA;
-        good =
-            !twice(genesis) || input_fail(error, "a validator is in it twice; save each page once");
+        good = !has_duplicate_address(genesis) ||
+               input_fail(error, "a validator is in it twice; save each page once");
     }
     json_decref(found.rows);
     free(powers);

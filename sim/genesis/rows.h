@@ -1,4 +1,5 @@
-/* Validators as rows of named cells, which every answer of a node and every table comes down to; for sim/genesis/ only. */
+/* Validators as rows of named cells, the common form of all node answers and tables. Only
+ * sim/genesis/ includes this. */
 #ifndef STAGGER_SIM_ROWS_H
 #define STAGGER_SIM_ROWS_H
 
@@ -7,19 +8,28 @@
 #include "proto/base/input.h"
 #include "proto/genesis/genesis.h"
 
-/* How well this name of a cell says "power": 0 is best, ROWS_NO_POWER not at all. */
 #define ROWS_NO_POWER 100
-uint32_t rows_power_rank(const char *name);
 
-/* A text as JSON; NULL with what is wrong and what to do. */
-json_t *rows_of_yaml(const char *text, size_t size, char error[INPUT_ERROR_MAX]);
-json_t *rows_of_table(char *text, char error[INPUT_ERROR_MAX]); /* writes to it */
+/* Rates how surely a column with this name holds the voting power: 0 is best, and ROWS_NO_POWER
+ * means that it does not. */
+uint32_t rows_rank_power_column(const char *name);
 
-/* Makes a network of the lists in `documents` whose rows have powers. people: numbers are written as people do, 1,234.5 or 1.234,5. */
+/* Parses YAML into a JSON array of its documents. Returns NULL with the problem and advice in
+ * `error`. */
+json_t *rows_parse_yaml(const char *text, size_t size, char error[INPUT_ERROR_MAX]);
+
+/* Parses a table into a JSON array of rows, and modifies the text. Returns NULL with the problem
+ * and advice in `error`. */
+json_t *rows_parse_table(char *text, char error[INPUT_ERROR_MAX]);
+
+/* Builds a network from the arrays in `documents` whose rows have powers. `people` means that
+ * numbers are written as people do, such as 1,234.5 or 1.234,5. Returns false with a line in
+ * `error`. */
 bool rows_read(json_t *documents, bool people, struct genesis *genesis,
                char error[INPUT_ERROR_MAX]);
 
-/* The kind of chain by its powers, where nothing has told it. */
-void rows_guess_kind(struct genesis *genesis);
+/* Sets the kind of chain from the powers, unless the source has specified it. KIRA gives every
+ * validator the power 1, and DCL 10. */
+void rows_guess_chain_kind(struct genesis *genesis);
 
 #endif

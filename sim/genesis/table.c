@@ -1,10 +1,11 @@
-/* Tables as explorers and spreadsheets save them, as JSON: a list of objects, whose keys are the titles of the columns.
+/* Converts a table, as explorers and spreadsheets save it, to JSON: an array of objects whose keys
+ * are the titles of the columns.
  *
- *     Cosmos Hub, 3 March                       lines before the titles are none of it
- *     "Rank";"Validator";"Voting power";"%"     titles: the first line with a cell that names a power
- *     1;"Binance ""Staking""";1.234.567;6,02    tabs, semicolons, bars, commas or wide gaps between the cells
+ *     Cosmos Hub, 3 March                      lines before the titles are ignored
+ *     "Rank";"Validator";"Voting power";"%"    titles: the first line with a name for power
+ *     1;"Binance ""Staking""";1.234.567;6,02   separators: tab, semicolon, bar, comma, wide gap
  *
- * Without titles there has to be one column of numbers only, beside places from 1 on.
+ * A table without titles must have exactly one column of numbers, apart from a numbering from 1.
  */
 #define _GNU_SOURCE /* memmem */
 #include <ctype.h>
@@ -17,17 +18,18 @@
 
 #define CELLS_MAX 64
 #define TITLE_MAX 40
-#define ONE_COLUMN '\1' /* no text has it */
-#define LOOK_LINES 50   /* whose separators are counted */
+#define ONE_COLUMN '\1' /* as the separator: no text contains it */
+#define SAMPLE_LINES 50 /* the lines in which separators are counted */
 
-/* One line, which may hold line breaks between quotes. */
+/* The cells of one line. A quoted cell can contain line breaks. */
 struct line {
     char *cells[CELLS_MAX];
     uint32_t count;
 };
 
-/* Cuts the next cell off in place; *end: the line ends with it. */
-static char *cell_cut(char **text, char separator, bool *end)
+/* Cuts the next cell off the text in place, and returns it unquoted and trimmed. Sets *end if it is
+ * the last of its line. */
+static char *split_next_cell(char **text, char separator, bool *end)
 {
     char *from = *text + strspn(*text, separator == '\t' ? " " : " \t"), *to = from, *cell = from;
     bool quoted = *from == '"';
@@ -43,28 +45,31 @@ static char *cell_cut(char **text, char separator, bool *end)
     return text_trim(cell);
 }
 
-static bool line_cut(char **text, char separator, struct line *line)
+/* Cuts the next line off the text in place, and splits it into cells. Returns false at the end of
+ * the text. */
+static bool split_next_line(char **text, char separator, struct line *line)
 {
     bool end = **text == '\0';
     line->count = 0;
     if (end)
         return false;
     while (!end) {
-        char *cell = cell_cut(text, separator, &end);
+        char *cell = split_next_cell(text, separator, &end);
         if (line->count < CELLS_MAX)
             line->cells[line->count++] = cell;
     }
     return true;
 }
 
-/* The first of them that stands in most lines; of the blanks between columns, as a terminal shows them, one becomes a tab. */
-static char separator_find(char *text)
+/* Returns the first of the known separators that occurs in most lines, or ONE_COLUMN. If wide gaps
+ * separate the columns, as in a terminal, it puts a tab into each gap and returns a tab. */
+static char detect_separator(char *text)
 {
     static const char *const separators[] = {"\t", ";", "|", ",", "  "};
     for (size_t i = 0; i < sizeof separators / sizeof *separators; i++) {
         const char *s = separators[i];
         uint32_t with = 0, lines = 0;
-        for (const char *line = text; *line && lines < LOOK_LINES;) {
+        for (const char *line = text; *line && lines < SAMPLE_LINES;) {
             size_t length = strcspn(line, "\n");
             lines += length > 0;
             with += memmem(line, length, s, strlen(s)) != NULL;
@@ -79,13 +84,14 @@ static char separator_find(char *text)
     return ONE_COLUMN;
 }
 
-/* A validator may be called "Power"; beside its name stands a number. */
-static bool has_titles(const struct line *line)
+/* Returns whether a cell names the voting power and none is a number. The row of a validator that
+ * is called "Power" has a number. */
+static bool is_title_line(const struct line *line)
 {
     bool named = false;
     for (uint32_t i = 0; i < line->count; i++) {
-        named |=
-            strlen(line->cells[i]) < TITLE_MAX && rows_power_rank(line->cells[i]) < ROWS_NO_POWER;
+        named |= strlen(line->cells[i]) < TITLE_MAX &&
+                 rows_rank_power_column(line->cells[i]) < ROWS_NO_POWER;
         const char *cell = line->cells[i];
         if (isdigit((unsigned char)*cell) && !cell[strspn(cell, "0123456789.,'% ")])
             return false;
@@ -93,7 +99,9 @@ static bool has_titles(const struct line *line)
     return named;
 }
 
-static json_t *row_of(const struct line *titles, const struct line *line)
+/* Returns the line as a JSON object with the titles as keys. A cell without a title gets the key
+ * "column N". */
+static json_t *make_row_object(const struct line *titles, const struct line *line)
 {
     json_t *row = json_object();
     char name[24];
@@ -106,8 +114,10 @@ static json_t *row_of(const struct line *titles, const struct line *line)
     return row;
 }
 
-/* "1,234" without quotes is two cells, and every power after it would be a different one. */
-static bool fits(const struct line *titles, const struct line *line, char error[INPUT_ERROR_MAX])
+/* Fails with advice if the line has more filled cells than there are titles. An unquoted "1,234" is
+ * two cells, and would silently give a wrong power. */
+static bool check_cell_count(const struct line *titles, const struct line *line,
+                             char error[INPUT_ERROR_MAX])
 {
     for (uint32_t i = titles->count; titles->count && i < line->count; i++)
         if (*line->cells[i])
@@ -121,8 +131,9 @@ static bool fits(const struct line *titles, const struct line *line, char error[
 
 enum column { COLUMN_OTHER, COLUMN_SHARES, COLUMN_POWERS };
 
-/* Numbers in every row from `first` on, and not the rows' places. */
-static enum column column_of(json_t *rows, size_t first, const char *key)
+/* Returns whether the column `key` holds powers, percentages or something else, in the rows from
+ * `first`. A numbering of the rows is something else. */
+static enum column classify_column(json_t *rows, size_t first, const char *key)
 {
     size_t places = 0, count = json_array_size(rows);
     bool shares = false;
@@ -139,7 +150,7 @@ static enum column column_of(json_t *rows, size_t first, const char *key)
     return shares ? COLUMN_SHARES : COLUMN_POWERS;
 }
 
-static bool has_digits(json_t *row)
+static bool row_has_digits(json_t *row)
 {
     const char *key;
     json_t *cell;
@@ -148,19 +159,20 @@ static bool has_digits(json_t *row)
     return false;
 }
 
-/* Titles in another language, or none: gives the one column that can be it the name of a power, and the first one of words that
- * of a name. */
-static bool columns_name(json_t *rows, char error[INPUT_ERROR_MAX])
+/* Names the columns of a table whose titles are missing or in a different language: the only
+ * numeric column becomes "power", and the first with words becomes "name". Fails unless exactly one
+ * column can be the power. */
+static bool guess_column_titles(json_t *rows, char error[INPUT_ERROR_MAX])
 {
     char power[24] = "", name[24] = "";
     const char *key;
     json_t *cell, *row;
     size_t i, counts[COLUMN_POWERS + 1] = {0},
                                      first = json_array_size(rows) > 1 &&
-                                             !has_digits(json_array_get(rows, 0));
+                                             !row_has_digits(json_array_get(rows, 0));
     json_object_foreach(json_array_get(rows, first), key, cell)
     {
-        enum column column = column_of(rows, first, key);
+        enum column column = classify_column(rows, first, key);
         counts[column]++;
         if (column == COLUMN_POWERS || (column == COLUMN_SHARES && !counts[COLUMN_POWERS]))
             snprintf(power, sizeof power, "%s", key);
@@ -183,22 +195,22 @@ static bool columns_name(json_t *rows, char error[INPUT_ERROR_MAX])
     return true;
 }
 
-json_t *rows_of_table(char *text, char error[INPUT_ERROR_MAX])
+json_t *rows_parse_table(char *text, char error[INPUT_ERROR_MAX])
 {
-    char separator = separator_find(text), *rest = text;
+    char separator = detect_separator(text), *rest = text;
     struct line *titles = array_new(2, sizeof *titles), *line = titles + 1;
     json_t *rows = json_array();
     bool good = true;
-    while (good && line_cut(&rest, separator, line)) {
-        if (!titles->count && has_titles(line)) {
+    while (good && split_next_line(&rest, separator, line)) {
+        if (!titles->count && is_title_line(line)) {
             *titles = *line;
             (void)json_array_clear(rows);
         } else if (line->count > 1 || separator == ONE_COLUMN) {
-            good = fits(titles, line, error);
-            (void)json_array_append_new(rows, row_of(titles, line));
+            good = check_cell_count(titles, line, error);
+            (void)json_array_append_new(rows, make_row_object(titles, line));
         }
     }
-    good = good && (titles->count || columns_name(rows, error));
+    good = good && (titles->count || guess_column_titles(rows, error));
     free(titles);
     if (!good)
         json_decref(rows);

@@ -1,4 +1,5 @@
-/* Rows for spreadsheets and notebooks: the row of JSON, flat. */
+/* Writes results as CSV for spreadsheets and notebooks. The columns are the keys of the JSON
+ * row. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +8,8 @@
 
 #include "sim/report/report.h"
 
-static void put_cell(FILE *out, const char *text)
+/* Writes the text as a CSV cell, in quotes if it needs them. */
+static void write_cell(FILE *out, const char *text)
 {
     if (!strpbrk(text, ",\"\n\r")) {
         fputs(text, out);
@@ -22,12 +24,15 @@ static void put_cell(FILE *out, const char *text)
     fputc('"', out);
 }
 
-static void put_value(FILE *out, json_t *value)
+/* Writes a JSON value as a CSV cell: a string as it is, null as nothing, and all else as JSON. */
+static void write_json_as_cell(FILE *out, json_t *value)
 {
-    char *text = json_is_string(value) || json_is_null(value)
-                     ? NULL
-                     : json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(15));
-    put_cell(out, text ? text : json_is_string(value) ? json_string_value(value) : "");
+    if (json_is_string(value) || json_is_null(value)) {
+        write_cell(out, json_is_string(value) ? json_string_value(value) : "");
+        return;
+    }
+    char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(15));
+    write_cell(out, text ? text : "");
     free(text);
 }
 
@@ -41,7 +46,7 @@ void report_csv(FILE *out, const struct result *row, bool first)
     if (!line)
         return;
     struct result small = *row;
-    small.seed = 0; /* more than jansson reads */
+    small.seed = 0; /* a seed can be too large for jansson's integers */
     report_json(line, &small);
     (void)fclose(line);
     json_t *json = json_loadb(text, size, 0, NULL);
@@ -56,7 +61,7 @@ void report_csv(FILE *out, const struct result *row, bool first)
         if (strcmp(key, "seed") == 0)
             fprintf(out, "%" PRIu64, row->seed);
         else
-            put_value(out, value);
+            write_json_as_cell(out, value);
     }
     fputc('\n', out);
     json_decref(json);

@@ -1,4 +1,5 @@
-/* Who is missing after an upgrade, and what can be done about it. */
+/* The texts that explain why validators are missing after an upgrade, and what can be done about
+ * it. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,5 @@
-/* The result page: page.html with its data put in. The page's script draws; here is nothing but numbers and names. */
+/* Writes the result page: page.html with the run's data inserted as JSON. The page's own script
+ * draws the charts. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,14 +12,16 @@
 
 /* --- the data --- */
 
-static void put_text(FILE *out, const char *key, const char *text)
+/* Writes `"key":"text",` as JSON. NULL is written as an empty string. */
+static void write_string_member(FILE *out, const char *key, const char *text)
 {
     fprintf(out, "\"%s\":", key);
     report_json_string(out, text ? text : "");
     fputc(',', out);
 }
 
-static void put_rows(FILE *out, const struct report *r)
+/* Writes the JSON members "rows" and "verdicts", with one entry for each result. */
+static void write_result_rows(FILE *out, const struct report *r)
 {
     char verdict[REPORT_VERDICT_MAX];
     fputs("\"rows\":[", out);
@@ -36,7 +39,8 @@ static void put_rows(FILE *out, const struct report *r)
     fputs("],", out);
 }
 
-static void put_validators(FILE *out, const struct report *r)
+/* Writes the JSON members "names" and "powers". A validator outside the set has the power 0. */
+static void write_validators(FILE *out, const struct report *r)
 {
     fputs("\"names\":[", out);
     for (uint32_t i = 0; i < r->record_count; i++) {
@@ -52,8 +56,9 @@ static void put_validators(FILE *out, const struct report *r)
     fputs("],", out);
 }
 
-/* Heights and times as what is added to those of the point before; of bars and stages as they are, since begin_ms. */
-static void put_history(FILE *out, const struct report_history *h)
+/* Writes the history as JSON members. A point's height and time are differences from the previous
+ * point, a bar's times count from begin_ms, and stages are written unchanged. */
+static void write_history(FILE *out, const struct report_history *h)
 {
     int64_t begin_ms = h->point_count ? h->points[0].time_ms : 0, before_ms = begin_ms;
     uint64_t height = 0;
@@ -87,22 +92,24 @@ static void put_history(FILE *out, const struct report_history *h)
     fputs("]", out);
 }
 
-static void put_data(FILE *out, const struct report *report)
+/* Writes all the data of the page as one JSON object: each run, and the summary. */
+static void write_report_json(FILE *out, const struct report *report)
 {
     fputc('{', out);
-    put_text(out, "ran", report->ran);
-    put_text(out, "real", report->real);
+    write_string_member(out, "ran", report->ran);
+    write_string_member(out, "real", report->real);
     fputs("\"runs\":[", out);
     for (const struct report *r = report; r; r = r->then) {
         fputs(r == report ? "{" : ",{", out);
-        put_text(out, "chain_id", r->chain_id);
-        put_text(out, "source", r->source);
-        put_text(out, "command", r->command);
-        put_text(out, "charter", r->charter);
-        fprintf(out, "\"seed\":\"%" PRIu64 "\",", r->rows[0].seed); /* scripts round numbers */
-        put_rows(out, r);
-        put_validators(out, r);
-        put_history(out, &r->history);
+        write_string_member(out, "chain_id", r->chain_id);
+        write_string_member(out, "source", r->source);
+        write_string_member(out, "command", r->command);
+        write_string_member(out, "charter", r->charter);
+        fprintf(out, "\"seed\":\"%" PRIu64 "\",",
+                r->rows[0].seed); /* as a string, because JavaScript rounds numbers */
+        write_result_rows(out, r);
+        write_validators(out, r);
+        write_history(out, &r->history);
         fputc('}', out);
     }
     fputs("],\"summary\":", out);
@@ -116,14 +123,15 @@ static void put_data(FILE *out, const struct report *report)
     fputs("}\n", out);
 }
 
-/* No name can end the script element that the data is in: "<" is only found within strings, where JSON can say it otherwise. */
-static void put_escaped(FILE *out, const struct report *report)
+/* Writes the page's data with every "<" escaped, so that no name can close the script element. That
+ * character only occurs inside JSON strings, where an escape is valid. */
+static void write_script_safe_json(FILE *out, const struct report *report)
 {
     char *text = NULL;
     size_t size = 0;
     FILE *memory = open_memstream(&text, &size);
     assert(memory);
-    put_data(memory, report);
+    write_report_json(memory, report);
     int failed = fclose(memory);
     assert(failed == 0);
     for (const char *at = text; *at;) {
@@ -138,8 +146,9 @@ static void put_escaped(FILE *out, const struct report *report)
 
 /* --- the page --- */
 
-/* Only the page's own script may run, and nothing is fetched. */
-static void put_policy(FILE *out)
+/* Writes a Content-Security-Policy that allows only the page's own script, by its hash, and forbids
+ * fetching anything. */
+static void write_security_policy(FILE *out)
 {
     uint8_t digest[32];
     char hash[BASE64_TEXT(sizeof digest)];
@@ -166,9 +175,9 @@ void report_html(FILE *out, const struct report *report)
     assert(report->row_count > 0);
     for (const char *const *line = report_page; *line; line++) {
         if (strcmp(*line, "<!-- policy -->\n") == 0)
-            put_policy(out);
+            write_security_policy(out);
         else if (strcmp(*line, "<!-- data -->\n") == 0)
-            put_escaped(out, report);
+            write_script_safe_json(out, report);
         else
             fputs(*line, out);
     }

@@ -1,4 +1,5 @@
-/* Which network a run is about, and what is known of its people and hosts before it begins. */
+/* Chooses the network that a run simulates, and adds what is known about its operators and
+ * hosts. */
 #ifndef STAGGER_SIM_RUN_NETWORK_H
 #define STAGGER_SIM_RUN_NETWORK_H
 
@@ -6,8 +7,9 @@
 #include "proto/genesis/genesis.h"
 #include "sim/config/config.h"
 
-/* Reads or makes the network of this configuration, which learns the kind of its chain and the faults that --late stands for. `reader` serves --node.
- * False with one line in `error`; genesis_clear() is due in either case. */
+/* Reads or creates the network of this configuration, and adds the kind of chain and the faults of
+ * --late to the configuration. `reader` serves --node. Returns false with one line in `error`. Call
+ * genesis_clear() in either case. */
 bool network_choose(struct sim_config *config, stretch_reader *reader, struct genesis *genesis,
                     char error[CONFIG_ERROR_MAX]);
 

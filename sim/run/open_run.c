@@ -1,3 +1,5 @@
+/* Runs one simulation of restarts on a chain without pauses: turns the configuration into a plan
+ * for each validator, and records the trace and the history. */
 #include "sim/run/run.h"
 
 #include <stdlib.h>
@@ -7,24 +9,27 @@
 #include "sim/config/people.h"
 #include "sim/cosmos/cosmos.h"
 
-#define ROUND_MS 4000 /* what a silent proposer costs */
-#define SPREAD 0.4    /* of restarts that are told by one number */
+#define ROUND_MS 4000 /* what a proposer that is down costs */
+#define SPREAD 0.4    /* the sigma of restart times if only one time is given */
 #define WHOLE COSMOS_WHOLE
 
+/* The labels of this file's random streams. */
 enum chance { CHANCE_ROLES = 400, CHANCE_REBOOT, CHANCE_PEOPLE, CHANCE_FAIL, CHANCE_LOST };
 
-struct play {
+struct open_simulation {
     struct run *run;
     struct trace *trace;
     struct report_history *history; /* the run's, or one for the trace alone */
     uint32_t count;
     struct cosmos_plan *plans;
-    uint32_t *open; /* [count] number of its open bar, from 1 */
+    uint32_t *open_bar; /* [count] the index plus 1 of a validator's unfinished bar; 0: none */
 };
 
-/* --- who does what --- */
+/* --- the validators' plans --- */
 
-static int64_t reboot_ms(const struct sim_config *c, uint64_t seed, uint32_t v)
+/* Draws how long validator v's restart takes. A single configured time is the median of a
+ * log-normal distribution. */
+static int64_t draw_restart_ms(const struct sim_config *c, uint64_t seed, uint32_t v)
 {
     struct random random = random_stream(seed, CHANCE_REBOOT, v);
     return c->reboot.kind == DURATION_CONSTANT
@@ -32,8 +37,10 @@ static int64_t reboot_ms(const struct sim_config *c, uint64_t seed, uint32_t v)
                : duration_draw_ms(&c->reboot, v, &random);
 }
 
-/* Half of the reboots that fail lose the host, the others take as long again. */
-static int64_t failing_ms(const struct sim_config *c, uint64_t seed, uint32_t v, int64_t ms)
+/* Returns the restart time `ms`, changed if the restart fails at the configured rate: half of the
+ * failures lose the host, and the others take twice as long. */
+static int64_t apply_restart_failure(const struct sim_config *c, uint64_t seed, uint32_t v,
+                                     int64_t ms)
 {
     struct random random = random_stream(seed, CHANCE_FAIL, v);
     if (random_unit(&random) >= c->fail)
@@ -41,58 +48,65 @@ static int64_t failing_ms(const struct sim_config *c, uint64_t seed, uint32_t v,
     return random_below(&random, 2) ? 2 * ms : COSMOS_FOREVER_MS;
 }
 
-/* Those without an agent restart by hand, if people ever do; the others in turns. */
-static void deal_roles(struct play *p, uint32_t *order)
+/* Creates each validator's plan: whether it has an agent, how long its restart takes, its hours,
+ * and whether it is lost. One without an agent restarts by hand, if its operator ever does. `order`
+ * holds the validators' numbers and is shuffled. */
+static void create_plans(struct open_simulation *simulation, uint32_t *order)
 {
-    const struct sim_config *c = p->run->config;
-    uint64_t seed = p->run->seed;
-    uint32_t with =
-        c->agents >= 0 ? (uint32_t)c->agents : p->count - config_part(c->no_agent, p->count);
+    const struct sim_config *c = simulation->run->config;
+    uint64_t seed = simulation->run->seed;
+    uint32_t with = c->agents >= 0
+                        ? (uint32_t)c->agents
+                        : simulation->count - config_part(c->no_agent, simulation->count);
     struct random roles = random_stream(seed, CHANCE_ROLES, 0);
     struct random lost = random_stream(seed, CHANCE_LOST, 0);
-    random_shuffle(&roles, order, p->count);
-    for (uint32_t i = 0; i < p->count; i++) {
+    random_shuffle(&roles, order, simulation->count);
+    for (uint32_t i = 0; i < simulation->count; i++) {
         uint32_t v = order[i];
         struct random random = random_stream(seed, CHANCE_PEOPLE, v);
         bool by_hand = i >= with;
         int64_t wait_ms = by_hand && config_given(c, "people")
                               ? people_wait_ms(&c->people, seed, v, 0, &random)
                               : PEOPLE_NEVER_MS;
-        p->plans[v] =
-            (struct cosmos_plan){.power = p->run->genesis->records[v].power,
-                                 .reboot = by_hand && wait_ms == PEOPLE_NEVER_MS
-                                               ? 0
-                                               : failing_ms(c, seed, v, reboot_ms(c, seed, v)),
-                                 .by_hand = by_hand ? wait_ms : -1};
-        people_hours(c, seed, v, p->plans[v].hours);
-        p->run->result.agents += !by_hand;
+        simulation->plans[v] = (struct cosmos_plan){
+            .power = simulation->run->genesis->records[v].power,
+            .reboot = by_hand && wait_ms == PEOPLE_NEVER_MS
+                          ? 0
+                          : apply_restart_failure(c, seed, v, draw_restart_ms(c, seed, v)),
+            .by_hand = by_hand ? wait_ms : -1};
+        people_hours(c, seed, v, simulation->plans[v].hours);
+        simulation->run->result.agents += !by_hand;
     }
-    random_shuffle(&lost, order, p->count);
+    random_shuffle(&lost, order, simulation->count);
     for (uint32_t i = 0; i < c->lost; i++)
-        p->plans[order[i]].up = INT64_MAX;
+        simulation->plans[order[i]].up = INT64_MAX;
 }
 
-/* --- what goes wrong --- */
+/* --- faults --- */
 
-static bool is_hit(const struct play *p, const struct sim_fault *f, uint32_t v)
+static bool fault_affects_validator(const struct open_simulation *simulation,
+                                    const struct sim_fault *f, uint32_t v)
 {
-    struct random random = random_stream(p->run->seed, CHANCE_FAIL, (uint64_t)f->at_ms << 20 | v);
+    struct random random =
+        random_stream(simulation->run->seed, CHANCE_FAIL, (uint64_t)f->at_ms << 20 | v);
     if (fault_percent(f->who))
         return random_below(&random, 100) < fault_percent(f->who);
     if (strcmp(f->who, "no-agent") == 0)
-        return p->plans[v].by_hand >= 0;
+        return simulation->plans[v].by_hand >= 0;
     return strcmp(f->who, "all") == 0 || fault_names(f->who, v);
 }
 
-static void add_faults(struct play *p)
+/* Applies the configured faults to the plans: a hold delays a validator's turn, and any other fault
+ * is an outage. No turn begins before the configured opening time. */
+static void add_faults_to_plans(struct open_simulation *simulation)
 {
-    const struct sim_config *c = p->run->config;
+    const struct sim_config *c = simulation->run->config;
     for (uint32_t i = 0; i < c->fault_count; i++)
-        for (uint32_t v = 0; v < p->count; v++) {
+        for (uint32_t v = 0; v < simulation->count; v++) {
             const struct sim_fault *f = &c->faults[i];
-            struct cosmos_plan *plan = &p->plans[v];
+            struct cosmos_plan *plan = &simulation->plans[v];
             int64_t end_ms = f->for_ms ? f->at_ms + f->for_ms : INT64_MAX;
-            if (!is_hit(p, f, v))
+            if (!fault_affects_validator(simulation, f, v))
                 continue;
             if (f->kind == FAULT_HOLD) {
                 plan->from = end_ms;
@@ -101,35 +115,39 @@ static void add_faults(struct play *p)
                 plan->up = f->kind == FAULT_LOSE_HOST ? INT64_MAX : end_ms;
             }
         }
-    for (uint32_t v = 0; v < p->count; v++)
-        if (p->plans[v].from < c->open_ms)
-            p->plans[v].from = c->open_ms;
+    for (uint32_t v = 0; v < simulation->count; v++)
+        if (simulation->plans[v].from < c->open_ms)
+            simulation->plans[v].from = c->open_ms;
 }
 
-/* --- the trace and the picture --- */
+/* --- the trace and the history --- */
 
-static void trace_begin(const struct play *p, const struct cosmos_world *w)
+/* Writes the chain and its validators to the trace. */
+static void write_trace_header(const struct open_simulation *simulation,
+                               const struct cosmos_world *world)
 {
-    trace_chain(p->trace, CHAIN_OPEN, p->run->genesis->chain_id, NULL);
-    for (uint32_t v = 0; v < p->count; v++) {
-        struct genesis_record record = p->run->genesis->records[v];
-        memcpy(record.address, w->v[v].address, ADDRESS_SIZE);
-        trace_member(p->trace, v, &record, true, p->plans[v].by_hand < 0);
+    trace_chain(simulation->trace, CHAIN_OPEN, simulation->run->genesis->chain_id, NULL);
+    for (uint32_t v = 0; v < simulation->count; v++) {
+        struct genesis_record record = simulation->run->genesis->records[v];
+        memcpy(record.address, world->v[v].address, ADDRESS_SIZE);
+        trace_member(simulation->trace, v, &record, true, simulation->plans[v].by_hand < 0);
     }
-    trace_members_end(p->trace);
+    trace_members_end(simulation->trace);
 }
 
-/* What all agents compute at this block, if it is a boundary; powers as thousandths. */
-static void trace_draw(const struct play *p, const struct cosmos_world *w)
+/* Writes the draw that all agents compute to the trace, if the latest block is a boundary. Powers
+ * are in thousandths. */
+static void write_trace_draw(const struct open_simulation *simulation,
+                             const struct cosmos_world *world)
 {
-    const struct boundary *b = &w->latest;
-    if (!b->draw || b->at->height.n != w->height)
+    const struct boundary *b = &world->latest;
+    if (!b->draw || b->at->height.n != world->height)
         return;
     uint32_t live = 0;
     for (uint32_t i = 0; i < b->at->count; i++)
         live += b->at->members[i].live;
-    trace_epoch(p->trace,
-                &(struct draw){.epoch = {w->height / (4 * (uint64_t)b->at->quarter)},
+    trace_epoch(simulation->trace,
+                &(struct draw){.epoch = {world->height / (4 * (uint64_t)b->at->quarter)},
                                .members = b->at->count,
                                .live = live,
                                .candidates = b->draw->listed,
@@ -141,67 +159,77 @@ static void trace_draw(const struct play *p, const struct cosmos_world *w)
                                .order = b->draw->order});
 }
 
-static void trace_one(const struct play *p, const struct cosmos_world *w)
+/* Writes the latest block and its draw to the trace, after the header if it is the first. */
+static void write_trace_block(const struct open_simulation *simulation,
+                              const struct cosmos_world *world)
 {
     static const uint8_t hash[HASH_SIZE];
-    if (w->height == w->first + 1)
-        trace_begin(p, w);
-    trace_block(p->trace,
-                &(struct view_block){.height = height_at(w->height),
-                                     .time = {w->time},
+    if (world->height == world->first + 1)
+        write_trace_header(simulation, world);
+    trace_block(simulation->trace,
+                &(struct view_block){.height = height_at(world->height),
+                                     .time = {world->time},
                                      .hash = hash,
-                                     .missing = w->missing,
-                                     .missing_count = w->missing_count},
-                w->count, w->count);
-    trace_draw(p, w);
+                                     .missing = world->missing,
+                                     .missing_count = world->missing_count},
+                world->count, world->count);
+    write_trace_draw(simulation, world);
 }
 
-/* A node that has stopped or signs again since the block before. */
-static void note_change(struct play *p, const struct cosmos_world *w, uint32_t v)
+/* Records in the trace and the history that validator v has stopped or resumed signing since the
+ * previous block, if it has. */
+static void record_node_change(struct open_simulation *simulation, const struct cosmos_world *world,
+                               uint32_t v)
 {
-    struct report_bar *bar = p->open[v] ? &p->history->bars[p->open[v] - 1] : NULL;
-    bool up = w->v[v].signs;
+    struct report_bar *bar =
+        simulation->open_bar[v] ? &simulation->history->bars[simulation->open_bar[v] - 1] : NULL;
+    bool up = world->v[v].signs;
     if (up == !bar)
         return;
     if (up) {
-        trace_host(p->trace, w->time, v, up, bar->kind == BAR_FAULT);
-        bar->to_ms = w->time;
-        p->open[v] = 0;
+        trace_host(simulation->trace, world->time, v, up, bar->kind == BAR_FAULT);
+        bar->to_ms = world->time;
+        simulation->open_bar[v] = 0;
         return;
     }
-    enum report_bar_kind kind = w->v[v].back ? BAR_DOWN : BAR_FAULT;
-    trace_host(p->trace, w->time, v, up, kind == BAR_FAULT);
-    p->open[v] = history_bar(p->history, (struct report_bar){v, kind, w->time, INT64_MAX});
+    enum report_bar_kind kind = world->v[v].back ? BAR_DOWN : BAR_FAULT;
+    trace_host(simulation->trace, world->time, v, up, kind == BAR_FAULT);
+    simulation->open_bar[v] =
+        history_bar(simulation->history, (struct report_bar){v, kind, world->time, INT64_MAX});
 }
 
-static void watch(void *owner, const struct cosmos_world *w)
+/* Updates the progress bar, the trace, the missed blocks and the history after each block. */
+static void on_block_simulated(void *owner, const struct cosmos_world *world)
 {
-    struct play *p = owner;
+    struct open_simulation *simulation = owner;
     int64_t signing = 0;
-    progress_step(p->run->progress, (uint64_t)(w->count - w->waiting) * WHOLE / w->count, NULL);
-    if (p->trace)
-        trace_one(p, w);
-    for (uint32_t v = 0; v < w->count; v++) {
-        signing += w->v[v].signs ? w->v[v].power : 0;
-        if (p->run->missed)
-            p->run->missed[v] = w->v[v].missed + !w->v[v].signs;
-        note_change(p, w, v);
+    progress_step(simulation->run->progress,
+                  (uint64_t)(world->count - world->waiting) * WHOLE / world->count, NULL);
+    if (simulation->trace)
+        write_trace_block(simulation, world);
+    for (uint32_t v = 0; v < world->count; v++) {
+        signing += world->v[v].signs ? world->v[v].power : 0;
+        if (simulation->run->missed)
+            simulation->run->missed[v] = world->v[v].missed + !world->v[v].signs;
+        record_node_change(simulation, world, v);
     }
-    if (p->run->history)
-        history_point(p->history,
-                      (struct report_point){w->height - w->first, w->time,
-                                            (uint32_t)((double)signing * WHOLE / (double)w->total),
-                                            2 * WHOLE / 3 + 1, WHOLE});
+    if (simulation->run->history)
+        history_point(
+            simulation->history,
+            (struct report_point){world->height - world->first, world->time,
+                                  (uint32_t)((double)signing * WHOLE / (double)world->total),
+                                  2 * WHOLE / 3 + 1, WHOLE});
 }
 
-/* --- the row --- */
+/* --- the result --- */
 
-/* What no schedule can beat that leaves more than two thirds: the longest restart, or all of them side by side. */
-static double bound_s(const struct play *p)
+/* Returns the time that no schedule can beat while more than two thirds keep signing: the longest
+ * restart, or all restarts packed into a third of the power. */
+static double compute_lower_bound_s(const struct open_simulation *simulation)
 {
     double longest = 0, sum = 0, total = 0;
-    for (uint32_t v = 0; v < p->count; v++) {
-        const struct cosmos_plan *plan = &p->plans[v];
+    for (uint32_t v = 0; v < simulation->count; v++) {
+        const struct cosmos_plan *plan = &simulation->plans[v];
         double ms = plan->reboot == COSMOS_FOREVER_MS ? 0 : (double)plan->reboot;
         total += (double)plan->power;
         sum += ms * (double)plan->power;
@@ -211,42 +239,44 @@ static double bound_s(const struct play *p)
     return (sum > longest ? sum : longest) / 1000;
 }
 
+/* Simulates the restarts of one run on a chain without pauses, and fills in run->result. `trace`
+ * can be NULL. */
 void open_run(struct run *run, struct trace *trace)
 {
     const struct sim_config *c = run->config;
     struct report_history unseen = {0};
     struct memory memory = {0};
-    struct play p = {.run = run,
-                     .trace = trace,
-                     .history = run->history ? run->history : &unseen,
-                     .count = run->genesis->record_count};
-    uint32_t *order = memory_take(&memory, p.count, sizeof *order);
-    p.plans = memory_take(&memory, p.count, sizeof *p.plans);
-    p.open = memory_take(&memory, p.count, sizeof *p.open);
+    struct open_simulation simulation = {.run = run,
+                                         .trace = trace,
+                                         .history = run->history ? run->history : &unseen,
+                                         .count = run->genesis->record_count};
+    uint32_t *order = memory_take(&memory, simulation.count, sizeof *order);
+    simulation.plans = memory_take(&memory, simulation.count, sizeof *simulation.plans);
+    simulation.open_bar = memory_take(&memory, simulation.count, sizeof *simulation.open_bar);
     run->result = (struct result){.strategy = strategy_name(c->strategy),
                                   .seed = run->seed,
                                   .by_power = true,
-                                  .validators = p.count,
-                                  .members = p.count};
-    for (uint32_t v = 0; v < p.count; v++)
+                                  .validators = simulation.count,
+                                  .members = simulation.count};
+    for (uint32_t v = 0; v < simulation.count; v++)
         order[v] = v;
-    deal_roles(&p, order);
-    add_faults(&p);
+    create_plans(&simulation, order);
+    add_faults_to_plans(&simulation);
     struct cosmos_config config = {.name = run->genesis->chain_id,
-                                   .validators = p.count,
+                                   .validators = simulation.count,
                                    .block_ms = c->block_time_ms,
                                    .round_ms = ROUND_MS,
                                    .strategy = c->strategy,
                                    .records =
                                        c->genesis[0] || c->node[0] ? run->genesis->records : NULL,
-                                   .plans = p.plans,
+                                   .plans = simulation.plans,
                                    .until = c->until_ms,
                                    .missing = c->missing,
                                    .seed = run->seed,
-                                   .watch = watch,
-                                   .owner = &p};
-    cosmos_play(&config, &run->result);
-    run->result.lower_bound_s = bound_s(&p);
+                                   .watch = on_block_simulated,
+                                   .owner = &simulation};
+    cosmos_simulate(&config, &run->result);
+    run->result.lower_bound_s = compute_lower_bound_s(&simulation);
     history_clear(&unseen);
     memory_clear(&memory);
 }

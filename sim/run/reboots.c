@@ -1,9 +1,12 @@
+/* --then-reboot: after a simulated upgrade, simulates a rolling restart of the network that
+ * results. */
 #include "sim/run/run.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static void take_violations(struct result *to, const struct result *from)
+/* Adds the violations of `from` to those of `to`, as far as there is room. All are counted. */
+static void append_violations(struct result *to, const struct result *from)
 {
     uint32_t kept =
         from->violation_count < VIOLATIONS_KEPT ? from->violation_count : VIOLATIONS_KEPT;
@@ -12,7 +15,8 @@ static void take_violations(struct result *to, const struct result *from)
     to->violation_count += from->violation_count;
 }
 
-static void take_figures(struct result *to, const struct result *from)
+/* Merges the result of the rolling restart (`from`) into that of the upgrade (`to`). */
+static void merge_restart_result(struct result *to, const struct result *from)
 {
     to->upgrade.rebooted = from->done;
     to->upgrade.reboots_s = from->makespan_s;
@@ -28,7 +32,8 @@ static void take_figures(struct result *to, const struct result *from)
     to->bytes += from->bytes;
     to->steps += from->steps;
     to->events += from->events;
-    /* who is missing leaves so few places that the hostile may hold them all */
+    /* If validators are missing after the upgrade, so few turns are left that hostile ones might
+     * hold them all. Unfinished restarts only count if none is missing. */
     if (from->undone && !to->undone && to->done == to->agents) {
         to->undone = true;
         memcpy(to->undone_why, from->undone_why, sizeof to->undone_why);
@@ -37,17 +42,19 @@ static void take_figures(struct result *to, const struct result *from)
         to->chain_stopped_for_good = true;
         memcpy(to->stopped_why, from->stopped_why, sizeof to->stopped_why);
     }
-    take_violations(to, from);
+    append_violations(to, from);
 }
 
-static void play(struct run *run, struct trace *trace, const struct genesis *next,
-                 const uint8_t *roles)
+/* Simulates a rolling restart of the network `next`, without faults, and merges its result into the
+ * run's. */
+static void simulate_restarts(struct run *run, struct trace *trace, const struct genesis *next,
+                              const uint8_t *roles)
 {
-    struct sim_config config = *run->config; /* borrows what the run's owns */
+    struct sim_config config = *run->config; /* a shallow copy of the run's */
     struct result result;
     char ignored[CONFIG_ERROR_MAX];
     config.upgrade.kind = UPGRADE_NONE;
-    config.people.kind = DURATION_NEVER; /* who is by hand has just started its node */
+    config.people.kind = DURATION_NEVER; /* they have only just started their nodes */
     config.lost = 0;
     config.roles = roles;
     config.fault_count = 0;
@@ -59,10 +66,12 @@ static void play(struct run *run, struct trace *trace, const struct genesis *nex
     world->history = run->history;
     world->progress = run->progress;
     world_run(world);
-    take_figures(&run->result, &result);
+    merge_restart_result(&run->result, &result);
     world_destroy(&world);
 }
 
+/* Simulates a rolling restart after the finished upgrade `network`, and adds it to the run's
+ * result. Does nothing unless the upgrade has left a proven chain running. */
 void reboots_run(struct run *run, const struct network *network, struct trace *trace)
 {
     struct genesis next;
@@ -70,7 +79,7 @@ void reboots_run(struct run *run, const struct network *network, struct trace *t
     if (network_export_successor(network, &next, roles)) {
         for (uint32_t v = 0; v < next.record_count; v++)
             run->result.upgrade.reboots += roles[v] == ROLE_AGENT;
-        play(run, trace, &next, roles);
+        simulate_restarts(run, trace, &next, roles);
         free(next.records);
     }
     free(roles);

@@ -1,3 +1,4 @@
+/* Parses the values of --vary, and prints the grids of results. */
 #include "sim/run/vary.h"
 
 #include <string.h>
@@ -27,10 +28,12 @@ bool vary_read(const struct config_vary *vary, struct vary_axis *axis, char erro
 
 enum figure { FIGURE_HALTS, FIGURE_MAKESPAN, FIGURE_STANDSTILL, FIGURE_HALTED, FIGURES };
 
-static const char *figure_text(char text[WORDS_MAX], enum figure figure, const struct summary *s)
+/* Formats one figure of a summary for a grid cell: the share of runs that halt, or the duration
+ * that 95 of 100 runs stay within. */
+static const char *format_figure(char text[WORDS_MAX], enum figure figure, const struct summary *s)
 {
     char share[WORDS_MAX];
-    if (s->runs == 0) { /* Ctrl-C came before */
+    if (s->runs == 0) { /* interrupted before this cell */
         snprintf(text, WORDS_MAX, "-");
         return text;
     }
@@ -47,27 +50,29 @@ static const char *figure_text(char text[WORDS_MAX], enum figure figure, const s
     return text;
 }
 
-static int wider(int width, size_t length)
+/* Returns the larger of a column's width and a text's length. */
+static int widen_column(int width, size_t length)
 {
     return width > (int)length ? width : (int)length;
 }
 
-static void put_grid(FILE *out, const struct vary_axis *a, const struct vary_axis *b,
-                     const struct summary *cells, enum figure figure)
+/* Prints one figure for all cells, with the values of `a` as rows and those of `b` as columns. */
+static void print_grid(FILE *out, const struct vary_axis *a, const struct vary_axis *b,
+                       const struct summary *cells, enum figure figure)
 {
     char text[WORDS_MAX];
     int first = (int)strlen(a->key);
     for (uint32_t i = 0; i < a->count; i++)
-        first = wider(first, strlen(a->values[i]));
+        first = widen_column(first, strlen(a->values[i]));
     fprintf(out, "%-*s", first, b->key[0] ? "" : a->key);
     for (uint32_t j = 0; b->key[0] && j < b->count; j++)
-        fprintf(out, "  %*s", wider(10, strlen(b->values[j])), b->values[j]);
+        fprintf(out, "  %*s", widen_column(10, strlen(b->values[j])), b->values[j]);
     fputc('\n', out);
     for (uint32_t i = 0; i < a->count; i++) {
         fprintf(out, "%-*s", first, a->values[i]);
         for (uint32_t j = 0; j < b->count; j++)
-            fprintf(out, "  %*s", wider(10, strlen(b->values[j])),
-                    figure_text(text, figure, &cells[i * b->count + j]));
+            fprintf(out, "  %*s", widen_column(10, strlen(b->values[j])),
+                    format_figure(text, figure, &cells[i * b->count + j]));
         fputc('\n', out);
     }
 }
@@ -89,6 +94,6 @@ void vary_tell(FILE *out, const struct vary_axis *a, const struct vary_axis *b,
         if (b->key[0])
             fprintf(out, " (%s downwards, %s to the right)", a->key, b->key);
         fputs(":\n", out);
-        put_grid(out, a, b, cells, (enum figure)f);
+        print_grid(out, a, b, cells, (enum figure)f);
     }
 }

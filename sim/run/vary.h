@@ -1,4 +1,5 @@
-/* `--vary KEY=A,B --vary OTHER=C,D`: the same runs for each pair of values, and what comes of each as a grid. */
+/* `--vary KEY=A,B --vary OTHER=C,D` repeats the runs for each pair of values, and shows the results
+ * as grids. */
 #ifndef STAGGER_SIM_VARY_H
 #define STAGGER_SIM_VARY_H
 
@@ -14,11 +15,13 @@ struct vary_axis {
     uint32_t count;               /* 1 with an empty value: this key does not vary */
 };
 
-/* The values stand between commas, or between semicolons where one of them has a comma. False: too many, or an empty one. */
+/* Splits the values of one --vary into `axis`: at semicolons if there is one, otherwise at commas.
+ * Fails if there are too many or one is empty. */
 bool vary_read(const struct config_vary *vary, struct vary_axis *axis,
                char error[CONFIG_ERROR_MAX]);
 
-/* How often the chain halts, and how long it all takes; cells[i * b->count + j] is of value i of `a` and j of `b`. */
+/* Prints grids of how often the chain halts and how long things take. cells[i * b->count + j] is
+ * the summary for value i of `a` and value j of `b`. */
 void vary_tell(FILE *out, const struct vary_axis *a, const struct vary_axis *b,
                const struct summary *cells);
 

@@ -1,3 +1,4 @@
+/* Simulates the restarts of a real network as agents would have done them. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,94 +8,106 @@
 #include "sim/stretch/internal.h"
 #include "sim/world/world.h"
 
-#define ROUND_MS 4000 /* of CometBFT's defaults, where no block tells another */
+#define ROUND_MS 4000 /* a failed round with CometBFT's defaults */
 #define SLOWEST_MS 55000
 #define FASTEST_MS 100
 #define POWER_LOW 1000000
 #define POWER_HIGH INT64_C(1000000000000000)
-#define MISSING 10 /* of 1,000 signatures */
+#define MISSING 10 /* of 1,000 signatures, those that commits leave out */
 
-/* The members that there were when it began, as the simulator takes them. */
-struct cast {
-    uint32_t numbers[COSMOS_VALIDATORS_MAX]; /* as validators */
+/* The members at the start of the replay, as input for the simulator. */
+struct participants {
+    uint32_t numbers[COSMOS_VALIDATORS_MAX]; /* each one's index in the stretch */
     struct cosmos_plan plans[COSMOS_VALIDATORS_MAX];
     uint32_t count;
-    struct played *played;
-    bool drawn[COSMOS_VALIDATORS_MAX];
+    struct simulated_run *played;
+    bool has_bar[COSMOS_VALIDATORS_MAX]; /* its restart is in the history */
 };
 
-static const struct stretch_block *begin_of(const struct stretch *s, const struct run_seen *seen)
+/* Returns the block whose validator set is simulated: the last before the halt, or else the
+ * first. */
+static const struct stretch_block *get_start_block(const struct stretch *stretch,
+                                                   const struct replay_analysis *analysis)
 {
-    return &s->blocks[seen->halt ? seen->halt - 1 : 0];
+    return &stretch->blocks[analysis->halt ? analysis->halt - 1 : 0];
 }
 
-/* Powers of any unit, with room to be reckoned with. */
-static void scale(struct cast *cast)
+/* Scales the powers, whatever their unit, so that they are large enough to be divided and too small
+ * to overflow. */
+static void scale_powers(struct participants *participants)
 {
     int64_t most = 1;
-    for (uint32_t i = 0; i < cast->count; i++)
-        most = cast->plans[i].power > most ? cast->plans[i].power : most;
+    for (uint32_t i = 0; i < participants->count; i++)
+        most = participants->plans[i].power > most ? participants->plans[i].power : most;
     int64_t down = most / (POWER_HIGH / COSMOS_VALIDATORS_MAX) + 1;
     int64_t up = most < POWER_LOW ? POWER_LOW / most + 1 : 1;
-    for (uint32_t i = 0; i < cast->count; i++) {
-        int64_t scaled = cast->plans[i].power * up / down;
-        cast->plans[i].power = scaled > 0 ? scaled : 1;
+    for (uint32_t i = 0; i < participants->count; i++) {
+        int64_t scaled = participants->plans[i].power * up / down;
+        participants->plans[i].power = scaled > 0 ? scaled : 1;
     }
 }
 
-static bool cast_all(struct cast *cast, const struct stretch *s, const struct run_seen *seen,
-                     int64_t restart_ms)
+/* Lists the members with their powers and restart times. A restart_ms other than 0 replaces the
+ * observed times, and applies to all if none restarted. Returns false if there are too many
+ * members. */
+static bool list_participants(struct participants *participants, const struct stretch *stretch,
+                              const struct replay_analysis *analysis, int64_t restart_ms)
 {
-    for (uint32_t v = 0; v < s->validator_count; v++) {
-        if (stretch_mark(begin_of(s, seen), v) == STRETCH_OUT)
+    for (uint32_t v = 0; v < stretch->validator_count; v++) {
+        if (stretch_mark(get_start_block(stretch, analysis), v) == STRETCH_OUT)
             continue;
-        if (cast->count == COSMOS_VALIDATORS_MAX)
+        if (participants->count == COSMOS_VALIDATORS_MAX)
             return false;
-        int64_t seen_ms =
-            seen->restarted > 0 || seen->restart_ms[v] < 0 ? seen->restart_ms[v] : restart_ms;
-        cast->numbers[cast->count] = v;
-        cast->plans[cast->count++] =
-            (struct cosmos_plan){.power = s->validators[v].power,
+        int64_t seen_ms = analysis->restarted > 0 || analysis->restart_ms[v] < 0
+                              ? analysis->restart_ms[v]
+                              : restart_ms;
+        participants->numbers[participants->count] = v;
+        participants->plans[participants->count++] =
+            (struct cosmos_plan){.power = stretch->validators[v].power,
                                  .reboot = seen_ms > 0 && restart_ms ? restart_ms : seen_ms,
                                  .by_hand = -1};
     }
-    scale(cast);
+    scale_powers(participants);
     return true;
 }
 
-/* What a silent proposer has cost on this chain. */
-static int64_t round_cost(const struct stretch *s, const struct run_seen *seen)
+/* Returns the mean time that a failed round has cost on this chain, or a default if there was
+ * none. */
+static int64_t measure_round_cost_ms(const struct stretch *stretch,
+                                     const struct replay_analysis *analysis)
 {
     int64_t sum = 0, rounds = 0;
-    for (uint32_t i = 1; i < s->block_count; i++)
-        if (s->blocks[i].round > 0 && i != seen->halt) {
-            sum += s->blocks[i].made_ms - s->blocks[i - 1].made_ms - seen->block_ms;
-            rounds += s->blocks[i].round;
+    for (uint32_t i = 1; i < stretch->block_count; i++)
+        if (stretch->blocks[i].round > 0 && i != analysis->halt) {
+            sum += stretch->blocks[i].made_ms - stretch->blocks[i - 1].made_ms - analysis->block_ms;
+            rounds += stretch->blocks[i].round;
         }
     return rounds > 0 && sum > 0 ? sum / rounds : ROUND_MS;
 }
 
-/* --- the run is written down --- */
+/* --- a chain without pauses --- */
 
-static void watch(void *owner, const struct cosmos_world *w)
+/* Records a simulated block in the history and the result row, and a bar for each restart that has
+ * begun. */
+static void on_block_simulated(void *owner, const struct cosmos_world *w)
 {
-    struct cast *cast = owner;
-    struct played *p = cast->played;
+    struct participants *participants = owner;
+    struct simulated_run *p = participants->played;
     uint32_t live = 0;
     int64_t power = 0;
     for (uint32_t i = 0; i < w->count; i++) {
         const struct cosmos_validator *v = &w->v[i];
         live += v->signs;
         power += v->signs ? v->power : 0;
-        if (v->waited < 0 || cast->drawn[i])
+        if (v->waited < 0 || participants->has_bar[i])
             continue;
         int64_t from_ms = w->begin + v->waited;
-        history_bar(&p->history, (struct report_bar){cast->numbers[i], BAR_DOWN, from_ms,
+        history_bar(&p->history, (struct report_bar){participants->numbers[i], BAR_DOWN, from_ms,
                                                      from_ms + v->plan->reboot});
-        cast->drawn[i] = true;
+        participants->has_bar[i] = true;
     }
     struct report_point point =
-        stretch_point(p->row.by_power, w->count, live, (double)power / (double)w->total);
+        stretch_make_point(p->row.by_power, w->count, live, (double)power / (double)w->total);
     point.height = w->height;
     point.time_ms = w->time;
     p->row.missed_blocks_in_set += w->count - live;
@@ -104,24 +117,27 @@ static void watch(void *owner, const struct cosmos_world *w)
     history_point(&p->history, point);
 }
 
-static void row_begin(struct result *row, const struct stretch *s, const struct run_seen *seen,
-                      const struct cast *cast, uint64_t seed)
+/* Fills in the parts of a simulated result that are known before the run. */
+static void init_simulated_row(struct result *row, const struct stretch *stretch,
+                               const struct replay_analysis *analysis,
+                               const struct participants *participants, uint64_t seed)
 {
     *row = (struct result){.strategy = "simulated",
                            .seed = seed,
-                           .validators = s->validator_count,
-                           .members = cast->count,
+                           .validators = stretch->validator_count,
+                           .members = participants->count,
                            .min_live = UINT64_MAX,
-                           .by_power = seen->row.by_power};
-    memcpy(row->chain, seen->row.chain, sizeof row->chain);
-    for (uint32_t i = 0; i < cast->count; i++) {
-        double restart_s = (double)cast->plans[i].reboot / 1000;
-        row->agents += cast->plans[i].reboot > 0;
+                           .by_power = analysis->row.by_power};
+    memcpy(row->chain, analysis->row.chain, sizeof row->chain);
+    for (uint32_t i = 0; i < participants->count; i++) {
+        double restart_s = (double)participants->plans[i].reboot / 1000;
+        row->agents += participants->plans[i].reboot > 0;
         row->lower_bound_s = restart_s > row->lower_bound_s ? restart_s : row->lower_bound_s;
     }
 }
 
-static int64_t longest_gap_ms(const struct report_history *h)
+/* Returns the longest time between two consecutive blocks of the history. */
+static int64_t find_longest_gap_ms(const struct report_history *h)
 {
     int64_t longest = 0;
     for (uint32_t i = 1; i < h->point_count; i++) {
@@ -131,59 +147,67 @@ static int64_t longest_gap_ms(const struct report_history *h)
     return longest;
 }
 
-static void play_open(struct cast *cast, const struct stretch *s, const struct run_seen *seen,
-                      bool together, uint64_t seed)
+/* Simulates the restarts with no validator paused: all at one block if `together`, otherwise in the
+ * turns of the open draw. */
+static void simulate_without_pauses(struct participants *participants,
+                                    const struct stretch *stretch,
+                                    const struct replay_analysis *analysis, bool together,
+                                    uint64_t seed)
 {
-    const struct cosmos_config config = {.name = s->chain_id,
-                                         .validators = cast->count,
-                                         .block_ms = seen->block_ms,
-                                         .round_ms = round_cost(s, seen),
+    const struct cosmos_config config = {.name = stretch->chain_id,
+                                         .validators = participants->count,
+                                         .block_ms = analysis->block_ms,
+                                         .round_ms = measure_round_cost_ms(stretch, analysis),
                                          .strategy =
                                              together ? STRATEGY_ALL_AT_ONCE : STRATEGY_DRAW,
-                                         .plans = cast->plans,
+                                         .plans = participants->plans,
                                          .together = together,
                                          .missing = MISSING,
                                          .seed = seed,
-                                         .watch = watch,
-                                         .owner = cast};
+                                         .watch = on_block_simulated,
+                                         .owner = participants};
     struct result result = {0};
-    struct result *row = &cast->played->row;
-    const struct report_history *history = &cast->played->history;
-    cosmos_play(&config, &result);
+    struct result *row = &participants->played->row;
+    const struct report_history *history = &participants->played->history;
+    cosmos_simulate(&config, &result);
     row->done = history->bar_count;
     row->undone = result.undone;
-    row->halted_s = stretch_halted_s(history, seen->slow_ms);
+    row->halted_s = stretch_sum_halted_s(history, analysis->slow_ms);
     if (together)
-        row->upgrade.standstill_s = (double)longest_gap_ms(history) / 1000;
+        row->upgrade.standstill_s = (double)find_longest_gap_ms(history) / 1000;
 }
 
-/* --- a chain that pauses who is away --- */
+/* --- a chain that pauses validators --- */
 
-static bool play_paused(struct cast *cast, const struct stretch *s, const struct run_seen *seen,
-                        enum chain_kind kind, uint64_t seed)
+/* Simulates the restarts in turns on a chain that pauses a validator for its turn. Returns false if
+ * the simulator refuses the network. */
+static bool simulate_with_pauses(struct participants *participants, const struct stretch *stretch,
+                                 const struct replay_analysis *analysis, enum chain_kind kind,
+                                 uint64_t seed)
 {
-    struct played *played = cast->played;
+    struct simulated_run *played = participants->played;
     struct sim_config config;
     struct genesis genesis;
     char ignored[CONFIG_ERROR_MAX];
     uint8_t roles[COSMOS_VALIDATORS_MAX];
     int64_t restarts_ms[COSMOS_VALIDATORS_MAX];
-    genesis_synthetic(&genesis, s->chain_id, cast->count, 0, 0, 0, 0);
+    genesis_synthetic(&genesis, stretch->chain_id, participants->count, 0, 0, 0, 0);
     genesis.kind = kind;
-    for (uint32_t i = 0; i < cast->count; i++) {
-        memcpy(genesis.records[i].address, s->validators[cast->numbers[i]].address, ADDRESS_SIZE);
-        genesis.records[i].power = s->validators[cast->numbers[i]].power;
-        bool restarts = cast->plans[i].reboot > 0;
+    for (uint32_t i = 0; i < participants->count; i++) {
+        memcpy(genesis.records[i].address, stretch->validators[participants->numbers[i]].address,
+               ADDRESS_SIZE);
+        genesis.records[i].power = stretch->validators[participants->numbers[i]].power;
+        bool restarts = participants->plans[i].reboot > 0;
         roles[i] = restarts ? ROLE_AGENT : ROLE_BYSTANDER;
-        restarts_ms[i] = restarts ? cast->plans[i].reboot : 0;
+        restarts_ms[i] = restarts ? participants->plans[i].reboot : 0;
     }
     config_default(&config);
     config.chain = kind;
-    config.validators = cast->count;
-    config.block_time_ms = seen->block_ms < FASTEST_MS ? FASTEST_MS : seen->block_ms;
+    config.validators = participants->count;
+    config.block_time_ms = analysis->block_ms < FASTEST_MS ? FASTEST_MS : analysis->block_ms;
     config.roles = roles;
-    config.reboot =
-        (struct duration){.kind = DURATION_LIST, .list_ms = restarts_ms, .list_count = cast->count};
+    config.reboot = (struct duration){
+        .kind = DURATION_LIST, .list_ms = restarts_ms, .list_count = participants->count};
     struct world *world = world_create(&config, &genesis, seed, NULL, &played->row, ignored);
     bool good = world != NULL;
     if (good) {
@@ -193,15 +217,17 @@ static bool play_paused(struct cast *cast, const struct stretch *s, const struct
     }
     genesis_clear(&genesis);
     for (uint32_t i = 0; i < played->history.bar_count; i++)
-        played->history.bars[i].validator = cast->numbers[played->history.bars[i].validator];
+        played->history.bars[i].validator =
+            participants->numbers[played->history.bars[i].validator];
     played->row.strategy = "simulated";
     return good;
 }
 
-/* --- either --- */
+/* --- both kinds of chain --- */
 
-/* From the first who went to the last who was back, as of a real one. */
-static double makespan_s(const struct report_history *h)
+/* Returns the seconds from the first stop to the last return, as for a real run; -1 if there was no
+ * stop or a node never returned. */
+static double measure_makespan_s(const struct report_history *h)
 {
     int64_t from_ms = INT64_MAX, to_ms = INT64_MIN;
     for (uint32_t i = 0; i < h->bar_count; i++) {
@@ -211,26 +237,29 @@ static double makespan_s(const struct report_history *h)
     return to_ms > from_ms && to_ms != INT64_MAX ? (double)(to_ms - from_ms) / 1000 : -1;
 }
 
-const char *stretch_play(const struct stretch *s, const struct run_seen *seen, bool together,
-                         int64_t restart_ms, uint64_t seed, struct played *played)
+const char *stretch_simulate(const struct stretch *stretch, const struct replay_analysis *analysis,
+                             bool together, int64_t restart_ms, uint64_t seed,
+                             struct simulated_run *played)
 {
-    struct cast *cast = array_new(1, sizeof *cast);
-    enum chain_kind kind = stretch_rules(s);
+    struct participants *participants = array_new(1, sizeof *participants);
+    enum chain_kind kind = stretch_find_chain_kind(stretch);
     const char *why = NULL;
-    cast->played = played;
-    if (cast_all(cast, s, seen, restart_ms))
-        row_begin(&played->row, s, seen, cast, seed);
+    participants->played = played;
+    if (list_participants(participants, stretch, analysis, restart_ms))
+        init_simulated_row(&played->row, stretch, analysis, participants, seed);
     else
         why = "more validators than an open draw can have";
     if (!why && played->row.agents == 0)
         why = "no validator restarted";
     else if (!why && !together && kind != CHAIN_OPEN)
-        why = play_paused(cast, s, seen, kind, seed) ? NULL : "no validator restarted";
-    else if (!why && !together && seen->block_ms > SLOWEST_MS)
+        why = simulate_with_pauses(participants, stretch, analysis, kind, seed)
+                  ? NULL
+                  : "no validator restarted";
+    else if (!why && !together && analysis->block_ms > SLOWEST_MS)
         why = "blocks are too rare for turns";
     else if (!why)
-        play_open(cast, s, seen, together, seed);
-    played->row.makespan_s = played->row.undone ? -1 : makespan_s(&played->history);
-    free(cast);
+        simulate_without_pauses(participants, stretch, analysis, together, seed);
+    played->row.makespan_s = played->row.undone ? -1 : measure_makespan_s(&played->history);
+    free(participants);
     return why;
 }

@@ -1,3 +1,5 @@
+/* Runs `stagger sim --replay`: reads the blocks, analyses them, simulates the same with agents, and
+ * writes the reports. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,20 +12,22 @@
 
 #define SENTENCE_MAX 400
 
-struct job {
+struct replay_job {
     const struct replay *replay;
     struct stretch stretch;
-    struct run_seen seen;
-    struct played played[STRETCH_ROWS - 1];
+    struct replay_analysis analysis;
+    struct simulated_run played[STRETCH_ROWS - 1];
     struct result rows[STRETCH_ROWS];
     uint32_t row_count;
     struct progress *progress;
     char note[SENTENCE_MAX];
 };
 
-static void show_progress(void *owner, uint64_t done, uint64_t total)
+/* Updates the progress bar while blocks are read. It is created at the first call, if there is a
+ * text report. */
+static void on_blocks_read(void *owner, uint64_t done, uint64_t total)
 {
-    struct job *job = owner;
+    struct replay_job *job = owner;
     if (!job->progress && job->replay->people)
         job->progress = progress_create("blocks", total);
     progress_step(job->progress, done, NULL);
@@ -31,24 +35,26 @@ static void show_progress(void *owner, uint64_t done, uint64_t total)
 
 /* --- verdicts --- */
 
-static int power_part(const struct stretch *s)
+/* Returns the largest share of the voting power that any block lacked, in thousandths. */
+static int find_peak_missed_permille(const struct stretch *stretch)
 {
     double most = 0;
-    for (uint32_t i = 0; i < s->block_count; i++) {
-        double part = (double)s->blocks[i].missed_power / (double)s->blocks[i].power;
+    for (uint32_t i = 0; i < stretch->block_count; i++) {
+        double part = (double)stretch->blocks[i].missed_power / (double)stretch->blocks[i].power;
         most = part > most ? part : most;
     }
     return (int)(most * 1000 + 0.5);
 }
 
-static void judge_real(struct job *job)
+/* Writes the sentence that sums up the real blocks into the first result row. */
+static void write_real_verdict(struct replay_job *job)
 {
     struct result *row = &job->rows[0];
     char length[WORDS_MAX], last[WORDS_MAX];
-    int part = power_part(&job->stretch), used = 0;
+    int part = find_peak_missed_permille(&job->stretch), used = 0;
     size_t room = sizeof row->verdict;
-    if (job->seen.halt) {
-        const struct stretch_block *next = &job->stretch.blocks[job->seen.halt];
+    if (job->analysis.halt) {
+        const struct stretch_block *next = &job->stretch.blocks[job->analysis.halt];
         int64_t halt_ms = next->made_ms - next[-1].made_ms;
         used = snprintf(row->verdict, room, "no block for %s", words_duration(length, halt_ms));
         if (row->makespan_s > (double)halt_ms / 1000)
@@ -65,7 +71,8 @@ static void judge_real(struct job *job)
                        row->agents - row->done);
 }
 
-static void judge_played(struct result *row, bool together)
+/* Writes the sentence that sums up a simulated run into its result row. */
+static void write_simulated_verdict(struct result *row, bool together)
 {
     char length[WORDS_MAX];
     if (row->done < row->agents)
@@ -84,30 +91,31 @@ static void judge_played(struct result *row, bool together)
 
 /* --- runs --- */
 
-/* A halt is played as one, and in turns as well: whoever knows whether both versions can run beside each other sees which counts.
- * The same goes for a stretch in which nothing happened, when it is said how long a restart takes: that is a forecast. */
-static void play(struct job *job)
+/* Adds the simulated rows, and a note that explains them. A halt is simulated both as a halt and in
+ * turns, because only the reader knows whether the versions can run side by side. So is a forecast:
+ * blocks without any restart, for which --reboot gives a duration. */
+static void run_simulations(struct replay_job *job)
 {
     const struct sim_config *config = job->replay->config;
     const char *reboot = config_given(config, "reboot");
-    bool forecast = job->seen.restarted == 0 && reboot;
-    uint32_t ways = job->seen.halt || forecast ? 2 : 1;
+    bool forecast = job->analysis.restarted == 0 && reboot;
+    uint32_t ways = job->analysis.halt || forecast ? 2 : 1;
     for (uint32_t i = 0; i < ways; i++) {
-        struct played *played = &job->played[job->row_count - 1];
+        struct simulated_run *played = &job->played[job->row_count - 1];
         bool together = ways == 2 && i == 0;
         const char *why =
-            stretch_play(&job->stretch, &job->seen, together, reboot ? config->reboot.median_ms : 0,
-                         config->seed_first, played);
+            stretch_simulate(&job->stretch, &job->analysis, together,
+                             reboot ? config->reboot.median_ms : 0, config->seed_first, played);
         if (why) {
             (void)snprintf(job->note, sizeof job->note, "Not simulated: %s.", why);
             return;
         }
         if (i == 1)
             played->row.strategy = "simulated turns";
-        judge_played(&played->row, together);
+        write_simulated_verdict(&played->row, together);
         job->rows[job->row_count++] = played->row;
     }
-    const char *at_most = job->seen.halt ? ",\nat most until the chain continued" : "";
+    const char *at_most = job->analysis.halt ? ",\nat most until the chain continued" : "";
     (void)snprintf(job->note, sizeof job->note, "%s: the same powers and block time; %s%s.%s",
                    forecast ? "A forecast, in which all restart" : "Simulated",
                    reboot ? "each restart takes " : "restarts take as long as they did",
@@ -115,72 +123,80 @@ static void play(struct job *job)
                    ways == 2 ? "\nTurns are for versions that can run side by side." : "");
 }
 
-static void write_page(struct job *job, FILE *out)
+/* Writes the HTML page, with the real history and the first simulated one. */
+static void write_html_page(struct replay_job *job, FILE *out)
 {
-    struct stretch *s = &job->stretch;
+    struct stretch *stretch = &job->stretch;
     char sentence[SENTENCE_MAX];
-    struct genesis_record *records = array_new(s->validator_count, sizeof *records);
-    for (uint32_t v = 0; v < s->validator_count; v++) {
-        memcpy(records[v].moniker, s->validators[v].name, sizeof records[v].moniker);
-        records[v].power = s->validators[v].power;
+    struct genesis_record *records = array_new(stretch->validator_count, sizeof *records);
+    for (uint32_t v = 0; v < stretch->validator_count; v++) {
+        memcpy(records[v].moniker, stretch->validators[v].name, sizeof records[v].moniker);
+        records[v].power = stretch->validators[v].power;
     }
-    (void)snprintf(sentence, sizeof sentence, "blocks %" PRId64 " to %" PRId64, s->blocks[0].height,
-                   s->blocks[s->block_count - 1].height);
+    (void)snprintf(sentence, sizeof sentence, "blocks %" PRId64 " to %" PRId64,
+                   stretch->blocks[0].height, stretch->blocks[stretch->block_count - 1].height);
     struct report simulated = {.records = records,
-                               .record_count = s->validator_count,
+                               .record_count = stretch->validator_count,
                                .rows = &job->rows[1],
                                .row_count = job->row_count - 1,
                                .history = job->played[0].history};
-    struct report report = {.chain_id = s->chain_id,
+    struct report report = {.chain_id = stretch->chain_id,
                             .source = job->note,
                             .command = job->replay->command,
                             .charter = "",
                             .records = records,
-                            .record_count = s->validator_count,
+                            .record_count = stretch->validator_count,
                             .rows = job->rows,
                             .row_count = job->row_count,
-                            .history = job->seen.history,
+                            .history = job->analysis.history,
                             .then = job->row_count > 1 ? &simulated : NULL,
                             .real = sentence};
     report_html(out, &report);
     free(records);
 }
 
-static bool write_all(struct job *job, char error[CONFIG_ERROR_MAX])
+/* Writes the JSON rows, the page and the trace, as far as they are wanted. Returns false if the
+ * trace could not be written. */
+static bool write_output_files(struct replay_job *job, char error[CONFIG_ERROR_MAX])
 {
     const struct replay *to = job->replay;
     for (uint32_t i = 0; to->json && i < job->row_count; i++)
         report_json(to->json, &job->rows[i]);
     if (to->html)
-        write_page(job, to->html);
-    return !to->trace || stretch_trace(&job->stretch, &job->seen, to->trace) ||
+        write_html_page(job, to->html);
+    return !to->trace || stretch_write_trace(&job->stretch, &job->analysis, to->trace) ||
            input_fail(error, "--trace: %.200s: could not be written in full; " OUTPUT_REMEDY,
                       to->config->trace);
 }
 
-static void tell(const struct job *job)
+/* Prints the report for people: the range of blocks, the table of results and the absences. */
+static void print_text_report(const struct replay_job *job)
 {
-    const struct stretch *s = &job->stretch;
+    const struct stretch *stretch = &job->stretch;
     FILE *out = job->replay->people;
     char length[WORDS_MAX], time[WORDS_MAX];
-    int64_t first = s->blocks[0].height, last = s->blocks[s->block_count - 1].height;
-    words_plain(out, s->chain_id);
+    int64_t first = stretch->blocks[0].height,
+            last = stretch->blocks[stretch->block_count - 1].height;
+    words_plain(out, stretch->chain_id);
     fprintf(out, ", blocks %" PRId64 " to %" PRId64 " in %s, one every %s\n\n", first, last,
-            words_duration(length, s->blocks[s->block_count - 1].made_ms - s->blocks[0].made_ms),
-            words_duration(time, job->seen.block_ms));
+            words_duration(length, stretch->blocks[stretch->block_count - 1].made_ms -
+                                       stretch->blocks[0].made_ms),
+            words_duration(time, job->analysis.block_ms));
     report_table(out, job->rows, job->row_count);
     fprintf(out, "\n%s\n", job->note);
-    stretch_tell(out, s, &job->seen);
+    stretch_print_absences(out, stretch, &job->analysis);
 }
 
-static bool read_chain(struct job *job, char error[CONFIG_ERROR_MAX])
+/* Reads the requested blocks from a node or a saved file. If reading ends early, it prints a note
+ * and continues with what it has. */
+static bool read_blocks(struct replay_job *job, char error[CONFIG_ERROR_MAX])
 {
     const struct sim_config *config = job->replay->config;
     const struct stretch_request request = {.source = config->replay,
                                             .from = config->from,
                                             .to = config->to,
                                             .save = job->replay->save,
-                                            .progress = show_progress,
+                                            .progress = on_blocks_read,
                                             .owner = job};
     struct fault fault;
     bool good = job->replay->read(&request, &job->stretch, &fault);
@@ -193,21 +209,21 @@ static bool read_chain(struct job *job, char error[CONFIG_ERROR_MAX])
 
 bool stretch_run(const struct replay *replay, char error[CONFIG_ERROR_MAX])
 {
-    struct job *job = array_new(1, sizeof *job);
+    struct replay_job *job = array_new(1, sizeof *job);
     job->replay = replay;
-    bool good = read_chain(job, error);
+    bool good = read_blocks(job, error);
     if (good) {
-        stretch_look(&job->stretch, &job->seen);
-        job->seen.row.seed = replay->config->seed_first; /* of the runs beside it */
-        job->rows[job->row_count++] = job->seen.row;
-        judge_real(job);
-        play(job);
-        good = write_all(job, error);
+        stretch_analyse(&job->stretch, &job->analysis);
+        job->analysis.row.seed = replay->config->seed_first; /* the seed of the simulated runs */
+        job->rows[job->row_count++] = job->analysis.row;
+        write_real_verdict(job);
+        run_simulations(job);
+        good = write_output_files(job, error);
     }
     if (good && replay->people)
-        tell(job);
+        print_text_report(job);
     stretch_destroy(&job->stretch);
-    stretch_seen_clear(&job->seen);
+    stretch_clear_analysis(&job->analysis);
     for (uint32_t i = 0; i + 1 < STRETCH_ROWS; i++)
         history_clear(&job->played[i].history);
     free(job);

@@ -1,3 +1,5 @@
+/* Writes what a real chain's blocks show: as a trace in the simulator's format, and as a list of
+ * absences for people. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,29 +12,32 @@
 #include "sim/report/words.h"
 #include "sim/stretch/internal.h"
 
-#define TOLD_MAX 12 /* validators, for people */
+#define LISTED_MAX 12 /* absences in the text report */
 #define NAME_COLUMNS 24
 
 /* --- the trace --- */
 
-static void trace_begin(struct trace *trace, const struct stretch *s)
+/* Writes the chain and its validators to the trace. */
+static void write_trace_header(struct trace *trace, const struct stretch *stretch)
 {
-    trace_chain(trace, stretch_rules(s), s->chain_id, NULL);
-    for (uint32_t v = 0; v < s->validator_count; v++) {
+    trace_chain(trace, stretch_find_chain_kind(stretch), stretch->chain_id, NULL);
+    for (uint32_t v = 0; v < stretch->validator_count; v++) {
         struct genesis_record record = {0};
-        memcpy(record.address, s->validators[v].address, ADDRESS_SIZE);
-        memcpy(record.moniker, s->validators[v].name, sizeof record.moniker);
-        trace_member(trace, v, &record, stretch_mark(&s->blocks[0], v) != STRETCH_OUT, false);
+        memcpy(record.address, stretch->validators[v].address, ADDRESS_SIZE);
+        memcpy(record.moniker, stretch->validators[v].name, sizeof record.moniker);
+        trace_member(trace, v, &record, stretch_mark(&stretch->blocks[0], v) != STRETCH_OUT, false);
     }
     trace_members_end(trace);
 }
 
-/* Its last commit is that of the block before. */
-static void trace_one(struct trace *trace, const struct stretch *s, uint32_t i, uint32_t *missing)
+/* Writes blocks[i] and its changes of the validator set to the trace. Its missing signatures are
+ * those of the previous block, whose commit it carries. `missing` is scratch space. */
+static void write_trace_block(struct trace *trace, const struct stretch *stretch, uint32_t i,
+                              uint32_t *missing)
 {
-    const struct stretch_block *b = &s->blocks[i];
+    const struct stretch_block *b = &stretch->blocks[i];
     uint32_t count = 0;
-    for (uint32_t v = 0; i > 0 && v < s->validator_count; v++)
+    for (uint32_t v = 0; i > 0 && v < stretch->validator_count; v++)
         if (stretch_mark(&b[-1], v) == STRETCH_MISSED)
             missing[count++] = v;
     trace_block(trace,
@@ -42,7 +47,7 @@ static void trace_one(struct trace *trace, const struct stretch *s, uint32_t i, 
                                      .missing = missing,
                                      .missing_count = count},
                 b->members, b->members);
-    for (uint32_t v = 0; i > 0 && v < s->validator_count; v++) {
+    for (uint32_t v = 0; i > 0 && v < stretch->validator_count; v++) {
         bool was = stretch_mark(&b[-1], v) != STRETCH_OUT, is = stretch_mark(b, v) != STRETCH_OUT;
         if (was != is)
             trace_set(trace, (uint64_t)b->height,
@@ -50,60 +55,63 @@ static void trace_one(struct trace *trace, const struct stretch *s, uint32_t i, 
     }
 }
 
-struct moment {
+/* A node went down or came up. */
+struct node_change {
     int64_t time_ms;
     uint32_t validator;
     bool up;
 };
 
-static int compare_moments(const void *a, const void *b)
+static int compare_changes_by_time(const void *a, const void *b)
 {
-    const struct moment *x = a, *y = b;
+    const struct node_change *x = a, *y = b;
     int by = (x->time_ms > y->time_ms) - (x->time_ms < y->time_ms);
     return by ? by : (x->validator > y->validator) - (x->validator < y->validator);
 }
 
-/* Who went down or came back, in order of time. */
-static struct moment *moments_of(const struct run_seen *seen, uint32_t *count)
+/* Returns the times at which nodes went down or came back, in order. The caller frees the list. */
+static struct node_change *list_node_changes(const struct replay_analysis *analysis,
+                                             uint32_t *count)
 {
-    struct moment *list = array_new(2 * (size_t)seen->absence_count, sizeof *list);
+    struct node_change *list = array_new(2 * (size_t)analysis->absence_count, sizeof *list);
     *count = 0;
-    for (uint32_t i = 0; i < seen->absence_count; i++) {
-        const struct absence *a = &seen->absences[i];
+    for (uint32_t i = 0; i < analysis->absence_count; i++) {
+        const struct absence *a = &analysis->absences[i];
         if (a->out)
             continue;
-        list[(*count)++] = (struct moment){a->from_ms, a->validator, false};
+        list[(*count)++] = (struct node_change){a->from_ms, a->validator, false};
         if (a->to_ms != INT64_MAX)
-            list[(*count)++] = (struct moment){a->to_ms, a->validator, true};
+            list[(*count)++] = (struct node_change){a->to_ms, a->validator, true};
     }
-    qsort(list, *count, sizeof *list, compare_moments);
+    qsort(list, *count, sizeof *list, compare_changes_by_time);
     return list;
 }
 
-bool stretch_trace(const struct stretch *s, const struct run_seen *seen, FILE *out)
+bool stretch_write_trace(const struct stretch *stretch, const struct replay_analysis *analysis,
+                         FILE *out)
 {
     char ignored[65];
-    uint32_t count, told = 0;
+    uint32_t count, written = 0;
     struct trace *trace = trace_create(out);
-    uint32_t *missing = array_new(s->validator_count, sizeof *missing);
-    struct moment *moments = moments_of(seen, &count);
-    trace_begin(trace, s);
-    for (uint32_t i = 0; i < s->block_count; i++) {
-        trace_one(trace, s, i, missing);
-        for (; told < count &&
-               (moments[told].time_ms <= s->blocks[i].made_ms || i + 1 == s->block_count);
-             told++)
-            trace_host(trace, moments[told].time_ms, moments[told].validator, moments[told].up,
-                       false);
+    uint32_t *missing = array_new(stretch->validator_count, sizeof *missing);
+    struct node_change *changes = list_node_changes(analysis, &count);
+    write_trace_header(trace, stretch);
+    for (uint32_t i = 0; i < stretch->block_count; i++) {
+        write_trace_block(trace, stretch, i, missing);
+        for (; written < count && (changes[written].time_ms <= stretch->blocks[i].made_ms ||
+                                   i + 1 == stretch->block_count);
+             written++)
+            trace_host(trace, changes[written].time_ms, changes[written].validator,
+                       changes[written].up, false);
     }
-    free(moments);
+    free(changes);
     free(missing);
     return trace_destroy(&trace, ignored);
 }
 
-/* --- for people --- */
+/* --- the text report --- */
 
-static int longest_first(const void *a, const void *b)
+static int compare_absences_longest_first(const void *a, const void *b)
 {
     const struct absence *x = a, *y = b;
     int64_t p = x->to_ms == INT64_MAX ? INT64_MAX : x->to_ms - x->from_ms;
@@ -113,22 +121,24 @@ static int longest_first(const void *a, const void *b)
     return by ? by : (x->validator > y->validator) - (x->validator < y->validator);
 }
 
-static void put_name(FILE *out, const struct stretch *s, uint32_t v)
+/* Prints the validator's name, or else the start of its address, in a column of fixed width. */
+static void print_validator_name(FILE *out, const struct stretch *stretch, uint32_t v)
 {
     char address[HEX_TEXT(ADDRESS_SIZE)], name[4 * NAME_COLUMNS + 1];
-    hex_encode_upper(s->validators[v].address, ADDRESS_SIZE, address);
+    hex_encode_upper(stretch->validators[v].address, ADDRESS_SIZE, address);
     address[12] = '\0';
-    const char *shown = s->validators[v].name[0] ? s->validators[v].name : address;
+    const char *shown = stretch->validators[v].name[0] ? stretch->validators[v].name : address;
     int width = (int)text_columns(shown, NAME_COLUMNS, name, sizeof name);
     fprintf(out, "%s%*s", name, NAME_COLUMNS - width, "");
 }
 
-static void tell_absence(FILE *out, const struct stretch *s, const struct absence *a)
+/* Prints one line: who was absent, since when, for how long, and how many blocks it missed. */
+static void print_absence(FILE *out, const struct stretch *stretch, const struct absence *a)
 {
     char from[UTC_TEXT_MAX], length[WORDS_MAX], missed[WORDS_MAX];
     bool open = a->to_ms == INT64_MAX;
     fputs("  ", out);
-    put_name(out, s, a->validator);
+    print_validator_name(out, stretch, a->validator);
     fprintf(out, "  %-22s  %-9s  ",
             a->before ? "before the first block" : utc_text_whole(a->from_ms, from),
             open ? "not back" : words_duration(length, a->to_ms - a->from_ms));
@@ -138,27 +148,28 @@ static void tell_absence(FILE *out, const struct stretch *s, const struct absenc
         fprintf(out, "%s missed\n", words_number(missed, a->missed));
 }
 
-void stretch_tell(FILE *out, const struct stretch *s, const struct run_seen *seen)
+void stretch_print_absences(FILE *out, const struct stretch *stretch,
+                            const struct replay_analysis *analysis)
 {
     char time[UTC_TEXT_MAX], length[WORDS_MAX], count[WORDS_MAX];
-    struct absence *list = array_new(seen->absence_count, sizeof *list);
-    if (seen->halt) {
-        const struct stretch_block *next = &s->blocks[seen->halt];
+    struct absence *list = array_new(analysis->absence_count, sizeof *list);
+    if (analysis->halt) {
+        const struct stretch_block *next = &stretch->blocks[analysis->halt];
         fprintf(out, "\nBlock %" PRId64 " came %s after block %" PRId64 ", of %s.\n", next->height,
                 words_duration(length, next->made_ms - next[-1].made_ms), next[-1].height,
                 utc_text_whole(next[-1].made_ms, time));
     }
-    if (seen->absence_count > 0)
-        memcpy(list, seen->absences, seen->absence_count * sizeof *list);
-    qsort(list, seen->absence_count, sizeof *list, longest_first);
-    fputs(seen->absence_count ? "\nDown or out of the set, the longest first:\n"
-          : seen->halt        ? "\nNo validator was down for longer.\n"
-                              : "\nNo validator was down.\n",
+    if (analysis->absence_count > 0)
+        memcpy(list, analysis->absences, analysis->absence_count * sizeof *list);
+    qsort(list, analysis->absence_count, sizeof *list, compare_absences_longest_first);
+    fputs(analysis->absence_count ? "\nDown or out of the set, the longest first:\n"
+          : analysis->halt        ? "\nNo validator was down for longer.\n"
+                                  : "\nNo validator was down.\n",
           out);
-    for (uint32_t i = 0; i < seen->absence_count && i < TOLD_MAX; i++)
-        tell_absence(out, s, &list[i]);
-    if (seen->absence_count > TOLD_MAX)
+    for (uint32_t i = 0; i < analysis->absence_count && i < LISTED_MAX; i++)
+        print_absence(out, stretch, &list[i]);
+    if (analysis->absence_count > LISTED_MAX)
         fprintf(out, "  and %s more; --html and --trace have all\n",
-                words_number(count, seen->absence_count - TOLD_MAX));
+                words_number(count, analysis->absence_count - LISTED_MAX));
     free(list);
 }

@@ -1,16 +1,21 @@
-/* `stagger sim --replay`: what happened on a real chain, shown as a run is, and beside it the same with agents.
+/* `stagger sim --replay`: shows a range of a real chain's blocks (a stretch) like a simulated run,
+ * next to a simulation of the same restarts with agents.
  *
- *     stretch_reader (node/stretch) --> struct stretch --> look.c   who was down when, how long there was no block
- *                                                      --> play.c   the same network with agents, simulated
- *                                                      --> show.c   table, trace, rows, page
+ *     stretch_reader --> struct stretch --> look.c   finds who was down when, and any halt
+ *                                       --> play.c   simulates the same network with agents
+ *                                       --> show.c   writes the trace and the list of absences
+ *                                       --> run.c    runs these, and writes table, rows and page
  *
- * What counts as what:
+ * The terms:
  *
- *     halted       the time beyond three block times without a block, summed, as in a simulated run; slow blocks are what counts,
- *                  since some chains make none without a transaction
- *     the halt     the longest such gap, if rounds that waited for a proposer do not explain it
- *     down         two or more blocks in a row without its signature, or the first one after a halt; a vote for nil is one
- *     restart      how long it was down; at a halt at most until the chain went on: who came later had to be called
+ *     halted     the summed time beyond three block times without a block, as in a simulated run.
+ *                The time of slow blocks counts here, because some chains produce none without a
+ *                transaction
+ *     the halt   the longest such gap, if rounds that waited for a proposer do not explain it
+ *     down       missing from two or more blocks in a row, or from the first one after a halt. A
+ *                vote for nil counts as a signature
+ *     restart    how long a validator was down. At a halt it lasts at most until the chain
+ *                continued, because an operator who came later had to be called
  */
 #ifndef STAGGER_SIM_STRETCH_H
 #define STAGGER_SIM_STRETCH_H
@@ -21,11 +26,11 @@
 struct replay {
     const struct sim_config *config;
     stretch_reader *read;
-    const char *command;                       /* that repeats it */
-    FILE *people, *save, *json, *trace, *html; /* NULL: nobody looks, or nothing is wanted */
+    const char *command;                       /* the command that repeats it */
+    FILE *people, *save, *json, *trace, *html; /* NULL: not wanted; people: the text report */
 };
 
-/* False with one line in `error`. */
+/* Runs the whole replay and writes its outputs. Returns false with one line in `error`. */
 bool stretch_run(const struct replay *replay, char error[CONFIG_ERROR_MAX]);
 
 #endif

@@ -1,14 +1,17 @@
-/* New versions that do not work (--bad-version): they exit some seconds after each start, hang, or sign nothing. The agent has to notice, and
- * the previous version returns. What an agent's shell judges is judged here by the same rule (coord/change.h). */
+/* Simulates new versions that do not work (--bad-version): they exit some seconds after each start,
+ * hang, or sign nothing. The agent has to notice that and roll back. The simulator judges a stalled
+ * node by the same rule as the daemon (coord/change.h). */
 #include "coord/change.h"
 #include "sim/world/world.h"
 
 #define EXIT_MIN_MS 1000
 #define EXIT_MORE_MS 30000
-#define AGAIN_MS 1000 /* its driver starts it again */
-#define LOOK_MS 5000
-#define FIRST_BLOCKS 3 /* after its return to the set, before a block can have its signature */
+#define RESTART_DELAY_MS 1000 /* until the driver restarts a node that has exited */
+#define CHECK_MS 5000
+#define FIRST_BLOCKS 3 /* after a return to the set, before it can have signed */
 
+/* Installs a version on host v. The previous version always works; a new one is bad with the
+ * probability of --bad-version. */
 void versions_install(struct world *w, uint32_t v, bool previous)
 {
     struct host *h = &w->hosts[v];
@@ -19,8 +22,10 @@ void versions_install(struct world *w, uint32_t v, bool previous)
     h->forgotten = false;
 }
 
-static world_event look;
+static world_event on_bad_version_timer;
 
+/* Schedules the first exit or health check after the node of host v has started, if its version is
+ * bad. */
 void versions_started(struct world *w, uint32_t v)
 {
     struct host *h = &w->hosts[v];
@@ -28,12 +33,14 @@ void versions_started(struct world *w, uint32_t v)
         random_stream(w->seed, STREAM_VERSION, (uint64_t)v << 32 | h->generation);
     int64_t in_ms = h->version == VERSION_EXITS
                         ? EXIT_MIN_MS + (int64_t)random_below(&random, EXIT_MORE_MS)
-                        : LOOK_MS;
+                        : CHECK_MS;
     if (h->version != VERSION_GOOD)
-        world_later(w, in_ms, look, v, h->generation);
+        world_later(w, in_ms, on_bad_version_timer, v, h->generation);
 }
 
-static bool is_stalled(struct world *w, uint32_t v)
+/* Returns whether the node has failed for too long to catch up or to sign, by the rule of a
+ * version's trial. */
+static bool is_node_stalled(struct world *w, uint32_t v)
 {
     struct host *h = &w->hosts[v];
     uint64_t entered = w->agents[v].core.memory.entered.n, head = model_height(w->chain).n;
@@ -45,24 +52,27 @@ static bool is_stalled(struct world *w, uint32_t v)
     return trial_is_stalled(&h->stalls, &facts);
 }
 
-static void look(struct world *w, const struct happening *happening)
+/* Lets the bad version on host `who` show its fault: the node exits and is restarted, or the agent
+ * is told once it has stalled. */
+static void on_bad_version_timer(struct world *w, const struct happening *happening)
 {
     uint32_t v = happening->who;
     struct host *h = &w->hosts[v];
     if (!h->up || h->generation != happening->what || h->version == VERSION_GOOD)
         return;
-    if (h->forgotten) { /* with its journal the agent has lost the way back: people put the previous version there */
+    /* An agent that has lost its journal cannot roll back, so the operator does it. */
+    if (h->forgotten) {
         versions_install(w, v, true);
         host_synced(w, v);
         return;
     }
     if (h->version == VERSION_EXITS) {
         host_down(w, v, true);
-        world_later(w, AGAIN_MS, host_boots, v, h->generation);
+        world_later(w, RESTART_DELAY_MS, host_boots, v, h->generation);
         agents_event(w, v, &(struct coord_event){.kind = EVENT_RUNTIME});
         return;
     }
-    if (is_stalled(w, v))
+    if (is_node_stalled(w, v))
         agents_tell_node(w, v, true);
-    world_later(w, LOOK_MS, look, v, h->generation);
+    world_later(w, CHECK_MS, on_bad_version_timer, v, h->generation);
 }
