@@ -346,20 +346,26 @@ add_library(stagger_node STATIC
     settings/value.c
     setup/answers.c
     setup/conf.c
+    setup/confine.c
     setup/container.c
+    setup/dropin.c
+    setup/environment.c
     setup/home.c
     setup/host.c
     setup/install.c
     setup/key.c
     setup/network.c
     setup/node.c
+    setup/old_unit.c
     setup/process.c
     setup/program.c
     setup/service.c
     setup/several.c
     setup/supervisor.c
+    setup/tighten.c
     setup/unit.c
     setup/upkeep.c
+    setup/way.c
     setup/words.c
     "${example_table}"
     "${page_table}"

@@ -487,6 +487,7 @@ stagger_script(test_move devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_
 
 stagger_script(test_rights run 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_rights.py")
 stagger_script(test_setup command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_setup.py")
+stagger_script(test_setup_rights command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_setup_rights.py")
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
     stagger_script(test_setup_first_turn devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_setup.py" FirstTurn)
     set_property(TEST test_setup_first_turn APPEND PROPERTY ENVIRONMENT "SYSTEMD_STANDIN=$<TARGET_FILE:systemd_standin>")

@@ -794,7 +794,8 @@ class Kept(OneUnit):
         self.setup_host()
         self.assertEqual((self.root / CONF).stat().st_mode & 0o777, 0o644)  # the rules of polkit look into it
         done = self.succeeds(self.words("--yes", "--others", "https://anna:hush@rpc.example.net"))
-        self.assertEqual((self.root / CONF).stat().st_mode & 0o777, 0o600)
+        about = (self.root / CONF).stat()
+        self.assertEqual((about.st_uid, about.st_mode & 0o777), (os.geteuid(), 0o600 if os.geteuid() else 0o640))
         self.assertIn("anna:hush@", self.text())
         self.assertNotIn("hush", done.out + done.err)
 

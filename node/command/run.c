@@ -12,12 +12,14 @@
 #include "node/command/elsewhere.h"
 #include "node/command/run.h"
 #include "node/agent/settings_check.h"
+#include "node/base/json_value.h"
 #include "node/base/lean.h"
 #include "node/base/stderr.h"
 #include "node/runtime/remedy.h"
 #include "node/keys/account_open.h"
 #include "node/surface/notify.h"
 #include "node/setup/install.h"
+#include "node/setup/tighten.h"
 #include "node/setup/unit.h"
 #include "node/base/signals.h"
 #include "proto/base/utc.h"
@@ -286,11 +288,24 @@ static void look_as_owner(const struct settings *settings)
         !host_owner(&host, settings_text(settings, SETTING_AGENT_DIR), &user) || user.uid == 0)
         return;
     bool bound = gains_nothing(&host, settings);
-    if (!install_become(&host, &user))
+    if (!install_become(&host, &user, settings))
         return;
     if (bound)
         (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     stderr_say(COMMAND, "note: checked as the user %s, who owns agent.dir", user.name);
+}
+
+static void advise_tightening(const struct settings *settings)
+{
+    const struct host here = {.root_fd = -1};
+    bool unnamed;
+    const char *file = settings_file(settings, &unnamed);
+    json_t *notes = json_array();
+    if (file)
+        tighten_list_advice(&here, file, settings, notes);
+    for (size_t i = 0; i < json_array_size(notes); i++)
+        on_checked(NULL, false, in_list(notes, i));
+    json_decref(notes);
 }
 
 struct wishes {
@@ -307,6 +322,7 @@ static int obey(struct command_call *call)
         settings_print(call->settings, stdout);
     if (!wishes->check)
         return COMMAND_DONE;
+    advise_tightening(call->settings);
     look_as_owner(call->settings);
     if (settings_check(call->settings, on_checked, NULL) > 0)
         return COMMAND_USAGE;

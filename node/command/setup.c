@@ -5,11 +5,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/shell.h"
 #include "node/command/commands.h"
 #include "node/command/setup.h"
 #include "node/settings/limits.h"
 #include "node/setup/several.h"
 #include "node/setup/upkeep.h"
+#include "proto/base/shown.h"
 
 /* --- which node --- */
 
@@ -17,7 +19,7 @@
 static bool home_take(struct setup *setup, struct fault *fault)
 {
     struct host_node *node = &setup->named;
-    char home[HOST_PATH_MAX], path[HOST_PATH_MAX];
+    char home[HOST_PATH_MAX], path[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
     snprintf(home, sizeof home, "%s", setup->node_home);
     for (size_t length = strlen(home); length > 1 && home[length - 1] == '/';)
         home[--length] = '\0';
@@ -32,7 +34,7 @@ static bool home_take(struct setup *setup, struct fault *fault)
         return fault_set(fault,
                          "--node-home: %.200s: this user cannot read it: `sudo stagger setup "
                          "--node-home %.200s`",
-                         home, home);
+                         home, shell_quote_word(home, word));
     if (!found)
         return fault_set(fault,
                          "--node-home: %.200s is not the home of a node: it has no "
@@ -113,9 +115,7 @@ static bool node_choose(struct setup *setup, struct fault *fault)
 /* What somebody wrote is not given up for a slip. */
 static bool before_read(struct setup *setup, struct fault *fault)
 {
-    char path[HOST_PATH_MAX];
-    host_path(&setup->host, setup->config, path);
-    setup->before = conf_read(path, setup->config, &setup->missing, fault);
+    setup->before = conf_read(&setup->host, setup->config, &setup->missing, fault);
     if (setup->before || setup->missing)
         return true;
     const struct fault why = *fault;
@@ -145,7 +145,7 @@ static bool config_choose(struct setup *setup, struct fault *fault)
 /* The other nodes of this host that nobody takes care of. */
 static void others_tell(struct setup *setup)
 {
-    char config[HOST_PATH_MAX];
+    char config[HOST_PATH_MAX], home[SHELL_TEXT_MAX];
     for (uint32_t i = 0; i < setup->nodes.count; i++) {
         const struct host_node *node = &setup->nodes.list[i];
         if (node != setup->node && *node->home &&
@@ -153,22 +153,28 @@ static void others_tell(struct setup *setup)
             setup_line(setup->notes,
                        "%s in %s is a second node on this host, and has no agent yet: `stagger "
                        "setup --node-home %s`",
-                       *node->name ? node->name : "a node", node->home, node->home);
+                       *node->name ? node->name : "a node", text_brief(node->home).text,
+                       shell_quote_word(node->home, home));
     }
 }
 
-/* Keys that the node's own program keeps are no files that could be read here. */
+/* Keys that the node's own program keeps are no files that could be read here. The program is the node user's, so that user runs it. */
 static void keyring_tell(struct setup *setup)
 {
     static const char *const kinds[] = {"file", "test", "os"};
-    char path[HOST_PATH_MAX];
+    char path[HOST_PATH_MAX], home[SHELL_TEXT_MAX], user[SHELL_TEXT_MAX];
+    const char *owner = setup->node ? setup->node->user : "";
+    bool is_other = *owner && strcmp(owner, "root") != 0;
     for (size_t i = 0; setup->node && *setup->node->home && i < sizeof kinds / sizeof *kinds; i++) {
         snprintf(path, sizeof path, "%.4000s/keyring-%s", setup->node->home, kinds[i]);
         if (host_has(&setup->host, path))
-            setup_line(setup->notes,
-                       "the node's keyring has keys: `%s keys export NAME --unarmored-hex --unsafe "
-                       "--keyring-backend %s --home %s` prints one for --import",
-                       setup->node->name, kinds[i], setup->node->home);
+            setup_line(
+                setup->notes,
+                "the node's keyring has keys: `%s%s%s%s keys export NAME --unarmored-hex --unsafe "
+                "--keyring-backend %s --home %s` prints one for --import",
+                is_other ? "sudo -u " : "", is_other ? shell_quote_word(owner, user) : "",
+                is_other ? " " : "", *setup->node->name ? setup->node->name : "BINARY", kinds[i],
+                shell_quote_word(setup->node->home, home));
     }
 }
 
@@ -194,7 +200,7 @@ static void driver_tell(struct setup *setup)
 /* The host's own upkeep asks nobody whose turn it is. Each line ends with what is to be typed. */
 static void upkeep_tell(struct setup *setup)
 {
-    char stem[HOST_WORD_MAX], file[HOST_PATH_MAX];
+    char stem[HOST_WORD_MAX], file[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
     const struct runtime_driver *driver = runtime_driver(setup->after);
     for (const struct upkeep *one = upkeep_list; one->who; one++)
         if (one->works(&setup->host) && (!one->containers || driver->keeper == KEEPER_CONTAINER))
@@ -202,26 +208,30 @@ static void upkeep_tell(struct setup *setup)
                        "%s, even when it is not this validator's turn: `%s` prevents that%s",
                        one->who, one->against, one->instead);
     uint32_t number = upkeep_cron(&setup->host, setup->node, file);
+    const char *quote = number && text_is_word(file) ? "'" : "";
     if (number)
         setup_line(setup->notes,
                    "cron reboots this host or restarts its node, even when it is not this "
-                   "validator's turn: `sudo sed -i '%us/^/# /' '%s'` prevents that",
-                   number, file);
+                   "validator's turn: `sudo sed -i '%us/^/# /' %s%s%s` prevents that",
+                   number, quote, shell_quote_word(file, word), quote);
     if (upkeep_timer(&setup->host, setup->node, stem))
         setup_line(
             setup->notes,
             "%s reboots this host or restarts its node, even when it is not this validator's "
             "turn: `sudo systemctl disable --now %s` prevents that",
-            stem, stem);
-    if (!driver->is_parent && setup->node && upkeep_ends(&setup->host, setup->node->unit, stem))
+            stem, shell_quote_word(stem, word));
+    if (driver->is_parent || !setup->node)
+        return;
+    shell_quote_word(setup->node->unit, word);
+    if (upkeep_ends(&setup->host, setup->node->unit, stem))
         setup_line(setup->notes,
                    "%s stops the node after %s (RuntimeMaxSec), even when it is not this "
                    "validator's turn: `sudo mkdir -p /etc/systemd/system/%s.d && printf "
                    "'[Service]\\nRuntimeMaxSec=infinity\\n' | sudo tee "
                    "/etc/systemd/system/%s.d/zz-stagger.conf && sudo systemctl daemon-reload` "
                    "prevents that",
-                   setup->node->unit, stem, setup->node->unit, setup->node->unit);
-    if (!driver->is_parent && setup->node && upkeep_restarts(&setup->host, setup->node->unit, stem))
+                   setup->node->unit, stem, word, word);
+    if (upkeep_restarts(&setup->host, setup->node->unit, stem))
         setup_line(setup->notes,
                    "needrestart restarts %s after updates, even when it is not this validator's "
                    "turn: `echo '$nrconf{override_rc}{qr(^%s)} = 0;' | sudo tee "
@@ -231,9 +241,8 @@ static void upkeep_tell(struct setup *setup)
 
 static bool after_make(struct setup *setup, struct fault *fault)
 {
-    char key[65], store[HOST_PATH_MAX];
-    host_path(&setup->host, setup->keys, store);
-    key_name(store, key);
+    char key[65];
+    key_name(&setup->host, setup->keys, key);
     const struct answers answers = {.node = setup->node,
                                     .network = &setup->network,
                                     .before = setup->before,
@@ -332,6 +341,8 @@ static bool go(struct setup *setup, struct fault *fault)
         return false;
     if (write)
         setup_check(setup);
+    else
+        setup_preview_service(setup);
     setup_say_end(setup);
     return true;
 }
@@ -374,6 +385,9 @@ static const struct command_option options[] = {
     {"dry-run", NULL, "show what would be written, and write nothing",
      .at = offsetof(struct setup, dry_run)},
     {"json", NULL, "print JSON; asks no questions, like --yes", .at = offsetof(struct setup, json)},
+    {"tighten", NULL,
+     "give a host that was set up earlier the confinement and file rights of a new installation",
+     .at = offsetof(struct setup, tighten)},
     {"node-home", "DIR", "home of the node, if this host has several",
      offsetof(struct setup, node_home), .take = take_filled},
     {"import", "FILE",

@@ -18,7 +18,7 @@
 
 struct setup {
     /* options; NULL: not given */
-    bool yes, dry_run, json;
+    bool yes, dry_run, json, tighten;
     const char *root, *node_home, *user_name, *import;
     const char *config; /* as the host names it */
     bool config_is_named;
@@ -38,7 +38,8 @@ struct setup {
     bool same_node;                          /* the old configuration spoke of this node */
     struct host_user user;                   /* as whom the agent runs */
     bool user_is_missing;
-    char answer[SETUP_ANSWER_MAX]; /* that `import` may lead to */
+    struct rights_owner config_user; /* who can write the configuration and keeps it; root: none */
+    char answer[SETUP_ANSWER_MAX];   /* that `import` may lead to */
     /* of the agent, as the host names them */
     char folder[HOST_PATH_MAX], state[HOST_PATH_MAX], keys[HOST_PATH_MAX],
         passphrase[HOST_PATH_MAX];
@@ -66,6 +67,10 @@ MUST_CHECK bool setup_user(struct setup *setup, struct fault *fault);
 /* Whether the store lacks the key that the new settings name. */
 bool setup_lacks_key(const struct setup *setup);
 MUST_CHECK bool setup_write(struct setup *setup, struct fault *fault);
+/* Returns what the service's files are made from. */
+struct service_plan setup_plan_service(const struct setup *setup);
+/* Adds the notes that writing the service's files would add. */
+void setup_preview_service(struct setup *setup);
 /* Faults and notes of what was written, read as the agent's user reads it. */
 void setup_check(struct setup *setup);
 

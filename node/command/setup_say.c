@@ -3,15 +3,18 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
+#include "node/base/shell.h"
 #include "node/command/commands.h"
 #include "node/command/setup.h"
+#include "node/setup/old_unit.h"
+#include "node/setup/environment.h"
 #include "node/setup/words.h"
 #include "node/surface/control.h"
+#include "proto/base/shown.h"
 
-#define LINE_MAX_SHOWN 1024
+#define LINE_MAX_SHOWN 4096
 
 void setup_line(json_t *list, const char *format, ...)
 {
@@ -20,15 +23,16 @@ void setup_line(json_t *list, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    words_add(list, text);
+    words_add(list, text_shown(text, text, sizeof text));
 }
 
 static void list_print(const char *title, const json_t *list, const char *indent)
 {
+    char shown[LINE_MAX_SHOWN];
     if (json_array_size(list) > 0)
         printf("\n%s\n", title);
     for (size_t i = 0; i < json_array_size(list); i++)
-        printf("%s%s\n", indent, in_list(list, i));
+        printf("%s%s\n", indent, text_shown(in_list(list, i), shown, sizeof shown));
 }
 
 /* --- what was found --- */
@@ -118,41 +122,49 @@ static bool agent_takes_over(const struct setup *setup)
     return runtime_driver(setup->after)->is_parent && setup->node && !setup->node->by_agent;
 }
 
-/* What the node was told by variables such as SIMD_DB_DIR, for a shell: "env SIMD_DB_DIR='/fast' ". */
+/* What the node was told by variables such as SIMD_DB_DIR, for a shell: "env SIMD_DB_DIR='/fast' ". Every user can read a command line,
+ * so a secret is only named. */
 static void variables_write(const struct setup *setup, char out[LINE_MAX_SHOWN / 2])
 {
-    const char *name, *program = agent_takes_over(setup) ? setup->node->name : "";
-    size_t length = strlen(program), used = 0;
+    char word[SHELL_TEXT_MAX];
+    const char *name;
+    size_t used = 0;
     json_t *value;
     *out = '\0';
-    json_object_foreach(length > 0 ? setup->node->environment : NULL, name, value)
+    json_object_foreach(agent_takes_over(setup) ? setup->node->environment : NULL, name, value)
     {
         const char *text = json_string_value(value);
-        size_t size = strlen(name) + strlen(text) + 8;
-        if (strncasecmp(name, program, length) != 0 || name[length] != '_' ||
-            strcmp(name + length, "_HOME") == 0 || strchr(text, '\'') ||
-            used + size >= LINE_MAX_SHOWN / 2)
+        const struct shell_line line = SHELL_LINE(text);
+        if (!environment_is_of_binary(setup->node, name) ||
+            strcmp(name + strlen(setup->node->name), "_HOME") == 0)
             continue;
-        used += (size_t)snprintf(out + used, LINE_MAX_SHOWN / 2 - used, "%s%s='%s' ",
-                                 used ? "" : "env ", name, text);
+        if (environment_is_public(name, text) && *shell_write_line(&line, word) &&
+            used + strlen(name) + strlen(word) + 8 < LINE_MAX_SHOWN / 2)
+            used += (size_t)snprintf(out + used, LINE_MAX_SHOWN / 2 - used, "%s%s=%s ",
+                                     used ? "" : "env ", name, word);
+        else
+            setup_line(setup->notes,
+                       "the node has the variable %s: export it before you start the agent by hand",
+                       name);
     }
 }
 
 static void start_add(struct setup *setup)
 {
     const char *other = setup->service ? "    # instead, if systemd is not running" : "";
-    char user[100] = "", variables[LINE_MAX_SHOWN / 2];
-    if (setup->service)
-        setup_line(setup->next,
-                   setup->before ? "systemctl enable %s && systemctl restart %s"
-                                 : "systemctl enable --now %s",
-                   setup->service_name, setup->service_name);
+    char user[SHELL_TEXT_MAX + 20] = "", variables[LINE_MAX_SHOWN / 2], word[SHELL_TEXT_MAX];
+    if (setup->service && setup->before)
+        setup_line(setup->next, "systemctl enable %s && systemctl restart %s", setup->service_name,
+                   setup->service_name);
+    else if (setup->service)
+        setup_line(setup->next, "systemctl enable --now %s", setup->service_name);
     if (setup->service && (setup->host.root_fd >= 0 || host_has_systemd(&setup->host)))
         return;
     if (setup->user.uid != geteuid())
-        snprintf(user, sizeof user, "runuser -u %s -- ", setup->user.name);
+        snprintf(user, sizeof user, "runuser -u %s -- ", shell_quote_word(setup->user.name, word));
     variables_write(setup, variables);
-    setup_line(setup->next, "%s%sstagger run --config %s%s", user, variables, setup->config, other);
+    setup_line(setup->next, "%s%sstagger run --config %s%s", user, variables,
+               shell_quote_word(setup->config, word), other);
 }
 
 static bool agent_runs(const struct setup *setup)
@@ -168,8 +180,10 @@ static bool agent_runs(const struct setup *setup)
 static void next_fill(struct setup *setup)
 {
     const struct host_node *node = setup->node;
+    char config[SHELL_TEXT_MAX], unit[SHELL_TEXT_MAX];
     bool installed = setup->service && !strchr(setup->service_name, '@');
-    const char *flag = installed ? "" : " --config ", *file = installed ? "" : setup->config;
+    const char *flag = installed ? "" : " --config ",
+               *file = installed ? "" : shell_quote_word(setup->config, config);
     if (json_array_size(setup->differences) > 0 && json_array_size(setup->changes) == 0)
         setup_line(setup->next, "stagger setup%s%s    # writes the configuration first", flag,
                    file);
@@ -187,7 +201,7 @@ static void next_fill(struct setup *setup)
     if (agent_takes_over(setup) && *node->unit)
         setup_line(setup->next,
                    "systemctl disable --now %s    # the agent starts the node from now on",
-                   node->unit);
+                   shell_quote_word(node->unit, unit));
     else if (agent_takes_over(setup) && node->pid) {
         pid_t script = host_script_of(&setup->host, node->pid);
         char first[24] = "";
@@ -241,8 +255,9 @@ void setup_say_end(struct setup *setup)
     list_print("Done:", setup->changes, "  ");
     list_print("Please note:", setup->notes, "  ");
     bool news = setup->dry_run || json_array_size(setup->changes) > 0;
-    if (news && agent_takes_over(setup) && setup->node->cosmovisor && *setup->node->unit)
-        service_switch(&setup->host, setup->service_name, setup->after, setup->node, stdout);
+    const struct service_plan plan = setup_plan_service(setup);
+    if (news && agent_takes_over(setup) && *setup->node->unit)
+        old_unit_explain_switch(&plan, stdout);
     if (setup->dry_run)
         puts("\nNothing was written.");
     else if (json_array_size(setup->changes) == 0)

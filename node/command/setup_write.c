@@ -13,14 +13,22 @@
 #include "node/agent/settings_check.h"
 #include "node/base/disk.h"
 #include "node/command/setup.h"
+#include "node/setup/dropin.h"
 #include "node/setup/install.h"
+#include "node/setup/tighten.h"
+#include "node/setup/way.h"
+#include "node/setup/words.h"
 
 /* --- places --- */
 
 static bool user_find(struct setup *setup, const char *name, struct fault *fault)
 {
     if (host_user(&setup->host, name, &setup->user))
-        return true;
+        return words_is_name(setup->user.name, "-_.@$") ||
+               fault_set(fault,
+                         "the name of the user %.64s cannot be written into a service; name a "
+                         "different one with --user",
+                         name);
     setup->user_is_missing = true;
     snprintf(setup->user.name, sizeof setup->user.name, "%s", name);
     return strcmp(name, SERVICE_USER) == 0 ||
@@ -71,12 +79,41 @@ void setup_place(struct setup *setup)
              own, at ? "." : "");
 }
 
+/* Writes where an agent that is started by hand keeps its files: settings_place_agent(). */
+static void name_own_folder(const struct setup *setup, char folder[HOST_PATH_MAX])
+{
+    size_t length = strlen(setup->config);
+    if (length > strlen(".conf") && strcmp(setup->config + length - strlen(".conf"), ".conf") == 0)
+        length -= strlen(".conf");
+    if (settings_is_default(setup->after, SETTING_AGENT_DIR))
+        snprintf(folder, HOST_PATH_MAX, "%.*s.agent", (int)length, setup->config);
+    else
+        snprintf(folder, HOST_PATH_MAX, "%s", settings_text(setup->after, SETTING_AGENT_DIR));
+}
+
+/* Without a service the agent runs as who runs `setup`. Root would run the node as root, so it is the node's user then, unless an agent
+ * has worked here before. */
+static bool choose_user_by_hand(struct setup *setup, const char *node_user, struct fault *fault)
+{
+    char self[16], folder[HOST_PATH_MAX], previous[65] = "";
+    name_own_folder(setup, folder);
+    if (setup->same_node)
+        folder_user(setup, folder, previous);
+    const char *user = *previous ? previous : node_user;
+    if (geteuid() == 0 && runtime_driver(setup->after)->is_parent && strcmp(user, "root") != 0)
+        return user_find(setup, user, fault);
+    snprintf(self, sizeof self, "%u", (unsigned)geteuid());
+    if (!host_user(&setup->host, self, &setup->user))
+        setup->user = (struct host_user){.name = "root", .uid = geteuid(), .gid = getegid()};
+    return true;
+}
+
 /* Who starts the node does so as its user; and where an upgrade makes new data, they are made as whose they are. */
 bool setup_user(struct setup *setup, struct fault *fault)
 {
     const char *node_user = setup->node && *setup->node->user ? setup->node->user : "root";
     const struct runtime_driver *driver = runtime_driver(setup->after);
-    char self[16], user[65];
+    char user[65];
     if (setup->user_name)
         return user_find(setup, setup->user_name, fault);
     if (setup->service && service_user(setup, user) &&
@@ -89,18 +126,59 @@ bool setup_user(struct setup *setup, struct fault *fault)
         if (driver->starts && !driver->is_parent && settings_chain(setup->after)->plans_have_time)
             folder_user(setup, settings_text(setup->after, SETTING_PROCESS_HOME), user);
         if (driver->runs_commands && setup->node && *setup->node->stop)
-            snprintf(user, sizeof user, "root"); /* supervisors obey nobody else */
+            snprintf(user, sizeof user, "%u",
+                     (unsigned)setup->node->supervisor); /* it obeys no one else */
+        if (strcmp(user, "0") == 0)
+            snprintf(user, sizeof user, "root");
         return user_find(setup, driver->is_parent ? node_user : *user ? user : SERVICE_USER, fault);
     }
-    snprintf(self, sizeof self, "%u", (unsigned)geteuid());
-    if (!host_user(&setup->host, self, &setup->user))
-        setup->user = (struct host_user){.name = "root", .uid = geteuid(), .gid = getegid()};
-    return true;
+    return choose_user_by_hand(setup, node_user, fault);
 }
 
 static struct conf_owner owner_of(const struct setup *setup, mode_t mode)
 {
-    return (struct conf_owner){setup->user.uid, setup->user.gid, mode};
+    return (struct conf_owner){setup->user.uid, setup->user.gid, mode, 0};
+}
+
+/* --- whose the configuration is --- */
+
+/* Returns whether root would do nothing for this user by obeying the setting. */
+static bool is_harmless(const struct setup *setup, enum setting setting, uid_t user)
+{
+    enum setting_kind kind = setting_row(setting)->kind;
+    if (kind == SETTING_IS_COMMAND)
+        return setting == SETTING_PROCESS_ARGS;
+    if (kind != SETTING_IS_PATH && kind != SETTING_IS_SECRET)
+        return true;
+    const char *text = settings_text(setup->after, setting);
+    return (kind == SETTING_IS_SECRET && !settings_secret_is_path(text)) ||
+           strcmp(text, setup->passphrase) == 0 || strcmp(text, setup->state) == 0 ||
+           strcmp(text, setup->keys) == 0 || way_find_controller(&setup->host, text).uid == user ||
+           (setup->node && setting == SETTING_PROCESS_HOME && strcmp(text, setup->node->home) == 0);
+}
+
+/* An earlier release gave a configuration with a secret to the agent's user. As root's it would be obeyed as root, so one to which that
+ * user may have added a command or a path stays the user's until the operator has read it and says --tighten. */
+static struct rights_owner find_config_user(const struct setup *setup)
+{
+    const struct rights_owner root = {.uid = 0};
+    const struct rights_owner user = way_find_controller(&setup->host, setup->config);
+    if (geteuid() != 0 || !setup->before || setup->tighten)
+        return root;
+    bool returns = setup->service;
+    for (enum setting i = 0; returns && i < SETTING_COUNT; i++)
+        returns = settings_is_default(setup->after, i) || !settings_is_default(setup->given, i) ||
+                  is_harmless(setup, i, user.uid);
+    return returns ? root : user;
+}
+
+/* Returns the host as it is to be looked at for a path of the configuration: one that another user may have written gets that user's rights. */
+static struct host view_host_for(const struct setup *setup, const char *path, const char *usual)
+{
+    struct host host = setup->host;
+    if (strcmp(path, usual) != 0)
+        host.reader = setup->config_user;
+    return host;
 }
 
 /* --- the key --- */
@@ -113,8 +191,10 @@ static bool key_place_of(const struct setup *setup, struct key_place *place)
     const char *file = settings_text(after, SETTING_ACCOUNT_PASSPHRASE_FILE);
     if (settings_watches_only(after) || !settings_given(after, SETTING_ACCOUNT_KEY))
         return false;
-    host_path(&setup->host, directory ? directory : setup->keys, place->directory);
-    host_path(&setup->host, file ? file : setup->passphrase, place->passphrase_file);
+    place->directory = directory ? directory : setup->keys;
+    place->passphrase_file = file ? file : setup->passphrase;
+    place->directory_host = view_host_for(setup, place->directory, setup->keys);
+    place->passphrase_host = view_host_for(setup, place->passphrase_file, setup->passphrase);
     place->name = settings_text(after, SETTING_ACCOUNT_KEY);
     place->owner = owner_of(setup, 0600);
     return true;
@@ -130,9 +210,10 @@ static bool key_write(struct setup *setup, struct fault *fault)
 {
     struct key_place place;
     bool changed = false;
-    if (key_place_of(setup, &place) && install_owner(place.passphrase_file, &place.owner))
+    if (key_place_of(setup, &place) &&
+        install_owner(&place.passphrase_host, place.passphrase_file, &place.owner))
         setup_line(setup->changes, "%s: belongs to %s, and no one else can read it",
-                   setup->passphrase, setup->user.name);
+                   place.passphrase_file, setup->user.name);
     if (!setup->import)
         return true;
     if (!key_place_of(setup, &place))
@@ -150,50 +231,116 @@ static bool key_write(struct setup *setup, struct fault *fault)
 
 /* --- files --- */
 
+/* Who can write the configuration names the commands that run, and the unit that the agent may stop and start. */
+static struct conf_owner choose_config_rights(const struct setup *setup)
+{
+    struct conf_owner owner = {geteuid(), getegid(), 0644, 0};
+    if (conf_is_secret(setup->after))
+        owner = conf_share_with(&setup->host, &setup->user, 0640);
+    if (setup->config_user.uid != 0)
+        owner.uid = setup->config_user.uid;
+    return owner;
+}
+
+/* Returns whether a configuration whose text stays needs other rights. */
+static bool has_wrong_rights(const struct setup *setup, const struct conf_owner *owner)
+{
+    char path[HOST_PATH_MAX];
+    struct stat about;
+    bool is_secret = !(owner->mode & S_IROTH);
+    host_path(&setup->host, setup->config, path);
+    return stat(path, &about) == 0 &&
+           ((geteuid() == 0 && about.st_uid != owner->uid && (is_secret || setup->tighten)) ||
+            (setup->tighten && (about.st_mode & (S_IWGRP | S_IWOTH))) ||
+            (is_secret && ((about.st_mode & S_IROTH) ||
+                           !install_allows(&setup->host, setup->config, &setup->user, R_OK))));
+}
+
+/* The file is replaced, since its previous owner can still have it open. */
+static bool set_config_rights(struct setup *setup, const struct conf_owner *owner,
+                              struct fault *fault)
+{
+    char *text = host_text(&setup->host, setup->config);
+    bool good =
+        conf_put(&setup->host, setup->config, text ? text : setup->text, owner, NULL, fault);
+    free(text);
+    if (good && (owner->mode & S_IROTH))
+        setup_line(setup->changes, "%s: only its owner can change it", setup->config);
+    else if (good)
+        setup_line(setup->changes, "%s: only its owner can change it, and %s can read it",
+                   setup->config, setup->user.name);
+    return good;
+}
+
 static bool conf_write(struct setup *setup, struct fault *fault)
 {
-    char path[HOST_PATH_MAX], backup[HOST_PATH_MAX] = "";
-    bool secret = conf_is_secret(setup->after);
-    /* who writes it names the unit that the agent may stop and start */
-    const struct conf_owner plain = {geteuid(), getegid(), 0644};
-    struct conf_owner owner = secret ? owner_of(setup, 0600) : plain;
-    host_path(&setup->host, setup->config, path);
-    if (setup->before && json_array_size(setup->differences) == 0) {
-        if (secret && install_owner(path, &owner))
-            setup_line(setup->changes, "%s: belongs to %s, and no one else can read it",
-                       setup->config, setup->user.name);
+    char path[2 * HOST_PATH_MAX], backup[HOST_PATH_MAX] = "";
+    const struct conf_owner owner = choose_config_rights(setup);
+    if (setup->before && json_array_size(setup->differences) == 0)
+        return !has_wrong_rights(setup, &owner) || set_config_rights(setup, &owner, fault);
+    if (!conf_put(&setup->host, setup->config, setup->text, &owner, setup->missing ? NULL : backup,
+                  fault))
+        return false;
+    if (!*backup) {
+        setup_line(setup->changes, "%s: written", setup->config);
         return true;
     }
-    if (!conf_put(path, setup->text, &owner, setup->missing ? NULL : backup, fault))
-        return false;
-    if (*backup)
-        setup_line(setup->changes, "%s: written; the previous one is %s/%s", setup->config,
-                   setup->folder, backup);
-    else
-        setup_line(setup->changes, "%s: written", setup->config);
+    snprintf(path, sizeof path, "%s/%s", setup->folder, backup);
+    struct conf_owner hidden = conf_share_with(&setup->host, &setup->user, 0640);
+    hidden.uid = way_find_controller(&setup->host, path).uid;
+    if (setup->before && conf_is_secret(setup->before))
+        (void)install_owner(&setup->host, path, &hidden);
+    setup_line(setup->changes, "%s: written; the previous one is %s", setup->config, path);
     return true;
 }
 
-/* What another driver needed goes, if it was ours. Beside a configuration that stays, the file is the operator's; but a leave that we
- * gave follows the agent's user. */
-static bool service_put(struct setup *setup, const struct service_file *file, bool stays,
-                        struct fault *fault)
+/* The configuration's folder stays root's, or returns to root, and the agent may enter it. */
+static void set_folder_rights(struct setup *setup)
+{
+    const struct conf_owner shared = conf_share_with(&setup->host, &setup->user, 0750);
+    bool is_users = way_find_controller(&setup->host, setup->folder).uid != 0;
+    bool needs_rights = is_users ? setup->tighten
+                                 : !install_allows(&setup->host, setup->folder, &setup->user, X_OK);
+    if (geteuid() == 0 && needs_rights && install_owner(&setup->host, setup->folder, &shared) &&
+        is_users)
+        setup_line(setup->changes, "%s: belongs to root", setup->folder);
+}
+
+struct service_plan setup_plan_service(const struct setup *setup)
+{
+    char *dropin = dropin_read_text(&setup->host, setup->service_name);
+    const struct service_plan plan = {
+        .host = &setup->host,
+        .service = setup->service_name,
+        .config = setup->config,
+        .user = setup->user.name,
+        .settings = setup->after,
+        .node = setup->node,
+        .continues =
+            setup->same_node && settings_same(setup->before, setup->after, SETTING_RUNTIME_DRIVER),
+        .names_user = setup->user_name != NULL,
+        .confines = setup->missing || setup->tighten || dropin_is_confined(dropin),
+        .tightens = setup->tighten,
+        .notes = setup->notes};
+    free(dropin);
+    return plan;
+}
+
+/* What another driver needed is removed, if it was ours. A file of the operator's is kept next to its successor. */
+static bool service_put(struct setup *setup, const struct service_file *file, struct fault *fault)
 {
     char path[HOST_PATH_MAX], backup[HOST_PATH_MAX], folder[HOST_PATH_MAX];
-    const struct conf_owner owner = {0, 0, 0644}, above = {0, 0, 0755};
+    const struct conf_owner owner = {.mode = file->mode}, above = {.mode = 0755};
     char *there = host_text(&setup->host, file->path);
     bool ours = there && strstr(there, SERVICE_MARK), good = true;
-    stays = stays && !(ours && *file->user && !strstr(there, file->user));
     host_path(&setup->host, file->path, path);
     if (!file->text) {
         if (ours && unlink(path) == 0)
             setup_line(setup->changes, "%s: removed", file->path);
-    } else if (!there || (!stays && strcmp(there, file->text) != 0) ||
-               (ours && strstr(file->text, SERVICE_INSTALLS) && !strstr(there, "ProtectSystem="))) {
-        snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(file->path, '/') - file->path),
-                 file->path);
+    } else if (!there || !words_have_same_lines(there, file->text)) {
+        host_split_path(file->path, folder);
         good = install_folder(&setup->host, folder, &above, fault) &&
-               conf_put(path, file->text, &owner, ours && !stays ? NULL : backup, fault);
+               conf_put(&setup->host, file->path, file->text, &owner, ours ? NULL : backup, fault);
         if (good)
             setup_line(setup->changes, "%s: written", file->path);
     }
@@ -204,31 +351,39 @@ static bool service_put(struct setup *setup, const struct service_file *file, bo
 static bool service_write(struct setup *setup, struct fault *fault)
 {
     struct service_file files[SERVICE_FILES];
-    bool good = true, stays = setup->same_node && !setup->user_name &&
-                              settings_same(setup->before, setup->after, SETTING_RUNTIME_DRIVER);
+    bool good = true;
     if (!setup->service)
         return true;
-    service_files(&setup->host, setup->service_name, setup->after, setup->node, setup->user.name,
-                  files);
-    if (files[SERVICE_OLD_LEAVE].text)
-        setup_line(setup->notes,
-                   "%s: polkit on this host cannot tell units apart, so %s can stop and start all "
-                   "of them",
-                   files[SERVICE_OLD_LEAVE].path, setup->user.name);
+    const struct service_plan plan = setup_plan_service(setup);
+    service_files(&plan, files);
     for (int i = 0; i < SERVICE_FILES; i++) {
-        good = good && service_put(setup, &files[i], stays, fault);
+        good = good && service_put(setup, &files[i], fault);
         free(files[i].text);
     }
     return good;
 }
 
+void setup_preview_service(struct setup *setup)
+{
+    struct service_file files[SERVICE_FILES];
+    if (!setup->service)
+        return;
+    const struct service_plan plan = setup_plan_service(setup);
+    service_files(&plan, files);
+    for (int i = 0; i < SERVICE_FILES; i++)
+        free(files[i].text);
+}
+
 static bool tree_write(struct setup *setup, struct fault *fault)
 {
-    const struct conf_owner owner = owner_of(setup, 0755);
+    struct conf_owner owner = owner_of(setup, 0755);
     char tree[HOST_PATH_MAX];
     bool changed = false;
     if (!runtime_driver(setup->after)->keeps_tree || !setup->node)
         return true;
+    const struct rights_owner home = way_find_controller(&setup->host, setup->node->home);
+    if (owner.uid == 0) /* an agent that is root works in the home as its owner */
+        owner = (struct conf_owner){home.uid, home.gid, 0755, 0};
     if (!install_tree(&setup->host, setup->node, &owner, &changed, fault))
         return false;
     if (changed && install_tree_elsewhere(&setup->host, setup->node, tree))
@@ -239,9 +394,29 @@ static bool tree_write(struct setup *setup, struct fault *fault)
     return true;
 }
 
+/* The agent's folder: the service's, or one for the node's user who is to start the agent by hand. */
+static bool make_agent_folder(struct setup *setup, struct fault *fault)
+{
+    const struct conf_owner owner = owner_of(setup, 0700);
+    char folder[HOST_PATH_MAX];
+    if (setup->service)
+        return install_folder(&setup->host, setup->state, &owner, fault) &&
+               install_hand_over(&setup->host, setup->state, &owner, fault);
+    if (geteuid() != 0 || setup->user.uid == 0)
+        return true;
+    if (!install_allows(&setup->host, setup->folder, &setup->user, X_OK))
+        setup_line(setup->notes,
+                   "the agent is to run as %s, who cannot enter %s: choose another "
+                   "place with --config",
+                   setup->user.name, setup->folder);
+    name_own_folder(setup, folder);
+    const struct host host = view_host_for(setup, folder, "");
+    return install_folder(&host, folder, &owner, fault);
+}
+
 bool setup_write(struct setup *setup, struct fault *fault)
 {
-    const struct conf_owner plain = {0, 0, 0755};
+    const struct conf_owner plain = {.mode = 0755};
     if (setup->service && setup->host.root_fd < 0 && geteuid() != 0)
         return fault_set(
             fault,
@@ -252,14 +427,17 @@ bool setup_write(struct setup *setup, struct fault *fault)
             return false;
         setup_line(setup->changes, "the user %s: created", setup->user.name);
     }
-    const struct conf_owner owner = owner_of(setup, 0700);
+    setup->config_user = find_config_user(setup);
     if (!install_folder(&setup->host, setup->folder, &plain, fault) ||
-        (setup->service && !install_folder(&setup->host, setup->state, &owner, fault)))
+        !make_agent_folder(setup, fault))
         return false;
     if (setup->service)
-        install_reachable(&setup->host, setup->folder, &owner);
-    return key_write(setup, fault) && conf_write(setup, fault) && service_write(setup, fault) &&
-           tree_write(setup, fault);
+        set_folder_rights(setup);
+    if (!key_write(setup, fault) || !conf_write(setup, fault) || !service_write(setup, fault) ||
+        !tree_write(setup, fault))
+        return false;
+    tighten_list_advice(&setup->host, setup->config, setup->after, setup->notes);
+    return true;
 }
 
 /* --- the check --- */
@@ -303,8 +481,12 @@ static void check_inside(const struct setup *setup, FILE *out)
 {
     struct settings *settings = settings_create();
     struct fault fault;
+    struct host_user user = setup->user;
     assert(settings);
-    if (!install_become(&setup->host, &setup->user))
+    if (user.uid == 0 &&
+        setup->config_user.uid != 0) /* it is obeyed as the user who can write it */
+        user = (struct host_user){.uid = setup->config_user.uid, .gid = setup->config_user.gid};
+    if (!install_become(&setup->host, &user, setup->after))
         on_checked(out, false, "the files in it were not checked: only root can do that");
     else if (settings_read_file(settings, setup->config, &fault) &&
              settings_place_agent(settings, setup->config, &fault)) {

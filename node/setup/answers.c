@@ -167,6 +167,10 @@ static bool args_put(const struct host_node *node, struct settings *settings, st
         fault_set(fault, "the node's arguments are too long for process.args; put them into "
                          "config.toml and app.toml");
     json_decref(args);
+    if (good && !words_can_show(line))
+        return fault_set(fault,
+                         "an argument of the node has a line break or another character that "
+                         "cannot be shown; start the node without it");
     return good && put(settings, SETTING_PROCESS_ARGS, line, fault);
 }
 

@@ -1,16 +1,26 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* htole16 */
+#endif
+
 #include "node/setup/conf.h"
 
 #include <assert.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
 #include "node/base/file.h"
+#include "node/base/secret.h"
+#include "node/setup/way.h"
 #include "node/setup/words.h"
 #include "proto/base/input.h"
 #include "proto/base/utc.h"
@@ -67,11 +77,14 @@ bool conf_is_secret(const struct settings *settings)
 
 /* --- what is there --- */
 
-struct settings *conf_read(const char *path, const char *name, bool *missing, struct fault *fault)
+struct settings *conf_read(const struct host *host, const char *name, bool *missing,
+                           struct fault *fault)
 {
     char error[INPUT_ERROR_MAX], *text;
     size_t size;
-    *missing = access(path, F_OK) != 0 && errno == ENOENT;
+    WAY_ENTER(way, host, name);
+    const char *path = way.path;
+    *missing = !disk_allows(path, F_OK) && errno == ENOENT;
     if (!input_file(path, SETTINGS_FILE_MAX, true, &text, &size, error)) {
         fault_set(fault, "%.200s: %.150s", name, error);
         return NULL;
@@ -111,6 +124,40 @@ void conf_difference(const struct settings *before, const struct settings *after
     }
 }
 
+/* --- who may read it --- */
+
+struct conf_owner conf_share_with(const struct host *host, const struct host_user *user,
+                                  mode_t mode)
+{
+    if (user->uid == 0 || geteuid() != 0)
+        return (struct conf_owner){geteuid(), getegid(), mode & S_IRWXU, 0};
+    return (struct conf_owner){0, host_has_own_group(host, user) ? user->gid : 0, mode, user->uid};
+}
+
+/* The user's group is not enough: other users can be in it, and a unit's Group= replaces it. */
+static bool set_access_list(int fd, const struct conf_owner *owner)
+{
+    const uint16_t shared = htole16((uint16_t)(owner->mode >> 3 & 7));
+    const uint32_t none = (uint32_t)ACL_UNDEFINED_ID;
+    const struct {
+        struct posix_acl_xattr_header header;
+        struct posix_acl_xattr_entry entries[5];
+    } list = {{htole32(POSIX_ACL_XATTR_VERSION)},
+              {{htole16(ACL_USER_OBJ), htole16((uint16_t)(owner->mode >> 6 & 7)), none},
+               {htole16(ACL_USER), shared, htole32(owner->reader)},
+               {htole16(ACL_GROUP_OBJ), shared, none},
+               {htole16(ACL_MASK), shared, none},
+               {htole16(ACL_OTHER), 0, none}}};
+    return fsetxattr(fd, "system.posix_acl_access", &list, sizeof list, 0) == 0;
+}
+
+bool conf_set_rights(int fd, const struct conf_owner *owner)
+{
+    return (geteuid() != 0 || fchown(fd, owner->uid, owner->gid) == 0) &&
+           fchmod(fd, owner->mode) == 0 &&
+           (owner->reader == 0 || set_access_list(fd, owner) || owner->gid != 0);
+}
+
 /* --- the file --- */
 
 /* "agent.conf.before-2026-12-18T150402Z" */
@@ -129,8 +176,9 @@ static void backup_name(const char *name, char out[HOST_PATH_MAX])
 static bool keep_former(int folder, const char *name, char backup[HOST_PATH_MAX],
                         struct fault *fault)
 {
+    struct stat about;
     *backup = '\0';
-    if (faccessat(folder, name, F_OK, 0) != 0 && errno == ENOENT)
+    if (fstatat(folder, name, &about, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
         return true;
     backup_name(name, backup);
     if (linkat(folder, name, folder, backup, 0) == 0 || errno == EEXIST)
@@ -138,20 +186,37 @@ static bool keep_former(int folder, const char *name, char backup[HOST_PATH_MAX]
     return fault_set(fault, "it cannot be stored as %.200s: %s", backup, strerror(errno));
 }
 
-bool conf_put(const char *path, const char *text, const struct conf_owner *owner, char *backup,
-              struct fault *fault)
+/* The file has its rights before it has its name, and is never the folder's owner's on the way, as with file_put(). */
+static bool replace_file(int folder, const char *name, const char *text,
+                         const struct conf_owner *owner, struct fault *fault)
 {
-    char folder_path[HOST_PATH_MAX];
-    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
-    snprintf(folder_path, sizeof folder_path, "%.*s", slash ? (int)(slash - path) + 1 : 1,
-             slash ? path : ".");
-    int OPENED folder = disk_folder(folder_path, fault);
+    char draft[32];
+    snprintf(draft, sizeof draft, FILE_DRAFT "%ld", (long)getpid());
+    (void)unlinkat(folder, draft, 0);
+    int OPENED fd = openat(folder, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd >= 0 && secret_show(fd, text, strlen(text)) && conf_set_rights(fd, owner) &&
+        fsync(fd) == 0 && renameat(folder, draft, folder, name) == 0 && fsync(folder) == 0)
+        return true;
+    if (errno == EOPNOTSUPP && owner->reader)
+        (void)fault_set(fault, "it cannot be opened to the agent's user alone: give that user a "
+                               "group of its own, or use a file system with access control lists");
+    else
+        (void)disk_fault("cannot be written", fault);
+    (void)unlinkat(folder, draft, 0);
+    return false;
+}
+
+bool conf_put(const struct host *host, const char *path, const char *text,
+              const struct conf_owner *owner, char *backup, struct fault *fault)
+{
+    char above[HOST_PATH_MAX];
+    struct rights_owner writer;
+    const char *name = host_split_path(path, above);
+    int OPENED folder = way_open_parent(host, path, &writer, fault);
     if (folder < 0)
         return false;
+    RIGHTS_OF(writer);
     return ((!backup || keep_former(folder, name, backup, fault)) &&
-            file_put(folder, name, text, strlen(text), true, fault) == FILE_PUT &&
-            (((geteuid() != 0 || fchownat(folder, name, owner->uid, owner->gid, 0) == 0) &&
-              fchmodat(folder, name, owner->mode, 0) == 0) ||
-             fault_set(fault, "%s", strerror(errno)))) ||
+            replace_file(folder, name, text, owner, fault)) ||
            fault_within(fault, path);
 }

@@ -11,7 +11,16 @@ struct conf_owner {
     uid_t uid;
     gid_t gid;
     mode_t mode;
+    uid_t
+        reader; /* a user who has what the mode gives the group, whatever his groups are; 0: none */
 };
+
+/* Returns rights that let root keep a file and this user read it: `mode` is 0640 or 0750. */
+struct conf_owner conf_share_with(const struct host *host, const struct host_user *user,
+                                  mode_t mode);
+
+/* Gives an open file these rights; its owner changes only if we are root. False with errno. */
+bool conf_set_rights(int fd, const struct conf_owner *owner);
 
 /* The text of a file that gives these settings (free), or NULL with a fault: there is a value that no file can hold. */
 char *conf_text(const struct settings *settings, const char *path, struct fault *fault);
@@ -21,14 +30,15 @@ bool conf_is_secret(const struct settings *settings);
 
 /* What is in the file; NULL with a fault when there is none (*missing) or it cannot be read. The example that is installed
  * counts as none: nobody has answered anything in it. */
-struct settings *conf_read(const char *path, const char *name, bool *missing, struct fault *fault);
+struct settings *conf_read(const struct host *host, const char *name, bool *missing,
+                           struct fault *fault);
 
 /* Adds a line for each setting that differs: "- " what was, "+ " what is. `before` may be NULL. */
 void conf_difference(const struct settings *before, const struct settings *after, json_t *lines);
 
 /* Puts a text into a file, in one step; backup (HOST_PATH_MAX) becomes the name of what was there before, "" for nothing. With
  * NULL that is not kept. */
-MUST_CHECK bool conf_put(const char *path, const char *text, const struct conf_owner *owner,
-                         char *backup, struct fault *fault);
+MUST_CHECK bool conf_put(const struct host *host, const char *path, const char *text,
+                         const struct conf_owner *owner, char *backup, struct fault *fault);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "node/base/disk.h"
 #include "node/setup/program.h"
+#include "node/setup/way.h"
 #include "node/setup/words.h"
 
 #define CONFIG "/config/config.toml"
@@ -13,11 +14,11 @@
 /* The only program in the first version of cosmovisor's tree. */
 static void tree_read(const struct host *host, struct host_node *node)
 {
-    char folder[HOST_PATH_MAX], path[HOST_PATH_MAX];
+    char folder[HOST_PATH_MAX];
     uint32_t count = 0;
     snprintf(folder, sizeof folder, "%.4000s/cosmovisor/genesis/bin", node->home);
-    host_path(host, folder, path);
-    DIR *LISTED list = opendir(path);
+    WAY_ENTER(way, host, folder);
+    DIR *LISTED list = opendir(way.path);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         if (*name == '.')
             continue;
@@ -33,7 +34,7 @@ bool host_home(const struct host *host, const char *home, struct host_node *node
     struct host_user user;
     *node = (struct host_node){.keeper = KEEPER_NOBODY};
     snprintf(node->home, sizeof node->home, "%s", home);
-    if (!node_home_read(host, node))
+    if (!words_can_show(home) || !node_home_read(host, node))
         return false;
     tree_read(host, node);
     if (host_owner(host, home, &user))
@@ -43,6 +44,7 @@ bool host_home(const struct host *host, const char *home, struct host_node *node
     words_add(node->args, "start");
     words_add(node->args, "--home");
     words_add(node->args, home);
+    host_node_check(node);
     return true;
 }
 

@@ -19,7 +19,11 @@
 
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
+#include "node/setup/unit.h"
+#include "node/setup/way.h"
+#include "node/setup/words.h"
 #include "proto/base/input.h"
+#include "proto/base/shown.h"
 
 #define NOWHERE "/proc/self/nowhere" /* no path leads there */
 
@@ -98,6 +102,16 @@ void host_path(const struct host *host, const char *path, char out[HOST_PATH_MAX
     snprintf(out, HOST_PATH_MAX, "%.2000s/%.2000s", host->root, path + (*path == '/'));
 }
 
+const char *host_split_path(const char *path, char folder[HOST_PATH_MAX])
+{
+    const char *slash = strrchr(path, '/');
+    if (slash)
+        snprintf(folder, HOST_PATH_MAX, "%.*s", slash > path ? (int)(slash - path) : 1, path);
+    else
+        snprintf(folder, HOST_PATH_MAX, ".");
+    return slash ? slash + 1 : path;
+}
+
 bool host_has(const struct host *host, const char *path)
 {
     char whole[HOST_PATH_MAX];
@@ -112,10 +126,10 @@ bool host_has_systemd(const struct host *host)
 
 char *host_text(const struct host *host, const char *path)
 {
-    char whole[HOST_PATH_MAX], error[INPUT_ERROR_MAX], *text = NULL;
+    char error[INPUT_ERROR_MAX], *text = NULL;
     size_t size;
-    host_path(host, path, whole);
-    return input_text(whole, HOST_TEXT_MAX, true, &text, &size, error) ? text : NULL;
+    WAY_ENTER(way, host, path);
+    return input_text(way.path, HOST_TEXT_MAX, true, &text, &size, error) ? text : NULL;
 }
 
 json_t *host_texts(const struct host *host, const char *pattern)
@@ -123,10 +137,17 @@ json_t *host_texts(const struct host *host, const char *pattern)
     char path[HOST_PATH_MAX];
     json_t *texts = json_object();
     glob_t found;
+    struct host named = *host;
     host_path(host, pattern, path);
+    /* In a tree, the paths that are found no longer show the link that has led to them. */
+    if (*host->root && named.reader.uid == 0) {
+        const struct way way = way_find(host, pattern);
+        named.reader = way.user;
+        way_close(&way);
+    }
     size_t count = glob(path, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
     for (size_t i = 0; i < count; i++) {
-        char *text = host_text(NULL, found.gl_pathv[i]);
+        char *text = host_text(&named, found.gl_pathv[i] + strlen(host->root));
         if (text)
             (void)json_object_set_new_nocheck(texts, found.gl_pathv[i], json_string_nocheck(text));
         free(text);
@@ -175,6 +196,22 @@ bool host_owner(const struct host *host, const char *path, struct host_user *use
     return host_user(host, number, user);
 }
 
+bool host_has_own_group(const struct host *host, const struct host_user *user)
+{
+    char path[HOST_PATH_MAX];
+    bool is_own = user->gid != 0;
+    host_path(host, "/etc/passwd", path);
+    FILE *STREAMED users = fopen(path, "re");
+    for (const struct passwd *entry; users && (entry = fgetpwent(users));)
+        is_own = is_own && (entry->pw_gid != user->gid || entry->pw_uid == user->uid);
+    host_path(host, "/etc/group", path);
+    FILE *STREAMED groups = fopen(path, "re");
+    for (const struct group *entry; groups && (entry = fgetgrent(groups));)
+        for (char **member = entry->gr_mem; entry->gr_gid == user->gid && *member; member++)
+            is_own = is_own && strcmp(*member, user->name) == 0;
+    return is_own;
+}
+
 bool host_group(const struct host *host, const char *name, gid_t *gid)
 {
     char path[HOST_PATH_MAX];
@@ -202,6 +239,21 @@ void host_node_clear(struct host_node *node)
     node->args = node->environment = NULL;
 }
 
+void host_node_check(struct host_node *node)
+{
+    char *const texts[] = {node->home,    node->program, node->log,     node->container,
+                           node->service, node->listens, node->chain_id};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        if (!words_can_show(texts[i]))
+            *texts[i] = '\0';
+    if (!text_is_word(node->rpc) && !words_is_name(node->rpc, ":/[]."))
+        *node->rpc = '\0';
+    if (!words_is_name(node->name, "-_.+@"))
+        *node->name = '\0';
+    if (!unit_is_name(node->unit))
+        *node->unit = '\0';
+}
+
 void host_nodes_clear(struct host_nodes *nodes)
 {
     while (nodes->count > 0)
@@ -220,6 +272,8 @@ static void node_merge(const struct host *host, struct host_node *known, struct 
         node->runs = known->runs;
         node->by_agent = known->by_agent;
         node->pid = known->pid;
+        if (!*node->user && is_its_own) /* the unit's command changes the user itself */
+            snprintf(node->user, sizeof node->user, "%s", known->user);
         if (!*node->program || (known->works && *known->program))
             snprintf(node->program, sizeof node->program, "%s", known->program);
         if (*known->log)
@@ -229,11 +283,15 @@ static void node_merge(const struct host *host, struct host_node *known, struct 
         replaces = true; /* a terminal or a shell, whose words only name the node */
     } else if (known->cosmovisor && !node->cosmovisor && below) {
         known->pid = node->pid; /* the node itself, below cosmovisor */
+        if (node->works) /* what was taken for cosmovisor can be root's sudo in front of it */
+            snprintf(known->user, sizeof known->user, "%s", node->user);
         snprintf(known->program, sizeof known->program, "%s", node->program);
     } else if (!known->cosmovisor && node->cosmovisor && below) {
         replaces = true;
         snprintf(node->program, sizeof node->program, "%s", known->program);
         node->pid = known->pid;
+        if (known->works)
+            snprintf(node->user, sizeof node->user, "%s", known->user);
     }
     host_node_clear(replaces ? known : node);
     if (replaces)
@@ -252,6 +310,7 @@ bool host_same(const struct host *host, const char *one, const char *other)
 
 void host_nodes_add(const struct host *host, struct host_nodes *nodes, struct host_node *node)
 {
+    host_node_check(node);
     for (uint32_t i = 0; i < nodes->count; i++) {
         struct host_node *known = &nodes->list[i];
         if (known->runs && !node->runs && *node->unit && *known->home &&

@@ -20,6 +20,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "node/base/rights.h"
 #include "node/runtime/runtime.h"
 #include "proto/base/fault.h"
 
@@ -33,6 +34,8 @@ struct host {
     /* A container on it: what is mounted there ({"Source":..., "Destination":...}), and nothing else can be seen. */
     const struct host *outside;
     const json_t *mounts;
+    /* The user who has named the paths that are looked up, and whose rights count; root: none has (way.h). */
+    struct rights_owner reader;
 };
 
 MUST_CHECK bool host_open(struct host *host, const char *root, struct fault *fault);
@@ -40,12 +43,16 @@ MUST_CHECK bool host_open(struct host *host, const char *root, struct fault *fau
 /* Where a path of the host lies for us. The last part need not exist. */
 void host_path(const struct host *host, const char *path, char out[HOST_PATH_MAX]);
 
+/* Writes the folder in which a path lies, and returns the name in it. */
+const char *host_split_path(const char *path, char folder[HOST_PATH_MAX]);
+
 bool host_has(const struct host *host, const char *path);
 
 /* Whether systemd runs here. */
 bool host_has_systemd(const struct host *host);
 
-/* The text of a file as people save it (free); NULL: there is none, or it is larger than HOST_TEXT_MAX. */
+/* The text of a file as people save it (free); NULL: there is none, it is larger than HOST_TEXT_MAX, or the user who controls the path
+ * cannot read it. */
 #define HOST_TEXT_MAX ((size_t)1 << 20)
 char *host_text(const struct host *host, const char *path);
 
@@ -62,6 +69,8 @@ struct host_user {
 bool host_user(const struct host *host, const char *name, struct host_user *user);
 /* Whose a file or folder is; false: nobody can tell. */
 bool host_owner(const struct host *host, const char *path, struct host_user *user);
+/* Returns whether no other user is in this user's own group. */
+bool host_has_own_group(const struct host *host, const struct host_user *user);
 bool host_group(const struct host *host, const char *name, gid_t *gid);
 
 struct host_node {
@@ -76,6 +85,7 @@ struct host_node {
     const char *engine;            /* its socket, where that is none of Docker's; NULL */
     /* commands of whatever else keeps it alive, such as supervisord; "" */
     char stop[HOST_WORD_MAX], start[HOST_WORD_MAX], health[HOST_WORD_MAX];
+    uid_t supervisor;                      /* whose that supervisor is */
     char user[65];                         /* "" is root */
     char name[65], program[HOST_PATH_MAX]; /* of the binary, and where it lies */
     char home[HOST_PATH_MAX];              /* on the host; "": not known */
@@ -107,6 +117,9 @@ bool host_home(const struct host *host, const char *home, struct host_node *node
 pid_t host_script_of(const struct host *host, pid_t pid);
 
 /* --- for the files that look --- */
+
+/* Forgets what cannot be written or shown as it is: the node's user has chosen these texts. */
+void host_node_check(struct host_node *node);
 
 /* The node is the list's then, or what it tells of one that is there already, with all that it owns. */
 void host_nodes_add(const struct host *host, struct host_nodes *nodes, struct host_node *node);

@@ -1,12 +1,11 @@
 #ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* nftw, chroot, unshare */
+#define _GNU_SOURCE /* O_PATH, chroot, unshare */
 #endif
 
 #include "node/setup/install.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <grp.h>
 #include <sched.h>
 #include <string.h>
@@ -17,75 +16,115 @@
 #include "node/base/disk.h"
 #include "node/base/filter.h"
 #include "node/base/json_value.h"
+#include "node/setup/service.h"
+#include "node/setup/way.h"
 
-#define PRIVATE 0700
 #define USERADD_MS 60000
-#define DEPTH 16 /* folders that nftw() keeps open */
+#define DEPTH_MAX 64 /* of folders in the agent's */
 
 /* --- folders --- */
 
-static struct conf_owner heir; /* nftw() hands nothing on */
-
-static int on_entry(const char *path, const struct stat *about, int kind, struct FTW *place)
+static bool make_folder(const struct host *host, const char *path, const struct conf_owner *owner,
+                        struct fault *fault)
 {
-    (void)about;
-    (void)kind;
-    (void)place;
-    return lchown(path, heir.uid, heir.gid);
-}
-
-static bool hand_over(const char *path, const struct conf_owner *owner, struct fault *fault)
-{
-    struct stat about;
-    if (geteuid() != 0 || (stat(path, &about) == 0 && about.st_uid == owner->uid))
+    char above[HOST_PATH_MAX];
+    struct rights_owner writer;
+    const char *name = host_split_path(path, above);
+    int OPENED parent = way_open_parent(host, path, &writer, fault);
+    if (parent < 0)
+        return false;
+    RIGHTS_OF(writer);
+    bool is_new = mkdirat(parent, name, 0700) == 0;
+    if (!is_new && errno == EEXIST)
         return true;
-    heir = *owner;
-    return nftw(path, on_entry, DEPTH, FTW_PHYS) == 0 ||
-           fault_set(fault, "%.200s: %s", path, strerror(errno));
+    int OPENED made =
+        is_new ? openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+    return (made >= 0 && conf_set_rights(made, owner)) ||
+           fault_set(fault, "%.200s cannot be made: %s", path, strerror(errno));
 }
 
 bool install_folder(const struct host *host, const char *path, const struct conf_owner *owner,
                     struct fault *fault)
 {
-    char part[HOST_PATH_MAX], whole[HOST_PATH_MAX];
+    const struct conf_owner above = {.mode = 0755};
+    char part[HOST_PATH_MAX];
     for (size_t i = 1; i <= strlen(path); i++) {
         if (path[i] != '/' && path[i] != '\0')
             continue;
         snprintf(part, sizeof part, "%.*s", (int)i, path);
-        host_path(host, part, whole);
-        mode_t mode = path[i] ? 0755 : owner->mode;
-        if (mkdir(whole, mode) == 0) {
-            if (geteuid() == 0 && !path[i] && chown(whole, owner->uid, owner->gid) != 0)
-                return fault_set(fault, "%.200s: %s", part, strerror(errno));
-            (void)chmod(whole, mode); /* whatever the umask is */
-        } else if (errno != EEXIST) {
-            return fault_set(fault, "%.200s cannot be made: %s", part, strerror(errno));
-        }
+        if (!host_has(host, part) && !make_folder(host, part, path[i] ? &above : owner, fault))
+            return false;
     }
-    return owner->mode != PRIVATE || hand_over(whole, owner, fault);
+    return true;
 }
 
-void install_reachable(const struct host *host, const char *path, const struct conf_owner *owner)
+/* The previous owner can still move things about, so each entry is held by a descriptor, and what is another's stays so. */
+static bool hand_over_entry(int folder, const char *name, uid_t previous,
+                            const struct conf_owner *owner, int depth)
 {
-    char whole[HOST_PATH_MAX];
     struct stat about;
-    host_path(host, path, whole);
-    if (geteuid() != 0 || stat(whole, &about) != 0 || owner->uid == 0 ||
-        about.st_uid == owner->uid || (about.st_mode & S_IXOTH) ||
-        (about.st_gid == owner->gid && (about.st_mode & S_IXGRP)))
-        return;
-    (void)!chown(whole, owner->uid, about.st_gid);
+    int OPENED entry = openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    if (entry < 0 || fstat(entry, &about) != 0)
+        return errno == ENOENT;
+    bool has_one_name = S_ISDIR(about.st_mode) || about.st_nlink == 1;
+    if (about.st_uid != previous && !(about.st_uid == 0 && has_one_name))
+        return true;
+    if (S_ISDIR(about.st_mode) && depth < DEPTH_MAX) {
+        DIR *LISTED list = disk_list(entry);
+        for (const char *inner; (inner = disk_next(list)) != NULL;)
+            if (!hand_over_entry(entry, inner, previous, owner, depth + 1))
+                return false;
+    }
+    return fchownat(entry, "", owner->uid, owner->gid, AT_EMPTY_PATH) == 0;
 }
 
-bool install_owner(const char *path, const struct conf_owner *owner)
+bool install_hand_over(const struct host *host, const char *path, const struct conf_owner *owner,
+                       struct fault *fault)
 {
     struct stat about;
-    if (stat(path, &about) != 0)
+    int OPENED folder = -1;
+    uid_t user;
+    {
+        WAY_ENTER(way, host, path);
+        folder = open(way.path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+        user = way.user.uid;
+    }
+    if (geteuid() != 0 || folder < 0 || fstat(folder, &about) != 0 || about.st_uid == owner->uid)
+        return true;
+    if (about.st_uid != user)
+        return fault_set(fault, "%.200s is a user's link to a folder of someone else; remove it",
+                         path);
+    return hand_over_entry(folder, ".", about.st_uid, owner, 0) || disk_fault(path, fault);
+}
+
+bool install_allows(const struct host *host, const char *path, const struct host_user *user,
+                    int mode)
+{
+    struct host as_user = *host;
+    as_user.reader = (struct rights_owner){.uid = user->uid, .gid = user->gid};
+    if (user->uid == 0)
+        return true;
+    WAY_ENTER(way, &as_user, path);
+    return disk_allows(way.path, mode);
+}
+
+bool install_owner(const struct host *host, const char *path, const struct conf_owner *owner)
+{
+    char above[HOST_PATH_MAX];
+    struct rights_owner writer;
+    struct fault unused;
+    struct stat about;
+    const char *name = host_split_path(path, above);
+    int OPENED parent = way_open_parent(host, path, &writer, &unused);
+    RIGHTS_OF(writer);
+    int OPENED fd = openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    /* A file with a second name can be anyone's. */
+    if (fd < 0 || fstat(fd, &about) != 0 ||
+        !(S_ISDIR(about.st_mode) || (S_ISREG(about.st_mode) && about.st_nlink == 1)))
         return false;
-    bool others = (about.st_mode & 0777) != owner->mode && chmod(path, owner->mode) == 0;
-    return (geteuid() == 0 && about.st_uid != owner->uid &&
-            chown(path, owner->uid, owner->gid) == 0) ||
-           others;
+    bool differs = (about.st_mode & 0777) != owner->mode || owner->reader != 0 ||
+                   (geteuid() == 0 && about.st_uid != owner->uid);
+    return differs && conf_set_rights(fd, owner);
 }
 
 /* --- users --- */
@@ -113,8 +152,10 @@ bool install_user(const struct host *host, const char *name, const char *home,
                      name, home, name);
 }
 
-bool install_become(const struct host *host, const struct host_user *user)
+bool install_become(const struct host *host, const struct host_user *user,
+                    const struct settings *settings)
 {
+    char engine[65];
     gid_t groups[64], docker;
     int count = 62;
     bool root = geteuid() == 0;
@@ -122,7 +163,8 @@ bool install_become(const struct host *host, const struct host_user *user)
         if (getgrouplist(user->name, user->gid, groups, &count) < 0)
             count = 1;
         groups[0] = count == 1 ? user->gid : groups[0];
-        if (host_group(host, "docker", &docker))
+        service_find_engine_group(host, settings, engine);
+        if (*engine && host_group(host, engine, &docker))
             groups[count++] = docker; /* as the drop-in has it */
     } else if (host->root_fd >= 0 && unshare(CLONE_NEWUSER) != 0) {
         return false;
@@ -136,33 +178,69 @@ bool install_become(const struct host *host, const struct host_user *user)
 
 /* --- cosmovisor's tree --- */
 
-static bool file_copy(const char *from, const char *to, const struct conf_owner *owner)
-{
-    struct stat about;
-    int OPENED in = open(from, O_RDONLY | O_CLOEXEC);
-    int OPENED out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0700);
-    bool good = out >= 0 && fstat(in, &about) == 0;
-    for (off_t at = 0; good && at < about.st_size;)
-        good = sendfile(out, in, &at, (size_t)(about.st_size - at)) > 0;
-    good = good && fchmod(out, owner->mode) == 0 && fsync(out) == 0 &&
-           (geteuid() != 0 || fchown(out, owner->uid, owner->gid) == 0);
-    if (out >= 0 && !good)
-        (void)unlink(to);
-    return good;
-}
-
-/* A program without a path is where the system has its own. */
-static bool program_path(const struct host *host, const char *program, char out[HOST_PATH_MAX])
+/* Opens the node's binary with the rights of the node's user, who has named it. One without a path is where the system has its own. */
+static int open_binary(const struct host *host, const struct host_node *node)
 {
     static const char *const places[] = {"", "/usr/local/bin/", "/usr/bin/", "/bin/"};
     char path[HOST_PATH_MAX];
-    for (size_t i = *program == '/' ? 0 : 1; i < sizeof places / sizeof places[0]; i++) {
-        snprintf(path, sizeof path, "%s%.4000s", places[i], program);
-        host_path(host, path, out);
-        if (*program && access(out, R_OK) == 0)
-            return true;
+    struct host as_user = *host;
+    struct host_user user;
+    int fd = -1;
+    if (host_user(host, node->user, &user))
+        as_user.reader = (struct rights_owner){.uid = user.uid, .gid = user.gid};
+    snprintf(path, sizeof path, "/proc/%ld/exe", (long)node->pid);
+    if (host->root_fd < 0 && strcmp(node->program, path) == 0) {
+        /* Only root can follow this link for certain. The file itself is opened as the user. */
+        int OPENED running = open(path, O_PATH | O_CLOEXEC);
+        snprintf(path, sizeof path, "/proc/self/fd/%d", running);
+        RIGHTS_OF(as_user.reader);
+        return open(path, O_RDONLY | O_CLOEXEC);
     }
+    for (size_t i = *node->program == '/' ? 0 : 1; *node->program && fd < 0 && i < 4; i++) {
+        snprintf(path, sizeof path, "%s%.4000s", places[i], node->program);
+        fd = way_open_file(&as_user, path);
+    }
+    return fd;
+}
+
+static bool copy_binary(const struct host *host, int from, const char *path,
+                        const struct conf_owner *owner, struct fault *fault)
+{
+    char above[HOST_PATH_MAX];
+    struct rights_owner writer;
+    struct stat about;
+    const char *name = host_split_path(path, above);
+    int OPENED folder = way_open_parent(host, path, &writer, fault);
+    if (folder < 0)
+        return false;
+    RIGHTS_OF(writer);
+    int OPENED to = openat(folder, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0700);
+    bool good = to >= 0 && fstat(from, &about) == 0;
+    for (off_t at = 0; good && at < about.st_size;)
+        good = sendfile(to, from, &at, (size_t)(about.st_size - at)) > 0;
+    if (good && conf_set_rights(to, owner) && fsync(to) == 0)
+        return true;
+    (void)fault_set(fault, "%.200s cannot be written: %s", path, strerror(errno));
+    if (to >= 0)
+        (void)unlinkat(folder, name, 0);
     return false;
+}
+
+/* The link is the user's, so that whoever follows it does so with the user's rights. */
+static bool link_tree(const struct host *host, const char *tree, const char *path,
+                      const struct conf_owner *owner, struct fault *fault)
+{
+    char above[HOST_PATH_MAX];
+    struct rights_owner writer;
+    const char *name = host_split_path(path, above);
+    int OPENED folder = way_open_parent(host, path, &writer, fault);
+    if (folder < 0)
+        return false;
+    RIGHTS_OF(writer);
+    return (symlinkat(tree, folder, name) == 0 &&
+            (geteuid() != 0 ||
+             fchownat(folder, name, owner->uid, owner->gid, AT_SYMLINK_NOFOLLOW) == 0)) ||
+           fault_set(fault, "%.200s cannot be made a link: %s", path, strerror(errno));
 }
 
 bool install_tree_elsewhere(const struct host *host, const struct host_node *node,
@@ -180,17 +258,16 @@ bool install_tree(const struct host *host, const struct host_node *node,
 {
     static const char *const folders[] = {"/cosmovisor", "/cosmovisor/genesis",
                                           "/cosmovisor/genesis/bin"};
-    char from[HOST_PATH_MAX], path[HOST_PATH_MAX], whole[HOST_PATH_MAX];
+    char from[HOST_PATH_MAX], path[HOST_PATH_MAX];
     snprintf(path, sizeof path, "%.4000s%s", node->home, folders[0]);
     if (host_has(host, path))
         return true;
     if (install_tree_elsewhere(host, node, from)) {
-        host_path(host, path, whole);
         *changed = true;
-        return symlink(from, whole) == 0 ||
-               fault_set(fault, "%.200s cannot be made a link: %s", path, strerror(errno));
+        return link_tree(host, from, path, owner, fault);
     }
-    if (!program_path(host, node->program, from))
+    int OPENED binary = *node->name ? open_binary(host, node) : -1;
+    if (binary < 0)
         return fault_set(fault,
                          "%.200s: cosmovisor's folders are missing, and the node's binary was not "
                          "found; put it into cosmovisor/genesis/bin there",
@@ -201,8 +278,6 @@ bool install_tree(const struct host *host, const struct host_node *node,
             return false;
     }
     snprintf(path, sizeof path, "%.3000s%s/%s", node->home, folders[2], node->name);
-    host_path(host, path, whole);
     *changed = true;
-    return file_copy(from, whole, owner) ||
-           fault_set(fault, "%.200s cannot be copied from %.100s: %s", path, from, strerror(errno));
+    return copy_binary(host, binary, path, owner, fault);
 }

@@ -1,28 +1,26 @@
 #include "node/setup/key.h"
 
-#include <errno.h>
 #include <openssl/rand.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/disk.h"
 #include "node/base/prompt.h"
 #include "node/keys/passphrase.h"
+#include "node/setup/install.h"
+#include "node/setup/way.h"
 #include "proto/base/encoding.h"
 
 #define KEY_NAME "validator"
 #define PASSPHRASE_SIZE 32 /* random bytes */
 
-static void file_name(const struct key_place *place, char out[HOST_PATH_MAX])
-{
-    snprintf(out, HOST_PATH_MAX, "%.3000s/%.64s.key", place->directory, place->name);
-}
-
-void key_name(const char *directory, char out[65])
+void key_name(const struct host *host, const char *directory, char out[65])
 {
     char(*names)[KEYS_NAME_MAX + 1] = NULL;
     size_t count = 0;
-    bool good = keys_names(directory, &names, &count, NULL);
+    WAY_ENTER(way, host, directory);
+    bool good = keys_names(way.path, &names, &count, NULL);
     snprintf(out, 65, "%s", good && count == 1 ? names[0] : KEY_NAME);
     free(names);
 }
@@ -30,8 +28,8 @@ void key_name(const char *directory, char out[65])
 bool key_is_there(const struct key_place *place)
 {
     char path[HOST_PATH_MAX];
-    file_name(place, path);
-    return access(path, F_OK) == 0;
+    snprintf(path, sizeof path, "%.3000s/%.64s.key", place->directory, place->name);
+    return host_has(&place->directory_host, path);
 }
 
 bool key_read(const char *option, const char *from, const struct hd_path *path,
@@ -51,13 +49,14 @@ static bool passphrase_make(const struct key_place *place, struct fault *fault)
 {
     uint8_t bytes[PASSPHRASE_SIZE];
     char text[HEX_TEXT(PASSPHRASE_SIZE) + 1];
-    if (access(place->passphrase_file, F_OK) == 0)
+    if (host_has(&place->passphrase_host, place->passphrase_file))
         return true;
     if (RAND_bytes(bytes, sizeof bytes) != 1)
         return fault_set(fault, "the system provides no random numbers");
     hex_encode(bytes, sizeof bytes, text);
     memcpy(text + sizeof text - 2, "\n", 2);
-    bool good = conf_put(place->passphrase_file, text, &place->owner, NULL, fault);
+    bool good =
+        conf_put(&place->passphrase_host, place->passphrase_file, text, &place->owner, NULL, fault);
     OPENSSL_cleanse(bytes, sizeof bytes);
     OPENSSL_cleanse(text, sizeof text);
     return good;
@@ -68,7 +67,9 @@ static bool is_the_same(const struct key_place *place, const struct secret_key *
 {
     uint8_t public_key[ACCOUNT_PUBLIC_SIZE];
     struct sealed_key sealed;
-    return keys_load(place->directory, place->name, &sealed, fault) &&
+    WAY_ENTER(way, &place->directory_host, place->directory);
+    return (disk_allows(way.path, R_OK) || disk_fault(place->directory, fault)) &&
+           keys_load(way.path, place->name, &sealed, fault) &&
            ((account_public(key->bytes, public_key) &&
              memcmp(public_key, sealed.public_key, sizeof public_key) == 0) ||
             fault_set(fault,
@@ -77,33 +78,53 @@ static bool is_the_same(const struct key_place *place, const struct secret_key *
                       place->name));
 }
 
-static bool owner_set(const struct key_place *place, struct fault *fault)
+static bool read_imported_key(const char *from, struct secret_key *key, struct fault *fault)
 {
-    char path[HOST_PATH_MAX];
-    file_name(place, path);
-    return geteuid() != 0 ||
-           (chown(path, place->owner.uid, place->owner.gid) == 0 &&
-            chown(place->directory, place->owner.uid, place->owner.gid) == 0) ||
-           fault_set(fault, "%.200s: %s", path, strerror(errno));
+    struct hd_path path;
+    enum keys_text kind;
+    if (!hd_path_read(HD_PATH, &path, fault))
+        return false;
+    if (strcmp(from, KEY_STDIN) == 0 || strcmp(from, KEY_TERMINAL) == 0)
+        return key_read("--import", from, &path, key, &kind, fault);
+    WAY_ENTER(way, NULL, from);
+    return key_read("--import", way.path, &path, key, &kind, fault);
+}
+
+static bool read_passphrase(const struct key_place *place, struct secret *passphrase,
+                            struct fault *fault)
+{
+    WAY_ENTER(way, &place->passphrase_host, place->passphrase_file);
+    struct passphrase_source source = {.file = way.path, .fd = -1};
+    return (disk_allows(way.path, R_OK) || disk_fault(place->passphrase_file, fault)) &&
+           passphrase_read(&source, PASSPHRASE_SEALS, place->name, passphrase, fault);
+}
+
+/* The folder becomes the agent's first, and then its user writes the key. */
+static bool save_key(const struct key_place *place, const struct sealed_key *sealed,
+                     struct fault *fault)
+{
+    struct conf_owner owner = place->owner;
+    owner.mode = 0700;
+    if (!install_folder(&place->directory_host, place->directory, &owner, fault))
+        return false;
+    (void)install_owner(&place->directory_host, place->directory, &owner);
+    WAY_ENTER(way, &place->directory_host, place->directory);
+    return (disk_allows(way.path, W_OK) || disk_fault(place->directory, fault)) &&
+           keys_save(way.path, sealed, fault);
 }
 
 bool key_import(const struct key_place *place, const char *from, bool *changed, struct fault *fault)
 {
     struct secret passphrase SECRET_WIPED = SECRET_NONE;
     struct secret_key key SECRET_KEY_WIPED = {{0}};
-    struct passphrase_source source = {.file = place->passphrase_file, .fd = -1};
     struct sealed_key sealed;
-    struct hd_path path;
-    enum keys_text kind;
     secret_guard();
-    if (!keys_name_check(place->name, fault) || !hd_path_read(HD_PATH, &path, fault) ||
-        !key_read("--import", from, &path, &key, &kind, fault))
+    if (!keys_name_check(place->name, fault) || !read_imported_key(from, &key, fault))
         return false;
     if (key_is_there(place))
         return is_the_same(place, &key, fault);
     *changed = true;
-    return passphrase_make(place, fault) &&
-           passphrase_read(&source, PASSPHRASE_SEALS, place->name, &passphrase, fault) &&
+    return passphrase_make(place, fault) && read_passphrase(place, &passphrase, fault) &&
            keys_seal(place->name, &key, passphrase.bytes, KEYS_COST, &sealed, fault) &&
-           keys_save(place->directory, &sealed, fault) && owner_set(place, fault);
+           save_key(place, &sealed, fault);
 }

@@ -13,13 +13,14 @@
 #define KEY_TERMINAL "" /* it is asked for there */
 
 struct key_place {
-    char directory[HOST_PATH_MAX], passphrase_file[HOST_PATH_MAX]; /* as we reach them */
+    const char *directory, *passphrase_file;
+    struct host directory_host, passphrase_host; /* with the user who has named each */
     const char *name;
     struct conf_owner owner; /* of all that is made */
 };
 
-/* What a store's key is called: its only one's name, else "validator". `directory` is where we reach it. */
-void key_name(const char *directory, char out[65]);
+/* What a store's key is called: its only one's name, else "validator". */
+void key_name(const struct host *host, const char *directory, char out[65]);
 
 bool key_is_there(const struct key_place *place);
 

@@ -7,6 +7,7 @@
 #include "node/base/disk.h"
 #include "node/setup/program.h"
 #include "node/setup/unit.h"
+#include "node/setup/way.h"
 #include "node/setup/words.h"
 
 #define GENESIS_LOOK ((size_t)1 << 20) /* chain_id stands before the state */
@@ -58,10 +59,10 @@ static void top_text(const char *text, const char *key, char *out, size_t room)
 
 FILE *node_genesis(const struct host *host, const struct host_node *node)
 {
-    char path[HOST_PATH_MAX], whole[HOST_PATH_MAX];
+    char path[HOST_PATH_MAX];
     snprintf(path, sizeof path, "%.4000s/config/genesis.json", node->home);
-    host_path(host, path, whole);
-    return fopen(whole, "re");
+    int fd = way_open_file(host, path);
+    return fd < 0 ? NULL : fdopen(fd, "r");
 }
 
 static void chain_read(const struct host *host, struct host_node *node)
@@ -75,15 +76,27 @@ static void chain_read(const struct host *host, struct host_node *node)
 
 /* --- home --- */
 
+static void read_rpc_address(const struct host *host, const char *config, struct host_node *node)
+{
+    char *text = host_text(host, config);
+    char *value = text ? (char *)node_config_find(text, "rpc.laddr") : NULL;
+    if (value) {
+        value[strcspn(value, "#\n")] = '\0';
+        json_t *words = words_split(value);
+        snprintf(node->listens, sizeof node->listens, "%.250s", in_list(words, 0));
+        json_decref(words);
+    }
+    free(text);
+}
+
 bool node_home_read(const struct host *host, struct host_node *node)
 {
-    char path[HOST_PATH_MAX], value[NODE_CONFIG_VALUE_MAX];
+    char path[HOST_PATH_MAX];
     snprintf(path, sizeof path, "%.4000s/config/config.toml", node->home);
     if (!*node->home || !host_has(host, path))
         return false;
-    host_path(host, node->home, path);
-    if (!*node->listens && node_config_value(path, "rpc.laddr", value))
-        snprintf(node->listens, sizeof node->listens, "%.250s", value);
+    if (!*node->listens)
+        read_rpc_address(host, path, node);
     node_rpc_url(node->listens, node->rpc);
     chain_read(host, node);
     return true;

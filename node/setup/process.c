@@ -11,6 +11,7 @@
 #include "node/base/launch.h"
 #include "node/setup/program.h"
 #include "node/setup/unit.h"
+#include "node/setup/way.h"
 #include "node/setup/words.h"
 #include "proto/base/process.h"
 
@@ -70,15 +71,40 @@ static void unit_in(const char *cgroup, char out[HOST_WORD_MAX])
         snprintf(out, HOST_WORD_MAX, "%.*s.service", (int)(end - begin), begin);
 }
 
-static void user_read(const struct host *host, const char *folder, char out[65])
+bool process_read_user(const char *folder, uid_t *uid)
 {
-    char path[HOST_PATH_MAX], text[4096] = "\n", number[16] = "";
-    struct host_user user;
+    char path[HOST_PATH_MAX], text[4096] = "\n";
     snprintf(path, sizeof path, "%.4000s/status", folder);
     const char *line = disk_text(path, text + 1, sizeof text - 1) ? strstr(text, "\nUid:") : NULL;
-    if (line)
-        (void)sscanf(line, " Uid: %15s", number);
-    snprintf(out, 65, "%s", *number && host_user(host, number, &user) ? user.name : number);
+    *uid = line ? (uid_t)strtoul(line + strlen("\nUid:"), NULL, 10) : 0;
+    return line != NULL;
+}
+
+static void name_user(const struct host *host, uid_t uid, char name[65])
+{
+    struct host_user user;
+    snprintf(name, 65, "%u", (unsigned)uid);
+    if (host_user(host, name, &user))
+        snprintf(name, 65, "%s", user.name);
+}
+
+/* Any user can start a process that names the home of another, and would get the agent and its key. */
+static bool is_impostor(const struct host *host, uid_t uid, const char *home)
+{
+    static const char *const folders[] = {"", "/data"};
+    char path[HOST_PATH_MAX], whole[HOST_PATH_MAX];
+    struct stat about;
+    bool is_foreign = false;
+    for (size_t i = 0; uid != 0 && i < sizeof folders / sizeof *folders; i++) {
+        snprintf(path, sizeof path, "%.4000s%s", home, folders[i]);
+        host_path(host, path, whole);
+        if (stat(whole, &about) != 0)
+            continue;
+        if (about.st_uid == uid || (about.st_mode & (S_IWGRP | S_IWOTH)))
+            return false;
+        is_foreign = is_foreign || about.st_uid != 0 || host->root_fd < 0;
+    }
+    return is_foreign;
 }
 
 /* What /proc says of where a process is and what it executes, in the place of what it calls itself. */
@@ -137,9 +163,16 @@ static void home_search(const struct host *host, const char *folder, struct host
     free(all);
 }
 
-static void process_look(const struct host *host, const char *folder, pid_t pid,
+/* Its user has chosen its words and variables, so the files that they name are read with that user's rights. */
+static void process_look(const struct host *whole, const char *folder, pid_t pid,
                          const char *own_cgroup, struct host_nodes *nodes)
 {
+    struct host named = *whole;
+    const struct host *host = &named;
+    bool has_user = process_read_user(folder, &named.reader.uid);
+    if (!has_user && host->root_fd < 0)
+        return; /* it has ended */
+    named.reader.gid = named.reader.uid;
     char cgroup[HOST_PATH_MAX], cwd[HOST_PATH_MAX], program[HOST_PATH_MAX];
     struct host_node node = {.keeper = KEEPER_PROCESS, .runs = true, .pid = pid};
     json_t *words = parts_read(folder, "cmdline"), *variables = parts_read(folder, "environ");
@@ -155,7 +188,8 @@ static void process_look(const struct host *host, const char *folder, pid_t pid,
                                 (works && program_held(folder, words, &node)));
     if (found) {
         node.works = works;
-        user_read(host, folder, node.user);
+        if (has_user)
+            name_user(host, named.reader.uid, node.user);
         unit_in(cgroup, node.unit);
         supervisor_find(folder, cgroup, &node);
         link_read(folder, "cwd", cwd);
@@ -164,9 +198,11 @@ static void process_look(const struct host *host, const char *folder, pid_t pid,
             snprintf(node.program, sizeof node.program, "/proc/%ld/exe", (long)pid);
         else if (*program && !node.cosmovisor && host->root_fd < 0)
             snprintf(node.program, sizeof node.program, "%s", program);
-        found = node_complete(host, cwd, works ? &held : NULL, &node) && *node.home;
+        found = node_complete(host, cwd, works ? &held : NULL, &node) && *node.home &&
+                words_can_show(node.home);
         if (found && works)
             home_search(host, folder, &node);
+        found = found && !is_impostor(host, named.reader.uid, node.home);
         node.by_agent = found && is_of_agent(host, &node);
         link_read(folder, "fd/1", node.log);
         if (*node.log != '/' || strncmp(node.log, "/dev/", 5) == 0)
@@ -224,6 +260,21 @@ static void log_read(const struct unit *unit, char log[HOST_PATH_MAX])
     snprintf(log, HOST_PATH_MAX, "%s", colon && colon[1] == '/' ? colon + 1 : "");
 }
 
+/* Returns the user who can change the unit's command through a file of variables; root: none can. */
+static struct rights_owner find_command_writer(const struct host *host, const struct unit *unit)
+{
+    static const char key[] = "EnvironmentFile=";
+    struct rights_owner writer = {.uid = 0};
+    if (!strchr(unit_value(unit, "ExecStart"), '$'))
+        return writer;
+    for (size_t i = 0; writer.uid == 0 && i < json_array_size(unit->lines); i++) {
+        const char *line = in_list(unit->lines, i);
+        if (strncmp(line, key, strlen(key)) == 0)
+            writer = way_find_controller(host, line + strlen(key) + (line[strlen(key)] == '-'));
+    }
+    return writer;
+}
+
 static void unit_look(const struct host *host, const char *name, struct host_nodes *nodes)
 {
     struct host_node node = {.keeper = KEEPER_UNIT};
@@ -234,7 +285,9 @@ static void unit_look(const struct host *host, const char *name, struct host_nod
     snprintf(node.user, sizeof node.user, "%s", unit_value(&unit, "User"));
     node.environment = unit_environment(host, &unit);
     log_read(&unit, node.log);
-    bool found = program_read(host, unit.words, node.environment, &node);
+    struct host named = *host;
+    named.reader = find_command_writer(host, &unit);
+    bool found = program_read(&named, unit.words, node.environment, &node);
     const char *folder = in_text(node.environment, "PWD"); /* where a script has gone */
     if (!*folder)
         folder = unit_value(&unit, "WorkingDirectory");

@@ -9,6 +9,7 @@
 
 #include "node/base/launch.h"
 #include "node/setup/unit.h"
+#include "node/setup/way.h"
 #include "node/setup/words.h"
 
 #define COSMOVISOR "cosmovisor"
@@ -202,8 +203,11 @@ static bool words_read(const struct host *host, const json_t *words, json_t *env
             script_read(host, in_list(words, i), environment, node, depth + 1))
             return true;
     char *text = *in_list(words, script) == '/' ? host_text(host, in_list(words, script)) : NULL;
+    struct host named = *host; /* who can write the script names the files in it */
+    if (text && named.reader.uid == 0)
+        named.reader = way_find_controller(host, in_list(words, script));
     bool good = text && strncmp(text, "#!", 2) == 0 && depth < DEPTH_MAX &&
-                script_read(host, text, environment, node, depth + 1);
+                script_read(&named, text, environment, node, depth + 1);
     free(text);
     return good;
 }

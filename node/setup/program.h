@@ -25,6 +25,9 @@ bool node_complete(const struct host *host, const char *folder, const struct sai
 /* What is known of a home by itself: listens, rpc, chain_id. False: it is none. */
 bool node_home_read(const struct host *host, struct host_node *node);
 
+/* Reads the real user of a process by its folder in /proc. False with root: it cannot be read. */
+bool process_read_user(const char *folder, uid_t *uid);
+
 /* Fills what stops and starts a process that something else than systemd keeps alive; `process` is its folder in /proc. */
 void supervisor_find(const char *process, const char *cgroup, struct host_node *node);
 

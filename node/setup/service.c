@@ -4,153 +4,24 @@
 #include <grp.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 #include "node/runtime/runtime.h"
+#include "node/setup/dropin.h"
+#include "node/setup/environment.h"
 #include "node/setup/words.h"
 
-#define COLUMN 58
-#define DROPIN "/etc/systemd/system/%s.service.d/setup.conf"
-
-/* --- the lines of an old unit --- */
-
-enum fate {
-    FATE_STAYS,   /* goes on, in the agent's own service */
-    FATE_SETTING, /* agent.conf has it */
-    FATE_AGENT,   /* the agent does it itself */
-    FATE_NOTHING, /* has no effect any more */
-};
-
-struct rule {
-    const char *begin; /* of a key, or of a variable */
-    enum fate fate;
-    const char *text;
-};
-
-static const struct rule variables[] = {
-    {"DAEMON_HOME=", FATE_STAYS, "still works; agent.conf has the same: process.home"},
-    {"DAEMON_NAME=", FATE_STAYS, "still works; agent.conf has the same: process.name"},
-    {"DAEMON_RESTART_AFTER_UPGRADE=", FATE_NOTHING, "no effect: the agent always starts the node"},
-    {"DAEMON_POLL_INTERVAL=", FATE_NOTHING, "no effect: the agent sees the plan in the blocks"},
-    {"DAEMON_GRPC_ADDRESS=", FATE_NOTHING, "no effect"},
-    {"COSMOVISOR_DISABLE_LOGS=", FATE_NOTHING, "no effect: agent.log"},
-    {"COSMOVISOR_COLOR_LOGS=", FATE_NOTHING, "no effect"},
-    {"COSMOVISOR_TIMEFORMAT_LOGS=", FATE_NOTHING, "no effect"},
-    {"", FATE_STAYS, "still works"},
-};
-
-static const struct rule keys[] = {
-    {"ExecStart=", FATE_SETTING, "the agent starts the node: process.args"},
-    {"ExecStartPre=", FATE_SETTING, "set hooks.pre_start, if it is still needed"},
-    {"ExecStartPost=", FATE_SETTING, "set hooks.post_start, if it is still needed"},
-    {"ExecStop=", FATE_AGENT, "the agent stops the node"},
-    {"ExecStopPost=", FATE_SETTING, "set hooks.post_stop, if it is still needed"},
-    {"Restart", FATE_AGENT, "the agent starts it again: process.restart"},
-    {"StartLimit", FATE_AGENT, "the agent never stops trying"},
-    {"TimeoutStopSec=", FATE_SETTING, "process.grace"},
-    {"KillSignal=", FATE_AGENT, "the agent sends SIGTERM, and SIGKILL after process.grace"},
-    {"KillMode=", FATE_AGENT, "the agent ends the processes that the node leaves"},
-    {"User=", FATE_STAYS, "the agent runs as this user"},
-    {"Group=", FATE_STAYS, "likewise"},
-    {"SupplementaryGroups=", FATE_STAYS, "likewise"},
-    {"EnvironmentFile=", FATE_STAYS, "still works, read when the agent starts"},
-    {"Environment=", FATE_STAYS, NULL}, /* variables[] */
-    {"Limit", FATE_STAYS, "applies to the agent and its node"},
-    {"Nice=", FATE_STAYS, "applies to the agent and its node"},
-    {"OOMScoreAdjust=", FATE_STAYS, "applies to the agent and its node"},
-    {"CPU", FATE_STAYS, "applies to the agent and its node"},
-    {"IO", FATE_STAYS, "applies to the agent and its node"},
-    {"Memory", FATE_STAYS, "applies to the agent and its node"},
-    {"Tasks", FATE_STAYS, "applies to the agent and its node"},
-    {"", FATE_NOTHING, "not needed: stagger.service has its own"},
-};
-
-static const struct rule *rule_of(const struct rule *rules, const char *text)
+void service_add_variable(const struct service_plan *plan, const char *name, const char *value,
+                          json_t *lines, json_t *secrets)
 {
-    while (strncmp(text, rules->begin, strlen(rules->begin)) != 0)
-        rules++;
-    return rules;
+    if (!environment_add(name, value, lines, secrets))
+        words_add_once(plan->notes,
+                       "the variable %s is lost: its value has a line break or another character "
+                       "that cannot be shown",
+                       name);
 }
 
-/* --- the drop-in --- */
-
-/* '%' would be a specifier; those of `marked` get a backslash. */
-static void text_copy(const char *text, const char *marked, FILE *out)
-{
-    for (; *text; text++)
-        fprintf(out, *text == '%' ? "%%%%" : strchr(marked, *text) ? "\\%c" : "%c", *text);
-}
-
-static void old_unit_copy(const struct unit *unit, FILE *out)
-{
-    for (size_t i = 0; i < json_array_size(unit->lines); i++) {
-        const char *text = in_list(unit->lines, i);
-        if (rule_of(keys, text)->fate != FATE_STAYS)
-            continue;
-        text_copy(text, "", out);
-        fputc('\n', out);
-    }
-}
-
-/* What cosmovisor had in a file of its own, and what a script or a shell told the node: SIMD_DB_DIR. */
-static void config_copy(const struct host_node *node, const json_t *known, FILE *out)
-{
-    static const char *const begins[] = {"DAEMON_", "COSMOVISOR_", "UNSAFE_SKIP_BACKUP"};
-    const char *name;
-    json_t *value;
-    json_object_foreach(node->environment, name, value)
-    {
-        size_t length = strlen(node->name);
-        bool its = length > 0 && strncasecmp(name, node->name, length) == 0 && name[length] == '_';
-        for (size_t i = 0; i < sizeof begins / sizeof *begins; i++)
-            its = its || strncmp(name, begins[i], strlen(begins[i])) == 0;
-        if (!its || *in_text(known, name))
-            continue;
-        fprintf(out, "Environment=\"%s=", name);
-        text_copy(json_string_value(value), "\"\\", out);
-        fputs("\"\n", out);
-    }
-}
-
-/* What the operator has done in a turn may install programs and packages. */
-static bool runs_commands(const struct settings *settings)
-{
-    enum setting i = SETTING_SYSTEMD_REINIT;
-    while (i <= SETTING_HOOKS_POST_START && settings_is_default(settings, i))
-        i++;
-    return i <= SETTING_HOOKS_POST_START;
-}
-
-/* The agent in cosmovisor's place. */
-static void process_write(const struct host *host, const struct settings *settings,
-                          const struct host_node *node, const char *user, FILE *out)
-{
-    struct unit unit;
-    if (*node->unit && unit_read(host, node->unit, &unit)) {
-        fprintf(out,
-                "# " SERVICE_MARK
-                ": the agent starts the node, with what this had of %s.\n[Service]\n",
-                node->unit);
-        old_unit_copy(&unit, out);
-        config_copy(node, unit.environment, out);
-        if (strcmp(unit_value(&unit, "User"), user) != 0)
-            fprintf(out, "User=%s\n", user); /* the last one counts */
-        unit_clear(&unit);
-    } else {
-        fprintf(out,
-                "# " SERVICE_MARK ": the agent starts the node, as its user.\n[Service]\nUser=%s\n",
-                user);
-        config_copy(node, NULL, out);
-    }
-    if (runs_commands(settings))
-        fputs(SERVICE_INSTALLS, out);
-    fputs("ProtectHome=no\nReadWritePaths=", out);
-    if (strpbrk(node->home, " \t"))
-        fprintf(out, "\"-%s\"\n", node->home);
-    else
-        fprintf(out, "-%s\n", node->home);
-}
+/* --- the Engine --- */
 
 /* Where the socket is that the driver speaks to; false: to none. */
 static bool socket_path(const struct host *host, const struct settings *settings,
@@ -170,18 +41,24 @@ bool service_needs_root(const struct host *host, const struct settings *settings
            about.st_gid == 0;
 }
 
-/* Who may use that socket; "": root alone. */
-static void socket_group(const struct host *host, const char *path, char out[65])
+void service_find_engine_group(const struct host *host, const struct settings *settings,
+                               char group[65])
 {
+    char path[HOST_PATH_MAX];
     struct stat about;
     gid_t gid;
-    const struct group *group =
+    *group = '\0';
+    if (!socket_path(host, settings, path))
+        return;
+    const struct group *entry =
         host->root_fd < 0 && stat(path, &about) == 0 ? getgrgid(about.st_gid) : NULL;
-    snprintf(out, 65, "%s",
-             group && group->gr_gid             ? group->gr_name
-             : host_group(host, "docker", &gid) ? "docker"
-                                                : "");
+    if (entry && entry->gr_gid)
+        snprintf(group, 65, "%s", entry->gr_name);
+    else if (host_group(host, "docker", &gid))
+        snprintf(group, 65, "docker");
 }
+
+/* --- polkit --- */
 
 /* The installed rules ask the installed configuration for the unit, as a user of their own. */
 static bool has_leave(const struct host *host, const char *service, const struct settings *settings,
@@ -195,6 +72,11 @@ static bool has_leave(const struct host *host, const char *service, const struct
 
 static void rules_write(const struct host_node *node, const char *user, FILE *out)
 {
+    char unit[2 * HOST_WORD_MAX], *to = unit;
+    for (const char *from = node->unit; *from; *to++ = *from++)
+        if (*from == '\\') /* the only character of a unit's name that JavaScript would read */
+            *to++ = '\\';
+    *to = '\0';
     fprintf(out,
             "// " SERVICE_MARK ": the agent may stop and start its node, and nothing else.\n"
             "polkit.addRule(function (action, subject) {\n"
@@ -202,7 +84,7 @@ static void rules_write(const struct host_node *node, const char *user, FILE *ou
             "        action.lookup(\"unit\") == \"%s\")\n"
             "        return polkit.Result.YES;\n"
             "});\n",
-            user, node->unit);
+            user, unit);
 }
 
 /* Debian 11, and Ubuntu up to 22.04. */
@@ -229,35 +111,60 @@ static void old_rules_write(const struct settings *settings, bool manages, const
             boots ? "org.freedesktop.login1.reboot*" : "");
 }
 
-/* The installed unit runs as SERVICE_USER, and without leave to speak with the Engine. */
-static void dropin_write(const struct host *host, const struct settings *settings, const char *user,
-                         FILE *out)
+void service_name_old_rules(const char *service, struct service_file *file)
 {
-    char group[65] = "", path[HOST_PATH_MAX];
-    bool installs = runs_commands(settings);
-    if (socket_path(host, settings, path))
-        socket_group(host, path, group);
-    if (!*group && !installs && strcmp(user, SERVICE_USER) == 0)
-        return;
-    fputs("# " SERVICE_MARK ": the agent's user, and its permission to talk to the Docker Engine\n"
-          "# and to run commands that install software.\n"
-          "[Service]\n",
-          out);
-    if (strcmp(user, SERVICE_USER) != 0)
-        fprintf(out, "User=%s\n", user);
-    if (*group)
-        fprintf(out, "SupplementaryGroups=%s\n", group);
-    if (installs)
-        fputs(SERVICE_INSTALLS, out);
+    const char *at = strchr(service, '@');
+    snprintf(file->path, sizeof file->path,
+             "/etc/polkit-1/localauthority/50-local.d/50-stagger%s%s.pkla", at ? "-" : "",
+             at ? at + 1 : "");
 }
 
-/* The way to the web: PAM reads it for people, and nobody does for services. */
-static void proxies_write(const struct host *host, FILE *out)
+/* Next to a configuration that continues, a file stays as the operator has left it, unless it is ours and lacks `user`. */
+static void keep_operators_text(const struct service_plan *plan, const char *user,
+                                struct service_file *file)
+{
+    char *there = file->text ? host_text(plan->host, file->path) : NULL;
+    bool is_outdated = there && strstr(there, SERVICE_MARK) && !strstr(there, user);
+    bool stays = there && plan->continues && !plan->names_user && !is_outdated;
+    free(stays ? file->text : there);
+    if (stays)
+        file->text = there;
+}
+
+static void write_permission(const struct service_plan *plan,
+                             struct service_file files[SERVICE_FILES])
+{
+    const struct host_node *node = plan->node;
+    bool manages = runtime_driver(plan->settings)->keeper == KEEPER_UNIT && node && *node->unit;
+    bool is_old = polkit_is_old(plan->host) && strcmp(plan->user, "root") != 0;
+    struct service_file *file = &files[is_old ? SERVICE_OLD_LEAVE : SERVICE_LEAVE];
+    char user[100];
+    size_t size = 0;
+    FILE *out = open_memstream(&file->text, &size);
+    assert(out);
+    snprintf(user, sizeof user, is_old ? "Identity=unix-user:%s" : "subject.user == \"%s\"",
+             plan->user);
+    if (is_old)
+        old_rules_write(plan->settings, manages, user, out);
+    else if (manages && !has_leave(plan->host, plan->service, plan->settings, plan->user))
+        rules_write(node, user, out);
+    (void)fclose(out);
+    if (size == 0) {
+        free(file->text);
+        file->text = NULL;
+    }
+    keep_operators_text(plan, user, file);
+}
+
+/* --- proxies --- */
+
+/* PAM reads these variables for people, and nothing does for services. Returns a new object. */
+static json_t *find_proxies(const struct host *host)
 {
     static const char *const names[] = {"http_proxy", "https_proxy", "all_proxy", "no_proxy",
                                         "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"};
     char *text = host_text(host, "/etc/environment"), *line = text ? strdup(text) : NULL;
-    json_t *known = json_object();
+    json_t *known = json_object(), *proxies = json_object();
     for (const char *rest = text; line && words_line(&rest, line);) {
         json_t *words = words_split(line);
         words_assign_all(known, words);
@@ -266,106 +173,62 @@ static void proxies_write(const struct host *host, FILE *out)
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const char *own = host->root_fd < 0 ? getenv(names[i]) : NULL;
         const char *value = own ? own : in_text(known, names[i]);
-        if (!*value)
-            continue;
-        if (ftell(out) == 0)
-            fputs("# " SERVICE_MARK ": how this host reaches the web.\n[Service]\n", out);
-        fprintf(out, "Environment=\"%s=", names[i]);
-        text_copy(value, "\"\\", out);
-        fputs("\"\n", out);
+        if (*value)
+            (void)json_object_set_new_nocheck(proxies, names[i], json_string_nocheck(value));
     }
     json_decref(known);
     free(line);
     free(text);
+    return proxies;
 }
 
-void service_files(const struct host *host, const char *service, const struct settings *settings,
-                   const struct host_node *node, const char *user,
-                   struct service_file files[SERVICE_FILES])
+static void write_proxies(const struct service_plan *plan, struct service_file *dropin,
+                          struct service_file *variables)
 {
-    const struct runtime_driver *driver = runtime_driver(settings);
-    FILE *out[SERVICE_FILES];
-    size_t sizes[SERVICE_FILES] = {0};
-    const char *at = strchr(service, '@'), *dash = at ? "-" : "", *own = at ? at + 1 : "";
-    snprintf(files[SERVICE_UNIT].path, sizeof files->path, DROPIN, service);
-    snprintf(files[SERVICE_PROXY].path, sizeof files->path,
-             "/etc/systemd/system/%s.service.d/proxy.conf", service);
+    json_t *proxies = find_proxies(plan->host), *secrets = json_object(), *value;
+    char *there = host_text(plan->host, dropin->path);
+    bool keeps = there && plan->continues && !plan->names_user &&
+                 (json_object_size(proxies) > 0 || !strstr(there, SERVICE_MARK));
+    char *hidden = keeps ? host_text(plan->host, variables->path) : NULL;
+    json_t *lines = dropin_list_first_part(keeps ? there : NULL);
+    const char *name;
+    if (keeps && plan->tightens)
+        dropin_hide_secrets(plan, lines, secrets);
+    if (!keeps && json_object_size(proxies) > 0) {
+        words_add(lines, "# " SERVICE_MARK ": how this host reaches the web.");
+        words_add(lines, "[Service]");
+        json_object_foreach(proxies, name, value)
+            service_add_variable(plan, name, json_string_value(value), lines, secrets);
+    }
+    if (json_object_size(secrets) > 0)
+        words_add_once(lines, "EnvironmentFile=%s", variables->path);
+    dropin->text = json_array_size(lines) > 0 ? words_join_lines(lines) : NULL;
+    variables->text = environment_write_file(hidden, secrets);
+    json_decref(lines);
+    json_decref(secrets);
+    json_decref(proxies);
+    free(hidden);
+    free(there);
+}
+
+void service_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES])
+{
+    static const char *const dropins[SERVICE_FILES] = {[SERVICE_VARIABLES] = "setup.env",
+                                                       [SERVICE_UNIT] = "setup.conf",
+                                                       [SERVICE_PROXY_VARIABLES] = "proxy.env",
+                                                       [SERVICE_PROXY] = "proxy.conf"};
+    const char *at = strchr(plan->service, '@');
+    for (int i = 0; i < SERVICE_FILES; i++) {
+        bool is_secret = i == SERVICE_VARIABLES || i == SERVICE_PROXY_VARIABLES;
+        files[i] = (struct service_file){.mode = is_secret ? 0600 : 0644};
+        if (dropins[i])
+            snprintf(files[i].path, sizeof files->path, SERVICE_DROPINS "/%s", plan->service,
+                     dropins[i]);
+    }
     snprintf(files[SERVICE_LEAVE].path, sizeof files->path,
-             "/etc/polkit-1/rules.d/50-stagger%s%s.rules", dash, own);
-    snprintf(files[SERVICE_OLD_LEAVE].path, sizeof files->path,
-             "/etc/polkit-1/localauthority/50-local.d/50-stagger%s%s.pkla", dash, own);
-    for (int i = 0; i < SERVICE_FILES; i++) {
-        *files[i].user = '\0';
-        out[i] = open_memstream(&files[i].text, &sizes[i]);
-        assert(out[i]);
-    }
-    snprintf(files[SERVICE_LEAVE].user, sizeof files->user, "subject.user == \"%s\"", user);
-    snprintf(files[SERVICE_OLD_LEAVE].user, sizeof files->user, "Identity=unix-user:%s", user);
-    if (!driver->is_parent)
-        dropin_write(host, settings, user, out[SERVICE_UNIT]);
-    else if (node)
-        process_write(host, settings, node, user, out[SERVICE_UNIT]);
-    proxies_write(host, out[SERVICE_PROXY]);
-    bool manages = driver->keeper == KEEPER_UNIT && node && *node->unit;
-    if (polkit_is_old(host) && strcmp(user, "root") != 0)
-        old_rules_write(settings, manages, files[SERVICE_OLD_LEAVE].user, out[SERVICE_OLD_LEAVE]);
-    else if (manages && !has_leave(host, service, settings, user))
-        rules_write(node, files[SERVICE_LEAVE].user, out[SERVICE_LEAVE]);
-    for (int i = 0; i < SERVICE_FILES; i++) {
-        (void)fclose(out[i]);
-        if (sizes[i] > 0)
-            continue;
-        free(files[i].text);
-        files[i].text = NULL;
-    }
-}
-
-/* --- from cosmovisor, and back --- */
-
-static void verdict_write(const struct rule *rule, const char *line, const char *name, FILE *out)
-{
-    static const char marks[] = {
-        [FATE_STAYS] = '=', [FATE_SETTING] = '#', [FATE_AGENT] = '#', [FATE_NOTHING] = '#'};
-    int used = fprintf(out, "  %c %s%s", marks[rule->fate], name, line);
-    fprintf(out, "%*s  %s\n", used < COLUMN ? COLUMN - used : 0, "", rule->text);
-}
-
-static void line_explain(const char *line, FILE *out)
-{
-    if (strncmp(line, "Environment=", 12) != 0) {
-        verdict_write(rule_of(keys, line), line, "", out);
-        return;
-    }
-    json_t *words = words_split(strchr(line, '=') + 1);
-    for (size_t i = 0; i < json_array_size(words); i++) {
-        const char *text = in_list(words, i);
-        verdict_write(rule_of(variables, text), text, "Environment=", out);
-    }
-    json_decref(words);
-}
-
-void service_switch(const struct host *host, const char *service, const struct settings *settings,
-                    const struct host_node *node, FILE *out)
-{
-    struct unit unit;
-    if (!*node->unit || !unit_read(host, node->unit, &unit))
-        return;
-    fprintf(out,
-            "\n%s, line by line (#: comment it out, or leave the unit disabled; =: continues "
-            "in\n" DROPIN "):\n\n",
-            node->unit, service);
-    for (size_t i = 0; i < json_array_size(unit.lines); i++)
-        line_explain(in_list(unit.lines, i), out);
-    unit_clear(&unit);
-    fprintf(
-        out,
-        "\nTo return to the old unit, while no turn is in progress (`stagger status%s`); the "
-        "folders stay cosmovisor's:\n\n    systemctl disable --now %s\n    kill $(cut -d ' ' -f 2 "
-        "'%s/stagger.pid')    # the node keeps running without the agent\n    flock "
-        "'%s/stagger.pid' rm '%s/stagger.pid'    # once it has exited\n    systemctl enable --now "
-        "%s\n",
-        strchr(service, '@') ? " --config FILE" : "", service,
-        settings_text(settings, SETTING_PROCESS_HOME),
-        settings_text(settings, SETTING_PROCESS_HOME),
-        settings_text(settings, SETTING_PROCESS_HOME), node->unit);
+             "/etc/polkit-1/rules.d/50-stagger%s%s.rules", at ? "-" : "", at ? at + 1 : "");
+    service_name_old_rules(plan->service, &files[SERVICE_OLD_LEAVE]);
+    dropin_write_texts(plan, &files[SERVICE_UNIT], &files[SERVICE_VARIABLES]);
+    write_permission(plan, files);
+    write_proxies(plan, &files[SERVICE_PROXY], &files[SERVICE_PROXY_VARIABLES]);
 }

@@ -7,7 +7,10 @@
  *     a container           stagger              the group of the Engine's socket       stagger.service.d/setup.conf
  *     the agent's process   the node's user      limits and variables of the old unit   stagger.service.d/setup.conf
  *     any of them           --user NAME          User=                                  stagger.service.d/setup.conf
- *     behind a proxy                                   its variables                    stagger.service.d/proxy.conf
+ *     a new installation                         its confinement (confine.h)            stagger.service.d/setup.conf
+ *     behind a proxy                             its variables                          stagger.service.d/proxy.conf
+ *
+ * Secret variables are in setup.env and proxy.env next to these (environment.h).
  *
  * Without systemd, or with a configuration elsewhere than a service reads it, the agent is started by hand as who runs
  * `stagger setup`, and nothing of this is written.
@@ -23,8 +26,7 @@
 #define SERVICE_STATE "/var/lib/stagger"
 #define SERVICE_USER "stagger"
 #define SERVICE_MARK "Written by `stagger setup`" /* in what it may change and remove */
-/* For commands that install packages, whose scripts write to /proc/sys, and load profiles of AppArmor through /sys. */
-#define SERVICE_INSTALLS "ProtectSystem=no\nProtectKernelTunables=no\n"
+#define SERVICE_DROPINS "/etc/systemd/system/%s.service.d"
 #define SERVICE_INSTALLED_RULES                                                                    \
     "/usr/share/polkit-1/rules.d/stagger.rules", "/usr/local/share/polkit-1/rules.d/stagger.rules"
 
@@ -34,21 +36,48 @@
  *     stagger@gaia    /etc/stagger/gaia.conf     /var/lib/stagger-gaia    stagger@gaia.service.d    50-stagger-gaia.rules
  *
  * These are the files beside the configuration, for this service, node and user. */
-enum { SERVICE_UNIT, SERVICE_LEAVE, SERVICE_OLD_LEAVE, SERVICE_PROXY, SERVICE_FILES };
+enum {
+    SERVICE_VARIABLES, /* before the drop-in that needs it */
+    SERVICE_UNIT,
+    SERVICE_LEAVE,
+    SERVICE_OLD_LEAVE,
+    SERVICE_PROXY_VARIABLES,
+    SERVICE_PROXY,
+    SERVICE_FILES
+};
 struct service_file {
     char path[SETTINGS_SERVICE_MAX + 60];
-    char *text;     /* free; NULL: it is not needed */
-    char user[100]; /* how it names the agent's user; "": it gives no leave */
+    char *text; /* what it is to hold (free); NULL: it is not needed */
+    mode_t mode;
 };
-void service_files(const struct host *host, const char *service, const struct settings *settings,
-                   const struct host_node *node, const char *user,
-                   struct service_file files[SERVICE_FILES]);
+
+struct service_plan {
+    const struct host *host;
+    const char *service, *config, *user;
+    const struct settings *settings;
+    const struct host_node *node; /* can be NULL */
+    bool
+        continues; /* node and driver stay the same, so the files that are there are the operator's */
+    bool names_user; /* the operator has named the user */
+    bool confines;   /* the installation is new or confined, or is to be tightened */
+    bool tightens;
+    json_t *notes; /* a list that gains what the operator must know */
+};
+
+void service_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES]);
+
+/* Writes the path of the file that gives this service's user the permission of a polkit before 0.106. */
+void service_name_old_rules(const char *service, struct service_file *file);
+
+/* Calls environment_add(), and adds a note if the variable is left out. */
+void service_add_variable(const struct service_plan *plan, const char *name, const char *value,
+                          json_t *lines, json_t *secrets);
+
+/* Writes the group that may use the Engine's socket; "": root alone, or the driver has no socket. */
+void service_find_engine_group(const struct host *host, const struct settings *settings,
+                               char group[65]);
 
 /* Whether the Engine's socket, as podman's, is open to root alone. */
 bool service_needs_root(const struct host *host, const struct settings *settings);
-
-/* What becomes of each line of the unit that ran cosmovisor, and the way back. */
-void service_switch(const struct host *host, const char *service, const struct settings *settings,
-                    const struct host_node *node, FILE *out);
 
 #endif

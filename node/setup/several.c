@@ -32,7 +32,7 @@ bool several_find(const struct host *host, const char *installed, const struct h
         struct fault unused;
         snprintf(config, HOST_PATH_MAX, "%.*s%.200s", length, installed,
                  strrchr(files.gl_pathv[i], '/'));
-        struct settings *settings = conf_read(files.gl_pathv[i], config, &missing, &unused);
+        struct settings *settings = conf_read(host, config, &missing, &unused);
         found = settings && several_is_of(settings, node);
         settings_destroy(&settings);
     }

@@ -7,7 +7,10 @@
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/setup/program.h"
+#include "node/setup/unit.h"
+#include "node/setup/words.h"
 #include "proto/base/process.h"
+#include "proto/base/shown.h"
 
 #define ANCESTORS 8 /* shells and cosmovisor stand between */
 
@@ -32,6 +35,8 @@ static void take(const struct supervisor *supervisor, const char *name, struct h
     const char *const from[] = {supervisor->stop, supervisor->start, supervisor->health};
     char *const to[] = {node->stop, node->start, node->health};
     const char *url = in_text(node->environment, "SUPERVISOR_SERVER_URL");
+    if (!text_is_word(url) || *url == '-')
+        url = "";
     for (size_t i = 0; i < sizeof to / sizeof *to; i++) {
         size_t used = 0;
         to[i][0] = '\0';
@@ -58,8 +63,14 @@ static bool ancestor_find(const struct supervisor *supervisor, const char *proc,
         if (strcmp(about.name, supervisor->process) == 0) {
             snprintf(path, sizeof path, "%.4000s/%ld/cwd", proc, pid);
             bool good = disk_link(AT_FDCWD, path, folder, sizeof folder);
+            json_t *words = json_pack("[s]", folder);
+            good = good && words && words_can_show(folder) &&
+                   words_join(words, folder, HOST_WORD_MAX - 20);
+            json_decref(words);
             if (good)
                 take(supervisor, folder, node);
+            snprintf(path, sizeof path, "%.4000s/%ld", proc, pid);
+            (void)process_read_user(path, &node->supervisor);
             return good;
         }
         pid = about.parent;
@@ -75,8 +86,8 @@ static bool user_unit(const char *cgroup, struct host_node *node)
     char path[HOST_PATH_MAX], whose[80];
     snprintf(path, sizeof path, "%.*s", manager ? (int)strcspn(manager, "\n") : 0,
              manager ? manager : "");
-    const char *slash = strrchr(path, '/'), *dot = slash ? strrchr(slash, '.') : NULL;
-    if (slash == path || !dot || strcmp(dot, ".service") != 0)
+    const char *slash = strrchr(path, '/');
+    if (!slash || slash == path || !unit_is_name(slash + 1) || strlen(slash) > 100)
         return false;
     snprintf(whose, sizeof whose, "%s@", *node->user ? node->user : "root");
     take(&of_user, whose, node);
@@ -96,9 +107,11 @@ void supervisor_find(const char *process, const char *cgroup, struct host_node *
         const char *group = in_text(node->environment, "SUPERVISOR_GROUP_NAME");
         snprintf(name, sizeof name, "%.100s%s%.100s", i == 0 ? group : "",
                  i == 0 && *group ? ":" : "", told);
-        if (*told)
+        /* The node's user chooses these variables, and root runs the command. */
+        bool is_told = *told && words_is_name(name, "-_.:@");
+        if (is_told)
             take(one, name, node);
-        if (*told || (one->process && ancestor_find(one, proc, node)))
+        if (is_told || (one->process && ancestor_find(one, proc, node)))
             return;
     }
     (void)user_unit(cgroup, node);

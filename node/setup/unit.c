@@ -28,6 +28,11 @@ static bool is_service(const char *name)
     return length > strlen(SUFFIX) && strcmp(name + length - strlen(SUFFIX), SUFFIX) == 0;
 }
 
+bool unit_is_name(const char *name)
+{
+    return is_service(name) && words_is_name(name, ":-_.@\\");
+}
+
 bool unit_is(const char *text, const char *unit)
 {
     size_t length = strlen(text);
@@ -81,7 +86,7 @@ static void names_collect(const char *path, bool inside, json_t *names)
         snprintf(whole, sizeof whole, "%.3000s/%s", path, name);
         if (!inside && dot && (strcmp(dot, ".wants") == 0 || strcmp(dot, ".requires") == 0))
             names_collect(whole, true, names);
-        else if (is_service(name) && !strstr(name, "@.") && !is_alias(whole, name))
+        else if (unit_is_name(name) && !strstr(name, "@.") && !is_alias(whole, name))
             (void)json_object_set_new_nocheck(names, name, json_null());
     }
 }
@@ -176,18 +181,18 @@ static const char *value_of(const char *line, const char *key)
     return strncmp(line, key, length) == 0 && line[length] == '=' ? line + length + 1 : NULL;
 }
 
-/* An assignment without a value, "Key=", takes back those before it. */
+/* An assignment without a value, "Key=", takes back those before it. An empty bounding set is a value. */
 static void line_keep(json_t *lines, const char *line, bool has_value)
 {
     for (size_t i = has_value ? 0 : json_array_size(lines); i-- > 0;)
         if (strncmp(in_list(lines, i), line, strlen(line)) == 0)
             (void)json_array_remove(lines, i);
-    if (has_value)
+    if (has_value || value_of(line, "CapabilityBoundingSet"))
         words_add(lines, line);
 }
 
-/* Those of a section. */
-static void text_take(const char *text, const char *section, json_t *lines)
+/* Adds those of a section as they count, or with `keeps_all` as they are written. */
+static void text_take(const char *text, const char *section, bool keeps_all, json_t *lines)
 {
     char *line = malloc(strlen(text) + 1);
     bool inside = false;
@@ -200,16 +205,21 @@ static void text_take(const char *text, const char *section, json_t *lines)
         }
         const char *value = inside ? pair_tidy(first) : NULL;
         if (value)
-            line_keep(lines, first, *value);
+            line_keep(lines, first, keeps_all || *value);
     }
     free(line);
+}
+
+void unit_add_service_lines(const char *text, json_t *lines)
+{
+    text_take(text, "[Service]", true, lines);
 }
 
 static void file_take(const struct host *host, const char *path, const char *section, json_t *lines)
 {
     char *text = host_text(host, path);
     if (text)
-        text_take(text, section, lines);
+        text_take(text, section, false, lines);
     free(text);
 }
 

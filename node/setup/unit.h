@@ -28,6 +28,12 @@ bool unit_read(const struct host *host, const char *name, struct unit *unit);
 void unit_clear(struct unit *unit);
 const char *unit_value(const struct unit *unit, const char *key); /* the latest of [Service]; "" */
 
+/* Returns whether systemd accepts this as the name of a service. */
+bool unit_is_name(const char *name);
+
+/* Adds the lines of [Service] in a file's text to a list, also those without a value. */
+void unit_add_service_lines(const char *text, json_t *lines);
+
 /* "dcld" is "dcld.service". */
 bool unit_is(const char *text, const char *unit);
 

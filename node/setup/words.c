@@ -2,6 +2,8 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <fnmatch.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -89,6 +91,116 @@ void words_add_part(json_t *words, const char *word, size_t length)
 {
     int failed = json_array_append_new(words, json_stringn_nocheck(word, length));
     assert(!failed);
+}
+
+void words_add_once(json_t *words, const char *format, ...)
+{
+    char *line = NULL;
+    size_t size = 0;
+    va_list arguments;
+    FILE *out = open_memstream(&line, &size);
+    assert(out);
+    va_start(arguments, format);
+    vfprintf(out, format, arguments);
+    va_end(arguments);
+    (void)fclose(out);
+    if (words_find_word(words, line) == json_array_size(words))
+        words_add(words, line);
+    free(line);
+}
+
+size_t words_find_word(const json_t *words, const char *word)
+{
+    size_t at = 0;
+    while (at < json_array_size(words) && strcmp(in_list(words, at), word) != 0)
+        at++;
+    return at;
+}
+
+const char *words_find_key(const json_t *lines, const char *line)
+{
+    for (size_t i = json_array_size(lines); i-- > 0;)
+        if (strncmp(in_list(lines, i), line, strcspn(line, "=") + 1) == 0)
+            return in_list(lines, i);
+    return NULL;
+}
+
+char *words_join_lines(const json_t *lines)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    assert(out);
+    for (size_t i = 0; i < json_array_size(lines); i++)
+        fprintf(out, "%s\n", in_list(lines, i));
+    (void)fclose(out);
+    return text;
+}
+
+bool words_have_same_lines(const char *one, const char *other)
+{
+    while (*one && *one == *other) {
+        one++;
+        other++;
+    }
+    return !one[strspn(one, "\n")] && !other[strspn(other, "\n")];
+}
+
+bool words_match_pattern(const char *text, const char *const patterns[])
+{
+    while (*patterns && fnmatch(*patterns, text, 0) != 0)
+        patterns++;
+    return *patterns != NULL;
+}
+
+bool words_can_show(const char *text)
+{
+    size_t room = strlen(text) + 8;
+    char *plain = strdup(text), *shown = malloc(room);
+    assert(plain && shown);
+    for (char *tab = plain; (tab = strchr(tab, '\t')) != NULL;)
+        *tab = ' ';
+    bool is_same = strcmp(text_shown(plain, shown, room), plain) == 0;
+    free(plain);
+    free(shown);
+    return is_same;
+}
+
+bool words_is_name(const char *text, const char *more)
+{
+    if (!*text || *text == '-' || *text == '.')
+        return false;
+    while (*text && (isalnum((unsigned char)*text) || strchr(more, *text)))
+        text++;
+    return !*text;
+}
+
+char *words_escape_for_unit(const char *text, const char *marked)
+{
+    char *escaped = malloc(2 * strlen(text) + 1), *to = escaped;
+    assert(escaped);
+    for (; *text; text++) {
+        if (*text == '%' || strchr(marked, *text))
+            *to++ = *text == '%' ? '%' : '\\';
+        *to++ = *text;
+    }
+    *to = '\0';
+    return escaped;
+}
+
+char *words_unescape_from_unit(const char *line)
+{
+    char *plain = malloc(strlen(line) + 1), *to = plain;
+    assert(plain);
+    for (; *line; line++) {
+        if ((*line == '%' && *++line != '%') || (*line == '\\' && !line[1])) {
+            free(plain);
+            return NULL;
+        }
+        *to++ = *line;
+    }
+    *to = '\0';
+    return plain;
 }
 
 /* The word in marks when it needs them; one with both kinds of marks is put together from parts. */

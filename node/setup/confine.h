@@ -1,0 +1,22 @@
+/* What the service of a new installation is kept from doing, beyond stagger.service. The lines are part of the drop-in and not of the
+ * installed unit, so that an update takes nothing from a host that works.
+ *
+ * They hold for hooks too, and with the driver `process` for the node. So they leave alone what those commonly need: files anywhere that
+ * their user can reach, /tmp, the processes of other users, and memory that is writable and executable (wasm).
+ */
+#ifndef STAGGER_NODE_SETUP_CONFINE_H
+#define STAGGER_NODE_SETUP_CONFINE_H
+
+#include "node/settings/settings.h"
+#include "node/setup/host.h"
+
+/* Returns whether the operator's commands run in a turn: they may install software. */
+bool confine_runs_commands(const struct settings *settings);
+
+/* Returns whether the agent builds binaries, which it does in namespaces of its own. */
+bool confine_needs_namespaces(const struct settings *settings);
+
+/* Adds the lines for an agent that is not root. A key that occurs in the list of lines `others` is left to that one. */
+void confine_add_lines(const struct settings *settings, const json_t *others, json_t *lines);
+
+#endif

@@ -1,0 +1,259 @@
+#include "node/setup/dropin.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/setup/confine.h"
+#include "node/setup/old_unit.h"
+#include "node/setup/environment.h"
+#include "node/setup/words.h"
+
+#define SECTION "[Service]"
+#define FROM_UNIT "# " SERVICE_MARK ": the agent starts the node, with what this had of "
+
+char *dropin_read_text(const struct host *host, const char *service)
+{
+    char path[HOST_PATH_MAX];
+    snprintf(path, sizeof path, SERVICE_DROPINS "/setup.conf", service);
+    return host_text(host, path);
+}
+
+static const char *find_second_part(const char *text)
+{
+    if (!text || strncmp(text, DROPIN_CONFINED, strlen(DROPIN_CONFINED)) == 0)
+        return text;
+    const char *line_end = strstr(text, "\n" DROPIN_CONFINED);
+    return line_end ? line_end + 1 : NULL;
+}
+
+bool dropin_is_confined(const char *text)
+{
+    return find_second_part(text) != NULL;
+}
+
+json_t *dropin_list_first_part(const char *text)
+{
+    const char *end = find_second_part(text);
+    json_t *lines = json_array();
+    assert(lines);
+    while (text && *text && text != end) {
+        size_t length = strcspn(text, "\n");
+        words_add_part(lines, text, length);
+        text += length + (text[length] == '\n');
+    }
+    return lines;
+}
+
+/* --- the first part, for a new node --- */
+
+/* Adds what cosmovisor had in a file of its own, and what a script or a shell told the node. `known` is what the unit has already. */
+static void copy_node_variables(const struct service_plan *plan, const json_t *known, json_t *lines,
+                                json_t *secrets)
+{
+    static const char *const of_cosmovisor[] = {"DAEMON_*", "COSMOVISOR_*", "UNSAFE_SKIP_BACKUP",
+                                                NULL};
+    const char *name;
+    json_t *value;
+    json_object_foreach(plan->node->environment, name, value)
+    {
+        if ((environment_is_of_binary(plan->node, name) ||
+             words_match_pattern(name, of_cosmovisor)) &&
+            !*in_text(known, name))
+            service_add_variable(plan, name, json_string_value(value), lines, secrets);
+    }
+}
+
+static void add_process_lines(const struct service_plan *plan, json_t *lines, json_t *secrets)
+{
+    struct unit unit = {.name = ""};
+    if (*plan->node->unit && unit_read(plan->host, plan->node->unit, &unit)) {
+        words_add_once(lines, FROM_UNIT "%s.", unit.name);
+        words_add(lines, SECTION);
+        old_unit_copy_settings(plan, &unit, lines, secrets);
+        old_unit_copy_confinement(plan, &unit, lines);
+    } else {
+        words_add(lines, "# " SERVICE_MARK ": the agent starts the node, as its user.");
+        words_add(lines, SECTION);
+    }
+    copy_node_variables(plan, unit.environment, lines, secrets);
+    unit_clear(&unit);
+    if (!words_find_key(lines, "ProtectHome="))
+        words_add(lines, "ProtectHome=no");
+    old_unit_allow_writing(plan->node->home, lines);
+}
+
+/* The installed unit runs as SERVICE_USER, who may not talk to the Engine. */
+static void add_driver_lines(const struct service_plan *plan, json_t *lines)
+{
+    char group[65];
+    service_find_engine_group(plan->host, plan->settings, group);
+    if (!*group && !confine_runs_commands(plan->settings) && strcmp(plan->user, SERVICE_USER) == 0)
+        return;
+    words_add(lines, "# " SERVICE_MARK
+                     ": the agent's user, and its permission to talk to the Docker Engine");
+    words_add(lines, "# and to run commands that install software.");
+    words_add(lines, SECTION);
+    if (*group)
+        words_add_once(lines, "SupplementaryGroups=%s", group);
+}
+
+/* --- additions to the first part --- */
+
+/* The last line counts. */
+static void set_user(const struct service_plan *plan, json_t *lines)
+{
+    const char *user = words_find_key(lines, "User=");
+    if (strcmp(user ? user + strlen("User=") : SERVICE_USER, plan->user) == 0 &&
+        (user || !runtime_driver(plan->settings)->is_parent))
+        return;
+    char line[100];
+    snprintf(line, sizeof line, "User=%s", plan->user);
+    words_add(lines, line);
+}
+
+/* The scripts of packages write to /usr and /proc/sys, and load profiles of AppArmor through /sys. */
+static void allow_installs(const struct service_plan *plan, json_t *lines)
+{
+    static const char *const openings[] = {"ProtectSystem=no", "ProtectKernelTunables=no"};
+    bool is_root = strcmp(plan->user, "root") == 0;
+    for (size_t i = 0; i < 2 && confine_runs_commands(plan->settings); i++)
+        if (is_root || !words_find_key(lines, openings[i]))
+            words_add_once(lines, "%s", openings[i]);
+}
+
+void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t *secrets)
+{
+    json_t *before = json_copy(lines), *value;
+    const char *name;
+    (void)json_array_clear(lines);
+    for (size_t i = 0; i < json_array_size(before); i++) {
+        char *line = words_unescape_from_unit(in_list(before, i));
+        json_t *variables = environment_read_line(line ? line : "");
+        bool has_secret = environment_find_secret(variables) != NULL;
+        if (!has_secret)
+            words_add(lines, in_list(before, i));
+        json_object_foreach(has_secret ? variables : NULL, name, value)
+            service_add_variable(plan, name, json_string_value(value), lines, secrets);
+        json_decref(variables);
+        free(line);
+    }
+    json_decref(before);
+}
+
+/* An earlier release dropped the old unit's confinement. The first line names that unit. */
+static void restore_old_confinement(const struct service_plan *plan, json_t *lines)
+{
+    char name[HOST_WORD_MAX];
+    struct unit unit;
+    const char *first = in_list(lines, 0);
+    if (strncmp(first, FROM_UNIT, strlen(FROM_UNIT)) != 0 || !plan->node)
+        return;
+    snprintf(name, sizeof name, "%.*s", (int)(strlen(first) - strlen(FROM_UNIT)) - 1,
+             first + strlen(FROM_UNIT));
+    if (!unit_is_name(name) || !unit_read(plan->host, name, &unit))
+        return;
+    old_unit_copy_confinement(plan, &unit, lines);
+    unit_clear(&unit);
+}
+
+/* It stands first, since the files of the old unit win over its variables. */
+static void name_secrets_file(const char *path, json_t *lines)
+{
+    char line[HOST_PATH_MAX];
+    size_t section = words_find_word(lines, SECTION);
+    snprintf(line, sizeof line, "EnvironmentFile=%s", path);
+    if (words_find_word(lines, line) == json_array_size(lines))
+        (void)json_array_insert_new(lines, section + 1, json_string_nocheck(line));
+}
+
+/* --- the second part --- */
+
+/* `systemctl edit` writes override.conf, which systemd reads before setup.conf: the operator's keys win only if ours are left out. */
+static void add_operator_lines(const struct service_plan *plan, json_t *lines)
+{
+    const char *const services[] = {plan->service, strchr(plan->service, '@') ? "stagger@" : NULL};
+    char pattern[HOST_PATH_MAX];
+    for (size_t i = 0; i < 2 && services[i]; i++) {
+        snprintf(pattern, sizeof pattern, SERVICE_DROPINS "/*.conf", services[i]);
+        json_t *texts = host_texts(plan->host, pattern), *text;
+        const char *path;
+        json_object_foreach(texts, path, text)
+        {
+            if (strcmp(strrchr(path, '/'), "/setup.conf") != 0)
+                unit_add_service_lines(json_string_value(text), lines);
+        }
+        json_decref(texts);
+    }
+}
+
+static json_t *list_second_part(const struct service_plan *plan, const json_t *first)
+{
+    json_t *lines = json_array(), *others = json_copy((json_t *)first);
+    assert(lines && others);
+    words_add(lines, DROPIN_CONFINED " " SERVICE_MARK ", which renews the lines below. To change "
+                                     "one, set its key");
+    words_add(lines, "# with `systemctl edit`, and run `stagger setup` again.");
+    words_add(lines, SECTION);
+    add_operator_lines(plan, others);
+    if (strcmp(plan->user, "root") != 0)
+        confine_add_lines(plan->settings, others, lines);
+    json_decref(others);
+    return lines;
+}
+
+bool dropin_is_current(const struct service_plan *plan, const char *text)
+{
+    json_t *first = dropin_list_first_part(text), *second = list_second_part(plan, first);
+    char *expected = words_join_lines(second);
+    bool is_current = dropin_is_confined(text) && strcmp(find_second_part(text), expected) == 0;
+    free(expected);
+    json_decref(first);
+    json_decref(second);
+    return is_current;
+}
+
+/* --- the whole --- */
+
+/* Once the agent runs the node, nothing but the first part knows what the old unit had. */
+static bool keeps_first_part(const struct service_plan *plan, const json_t *first)
+{
+    bool is_only_source =
+        runtime_driver(plan->settings)->is_parent && !(plan->node && *plan->node->unit);
+    return json_array_size(first) > 0 && plan->continues && (!plan->names_user || is_only_source);
+}
+
+void dropin_write_texts(const struct service_plan *plan, struct service_file *dropin,
+                        struct service_file *variables)
+{
+    char *there = dropin_read_text(plan->host, plan->service);
+    json_t *lines = dropin_list_first_part(there), *secrets = json_object();
+    bool keeps = keeps_first_part(plan, lines), is_ours = there && strstr(there, SERVICE_MARK);
+    char *hidden = keeps ? host_text(plan->host, variables->path) : NULL;
+    if (!keeps) {
+        (void)json_array_clear(lines);
+        if (!runtime_driver(plan->settings)->is_parent)
+            add_driver_lines(plan, lines);
+        else if (plan->node)
+            add_process_lines(plan, lines, secrets);
+    } else if (plan->tightens) {
+        dropin_hide_secrets(plan, lines, secrets);
+        if (!dropin_is_confined(there))
+            restore_old_confinement(plan, lines);
+    }
+    if (json_array_size(lines) > 0 && (!keeps || plan->names_user))
+        set_user(plan, lines);
+    if (json_array_size(lines) > 0 && (!keeps || is_ours))
+        allow_installs(plan, lines);
+    if (json_object_size(secrets) > 0)
+        name_secrets_file(variables->path, lines);
+    json_t *second = plan->confines ? list_second_part(plan, lines) : NULL;
+    (void)json_array_extend(lines, second);
+    dropin->text = json_array_size(lines) > 0 ? words_join_lines(lines) : NULL;
+    variables->text = environment_write_file(hidden, secrets);
+    json_decref(second);
+    json_decref(secrets);
+    json_decref(lines);
+    free(hidden);
+    free(there);
+}

@@ -1,0 +1,32 @@
+/* The drop-in setup.conf of the agent's service. It has two parts:
+ *
+ *     user, groups, and what the node's old unit had     written once for a node; afterwards the operator's, and only added to
+ *     DROPIN_CONFINED, and the lines of confine.h        follow the settings at each `setup`; missing where an earlier release began
+ */
+#ifndef STAGGER_NODE_SETUP_DROPIN_H
+#define STAGGER_NODE_SETUP_DROPIN_H
+
+#include "node/setup/service.h"
+
+#define DROPIN_CONFINED "# Confinement."
+
+/* Returns the text of the service's drop-in as it is on the host (free), or NULL. */
+char *dropin_read_text(const struct host *host, const char *service);
+
+/* Returns whether such a text, which can be NULL, has the second part. */
+bool dropin_is_confined(const char *text);
+
+/* Returns a new list of the lines of its first part. */
+json_t *dropin_list_first_part(const char *text);
+
+/* Returns whether `setup` would write the second part as it is. */
+bool dropin_is_current(const struct service_plan *plan, const char *text);
+
+/* Moves secret variables from the lines of a drop-in to `secrets`: an earlier release wrote every variable there. */
+void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t *secrets);
+
+/* Fills in the texts of the drop-in and of its file of secret variables. */
+void dropin_write_texts(const struct service_plan *plan, struct service_file *dropin,
+                        struct service_file *variables);
+
+#endif

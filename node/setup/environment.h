@@ -1,0 +1,27 @@
+/* Variables on their way into the agent's service. Every user of a host can read what Environment= holds (`systemctl show`), so only
+ * variables that are known to be harmless are written there. The others go into a file that only root can read. */
+#ifndef STAGGER_NODE_SETUP_ENVIRONMENT_H
+#define STAGGER_NODE_SETUP_ENVIRONMENT_H
+
+#include "node/setup/host.h"
+
+/* Returns whether everyone may see this variable. */
+bool environment_is_public(const char *name, const char *value);
+
+/* Returns whether the variable is a setting of this node's binary, such as SIMD_DB_DIR. The node's user chooses the binary's name, so
+ * variables that steer the loader or the agent never are. */
+bool environment_is_of_binary(const struct host_node *node, const char *name);
+
+/* Adds a line Environment= to `lines`, or the variable to the object `secrets`. False: no line can hold the value. */
+bool environment_add(const char *name, const char *value, json_t *lines, json_t *secrets);
+
+/* Returns a new object with the variables of a line Environment=, which is empty for any other line. */
+json_t *environment_read_line(const char *line);
+
+/* Returns the name of a variable in this object that not everyone may see, or NULL. */
+const char *environment_find_secret(const json_t *variables);
+
+/* Returns the text of a file for EnvironmentFile= (free): `before`, which can be NULL, and then these variables. NULL: both are empty. */
+char *environment_write_file(const char *before, const json_t *secrets);
+
+#endif
