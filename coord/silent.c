@@ -1,6 +1,6 @@
-/* A turn on a chain that can pause nobody (OPEN.md): with a permit the node is stopped, and when it signs again the turn is
- * over. Nothing is sent. The draw is made outside, a permit told at the moment in which it is good, and looked at once more right
- * before the stop.
+/* Runs a turn on a chain that cannot pause a validator (OPEN.md). With a permit the node is
+ * stopped, and the turn ends when it signs again. No transaction is sent. The caller runs the draw,
+ * reports a permit while it is valid, and checks it once more right before the stop.
  *
  *     IDLE --> WAITING -- EVENT_PERMIT --> OFFLINE --> SYNCING --> SETTLING --> DONE
  *                 ^                           |                       |
@@ -10,25 +10,28 @@
 
 #include "coord/coord_internal.h"
 
-#define SILENT_MS 20000 /* fast chains leave out single commits of validators that are well */
+#define SILENT_MS 20000 /* fast chains omit healthy validators from single commits */
 #define COMMITS_MAX 64
 
+/* Returns whether this is a chain without a pause. */
 bool silent_chain(const struct view *view)
 {
     return view_chain(view) == CHAIN_OPEN;
 }
 
-static bool is_current(const struct step *s)
+static bool view_has_latest_block(const struct step *s)
 {
     return view_pulse(s->view, s->c->head) != NULL;
 }
 
-static bool is_out(const struct step *s)
+static bool is_known_out_of_set(const struct step *s)
 {
-    return is_current(s) && !coord_in_set(s->c, s->view);
+    return view_has_latest_block(s) && !coord_in_set(s->c, s->view);
 }
 
-static bool signs_nothing(const struct coord *c, const struct view *view)
+/* Returns whether the view has the commits of about the last SILENT_MS, and the validator is in
+ * none of them or is out of the set. */
+static bool has_no_recent_signature(const struct coord *c, const struct view *view)
 {
     int64_t block_ms = view_block_ms(view, c->head);
     uint32_t commits =
@@ -38,6 +41,8 @@ static bool signs_nothing(const struct coord *c, const struct view *view)
            !(coord_in_set(c, view) && view_signed_lately(view, c->self, commits));
 }
 
+/* Tracks since when the validator has not signed although it is in the set and its node is in
+ * sync. */
 void silent_watch(struct step *s)
 {
     struct coord *c = s->c;
@@ -49,15 +54,18 @@ void silent_watch(struct step *s)
         c->mute = s->event->now;
 }
 
-/* A host that was cut off for a minute is shown all blocks of that time at once. Its node signs the next one. */
+/* Returns whether stopping the node would cost the chain a signature. Missed blocks alone do not
+ * rule that out: a host that was cut off for a minute gets them all at once, and signs the next
+ * one. */
 bool coord_is_missed(const struct coord *c, const struct view *view)
 {
-    if (!signs_nothing(c, view))
+    if (!has_no_recent_signature(c, view))
         return true;
     return c->policy->trial && coord_in_set(c, view) && turn_node_in_step(c, view) &&
            (c->mute.ms == INSTANT_NEVER.ms || instant_since(c->head_seen, c->mute) < SILENT_MS);
 }
 
+/* Starts the turn: moves to OFFLINE, and requests that the node is stopped. */
 void silent_begin(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
@@ -71,16 +79,20 @@ void silent_begin(struct step *s)
              m->expected_ms / 1000, 0);
 }
 
-static void begin_if_allowed(struct step *s)
+/* Starts the turn if there is a permit or the node needs none, and nothing else forbids it. */
+static void begin_turn_if_allowed(struct step *s)
 {
     const struct coord_memory *m = &s->c->memory;
     bool missed = coord_is_missed(s->c, s->view) && !coord_has_halted(s->c);
     if (missed && s->event->kind != EVENT_PERMIT)
         return;
-    enum coord_reason reason = missed               ? coord_may_stop(s->c, s->view)
-                               : m->held            ? REASON_HOLD
-                               : s->c->store_broken ? REASON_STORE
-                                                    : REASON_NONE;
+    enum coord_reason reason = REASON_NONE;
+    if (missed)
+        reason = coord_may_stop(s->c, s->view);
+    else if (m->held)
+        reason = REASON_HOLD;
+    else if (s->c->store_broken)
+        reason = REASON_STORE;
     if (reason != REASON_NONE) {
         step_refuse(s, reason);
         return;
@@ -89,30 +101,33 @@ static void begin_if_allowed(struct step *s)
     silent_begin(s);
 }
 
-static void between_turns(struct step *s)
+/* In IDLE, WAITING and DONE: waits for a permit if there is a request, and otherwise reports a
+ * jailed validator. */
+static void act_between_turns(struct step *s)
 {
     struct coord *c = s->c;
     struct coord_memory *m = &c->memory;
     if (c->policy->trial && turn_node_in_step(c, s->view))
-        turn_note_nothing_lost(s); /* from now on it is people who stop it */
+        turn_note_nothing_lost(s); /* any later stop is the operator's */
     if (m->errand != ERRAND_NONE) {
         if (m->state == COORD_DONE)
             step_move(s, COORD_IDLE);
         if (m->state == COORD_IDLE)
             step_move(s, COORD_WAITING);
-        begin_if_allowed(s);
+        begin_turn_if_allowed(s);
         return;
     }
     if (m->state == COORD_WAITING) {
         m->attempts = 0;
         step_move(s, COORD_IDLE);
     }
-    if (is_out(s) && c->own.known && c->own.status == COORD_JAILED)
+    if (is_known_out_of_set(s) && c->own.known && c->own.status == COORD_JAILED)
         step_refuse(s, REASON_JAILED);
 }
 
-/* What was heard before the node stopped is stale. */
-static void come_back(struct step *s)
+/* Starts the return after the work, and queries validator and node again, since what was known
+ * before the stop is stale. */
+static void begin_return(struct step *s)
 {
     turn_begin_return(s);
     step_ask_self(s);
@@ -120,9 +135,10 @@ static void come_back(struct step *s)
     step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
 }
 
+/* Records the height at which the node has stopped. For a maintenance, that was the last step. */
 void silent_stopped(struct step *s)
 {
-    if (s->c->memory.pause.n == 0) /* else it has been away since then */
+    if (s->c->memory.pause.n == 0) /* otherwise it has been down since that height */
         s->c->memory.pause = s->c->head;
     if (s->c->memory.errand == ERRAND_REBOOT)
         return;
@@ -130,9 +146,10 @@ void silent_stopped(struct step *s)
     step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
 }
 
-/* A permit is for one stop: one that failed, or was cut short and the node signs, needs another turn. Work by hand lasts until the
- * operator ends it, or has the node sign again. */
-static void offline(struct step *s)
+/* In OFFLINE: starts the return once the steps are over or the node signs again. A permit is for
+ * one stop, so a stop that failed, or was interrupted with the node still signing, needs another
+ * turn. A maintenance lasts until the operator ends it or has the node sign again. */
+static void act_while_offline(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
     bool works = step_runtime_works(s), rests = m->step == STEP_NONE;
@@ -147,10 +164,11 @@ static void offline(struct step *s)
     if (!rests)
         step_runtime_over(s);
     step_say(s, SAY_SYNCING, 0, 0);
-    come_back(s);
+    begin_return(s);
 }
 
-static void sync(struct step *s)
+/* In SYNCING: keeps the node running, and moves to SETTLING once it is in sync. */
+static void act_while_syncing(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
     bool works = step_runtime_works(s) && m->step != STEP_START;
@@ -163,14 +181,15 @@ static void sync(struct step *s)
     step_move(s, COORD_SETTLING);
 }
 
-/* Out of the set nobody sees it sign; whether the chain has jailed it is asked anew. */
-static void settle(struct step *s)
+/* In SETTLING: ends the turn at the validator's first signature. Out of the set there is none,
+ * so it queries whether the validator is jailed and then ends the turn. */
+static void act_while_settling(struct step *s)
 {
     struct coord *c = s->c;
     struct coord_memory *m = &c->memory;
-    bool out = is_out(s);
+    bool out = is_known_out_of_set(s);
     turn_keep_up(s);
-    if (!is_current(s) || c->head.n <= m->entered.n + m->trial || step_runtime_works(s))
+    if (!view_has_latest_block(s) || c->head.n <= m->entered.n + m->trial || step_runtime_works(s))
         return;
     if (m->trial && m->errand != ERRAND_NONE && change_is_mute(s)) {
         change_begin(s);
@@ -201,27 +220,33 @@ static void settle(struct step *s)
         step_say(s, SAY_DONE, (int64_t)c->head.n, 0);
 }
 
-/* A journal of when chain.kind was another: nothing that it waits for will come. */
-static void leave_other_chain(struct step *s)
+/* Leaves a state that only chains with a pause have, since what it waits for will never come. A
+ * journal can hold one after a change of chain.kind. */
+static void leave_state_of_other_chain(struct step *s)
 {
     enum coord_state state = s->c->memory.state;
     turn_forget_flight(s);
-    step_move(s, state == COORD_JOINING   ? COORD_WAITING
-                 : state == COORD_PAUSING ? COORD_JOINING
-                                          : COORD_SETTLING);
+    if (state == COORD_JOINING)
+        step_move(s, COORD_WAITING);
+    else if (state == COORD_PAUSING)
+        step_move(s, COORD_JOINING);
+    else
+        step_move(s, COORD_SETTLING);
 }
 
+/* Runs the handler of the current state until the state no longer changes. */
 void silent_advance(struct step *s)
 {
     static void (*const states[COORD_STATE_COUNT])(struct step *) = {
-        [COORD_IDLE] = between_turns, [COORD_WAITING] = between_turns, [COORD_DONE] = between_turns,
-        [COORD_OFFLINE] = offline,    [COORD_SYNCING] = sync,          [COORD_SETTLING] = settle,
+        [COORD_IDLE] = act_between_turns,    [COORD_WAITING] = act_between_turns,
+        [COORD_DONE] = act_between_turns,    [COORD_OFFLINE] = act_while_offline,
+        [COORD_SYNCING] = act_while_syncing, [COORD_SETTLING] = act_while_settling,
     };
     enum coord_state before;
-    if (s->c->memory.flight.kind != TX_OTHER) /* likewise of another kind of chain */
+    if (s->c->memory.flight.kind != TX_OTHER) /* left from a different kind of chain */
         turn_forget_flight(s);
     do {
         before = s->c->memory.state;
-        (states[before] ? states[before] : leave_other_chain)(s);
+        (states[before] ? states[before] : leave_state_of_other_chain)(s);
     } while (s->c->memory.state != before);
 }

@@ -1,3 +1,4 @@
+/* Decides whether the node can start; start.h has the rules. */
 #include "coord/start.h"
 
 bool signing_is_lower(struct signing_point one, struct signing_point other)
@@ -9,6 +10,8 @@ bool signing_is_lower(struct signing_point one, struct signing_point other)
     return one.step < other.step;
 }
 
+/* Decides what a start must do about a signing state that is lower than the agent's copy, by the
+ * table in start.h. */
 static enum start_answer judge_signing_state(const struct signing_facts *signing)
 {
     if (!signing->is_guarded || !signing_is_lower(signing->file, signing->copy))

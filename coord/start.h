@@ -62,6 +62,8 @@ enum start_answer {
     START_NOT_YET,
 };
 
+/* Returns whether the node can start now and with which signing state, or the first reason
+ * against it. */
 enum start_answer start_decide(const struct start_facts *facts);
 
 static inline bool start_is_allowed(enum start_answer answer)

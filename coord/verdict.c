@@ -1,3 +1,4 @@
+/* Collects the evidence about a version on trial, and judges it; verdict.h has the rules. */
 #include "coord/verdict.h"
 
 #define SYNC_SLACK_MS 15000      /* a node that is out of sync for less has stayed in sync */
@@ -37,13 +38,16 @@ bool verdict_is_over_budget(const struct verdict_account *account,
            account->missed + sight->unseen >= account->budget;
 }
 
-/* --- taking in what is seen --- */
+/* --- collecting evidence --- */
 
+/* Returns whether `since` is set and lies at least `least_ms` in the past. */
 static bool has_lasted(struct instant since, const struct verdict_sight *sight, int64_t least_ms)
 {
     return since.ms != 0 && instant_since(sight->now, since) >= least_ms;
 }
 
+/* Records the time if the node shows progress: a first answer, a higher block, work on a
+ * migration, or being in sync. */
 static void note_progress(struct verdict_evidence *evidence, const struct verdict_sight *sight)
 {
     bool opens = sight->answers && !evidence->has_opened;
@@ -59,13 +63,15 @@ static void note_progress(struct verdict_evidence *evidence, const struct verdic
     evidence->has_opened |= sight->answers;
 }
 
-static void begin_counting(struct verdict_evidence *evidence, struct instant now)
+static void restart_signature_count(struct verdict_evidence *evidence, struct instant now)
 {
     evidence->counting = now;
     evidence->signatures = evidence->misses = evidence->longest_run = 0;
 }
 
-/* Without blocks a node proves nothing, even if nobody is ahead of it. */
+/* Tracks since when the node has stayed in sync, and since when it has not signed. Being in sync
+ * counts only on a chain that moves or idles: without blocks a node proves nothing, even if no
+ * one is ahead of it. */
 static void note_sync(struct verdict_evidence *evidence, const struct verdict_sight *sight)
 {
     bool follows = sight->is_in_sync &&
@@ -77,7 +83,7 @@ static void note_sync(struct verdict_evidence *evidence, const struct verdict_si
     if (follows && evidence->period.ms == 0)
         evidence->period = sight->now;
     if (follows && evidence->counting.ms == 0)
-        begin_counting(evidence, sight->now);
+        restart_signature_count(evidence, sight->now);
     bool is_mute = (follows && sight->is_in_set && evidence->run > 0) ||
                    (sight->answers && sight->has_wrong_key);
     if (!is_mute)
@@ -95,12 +101,14 @@ static bool reaches_share(const struct verdict_account *account, uint64_t signat
     return signatures * VERDICT_ALL * VERDICT_ALL >= blocks * account->share_before * part;
 }
 
+/* Returns how long a version that is in sync can fail to sign before that counts against it. */
 static int64_t patience_ms(const struct verdict_sight *sight)
 {
     return sight->limit_ms < TRIAL_MUTE_MS ? sight->limit_ms : TRIAL_MUTE_MS;
 }
 
-/* The longest outage is left out, since the host or its network can have caused it. */
+/* Returns whether the validator signs a far smaller share of the blocks than before. The longest
+ * outage is left out, since the host or its network might have caused it. */
 static bool signs_too_little(const struct verdict_account *account,
                              const struct verdict_evidence *evidence,
                              const struct verdict_sight *sight)
@@ -110,6 +118,8 @@ static bool signs_too_little(const struct verdict_account *account,
            !reaches_share(account, evidence->signatures, blocks, FAILING_SHARE);
 }
 
+/* Returns the first reason in the table of verdict.h for which the version fails, or
+ * VERDICT_IN_DANGER or VERDICT_OPEN. */
 static enum verdict find_failure(const struct verdict_account *account,
                                  const struct verdict_evidence *evidence,
                                  const struct verdict_sight *sight)
@@ -129,7 +139,9 @@ static enum verdict find_failure(const struct verdict_account *account,
     return migrates && !sight->has_backup ? VERDICT_IN_DANGER : VERDICT_OVER_BUDGET;
 }
 
-/* Signatures of other nodes never count for a version: it is its own staying in sync that does. Their absence counts against it. */
+/* Returns whether the validator's signatures are enough for the version to pass. Those of other
+ * nodes never count for a version, only its own staying in sync does, but their absence counts
+ * against it. */
 static bool has_signed_enough(const struct verdict_account *account,
                               const struct verdict_evidence *evidence,
                               const struct verdict_sight *sight)
@@ -158,8 +170,7 @@ enum verdict verdict_judge(const struct verdict_account *account, struct verdict
     if (has_signed_enough(account, evidence, sight))
         return VERDICT_PASSED;
     if (evidence->has_signed_last && evidence->signatures + evidence->misses >= FAILING_BLOCKS)
-        begin_counting(
-            evidence,
-            sight->now); /* the share is too small: the next period can show a better one */
+        restart_signature_count(evidence,
+                                sight->now); /* the next period might show a better share */
     return VERDICT_OPEN;
 }

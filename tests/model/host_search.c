@@ -13,7 +13,8 @@
 
 static char history[400]; /* of the trial that is being played */
 
-static void require(bool holds, const char *invariant, const char *sentence)
+/* Unless `holds`, prints the violation with the history that led to it, and exits with status 1. */
+static void require_invariant(bool holds, const char *invariant, const char *sentence)
 {
     if (holds)
         return;
@@ -21,11 +22,11 @@ static void require(bool holds, const char *invariant, const char *sentence)
     exit(1);
 }
 
-/* --- starts --- */
+/* --- the search of starts --- */
 
 #define POINTS 5
 
-/* In the order in which a validator signs them. */
+/* Signing states, in the order in which a validator reaches them. */
 static const struct signing_point points[POINTS] = {
     {0, 0, 0}, {7, 0, 2}, {7, 0, 3}, {7, 1, 2}, {8, 0, 2}};
 
@@ -52,18 +53,20 @@ static struct host queue[HOSTS];
 static bool is_queued[HOSTS];
 static size_t host_count;
 
-static bool has(struct host host, enum host_flag flag)
+static bool has_flag(struct host host, enum host_flag flag)
 {
     return host.flags >> flag & 1;
 }
 
-static struct host with(struct host host, enum host_flag flag, bool is_set)
+/* Returns a copy of the host with the flag set or cleared. */
+static struct host with_flag(struct host host, enum host_flag flag, bool is_set)
 {
     host.flags = (uint8_t)((host.flags & ~(1u << flag)) | (unsigned)is_set << flag);
     return host;
 }
 
-static void reach(struct host host)
+/* Adds a host state to the search's queue, unless it has been there before. */
+static void enqueue_if_new(struct host host)
 {
     size_t index = (size_t)((host.signed_to * POINTS + host.file) * POINTS + host.copy)
                        << FLAG_COUNT |
@@ -73,42 +76,49 @@ static void reach(struct host host)
     is_queued[index] = true;
 }
 
+/* Checks the answer of start_decide() against the true state of the host. */
 static void check_start(struct host host, enum start_answer answer)
 {
-    bool is_blocked = has(host, OTHER_RUNS) || has(host, MAINTENANCE) || has(host, MIXED);
-    bool is_lower = host.file < host.copy && !has(host, RESTARTED);
-    bool is_copy_safe = !has(host, HALTED) && (has(host, FINAL) || has(host, PASSED));
+    bool is_blocked =
+        has_flag(host, OTHER_RUNS) || has_flag(host, MAINTENANCE) || has_flag(host, MIXED);
+    bool is_lower = host.file < host.copy && !has_flag(host, RESTARTED);
+    bool is_copy_safe =
+        !has_flag(host, HALTED) && (has_flag(host, FINAL) || has_flag(host, PASSED));
     if (!start_is_allowed(answer)) {
-        require(is_blocked || (is_lower && !is_copy_safe), "never-jailed",
-                "a node that could start stays down");
+        require_invariant(is_blocked || (is_lower && !is_copy_safe), "never-jailed",
+                          "a node that could start stays down");
         return;
     }
-    require(!has(host, OTHER_RUNS), "one-signer", "a second node is started");
-    require(!has(host, MAINTENANCE), "held-down", "the node is started during a maintenance");
-    require(!has(host, MIXED), "whole", "the node is started on a mixture");
-    require(!is_lower || answer == START_WITH_COPY, "state-rises",
-            "the node is started on a lower signing state");
+    require_invariant(!has_flag(host, OTHER_RUNS), "one-signer", "a second node is started");
+    require_invariant(!has_flag(host, MAINTENANCE), "held-down",
+                      "the node is started during a maintenance");
+    require_invariant(!has_flag(host, MIXED), "whole", "the node is started on a mixture");
+    require_invariant(!is_lower || answer == START_WITH_COPY, "state-rises",
+                      "the node is started on a lower signing state");
     if (answer != START_WITH_COPY)
         return;
-    require(is_lower, "state-rises", "the copy replaces a file that counts");
-    require(host.copy == host.signed_to || has(host, PASSED), "state-rises",
-            "the copy is put back although the node has signed more");
-    require(!has(host, HALTED), "state-rises",
-            "the copy replaces a file that was reset during a halt");
+    require_invariant(is_lower, "state-rises", "the copy replaces a file that counts");
+    require_invariant(host.copy == host.signed_to || has_flag(host, PASSED), "state-rises",
+                      "the copy is put back although the node has signed more");
+    require_invariant(!has_flag(host, HALTED), "state-rises",
+                      "the copy replaces a file that was reset during a halt");
 }
 
+/* Asks start_decide() about a stopped host, checks the answer, and queues the running host if
+ * the start is allowed. */
 static void try_start(struct host host)
 {
-    const struct start_facts facts = {.is_in_maintenance = has(host, MAINTENANCE),
-                                      .is_data_in_use = has(host, OTHER_RUNS),
-                                      .is_change_unfinished = has(host, MIXED),
-                                      .signing = {.is_guarded = true,
-                                                  .file = points[host.file],
-                                                  .copy = points[host.copy],
-                                                  .is_copy_final = has(host, FINAL),
-                                                  .has_chain_halted = has(host, HALTED),
-                                                  .has_chain_passed = has(host, PASSED),
-                                                  .has_network_restarted = has(host, RESTARTED)}};
+    const struct start_facts facts = {
+        .is_in_maintenance = has_flag(host, MAINTENANCE),
+        .is_data_in_use = has_flag(host, OTHER_RUNS),
+        .is_change_unfinished = has_flag(host, MIXED),
+        .signing = {.is_guarded = true,
+                    .file = points[host.file],
+                    .copy = points[host.copy],
+                    .is_copy_final = has_flag(host, FINAL),
+                    .has_chain_halted = has_flag(host, HALTED),
+                    .has_chain_passed = has_flag(host, PASSED),
+                    .has_network_restarted = has_flag(host, RESTARTED)}};
     enum start_answer answer = start_decide(&facts);
     check_start(host, answer);
     if (!start_is_allowed(answer))
@@ -119,42 +129,49 @@ static void try_start(struct host host)
         host.copy = 0;
     host.signed_to = host.file; /* the node knows no more than its file */
     host.flags = 0;
-    reach(with(host, RUNS, true));
+    enqueue_if_new(with_flag(host, RUNS, true));
 }
 
-static void reach_from_running(struct host host)
+/* Queues what can happen to a running node: it signs, the agent copies its signing state, or it
+ * exits. */
+static void enqueue_successors_of_running(struct host host)
 {
     struct host next = host;
     next.file = ++next.signed_to;
     if (next.signed_to < POINTS)
-        reach(next);
+        enqueue_if_new(next);
     next = host;
     next.copy = host.file > host.copy ? host.file : host.copy;
-    reach(next);
-    reach(with(host, RUNS, false));                    /* it exits, and no agent sees that */
-    reach(with(with(next, RUNS, false), FINAL, true)); /* the agent reads the file after the exit */
+    enqueue_if_new(next);
+    enqueue_if_new(with_flag(host, RUNS, false)); /* it exits, and no agent sees that */
+    enqueue_if_new(with_flag(with_flag(next, RUNS, false), FINAL,
+                             true)); /* the agent reads the file after the exit */
 }
 
-static void reach_from_stopped(struct host host)
+/* Queues what can happen to a stopped node: its signing state is replaced, a flag changes, or it
+ * is started. */
+static void enqueue_successors_of_stopped(struct host host)
 {
     struct host next = host;
     for (next.file = 0; next.file <= host.signed_to; next.file++)
-        reach(next); /* a snapshot */
+        enqueue_if_new(next); /* restored from a snapshot */
     for (enum host_flag flag = OTHER_RUNS; flag <= MIXED; flag++)
-        reach(with(host, flag, !has(host, flag)));
+        enqueue_if_new(with_flag(host, flag, !has_flag(host, flag)));
     for (enum host_flag flag = HALTED; flag <= RESTARTED; flag++)
-        reach(with(host, flag, true));
+        enqueue_if_new(with_flag(host, flag, true));
     try_start(host);
 }
 
+/* Visits every reachable state of a host, breadth first. */
 static void search_starts(void)
 {
-    reach((struct host){.flags = 1u << RUNS});
+    enqueue_if_new((struct host){.flags = 1u << RUNS});
     for (size_t i = 0; i < host_count; i++)
-        (has(queue[i], RUNS) ? reach_from_running : reach_from_stopped)(queue[i]);
+        (has_flag(queue[i], RUNS) ? enqueue_successors_of_running
+                                  : enqueue_successors_of_stopped)(queue[i]);
 }
 
-/* --- verdicts --- */
+/* --- the search of verdicts --- */
 
 #define BLOCK_S 2
 #define LIMIT_S 120
@@ -181,17 +198,17 @@ static const char *const behaviours[] = {
 static const int64_t phase_seconds[] = {10, 70, 330};
 
 struct trial_world {
-    /* what is drawn */
+    /* The parameters of the world. */
     bool sees_blocks; /* from another node, while its own shows none */
     bool others_sign, has_backup;
-    /* the truth */
+    /* What is true. */
     int64_t second, stalled_s, signing_s, in_sync_s, out_of_sync_s;
     uint64_t height, missed, unseen;
     uint32_t lately_signed,
         lately_blocks; /* since it last was out of sync, or failed to sign for a whole phase */
     uint32_t outages;  /* since it first was in sync; one can be the fault of its host */
     bool has_opened, was_in_sync, was_bad;
-    /* the agent */
+    /* What the agent knows. */
     struct verdict_account account;
     struct verdict_evidence evidence;
 };
@@ -204,7 +221,8 @@ static bool is_in_sync(enum behaviour behaviour)
            behaviour == SIGNS_NOTHING;
 }
 
-/* Returns whether the validator misses a block in this second. */
+/* Produces a block if one is due in this second, and counts it if the agent sees it. Returns
+ * whether the validator missed it. */
 static bool make_block(struct trial_world *world, enum behaviour behaviour)
 {
     if (behaviour == HALTS || world->second % BLOCK_S != 0)
@@ -222,7 +240,9 @@ static bool make_block(struct trial_world *world, enum behaviour behaviour)
     return !signs;
 }
 
-static struct verdict_sight show_second(struct trial_world *world, enum behaviour behaviour)
+/* Advances the true state by one second of this behaviour, and returns what the agent sees of
+ * it. */
+static struct verdict_sight observe_second(struct trial_world *world, enum behaviour behaviour)
 {
     bool answers = behaviour != MIGRATES && behaviour != HANGS;
     bool rises = behaviour == CATCHES_UP || (is_in_sync(behaviour) && behaviour != HALTS);
@@ -257,42 +277,45 @@ static struct verdict_sight show_second(struct trial_world *world, enum behaviou
                                   .has_backup = world->has_backup};
 }
 
+/* Checks a verdict against the true state of the world. */
 static void check_verdict(const struct trial_world *world, enum behaviour behaviour, bool misses,
                           enum verdict verdict)
 {
     uint64_t budget = world->account.budget;
     bool fails = verdict_has_failed(verdict), is_spared = verdict == VERDICT_IN_DANGER;
-    require(fails || is_spared || !misses || world->missed < budget, "never-jailed",
-            "the budget is used up, and the version stays");
-    require(!is_spared || (!world->has_backup && !world->has_opened), "never-jailed",
-            "a version is spared that could be undone");
-    require(fails || world->stalled_s <= LIMIT_S + 1, "never-jailed",
-            "a version stays without progress");
-    require(fails || behaviour != HAS_WRONG_HASH, "never-jailed",
-            "a version stays with a wrong app hash");
-    require(!fails || world->was_bad || world->missed + world->unseen >= budget, "good-stays",
-            "a version that works is given up");
-    require(!fails || world->was_bad || behaviour != HALTS, "good-stays",
-            "a version is given up because the chain has halted");
-    require(!fails || world->was_bad || behaviour != MIGRATES || world->has_backup, "nothing-lost",
-            "a migration without a backup is cut short");
-    require(verdict == VERDICT_PASSED || fails || world->signing_s <= 2 * PERIOD_S + SLACK_S,
-            "good-stays", "a version that works never passes");
+    require_invariant(fails || is_spared || !misses || world->missed < budget, "never-jailed",
+                      "the budget is used up, and the version stays");
+    require_invariant(!is_spared || (!world->has_backup && !world->has_opened), "never-jailed",
+                      "a version is spared that could be undone");
+    require_invariant(fails || world->stalled_s <= LIMIT_S + 1, "never-jailed",
+                      "a version stays without progress");
+    require_invariant(fails || behaviour != HAS_WRONG_HASH, "never-jailed",
+                      "a version stays with a wrong app hash");
+    require_invariant(!fails || world->was_bad || world->missed + world->unseen >= budget,
+                      "good-stays", "a version that works is given up");
+    require_invariant(!fails || world->was_bad || behaviour != HALTS, "good-stays",
+                      "a version is given up because the chain has halted");
+    require_invariant(!fails || world->was_bad || behaviour != MIGRATES || world->has_backup,
+                      "nothing-lost", "a migration without a backup is cut short");
+    require_invariant(verdict == VERDICT_PASSED || fails ||
+                          world->signing_s <= 2 * PERIOD_S + SLACK_S,
+                      "good-stays", "a version that works never passes");
     if (verdict != VERDICT_PASSED)
         return;
-    require(world->in_sync_s >= PERIOD_S && world->out_of_sync_s == 0, "true-status",
-            "a version passes without five minutes in sync");
-    require(world->lately_signed * 2 > world->lately_blocks, "true-status",
-            "a version passes that signs a part");
+    require_invariant(world->in_sync_s >= PERIOD_S && world->out_of_sync_s == 0, "true-status",
+                      "a version passes without five minutes in sync");
+    require_invariant(world->lately_signed * 2 > world->lately_blocks, "true-status",
+                      "a version passes that signs a part");
 }
 
-/* Returns whether the trial is still open. */
+/* Plays one behaviour for this many seconds, and checks the verdict in each. Returns whether the
+ * trial is still open. */
 static bool play_phase(struct trial_world *world, enum behaviour behaviour, int64_t seconds)
 {
     for (int64_t left = seconds; left > 0; left--) {
         world->second++;
         bool misses = make_block(world, behaviour);
-        const struct verdict_sight sight = show_second(world, behaviour);
+        const struct verdict_sight sight = observe_second(world, behaviour);
         bool counts = world->in_sync_s > 0 && world->second % BLOCK_S == 0 && behaviour != HALTS;
         world->lately_blocks = world->in_sync_s > 0 ? world->lately_blocks + counts : 0;
         world->lately_signed =
@@ -307,6 +330,7 @@ static bool play_phase(struct trial_world *world, enum behaviour behaviour, int6
     return true;
 }
 
+/* Plays every sequence of up to `phases` further behaviours and durations from this world. */
 /* NOLINTNEXTLINE(misc-no-recursion): it is as deep as there are phases. */
 static void search_phases(const struct trial_world *world, int phases)
 {
@@ -322,6 +346,7 @@ static void search_phases(const struct trial_world *world, int phases)
         }
 }
 
+/* Searches the trials of every combination of the world's parameters and budgets. */
 static void search_verdicts(int phases)
 {
     static const uint64_t forgiven[] = {40, 200, VERDICT_NO_BUDGET};
@@ -333,8 +358,9 @@ static void search_verdicts(int phases)
                 .others_sign = drawn >> 1 & 1,
                 .has_backup = drawn >> 2 & 1,
                 .account = {.budget = budget, .share_before = VERDICT_ALL}};
-            require(forgiven[i] == VERDICT_NO_BUDGET || 2 * budget <= forgiven[i], "never-jailed",
-                    "the budget leaves the previous version no time to return");
+            require_invariant(forgiven[i] == VERDICT_NO_BUDGET || 2 * budget <= forgiven[i],
+                              "never-jailed",
+                              "the budget leaves the previous version no time to return");
             snprintf(history, sizeof history,
                      "sees blocks %d, others sign %d, backup %d, budget %" PRId64,
                      world.sees_blocks, world.others_sign, world.has_backup, (int64_t)budget);
