@@ -1,4 +1,5 @@
-/* The chains of a devnet: its own, and those that nodes have begun with a genesis of theirs. */
+/* Manages the chains of a devnet: its original one, and those that nodes have started from a
+ * different genesis. A chain's name is the hash of its genesis, and all zeros for the original. */
 #define _GNU_SOURCE /* flock() */
 
 #include <errno.h>
@@ -15,23 +16,25 @@
 #include "sim/devnet/app/store.h"
 #include "sim/devnet/internal.h"
 
-static const uint8_t own[HASH_SIZE];
+static const uint8_t original_chain[HASH_SIZE];
 
+/* Writes the path of the file `name` of the chain dir->chain to `path`, and returns it. */
 const char *devnet_chain_file(const struct devnet_dir *dir, const char *name,
                               char path[DEVNET_PATH_MAX])
 {
     char chain[HEX_TEXT(HASH_SIZE)], inner[HEX_TEXT(HASH_SIZE) + 32];
-    bool is_own = memcmp(dir->chain, own, HASH_SIZE) == 0;
-    if (is_own && strcmp(name, "genesis.json") == 0)
+    bool is_original = memcmp(dir->chain, original_chain, HASH_SIZE) == 0;
+    if (is_original && strcmp(name, "genesis.json") == 0)
         return devnet_dir_file(dir, name, path);
     hex_encode(dir->chain, HASH_SIZE, chain);
-    (void)snprintf(inner, sizeof inner, "chain/%s%s%.20s", is_own ? "" : chain, is_own ? "" : "/",
-                   name);
+    (void)snprintf(inner, sizeof inner, "chain/%s%s%.20s", is_original ? "" : chain,
+                   is_original ? "" : "/", name);
     return devnet_dir_file(dir, inner, path);
 }
 
-/* Of what it says, however it is written. */
-static bool digest(const json_t *genesis, uint8_t name[HASH_SIZE])
+/* Computes the SHA-256 of a genesis in canonical JSON, so that its formatting does not matter.
+ * Returns false if it is NULL or cannot be serialized. */
+static bool hash_genesis(const json_t *genesis, uint8_t name[HASH_SIZE])
 {
     char *text = genesis ? json_dumps(genesis, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
     if (text)
@@ -40,6 +43,8 @@ static bool digest(const json_t *genesis, uint8_t name[HASH_SIZE])
     return text != NULL;
 }
 
+/* Sets `name` to the name of the chain that starts from this genesis, and creates the chain's
+ * folder if it is new. */
 bool devnet_chain_add(const struct devnet_dir *dir, const json_t *genesis, uint8_t name[HASH_SIZE],
                       struct fault *fault)
 {
@@ -47,7 +52,7 @@ bool devnet_chain_add(const struct devnet_dir *dir, const json_t *genesis, uint8
     uint8_t first[HASH_SIZE];
     char path[DEVNET_PATH_MAX];
     json_t *begun = devnet_read_json(devnet_dir_file(dir, "genesis.json", path), fault);
-    bool good = begun && digest(begun, first) && digest(genesis, name);
+    bool good = begun && hash_genesis(begun, first) && hash_genesis(genesis, name);
     json_decref(begun);
     if (!good)
         return false;
@@ -66,9 +71,11 @@ bool devnet_chain_add(const struct devnet_dir *dir, const json_t *genesis, uint8
     return devnet_write_json(devnet_chain_file(&other, "genesis.json", path), 0600, whole, fault);
 }
 
-/* Validators' accounts are those of the devnet; their keys stand in its settings only. */
-static bool accounts_find(const struct devnet_dir *dir, struct devnet_dir *view,
-                          struct fault *fault)
+/* Gives each validator of a later chain (`view`) the account key and node id that it has in the
+ * devnet, because only the devnet's settings hold those. Fails for a validator that is not the
+ * devnet's. */
+static bool copy_validator_keys(const struct devnet_dir *dir, struct devnet_dir *view,
+                                struct fault *fault)
 {
     for (uint32_t v = 0; v < view->genesis.count; v++) {
         struct app_validator *validator = &view->genesis.validators[v];
@@ -92,9 +99,10 @@ static bool accounts_find(const struct devnet_dir *dir, struct devnet_dir *view,
     return true;
 }
 
-/* --- who has its blocks --- */
+/* --- which nodes hold a chain's blocks --- */
 
-static bool is_held(const struct devnet_dir *dir, const uint8_t name[HASH_SIZE])
+/* Returns whether the data of any of the devnet's nodes belong to this chain. */
+static bool is_chain_held_by_any_node(const struct devnet_dir *dir, const uint8_t name[HASH_SIZE])
 {
     char home[DEVNET_PATH_MAX];
     struct devnet_data data;
@@ -106,16 +114,19 @@ static bool is_held(const struct devnet_dir *dir, const uint8_t name[HASH_SIZE])
     return held;
 }
 
+/* Binds a home's empty data to the chain data->chain. If no node holds that chain, its blocks are
+ * lost, so they are deleted and it starts again. The original chain keeps its blocks. */
 bool devnet_chain_hold(const struct devnet_dir *dir, const char *home, struct devnet_data *data,
                        struct fault *fault)
 {
     struct devnet_dir other = {.path = dir->path};
     char path[DEVNET_PATH_MAX];
     memcpy(other.chain, data->chain, HASH_SIZE);
-    /* one after the other: all may begin at once */
+    /* The lock is needed because all nodes might start at once. */
     int lock = open(devnet_chain_file(&other, "genesis.json", path), O_RDONLY | O_CLOEXEC);
     bool good = lock >= 0 && devnet_lock_wait(lock);
-    if (good && memcmp(data->chain, own, HASH_SIZE) != 0 && !is_held(dir, data->chain)) {
+    if (good && memcmp(data->chain, original_chain, HASH_SIZE) != 0 &&
+        !is_chain_held_by_any_node(dir, data->chain)) {
         (void)unlink(devnet_chain_file(&other, "proposal.json", path));
         (void)unlink(devnet_chain_file(&other, "blocks.log", path));
     }
@@ -127,14 +138,16 @@ bool devnet_chain_hold(const struct devnet_dir *dir, const char *home, struct de
     return good;
 }
 
-/* --- a chain that parts from another at an upgrade --- */
+/* --- a chain that forks by skipping an upgrade --- */
 
-#define PARTED "devnet" /* in its genesis: {"parent": NAME, "skipped": [HEIGHT, ...]} */
+#define FORK_KEY "devnet" /* in its genesis: {"parent": NAME, "skipped": [HEIGHT, ...]} */
 
-static bool parted_take(const json_t *genesis, uint8_t parent[HASH_SIZE],
-                        int64_t skipped[APP_SKIPS_MAX])
+/* Reads the parent chain and the skipped upgrade heights from a forked chain's genesis. Returns
+ * true for a genesis without that marker, and false if it is malformed. */
+static bool read_fork_marker(const json_t *genesis, uint8_t parent[HASH_SIZE],
+                             int64_t skipped[APP_SKIPS_MAX])
 {
-    const json_t *parted = json_object_get(genesis, PARTED), *height;
+    const json_t *parted = json_object_get(genesis, FORK_KEY), *height;
     const json_t *name = json_object_get(parted, "parent");
     size_t i;
     json_array_foreach(json_object_get(parted, "skipped"), i, height)
@@ -147,8 +160,8 @@ static bool parted_take(const json_t *genesis, uint8_t parent[HASH_SIZE],
             hex_decode(json_string_value(name), json_string_length(name), parent, HASH_SIZE));
 }
 
-/* The last block that anybody has of this chain. */
-static int64_t head_of(const struct devnet_dir *view)
+/* Returns the height of the latest stored block of this chain, or 0 if it has none. */
+static int64_t read_chain_height(const struct devnet_dir *view)
 {
     char path[DEVNET_PATH_MAX];
     struct fault fault;
@@ -158,8 +171,10 @@ static int64_t head_of(const struct devnet_dir *view)
     return head;
 }
 
-static bool part(const struct devnet_dir *view, int64_t height, uint8_t name[HASH_SIZE],
-                 struct fault *fault)
+/* Adds the chain that forks from `view` by skipping the upgrade at `height`, and sets `name` to its
+ * name. */
+static bool add_forked_chain(const struct devnet_dir *view, int64_t height, uint8_t name[HASH_SIZE],
+                             struct fault *fault)
 {
     char path[DEVNET_PATH_MAX], parent[HEX_TEXT(HASH_SIZE)];
     json_t *genesis = devnet_read_json(devnet_chain_file(view, "genesis.json", path), fault);
@@ -168,13 +183,15 @@ static bool part(const struct devnet_dir *view, int64_t height, uint8_t name[HAS
     for (uint32_t i = 0; i < APP_SKIPS_MAX && view->genesis.skipped[i] > 0; i++)
         (void)json_array_append_new(skipped, json_integer(view->genesis.skipped[i]));
     (void)json_array_append_new(skipped, json_integer(height));
-    (void)json_object_set_new(genesis, PARTED,
+    (void)json_object_set_new(genesis, FORK_KEY,
                               json_pack("{s:s, s:o}", "parent", parent, "skipped", skipped));
     bool good = genesis && devnet_chain_add(view, genesis, name, fault);
     json_decref(genesis);
     return good;
 }
 
+/* Applies --unsafe-skip-upgrades: if the chain has reached `height` and the data have not executed
+ * that upgrade, it moves them to a fork that skips it. */
 bool devnet_chain_skip(const struct devnet_dir *dir, struct devnet_data *data, int64_t height,
                        struct fault *fault)
 {
@@ -184,8 +201,8 @@ bool devnet_chain_skip(const struct devnet_dir *dir, struct devnet_data *data, i
     if (!devnet_chain_open(dir, data->chain, &view, fault))
         return false;
     bool good = true;
-    if (head_of(&view) >= height) {
-        good = part(&view, height, data->chain, fault);
+    if (read_chain_height(&view) >= height) {
+        good = add_forked_chain(&view, height, data->chain, fault);
         data->upgraded = height;
     }
     devnet_dir_close(&view);
@@ -194,11 +211,13 @@ bool devnet_chain_skip(const struct devnet_dir *dir, struct devnet_data *data, i
 
 /* --- a chain as its nodes see it --- */
 
+/* Fills `view` with a copy of the devnet that has the genesis and the files of the named chain.
+ * After success the caller closes it with devnet_dir_close(). */
 bool devnet_chain_open(const struct devnet_dir *dir, const uint8_t name[HASH_SIZE],
                        struct devnet_dir *view, struct fault *fault)
 {
     char path[DEVNET_PATH_MAX];
-    bool other = memcmp(name, own, HASH_SIZE) != 0;
+    bool other = memcmp(name, original_chain, HASH_SIZE) != 0;
     *view = *dir;
     memcpy(view->chain, name, HASH_SIZE);
     view->path = strdup(dir->path);
@@ -207,10 +226,10 @@ bool devnet_chain_open(const struct devnet_dir *dir, const uint8_t name[HASH_SIZ
         (struct app_genesis){.kind = dir->genesis.kind, .trustees = dir->genesis.trustees};
     bool good = devnet_genesis_read(devnet_chain_file(view, "genesis.json", path), other,
                                     &view->genesis, fault) &&
-                accounts_find(dir, view, fault);
+                copy_validator_keys(dir, view, fault);
     json_t *genesis = good ? devnet_read_json(path, fault) : NULL;
-    good = genesis && (parted_take(genesis, view->parent, view->genesis.skipped) ||
-                       fault_set(fault, "%s: " PARTED ": not as a node wrote it", path));
+    good = genesis && (read_fork_marker(genesis, view->parent, view->genesis.skipped) ||
+                       fault_set(fault, "%s: " FORK_KEY ": not as a node wrote it", path));
     json_decref(genesis);
     view->genesis.properties.guard = dir->genesis.properties.guard;
     if (!good)

@@ -1,5 +1,5 @@
-/* A validator that has no seat yet claims it, as `sekaid tx customstaking claim-validator-seat` does. The
- * transaction is sent by devnet_send(), which jail.c uses too. */
+/* Lets a validator without a seat claim one, as `sekaid tx customstaking claim-validator-seat`
+ * does. Also signs and sends the devnet's other transactions, which jail.c uses. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -15,13 +15,14 @@
 #include "sim/devnet/internal.h"
 
 #define ASK_MS 5000
-#define LOOK_MS 100
-#define LOOKS_MAX 600
+#define POLL_MS 100
+#define POLLS_MAX 600
 #define FEE 100
 #define GAS 200000
 
-static bool key_read(const struct devnet_dir *dir, uint32_t node, uint8_t key[ACCOUNT_KEY_SIZE],
-                     struct fault *fault)
+/* Reads the private key of a node's account from its file account.key. */
+static bool read_account_key(const struct devnet_dir *dir, uint32_t node,
+                             uint8_t key[ACCOUNT_KEY_SIZE], struct fault *fault)
 {
     char path[DEVNET_PATH_MAX], error[INPUT_ERROR_MAX], *text;
     size_t size;
@@ -35,8 +36,9 @@ static bool key_read(const struct devnet_dir *dir, uint32_t node, uint8_t key[AC
     return good;
 }
 
-static bool account_ask(const struct devnet_dir *dir, uint32_t node, uint32_t through,
-                        struct query_account *account)
+/* Asks the node `through` for the account number and sequence of the account of `node`. */
+static bool fetch_account(const struct devnet_dir *dir, uint32_t node, uint32_t through,
+                          struct query_account *account)
 {
     const struct query_chain *chain = dir->genesis.kind == CHAIN_KIRA ? &query_kira : &query_dcl;
     char address[BECH32_TEXT_MAX], data[HEX_TEXT(QUERY_REQUEST_MAX)], call[DEVNET_CALL_MAX];
@@ -57,7 +59,8 @@ static bool account_ask(const struct devnet_dir *dir, uint32_t node, uint32_t th
     return good;
 }
 
-/* NULL: it cannot be made. */
+/* Builds and signs the transaction for `action` from the node's account. Returns it in hex, to be
+ * freed, or NULL with a fault. */
 static char *make_transaction(const struct devnet_dir *dir, uint32_t node, enum tx_action action,
                               const uint8_t key[ACCOUNT_KEY_SIZE],
                               const struct query_account *account, struct fault *fault)
@@ -95,15 +98,17 @@ static char *make_transaction(const struct devnet_dir *dir, uint32_t node, enum 
     return hex;
 }
 
-/* A node that has just started refuses everything until its first new block. */
-static bool send(const struct devnet_dir *dir, uint32_t node, uint32_t through, const char *tx,
-                 struct fault *fault)
+/* Broadcasts a transaction in hex via the node `through`, and returns whether that accepts it. It
+ * retries while the answer is "unauthorized", because a node that has just started refuses
+ * everything until its first new block. */
+static bool broadcast_transaction(const struct devnet_dir *dir, uint32_t node, uint32_t through,
+                                  const char *tx, struct fault *fault)
 {
     char call[DEVNET_CALL_MAX];
     int code = -1;
     bool too_fresh = true;
     (void)snprintf(call, sizeof call, "broadcast_tx_sync?tx=0x%s", tx);
-    for (int look = 0; too_fresh && look < LOOKS_MAX; look++) {
+    for (int polls = 0; too_fresh && polls < POLLS_MAX; polls++) {
         const char *log = "the node does not answer", *codespace = "";
         code = -1;
         json_t *json = devnet_ask_json(dir, through, ASK_MS, call);
@@ -113,46 +118,51 @@ static bool send(const struct devnet_dir *dir, uint32_t node, uint32_t through, 
         (void)fault_set(fault, "validator %" PRIu32 ": %s", node, log);
         json_decref(json);
         if (too_fresh)
-            (void)poll(NULL, 0, LOOK_MS);
+            (void)poll(NULL, 0, POLL_MS);
     }
     return code == 0;
 }
 
+/* Returns whether the node answers and reports a voting power above 0. */
 static bool is_in_set(const struct devnet_dir *dir, uint32_t node)
 {
     struct devnet_state state;
     return devnet_ask(dir, node, ASK_MS, &state) && state.power > 0;
 }
 
+/* Signs a transaction for `action` with the account of `node`, and sends it via the node `through`.
+ * Returns when that has accepted it. */
 bool devnet_send(const struct devnet_dir *dir, uint32_t node, uint32_t through,
                  enum tx_action action, struct fault *fault)
 {
     uint8_t key[ACCOUNT_KEY_SIZE];
     struct query_account account;
-    if (!key_read(dir, node, key, fault))
+    if (!read_account_key(dir, node, key, fault))
         return false;
-    char *tx = account_ask(dir, node, through, &account)
+    char *tx = fetch_account(dir, node, through, &account)
                    ? make_transaction(dir, node, action, key, &account, fault)
                    : NULL;
-    bool good = tx ? send(dir, node, through, tx, fault)
+    bool good = tx ? broadcast_transaction(dir, node, through, tx, fault)
                    : fault_set(fault, "node %" PRIu32 " does not answer; start it first", through);
     OPENSSL_cleanse(key, sizeof key);
     free(tx);
     return good;
 }
 
+/* Sends the claim for a waiting KIRA validator's seat, and waits until it is in the validator
+ * set. */
 bool devnet_claim(const struct devnet_dir *dir, uint32_t node, struct fault *fault)
 {
     if (dir->genesis.kind != CHAIN_KIRA || !dir->genesis.validators[node].waits ||
         is_in_set(dir, node))
         return fault_set(fault, "validator %" PRIu32 " has its seat; see --seats", node);
     bool good = devnet_send(dir, node, node, TX_DO_CLAIM_SEAT, fault);
-    for (int look = 0; good && !is_in_set(dir, node); look++) {
-        if (look == LOOKS_MAX)
+    for (int polls = 0; good && !is_in_set(dir, node); polls++) {
+        if (polls == POLLS_MAX)
             return fault_set(fault,
                              "validator %" PRIu32 " has claimed its seat and is not in the set yet",
                              node);
-        (void)poll(NULL, 0, LOOK_MS);
+        (void)poll(NULL, 0, POLL_MS);
     }
     if (good)
         printf("validator %" PRIu32 " has its seat\n", node);

@@ -1,4 +1,5 @@
-/* Reading a genesis: the devnet's own, or one that was exported from it and updated. */
+/* Reads a genesis for the devnet's application: the devnet's own, or one that was exported from it
+ * and updated. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +9,7 @@
 #include "proto/genesis/genesis.h"
 #include "sim/devnet/internal.h"
 
-static void lists_clear(struct app_genesis *genesis)
+static void free_validator_lists(struct app_genesis *genesis)
 {
     free(genesis->validators);
     free((void *)(uintptr_t)genesis->records);
@@ -16,7 +17,9 @@ static void lists_clear(struct app_genesis *genesis)
     genesis->records = NULL;
 }
 
-static void records_take(const struct genesis *found, struct app_genesis *genesis)
+/* Copies the chain's parameters and each validator's name, power and balance from the general
+ * reader's result to the application's genesis. */
+static void copy_parsed_genesis(const struct genesis *found, struct app_genesis *genesis)
 {
     genesis->kind = found->kind;
     genesis->time_ms = found->genesis_time_ms;
@@ -34,20 +37,21 @@ static void records_take(const struct genesis *found, struct app_genesis *genesi
     }
 }
 
-/* Account and public key of one validator; the simulator's reader keeps addresses of keys only. */
-static bool keys_take(json_t *from, const char *account, const char *key,
-                      struct app_validator *validator)
+/* Reads a validator's account address and consensus key from the JSON fields with these names. The
+ * general reader keeps only the addresses of keys. */
+static bool read_validator_keys(json_t *from, const char *account, const char *key,
+                                struct app_validator *validator)
 {
     uint8_t bytes[BASE64_BYTES(BASE64_TEXT(ED25519_KEY_SIZE))];
     struct bech32 decoded;
     size_t size = 0;
     json_t *text = json_object_get(json_object_get(from, key), "key"),
-           *operator= json_object_get(from, account);
-    if (!json_is_string(text) || !json_is_string(operator) ||
+           *owner = json_object_get(from, account);
+    if (!json_is_string(text) || !json_is_string(owner) ||
         !base64_decode(json_string_value(text), json_string_length(text), bytes, sizeof bytes,
                        &size) ||
         size != ED25519_KEY_SIZE ||
-        bech32_decode(json_string_value(operator), json_string_length(operator), &decoded) ||
+        bech32_decode(json_string_value(owner), json_string_length(owner), &decoded) ||
         decoded.size != ACCOUNT_ADDRESS_SIZE)
         return false;
     memcpy(validator->consensus_key, bytes, ED25519_KEY_SIZE);
@@ -55,18 +59,21 @@ static bool keys_take(json_t *from, const char *account, const char *key,
     return true;
 }
 
-static bool kira_take(json_t *root, struct app_genesis *genesis)
+/* Reads the account and the consensus key of each validator of a KIRA genesis. */
+static bool read_kira_validators(json_t *root, struct app_genesis *genesis)
 {
     json_t *list =
         devnet_json_at(json_object_get(root, "app_state"), "customstaking", "validators");
     bool good = json_array_size(list) == genesis->count;
     for (uint32_t i = 0; good && i < genesis->count; i++)
-        good = keys_take(json_array_get(list, i), "val_key", "pub_key", &genesis->validators[i]);
+        good = read_validator_keys(json_array_get(list, i), "val_key", "pub_key",
+                                   &genesis->validators[i]);
     return good;
 }
 
-/* CometBFT's own list lacks who is disabled. */
-static bool dcl_take(json_t *root, struct app_genesis *genesis)
+/* Replaces the validators with those of DCL's validator module, because CometBFT's own list lacks
+ * the disabled ones. */
+static bool read_dcl_validators(json_t *root, struct app_genesis *genesis)
 {
     json_t *list = devnet_json_at(json_object_get(root, "app_state"), "validator", "validatorList");
     uint32_t count = (uint32_t)json_array_size(list);
@@ -77,7 +84,7 @@ static bool dcl_take(json_t *root, struct app_genesis *genesis)
         json_t *from = json_array_get(list, i);
         const char *moniker = json_string_value(devnet_json_at(from, "description", "moniker"));
         struct genesis_record *record = &records[i];
-        good = keys_take(from, "owner", "pubKey", &validators[i]);
+        good = read_validator_keys(from, "owner", "pubKey", &validators[i]);
         *record = (struct genesis_record){
             .status = json_integer_value(json_object_get(from, "power")) > 0 ? STATUS_ACTIVE
                                                                              : STATUS_PAUSED,
@@ -90,22 +97,24 @@ static bool dcl_take(json_t *root, struct app_genesis *genesis)
         validators[i].power = record->power;
         validators[i].balance = record->balance;
     }
-    lists_clear(genesis);
+    free_validator_lists(genesis);
     genesis->records = records;
     genesis->validators = validators;
     genesis->count = count;
     return good;
 }
 
-static bool seconds_take(json_t *properties, const char *name, int64_t *seconds)
+/* Parses the string properties[name] as a number. Fails unless it is a whole number above 0. */
+static bool read_positive_number(json_t *properties, const char *name, int64_t *number)
 {
     json_t *value = json_object_get(properties, name);
     char *end;
-    *seconds = json_is_string(value) ? strtoll(json_string_value(value), &end, 10) : 0;
-    return *seconds > 0 && *end == '\0';
+    *number = json_is_string(value) ? strtoll(json_string_value(value), &end, 10) : 0;
+    return *number > 0 && *end == '\0';
 }
 
-static bool text_take(json_t *value, char *text, size_t size)
+/* Copies a JSON string to `text`. Fails if it is missing, empty or too long. */
+static bool copy_json_string(json_t *value, char *text, size_t size)
 {
     const char *given = json_string_value(value);
     if (!given || !*given || strlen(given) >= size)
@@ -114,8 +123,9 @@ static bool text_take(json_t *value, char *text, size_t size)
     return true;
 }
 
-/* A genesis without these parameters jails nobody. */
-static bool take_jail_rule(json_t *root, struct app_genesis *genesis)
+/* Reads the signing window and the jail time of x/slashing, and fails if they are out of range. A
+ * genesis without these parameters jails no one. */
+static bool read_jail_rule(json_t *root, struct app_genesis *genesis)
 {
     json_t *params = devnet_json_at(json_object_get(root, "app_state"), DEVNET_PLAIN, "params");
     const char *duration = json_string_value(json_object_get(params, "downtime_jail_duration"));
@@ -123,40 +133,47 @@ static bool take_jail_rule(json_t *root, struct app_genesis *genesis)
         return true;
     genesis->jail_s = duration ? strtoll(duration, NULL, 10) : 0;
     return genesis->jail_s > 0 && genesis->jail_s <= INT32_MAX &&
-           seconds_take(params, "signed_blocks_window", &genesis->signed_blocks_window) &&
+           read_positive_number(params, "signed_blocks_window", &genesis->signed_blocks_window) &&
            genesis->signed_blocks_window <= APP_WINDOW_MAX;
 }
 
-static bool chain_take(json_t *root, struct app_genesis *genesis, const char **place)
+/* Reads what depends on the kind of chain: the validators' keys, the address prefix, and the rules
+ * for proposals or jailing. After a failure, *place names the fields at fault. */
+static bool read_chain_specifics(json_t *root, struct app_genesis *genesis, const char **place)
 {
     json_t *governance = devnet_json_at(root, "app_state", "customgov");
     json_t *properties = json_object_get(governance, "network_properties");
     *place = "validators' accounts or public keys";
     if (devnet_json_at(root, "app_state", DEVNET_PLAIN) && genesis->kind == CHAIN_DCL)
         genesis->kind = CHAIN_OPEN;
-    if (!(genesis->kind == CHAIN_KIRA ? kira_take : dcl_take)(root, genesis))
+    if (!(genesis->kind == CHAIN_KIRA ? read_kira_validators : read_dcl_validators)(root, genesis))
         return false;
     if (genesis->kind != CHAIN_KIRA) {
         strcpy(genesis->prefix, "cosmos");
         *place = "signed_blocks_window or downtime_jail_duration";
-        return take_jail_rule(root, genesis);
+        return read_jail_rule(root, genesis);
     }
     *place = "bech32_prefix, default_denom, minimum_proposal_end_time or proposal_enactment_time";
-    return text_take(json_object_get(governance, "bech32_prefix"), genesis->prefix,
-                     sizeof genesis->prefix) &&
-           text_take(json_object_get(governance, "default_denom"), genesis->denom,
-                     sizeof genesis->denom) &&
-           seconds_take(properties, "minimum_proposal_end_time", &genesis->proposal_end_s) &&
-           seconds_take(properties, "proposal_enactment_time", &genesis->proposal_enactment_s);
+    return copy_json_string(json_object_get(governance, "bech32_prefix"), genesis->prefix,
+                            sizeof genesis->prefix) &&
+           copy_json_string(json_object_get(governance, "default_denom"), genesis->denom,
+                            sizeof genesis->denom) &&
+           read_positive_number(properties, "minimum_proposal_end_time",
+                                &genesis->proposal_end_s) &&
+           read_positive_number(properties, "proposal_enactment_time",
+                                &genesis->proposal_enactment_s);
 }
 
+/* Frees what devnet_genesis_read() has allocated, and zeroes the struct. */
 void devnet_genesis_clear(struct app_genesis *genesis)
 {
-    lists_clear(genesis);
+    free_validator_lists(genesis);
     json_decref((json_t *)(uintptr_t)genesis->state);
     *genesis = (struct app_genesis){0};
 }
 
+/* Reads a genesis file. With `whole` it also keeps the validators' records and the app_state, as a
+ * chain that continues an earlier one needs. Call devnet_genesis_clear() in either case. */
 bool devnet_genesis_read(const char *path, bool whole, struct app_genesis *genesis,
                          struct fault *fault)
 {
@@ -164,14 +181,14 @@ bool devnet_genesis_read(const char *path, bool whole, struct app_genesis *genes
     struct genesis found;
     if (!genesis_read(state_open(path, fault), &found, fault))
         return false;
-    records_take(&found, genesis);
+    copy_parsed_genesis(&found, genesis);
     genesis->records = found.records;
     found.records = NULL;
     genesis_clear(&found);
     json_t *root = devnet_read_json(path, fault);
     if (!root)
         return false;
-    bool good = chain_take(root, genesis, &place);
+    bool good = read_chain_specifics(root, genesis, &place);
     if (whole) {
         genesis->state = json_incref(json_object_get(root, "app_state"));
     } else {

@@ -1,3 +1,4 @@
+/* Creates the home directories of a devnet's nodes, and reads their chain.json and config.toml. */
 #define _XOPEN_SOURCE 700 /* symlink(), lstat() */
 
 #include "sim/devnet/home.h"
@@ -15,7 +16,7 @@
 #include "proto/base/input.h"
 #include "sim/devnet/internal.h"
 
-#define NOTE "data/chain.json"
+#define CHAIN_FILE "data/chain.json"
 #define DEFAULT_VOTE_S 300 /* sekaid's own */
 
 const char *devnet_home_file(const char *home, const char *place, char path[DEVNET_PATH_MAX])
@@ -33,7 +34,7 @@ bool devnet_data_read(const char *home, struct devnet_data *data, struct fault *
     size_t size;
     json_int_t upgraded, spoilt;
     *data = (struct devnet_data){0};
-    if (!devnet_exists(devnet_home_file(home, NOTE, path)))
+    if (!devnet_exists(devnet_home_file(home, CHAIN_FILE, path)))
         return true;
     json_t *json = devnet_read_json(path, fault);
     if (!json)
@@ -58,7 +59,7 @@ bool devnet_data_write(const char *home, const struct devnet_data *data, struct 
                    "{\"chain\": \"%s\", \"upgraded\": %" PRId64 ", \"spoilt\": %" PRId64 "}\n",
                    chain, data->upgraded, data->spoilt);
     return devnet_make_folder(devnet_home_file(home, "data", path), fault) &&
-           devnet_write_alone(devnet_home_file(home, NOTE, path), 0600, text, fault);
+           devnet_write_alone(devnet_home_file(home, CHAIN_FILE, path), 0600, text, fault);
 }
 
 bool devnet_home_chain(const struct devnet_dir *dir, const char *home, struct devnet_data *data,
@@ -68,7 +69,7 @@ bool devnet_home_chain(const struct devnet_dir *dir, const char *home, struct de
     if (!devnet_data_read(home, data, fault) || data->begun)
         return data->begun;
     if (!devnet_exists(devnet_home_file(home, "config/genesis.json", path)))
-        return true; /* made by a release before this: it has known its own chain only */
+        return true; /* an older release made this home; it knew only the original chain */
     json_t *genesis = devnet_read_json(path, fault);
     bool good = genesis && devnet_chain_add(dir, genesis, data->chain, fault);
     json_decref(genesis);
@@ -92,7 +93,9 @@ static const char CONFIG[] = "# a node of a devnet reads [rpc] laddr and [mempoo
                              "wal_file = \"data/cs.wal/wal\"\n"
                              "double_sign_check_height = 0\n";
 
-static bool config_write(const char *home, const char *moniker, uint16_t port, struct fault *fault)
+/* Writes the home's config.toml, with this name and RPC port, and its app.toml. */
+static bool write_config_files(const char *home, const char *moniker, uint16_t port,
+                               struct fault *fault)
 {
     char path[DEVNET_PATH_MAX], text[sizeof CONFIG + 128];
     (void)snprintf(text, sizeof text, CONFIG, moniker, port);
@@ -123,7 +126,7 @@ uint32_t devnet_home_pool(const char *home)
     return given && size < DEVNET_POOL_MAX ? (uint32_t)size : DEVNET_POOL_MAX;
 }
 
-/* --- making --- */
+/* --- creating homes --- */
 
 bool devnet_home_folders(const char *home, struct fault *fault)
 {
@@ -133,8 +136,10 @@ bool devnet_home_folders(const char *home, struct fault *fault)
            devnet_make_folder(devnet_home_file(home, "data", path), fault);
 }
 
-/* Where releases before this had a file, a link leads to its place now. A file that stands there again is newer. */
-static bool file_settle(const char *home, const char *name, const char *place, struct fault *fault)
+/* Moves a file from HOME/name, where older releases kept it, to HOME/place, and leaves a link
+ * behind. A real file at the old path is the newer one, and wins. */
+static bool migrate_legacy_file(const char *home, const char *name, const char *place,
+                                struct fault *fault)
 {
     char old[DEVNET_PATH_MAX], new[DEVNET_PATH_MAX];
     struct stat state;
@@ -148,7 +153,8 @@ static bool file_settle(const char *home, const char *name, const char *place, s
     return fault_set(fault, "%s: cannot be moved to %s: %s", old, place, strerror(errno));
 }
 
-static bool genesis_copy(const struct devnet_dir *dir, const char *home, struct fault *fault)
+static bool copy_genesis_if_missing(const struct devnet_dir *dir, const char *home,
+                                    struct fault *fault)
 {
     char from[DEVNET_PATH_MAX], to[DEVNET_PATH_MAX];
     if (devnet_exists(devnet_home_file(home, "config/genesis.json", to)))
@@ -165,13 +171,13 @@ bool devnet_homes_make(const struct devnet_dir *dir, struct fault *fault)
         (void)devnet_node_file(dir, i, "", home);
         (void)snprintf(moniker, sizeof moniker, "node-%u", i);
         if (!devnet_home_folders(home, fault) ||
-            !file_settle(home, "priv_validator_key.json", "config/priv_validator_key.json",
-                         fault) ||
-            !file_settle(home, "node_key.json", "config/node_key.json", fault) ||
-            !file_settle(home, "priv_validator_state.json", "data/priv_validator_state.json",
-                         fault) ||
-            !genesis_copy(dir, home, fault) ||
-            (devnet_home_port(home) != port && !config_write(home, moniker, port, fault)))
+            !migrate_legacy_file(home, "priv_validator_key.json", "config/priv_validator_key.json",
+                                 fault) ||
+            !migrate_legacy_file(home, "node_key.json", "config/node_key.json", fault) ||
+            !migrate_legacy_file(home, "priv_validator_state.json",
+                                 "data/priv_validator_state.json", fault) ||
+            !copy_genesis_if_missing(dir, home, fault) ||
+            (devnet_home_port(home) != port && !write_config_files(home, moniker, port, fault)))
             return false;
     }
     return true;
@@ -192,7 +198,7 @@ bool devnet_home_init(const char *home, const struct chain_driver *driver, const
     };
     bool good = devnet_home_folders(home, fault) && devnet_seat_make(&seat, 0, false, 0, fault) &&
                 devnet_seat_write(&seat, home, false, fault) &&
-                config_write(home, "node", 26657, fault);
+                write_config_files(home, "node", 26657, fault);
     devnet_seat_clear(&seat);
     if (!good)
         return false;

@@ -51,6 +51,8 @@ static int ask_membership(const struct devnet_dir *dir, uint32_t validator, uint
     return found;
 }
 
+/* Jails or unjails the node's validator with a transaction, and waits until the validator set has
+ * changed. */
 bool devnet_jail_set(const struct devnet_dir *dir, uint32_t node, bool jailed, struct fault *fault)
 {
     if (dir->genesis.signed_blocks_window == 0)

@@ -1,5 +1,6 @@
-/* The chain's program, sekaid or dcld, as a script that anybody runs: it leads to devnet_program_main(), which answers as that
- * program does, word for word where somebody may look. Options that it does not know have no effect. */
+/* Imitates the command line of the chain's binary, sekaid or dcld. A small script calls
+ * devnet_program_main(), which answers like the real binary, word for word where a caller might
+ * parse the output. Unknown options have no effect. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -11,27 +12,31 @@
 
 #define WORDS_MAX 3
 
-struct call {
+/* One invocation of the imitated binary, with its parsed arguments. */
+struct invocation {
     struct devnet_dir dir;
     const char *version;
-    const char *words[WORDS_MAX]; /* what is no option */
+    const char *words[WORDS_MAX]; /* the arguments that are not options */
     char home[DEVNET_PATH_MAX];
     const char *chain_id;
     int64_t height, skip;
     bool overwrite;
 };
 
-static bool is_dcl(const struct call *call)
+/* Returns whether the imitated binary behaves like dcld, as it does on every chain but KIRA. */
+static bool is_dcl(const struct invocation *call)
 {
     return call->dir.genesis.kind != CHAIN_KIRA;
 }
 
-static const char *name_of(const struct devnet_dir *dir)
+/* Returns the name of the devnet's imitated binary, such as "sekaid". */
+static const char *get_binary_name(const struct devnet_dir *dir)
 {
     return app_program_name(dir->genesis.kind);
 }
 
-static int error(const char *format, const char *what)
+/* Prints a message with one %s to standard error, and returns the exit status 1. */
+static int print_error(const char *format, const char *what)
 {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
@@ -42,8 +47,8 @@ static int error(const char *format, const char *what)
 
 /* --- start --- */
 
-/* Whose validator it is: its number in a genesis; VALIDATOR_NONE: nobody's. */
-static uint32_t number_of(const struct devnet_dir *dir, const struct devnet_key *key)
+/* Returns the index of the genesis validator that has this consensus key, or VALIDATOR_NONE. */
+static uint32_t find_validator_by_key(const struct devnet_dir *dir, const struct devnet_key *key)
 {
     for (uint32_t i = 0; i < dir->genesis.count; i++)
         if (memcmp(dir->genesis.validators[i].consensus_key, key->public_key, ED25519_KEY_SIZE) ==
@@ -52,8 +57,9 @@ static uint32_t number_of(const struct devnet_dir *dir, const struct devnet_key 
     return VALIDATOR_NONE;
 }
 
-/* Whether dcld finds a set in it: those are new to it who had no power before. */
-static bool has_new(const json_t *genesis)
+/* Returns whether a DCL genesis has a validator with power that is not in lastValidatorPowerList.
+ * dcld builds its first set only from those. */
+static bool has_newly_bonded_validator(const json_t *genesis)
 {
     const json_t *module = json_object_get(json_object_get(genesis, "app_state"), "validator");
     const json_t *powers = json_object_get(module, "lastValidatorPowerList"), *one, *power;
@@ -72,23 +78,29 @@ static bool has_new(const json_t *genesis)
     return false;
 }
 
-/* sekaid takes no genesis that was made for another version. */
-static bool is_for_us(const struct call *call, const json_t *genesis)
+/* Returns whether the binary accepts the version that the genesis specifies. sekaid refuses any but
+ * its own; dcld does not check. */
+static bool accepts_genesis_version(const struct invocation *call, const json_t *genesis)
 {
     const json_t *upgrade = json_object_get(json_object_get(genesis, "app_state"), "upgrade");
     const char *version = json_string_value(json_object_get(upgrade, "version"));
     return is_dcl(call) || (version && strcmp(version, call->version) == 0);
 }
 
-static const char *genesis_wrong(const struct call *call, const json_t *genesis)
+/* Returns the message with which the real binary would refuse to start a chain from this genesis,
+ * or NULL. */
+static const char *find_genesis_problem(const struct invocation *call, const json_t *genesis)
 {
     if (is_dcl(call))
-        return has_new(genesis) ? NULL : "validator set is empty after InitGenesis";
-    return is_for_us(call, genesis) ? NULL : "invalid genesis version";
+        return has_newly_bonded_validator(genesis) ? NULL
+                                                   : "validator set is empty after InitGenesis";
+    return accepts_genesis_version(call, genesis) ? NULL : "invalid genesis version";
 }
 
-/* What real ones look at before they begin a chain. */
-static const char *begin_wrong(const struct call *call, const struct devnet_data *data)
+/* Returns the message with which the real binary would refuse to start in this home, or NULL. The
+ * content of the genesis only matters if the data are empty. */
+static const char *find_startup_problem(const struct invocation *call,
+                                        const struct devnet_data *data)
 {
     char path[DEVNET_PATH_MAX];
     struct fault fault;
@@ -100,46 +112,54 @@ static const char *begin_wrong(const struct call *call, const struct devnet_data
         return NULL;
     json_t *genesis =
         devnet_read_json(devnet_home_file(call->home, "config/genesis.json", path), &fault);
-    const char *wrong = genesis_wrong(call, genesis);
+    const char *wrong = find_genesis_problem(call, genesis);
     json_decref(genesis);
     return wrong;
 }
 
-/* Not on another's key: two nodes with one would sign twice. */
-static bool key_take(const struct devnet_dir *dir, struct devnet_node *node, struct fault *fault)
+/* Reads the home's consensus key into `node`. Fails unless it is the key of validator node->number,
+ * because two nodes with one key would sign twice. */
+static bool load_validator_key(const struct devnet_dir *dir, struct devnet_node *node,
+                               struct fault *fault)
 {
     char path[DEVNET_PATH_MAX];
     if (!devnet_key_read(devnet_home_file(node->home, "config/priv_validator_key.json", path),
                          &node->key, fault))
         return false;
-    return node->number == number_of(dir, &node->key) ||
+    return node->number == find_validator_by_key(dir, &node->key) ||
            fault_set(fault, "%s: not the key that genesis.json names; restore the file", path);
 }
 
+/* Runs the node of a home, on the chain of its data or its genesis, until it exits. Returns the
+ * exit status. */
 int devnet_node_start(const struct devnet_dir *dir, const struct devnet_node *from)
 {
     struct devnet_node node = *from;
     struct devnet_data data;
     struct devnet_dir view;
     struct fault fault;
-    if (!key_take(dir, &node, &fault) || !devnet_home_chain(dir, node.home, &data, &fault))
+    if (!load_validator_key(dir, &node, &fault) ||
+        !devnet_home_chain(dir, node.home, &data, &fault))
         return devnet_fail(&fault);
     if ((!data.begun && node.number != VALIDATOR_NONE &&
          !devnet_chain_hold(dir, node.home, &data, &fault)) ||
         !devnet_chain_open(dir, data.chain, &view, &fault))
         return devnet_fail(&fault);
     node.dir = &view;
-    node.number = number_of(&view, &node.key);
+    node.number = find_validator_by_key(&view, &node.key);
     int status = 1;
     if (node.number == VALIDATOR_NONE)
-        (void)error("stagger devnet: %s: no validator in the genesis has its key\n", node.home);
+        (void)print_error("stagger devnet: %s: no validator in the genesis has its key\n",
+                          node.home);
     else
         status = devnet_node_main(&node);
     devnet_dir_close(&view);
     return status;
 }
 
-static int start(struct call *call)
+/* `start`: checks the home as the real binary does, takes the node's lock, applies
+ * --unsafe-skip-upgrades and runs the node. Returns the exit status. */
+static int run_start_command(struct invocation *call)
 {
     char path[DEVNET_PATH_MAX];
     struct devnet_node node = {.port = devnet_home_port(call->home),
@@ -149,14 +169,15 @@ static int start(struct call *call)
     struct devnet_data data;
     struct fault fault;
     bool held;
-    const char *wrong =
-        devnet_data_read(call->home, &data, &fault) ? begin_wrong(call, &data) : fault.text;
+    const char *wrong = devnet_data_read(call->home, &data, &fault)
+                            ? find_startup_problem(call, &data)
+                            : fault.text;
     if (wrong)
-        return 1 + error("panic: %s\n", wrong);
+        return 1 + print_error("panic: %s\n", wrong);
     if (!devnet_key_read(devnet_home_file(call->home, "config/priv_validator_key.json", path),
                          &node.key, &fault))
         return devnet_fail(&fault);
-    node.number = number_of(&call->dir, &node.key);
+    node.number = find_validator_by_key(&call->dir, &node.key);
     if (node.number != VALIDATOR_NONE && !devnet_lock_take(&call->dir, node.number, &held, &fault))
         return devnet_fail(&fault);
     if (call->skip > 0 && (!devnet_home_chain(&call->dir, call->home, &data, &fault) ||
@@ -166,27 +187,32 @@ static int start(struct call *call)
     return devnet_node_start(&call->dir, &node);
 }
 
-/* --- the others --- */
+/* --- the other commands --- */
 
-static int version(struct call *call)
+/* `version`: prints the version. Returns the exit status. */
+static int run_version_command(struct invocation *call)
 {
     return puts(call->version) < 0;
 }
 
-static int init(struct call *call)
+/* `init`: creates a new home, and overwrites an existing genesis only with --overwrite. Returns the
+ * exit status. */
+static int run_init_command(struct invocation *call)
 {
     char path[DEVNET_PATH_MAX];
     struct fault fault;
     if (!call->overwrite &&
         devnet_exists(devnet_home_file(call->home, "config/genesis.json", path)))
-        return error("Error: genesis.json file already exists: %s\n", path);
+        return print_error("Error: genesis.json file already exists: %s\n", path);
     return devnet_home_init(call->home, call->dir.driver,
                             call->chain_id ? call->chain_id : "test-chain", call->version, &fault)
                ? 0
                : devnet_fail(&fault);
 }
 
-static int validate(struct call *call)
+/* `validate-genesis`: checks that the given file, or the home's genesis, is JSON for this version.
+ * Returns the exit status. */
+static int run_validate_command(struct invocation *call)
 {
     char path[DEVNET_PATH_MAX];
     struct fault fault;
@@ -194,27 +220,31 @@ static int validate(struct call *call)
         call->words[1] ? call->words[1] : devnet_home_file(call->home, "config/genesis.json", path);
     json_t *genesis = devnet_read_json(file, &fault);
     if (!genesis)
-        return error("Error: couldn't read GenesisDoc file: %s\n", fault.text);
-    bool good = is_for_us(call, genesis);
+        return print_error("Error: couldn't read GenesisDoc file: %s\n", fault.text);
+    bool good = accepts_genesis_version(call, genesis);
     json_decref(genesis);
     if (!good)
-        return error("Error: error validating genesis file %s: invalid genesis version\n", file);
+        return print_error("Error: error validating genesis file %s: invalid genesis version\n",
+                           file);
     printf("File at %s is a valid genesis file\n", file);
     return 0;
 }
 
-static int export(struct call *call)
+/* `export`: prints the state as a genesis. Like the real binary, it fails while the home's node is
+ * running. Returns the exit status. */
+static int run_export_command(struct invocation *call)
 {
     char path[DEVNET_PATH_MAX];
     struct devnet_key key;
     struct fault fault;
-    bool copied = /* from a node's home, without its key: nobody runs there */
+    /* A home without a key is a copy, in which no node runs. */
+    bool copied =
         !devnet_exists(devnet_home_file(call->home, "config/priv_validator_key.json", path));
     if (!copied && !devnet_key_read(path, &key, &fault))
         return devnet_fail(&fault);
-    uint32_t number = copied ? VALIDATOR_NONE : number_of(&call->dir, &key);
+    uint32_t number = copied ? VALIDATOR_NONE : find_validator_by_key(&call->dir, &key);
     if (number != VALIDATOR_NONE && devnet_lock_holder(&call->dir, number) != 0)
-        return error("Error: %s: resource temporarily unavailable\n", call->home);
+        return print_error("Error: %s: resource temporarily unavailable\n", call->home);
     if (call->height)
         puts(
             "INF NOTICE: this could take a long time to migrate IAVL store to fastnode if you enable "
@@ -222,17 +252,18 @@ static int export(struct call *call)
     return devnet_node_export(&call->dir, call->home, call->height);
 }
 
-/* The signing state goes with the blocks, as with the real one. */
-static int reset(struct call *call)
+/* `tendermint unsafe-reset-all`: empties the home's data. As with the real binary, the signing
+ * state is reset too. Returns the exit status. */
+static int run_reset_command(struct invocation *call)
 {
     static const char *const names[] = {"data/chain.json", "data/upgrade-info.json"};
     char path[DEVNET_PATH_MAX];
     struct fault fault;
     if (!call->words[1] || strcmp(call->words[1], "unsafe-reset-all") != 0)
-        return error("Error: unknown command \"%s\"\n", call->words[1] ? call->words[1] : "");
+        return print_error("Error: unknown command \"%s\"\n", call->words[1] ? call->words[1] : "");
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (unlink(devnet_home_file(call->home, names[i], path)) != 0 && errno != ENOENT)
-            return error("Error: %s cannot be removed\n", path);
+            return print_error("Error: %s cannot be removed\n", path);
     return devnet_state_reset(devnet_home_file(call->home, "data/priv_validator_state.json", path),
                               &fault)
                ? 0
@@ -241,8 +272,10 @@ static int reset(struct call *call)
 
 /* --- the command line --- */
 
-/* Whether this is an option that has a value, and means something here. */
-static bool option_take(struct call *call, const char *name, size_t size, const char *value)
+/* Stores the value if the first `size` bytes of `name` are a known option that takes one. Returns
+ * whether they are. */
+static bool parse_valued_option(struct invocation *call, const char *name, size_t size,
+                                const char *value)
 {
     static const char *const names[] = {"--home", "--chain-id", "--height",
                                         "--unsafe-skip-upgrades"};
@@ -260,7 +293,8 @@ static bool option_take(struct call *call, const char *name, size_t size, const 
     return which < 4;
 }
 
-static void read_words(struct call *call, int argc, char **argv)
+/* Parses the command line into `call`. The home defaults to the real binary's folder in $HOME. */
+static void parse_arguments(struct invocation *call, int argc, char **argv)
 {
     const char *user = getenv("HOME");
     uint32_t count = 0;
@@ -268,36 +302,46 @@ static void read_words(struct call *call, int argc, char **argv)
                    is_dcl(call) ? ".dcl" : ".sekaid");
     for (int i = 0; i < argc; i++) {
         const char *word = argv[i], *equals = strchr(word, '=');
-        const char *value = equals ? equals + 1 : i + 1 < argc ? argv[i + 1] : "";
+        const char *next = i + 1 < argc ? argv[i + 1] : "";
+        const char *value = equals ? equals + 1 : next;
         if (word[0] != '-' && count < WORDS_MAX)
             call->words[count++] = word;
         else if (strcmp(word, "--overwrite") == 0 || strcmp(word, "-o") == 0)
             call->overwrite = true;
-        else if (option_take(call, word, equals ? (size_t)(equals - word) : strlen(word), value))
+        else if (parse_valued_option(call, word, equals ? (size_t)(equals - word) : strlen(word),
+                                     value))
             i += equals ? 0 : 1;
     }
 }
 
+/* Runs a command of the imitated binary. argv holds the devnet's directory, the version, and then
+ * the binary's own arguments. Returns the exit status. */
 int devnet_program_main(int argc, char **argv)
 {
     static const struct {
         const char *name;
-        int (*run)(struct call *call);
-    } commands[] = {{"start", start}, {"version", version},           {"export", export},
-                    {"init", init},   {"validate-genesis", validate}, {"tendermint", reset},
-                    {"comet", reset}};
-    struct call call = {.version = argv[1]};
+        int (*run)(struct invocation *call);
+    } commands[] = {
+        {"start", run_start_command},
+        {"version", run_version_command},
+        {"export", run_export_command},
+        {"init", run_init_command},
+        {"validate-genesis", run_validate_command},
+        {"tendermint", run_reset_command},
+        {"comet", run_reset_command},
+    };
+    struct invocation call = {.version = argv[1]};
     struct fault fault;
     int status = -1;
     if (!devnet_dir_open(argv[0], &call.dir, &fault))
         return devnet_fail(&fault);
-    read_words(&call, argc - 2, argv + 2);
+    parse_arguments(&call, argc - 2, argv + 2);
     for (size_t i = 0; call.words[0] && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(call.words[0], commands[i].name) == 0)
             status = commands[i].run(&call);
     if (status < 0) {
         fprintf(stderr, "Error: unknown command \"%s\" for \"%s\"\n",
-                call.words[0] ? call.words[0] : "", name_of(&call.dir));
+                call.words[0] ? call.words[0] : "", get_binary_name(&call.dir));
         status = 1;
     }
     devnet_dir_close(&call.dir);
@@ -306,6 +350,8 @@ int devnet_program_main(int argc, char **argv)
 
 /* --- the script --- */
 
+/* Writes an executable script that acts as the chain's binary of this version, or of the default
+ * one if that is NULL. Returns the exit status. */
 int devnet_program_write(const struct devnet_dir *dir, const char *path, const char *version)
 {
     char self[DEVNET_PATH_MAX], *text = NULL;
@@ -317,7 +363,7 @@ int devnet_program_write(const struct devnet_dir *dir, const char *path, const c
     assert(out); /* memory is short */
     if (!version)
         version = dir->genesis.kind != CHAIN_KIRA ? "1.5.2" : "v0.4.13";
-    fprintf(out, "#!/bin/sh\n# %s %s of a devnet\nexec ", name_of(dir), version);
+    fprintf(out, "#!/bin/sh\n# %s %s of a devnet\nexec ", get_binary_name(dir), version);
     devnet_quote_print(self, out);
     fputs(" devnet program-main ", out);
     devnet_quote_print(dir->path, out);

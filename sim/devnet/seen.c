@@ -1,8 +1,10 @@
+/* Keeps the hashes of recent transactions in a ring. */
 #include "sim/devnet/seen.h"
 
 #include <string.h>
 
-static uint32_t find(const struct devnet_seen *seen, const uint8_t hash[HASH_SIZE])
+/* Returns the index of the hash in the ring, or seen->count if it is not there. */
+static uint32_t find_hash(const struct devnet_seen *seen, const uint8_t hash[HASH_SIZE])
 {
     uint32_t at = 0;
     while (at < seen->count && memcmp(seen->hashes[at], hash, HASH_SIZE) != 0)
@@ -12,7 +14,7 @@ static uint32_t find(const struct devnet_seen *seen, const uint8_t hash[HASH_SIZ
 
 bool devnet_seen_has(const struct devnet_seen *seen, const uint8_t hash[HASH_SIZE])
 {
-    return find(seen, hash) < seen->count;
+    return find_hash(seen, hash) < seen->count;
 }
 
 void devnet_seen_add(struct devnet_seen *seen, const uint8_t hash[HASH_SIZE])
@@ -26,7 +28,7 @@ void devnet_seen_add(struct devnet_seen *seen, const uint8_t hash[HASH_SIZE])
 
 void devnet_seen_forget(struct devnet_seen *seen, const uint8_t hash[HASH_SIZE])
 {
-    uint32_t at = find(seen, hash);
+    uint32_t at = find_hash(seen, hash);
     if (at < seen->count)
         memset(seen->hashes[at], 0, HASH_SIZE);
 }

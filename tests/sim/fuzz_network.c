@@ -1,5 +1,5 @@
-/* Fuzzing the reader of networks that people bring: whatever the bytes, it makes a network that can be played, or refuses them with
- * one line. */
+/* Fuzzes the reader of network files. For any bytes it must either return a network that can be
+ * simulated, or refuse them with one line. */
 #include <assert.h>
 #include <stdint.h>
 #include <string.h>

@@ -1,17 +1,20 @@
-/* The devnet's application as a plain chain of Cosmos SDK: what the agent's own readers make of its answers. */
+/* Tests the devnet's application as a plain Cosmos SDK chain, by reading its answers with the
+ * agent's own parsers. */
 #include "proto/base/bech32.h"
 #include "proto/query/query.h"
 #include "tests/sim/app_world.h"
 
 #define WINDOW 10000
 
-static struct app_result asked(const struct app_world *w, const struct query *query)
+/* Sends the query to the application. The caller clears the result. */
+static struct app_result send_query(const struct app_world *w, const struct query *query)
 {
     return world_ask(w, query->path, query->request, query->size);
 }
 
-/* What it has counted of this validator. */
-static uint64_t missed_by(const struct app_world *w, uint32_t v)
+/* Returns the application's count of validator v's missed blocks, and asserts that it is not
+ * jailed. */
+static uint64_t query_missed_blocks(const struct app_world *w, uint32_t v)
 {
     char address[BECH32_TEXT_MAX];
     uint8_t consensus[ADDRESS_SIZE];
@@ -21,7 +24,7 @@ static uint64_t missed_by(const struct app_world *w, uint32_t v)
     member_address(w->validators[v].consensus_key, consensus);
     assert_true(bech32_encode("cosmosvalcons", consensus, ADDRESS_SIZE, address));
     query_missed(address, &query);
-    struct app_result answer = asked(w, &query);
+    struct app_result answer = send_query(w, &query);
     assert_true(query_missed_read(answer.data, answer.data_size, &missed, &fault));
     app_result_clear(&answer);
     assert_int_equal(missed.jailed_until_ms, 0);
@@ -39,19 +42,19 @@ static void test_missed_blocks_are_counted(void **state)
     app_world_run(&w, 3);
     w.missing_count = 0;
     app_world_run(&w, 5);
-    assert_int_equal(missed_by(&w, 2), 3);
-    assert_int_equal(missed_by(&w, 1), 0);
+    assert_int_equal(query_missed_blocks(&w, 2), 3);
+    assert_int_equal(query_missed_blocks(&w, 1), 0);
     assert_string_equal(w.sets[w.height], "0123");
-    for (uint32_t i = 0; i < WINDOW; i++) { /* more than the world keeps sets of */
+    for (uint32_t i = 0; i < WINDOW; i++) { /* by hand: the fixture cannot keep so many sets */
         w.time_ms += w.step_ms;
         app_begin(w.app, height_at(++w.height), w.time_ms, NULL, 0);
         assert_true(app_end(w.app, w.updates, &w.update_count));
     }
-    assert_int_equal(missed_by(&w, 2), 0);
+    assert_int_equal(query_missed_blocks(&w, 2), 0);
     app_world_end(&w);
 }
 
-static void test_it_tells_what_it_forgives(void **state)
+static void test_default_slashing_parameters_are_reported(void **state)
 {
     struct app_world w;
     struct query query;
@@ -62,20 +65,20 @@ static void test_it_tells_what_it_forgives(void **state)
     app_world_start(&w, CHAIN_OPEN, 4, 1);
     app_world_run(&w, 1);
     query_slashing(&query);
-    struct app_result answer = asked(&w, &query);
+    struct app_result answer = send_query(&w, &query);
     assert_true(query_slashing_read(answer.data, answer.data_size, &slashing, &fault));
     app_result_clear(&answer);
     assert_int_equal(slashing.window, WINDOW);
     assert_int_equal(slashing.must, 500);
     query_missed_any(&query);
-    answer = asked(&w, &query);
+    answer = send_query(&w, &query);
     assert_true(query_missed_prefix(answer.data, answer.data_size, prefix, &fault));
     app_result_clear(&answer);
     assert_string_equal(prefix, "cosmosvalcons");
     app_world_end(&w);
 }
 
-static void test_operators_are_found(void **state)
+static void test_operator_is_found_by_consensus_key(void **state)
 {
     struct app_world w;
     struct query query;
@@ -88,7 +91,7 @@ static void test_operators_are_found(void **state)
     app_world_run(&w, 1);
     member_address(w.validators[3].consensus_key, consensus);
     query_operators(NULL, 0, &query);
-    struct app_result answer = asked(&w, &query);
+    struct app_result answer = send_query(&w, &query);
     assert_true(
         query_operators_read(answer.data, answer.data_size, consensus, NULL, NULL, &who, &fault));
     app_result_clear(&answer);
@@ -99,8 +102,9 @@ static void test_operators_are_found(void **state)
     app_world_end(&w);
 }
 
-/* Nobody is paused, by himself or by others; a plan is scheduled all the same. */
-static void test_upgrades_alone_are_taken(void **state)
+/* A validator can neither pause itself nor be disabled by others, but an upgrade can be
+ * scheduled. */
+static void test_pauses_are_refused_and_upgrades_accepted(void **state)
 {
     struct app_world w;
     (void)state;
@@ -114,7 +118,7 @@ static void test_upgrades_alone_are_taken(void **state)
     struct query_plan plan;
     struct fault fault;
     assert_true(query_plan(&query_cosmos, true, &query));
-    struct app_result answer = asked(&w, &query);
+    struct app_result answer = send_query(&w, &query);
     assert_true(query_plan_read(&query_cosmos, answer.data, answer.data_size, &plan, &fault));
     app_result_clear(&answer);
     assert_true(plan.present);
@@ -122,8 +126,9 @@ static void test_upgrades_alone_are_taken(void **state)
     app_world_end(&w);
 }
 
-/* --- with a window --- */
+/* --- a chain that jails --- */
 
+/* Starts a chain of four validators with a signing window of 10 blocks and a jail time of 20 s. */
 static void start_jailing_chain(struct app_world *w)
 {
     app_world_start(w, CHAIN_OPEN, 4, 1);
@@ -145,7 +150,7 @@ static struct query_missed ask_signing_info(const struct app_world *w, uint32_t 
     member_address(w->validators[v].consensus_key, consensus);
     assert_true(bech32_encode("cosmosvalcons", consensus, ADDRESS_SIZE, address));
     query_missed(address, &query);
-    struct app_result answer = asked(w, &query);
+    struct app_result answer = send_query(w, &query);
     assert_true(query_missed_read(answer.data, answer.data_size, &missed, &fault));
     app_result_clear(&answer);
     return missed;
@@ -159,7 +164,7 @@ static bool staking_says_jailed(const struct app_world *w, uint32_t v)
     uint8_t consensus[ADDRESS_SIZE];
     member_address(w->validators[v].consensus_key, consensus);
     query_operators(NULL, 0, &query);
-    struct app_result answer = asked(w, &query);
+    struct app_result answer = send_query(w, &query);
     assert_true(
         query_operators_read(answer.data, answer.data_size, consensus, NULL, NULL, &who, &fault));
     app_result_clear(&answer);
@@ -167,6 +172,7 @@ static bool staking_says_jailed(const struct app_world *w, uint32_t v)
     return who.jailed;
 }
 
+/* Produces so many blocks without the signature of validator v. */
 static void miss_blocks(struct app_world *w, uint32_t v, uint32_t blocks)
 {
     w->missing[0] = v;
@@ -184,7 +190,7 @@ static void test_the_window_is_reported(void **state)
     (void)state;
     start_jailing_chain(&w);
     query_slashing(&query);
-    struct app_result answer = asked(&w, &query);
+    struct app_result answer = send_query(&w, &query);
     assert_true(query_slashing_read(answer.data, answer.data_size, &slashing, &fault));
     app_result_clear(&answer);
     assert_int_equal(slashing.window, 10);
@@ -236,9 +242,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_missed_blocks_are_counted),
-        cmocka_unit_test(test_it_tells_what_it_forgives),
-        cmocka_unit_test(test_operators_are_found),
-        cmocka_unit_test(test_upgrades_alone_are_taken),
+        cmocka_unit_test(test_default_slashing_parameters_are_reported),
+        cmocka_unit_test(test_operator_is_found_by_consensus_key),
+        cmocka_unit_test(test_pauses_are_refused_and_upgrades_accepted),
         cmocka_unit_test(test_the_window_is_reported),
         cmocka_unit_test(test_more_than_half_of_the_window_jails),
         cmocka_unit_test(test_a_validator_returns_after_its_time),

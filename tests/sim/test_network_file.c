@@ -1,4 +1,5 @@
-/* Networks as people have them: who is in them, with which power, on which kind of chain. */
+/* Tests reading networks in the formats that operators have: the validators, their powers and the
+ * kind of chain. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +23,7 @@
     "\"\n" more
 
 static const struct {
-    const char *text, *found; /* "kind: name=power, ...", or a part of what refuses it */
+    const char *text, *expected; /* "kind: name=power ...", or a part of the error */
 } cases[] = {
     {PAGE(ONE("AA", "30") "," ONE("AB", "20"), "2"), "2: validator 0=30 validator 1=20"},
     {PAGE(ONE("AA", "1") "," ONE("AB", "1"), "2"), "0: validator 0=1 validator 1=1"},
@@ -82,35 +83,37 @@ static const struct {
      "2: a=7 b=5"},
 };
 
-static void check(const char *text, const char *found)
+/* Reads the text as a network file. Asserts that the network is `expected`, or that the error
+ * contains it. */
+static void assert_network_read_as(const char *text, const char *expected)
 {
-    char path[] = "/tmp/stagger-network-XXXXXX", error[INPUT_ERROR_MAX] = "", said[1024];
+    char path[] = "/tmp/stagger-network-XXXXXX", error[INPUT_ERROR_MAX] = "", actual[1024];
     struct genesis genesis;
     int file = mkstemp(path);
     assert_int_equal(write(file, text, strlen(text)), strlen(text));
     assert_int_equal(close(file), 0);
     if (network_from_file(path, &genesis, error)) {
-        int used = snprintf(said, sizeof said, "%d:", (int)genesis.kind);
+        int used = snprintf(actual, sizeof actual, "%d:", (int)genesis.kind);
         for (uint32_t i = 0; i < genesis.record_count; i++)
-            used += snprintf(said + used, sizeof said - (size_t)used, " %s=%lld",
+            used += snprintf(actual + used, sizeof actual - (size_t)used, " %s=%lld",
                              genesis.records[i].moniker, (long long)genesis.records[i].power);
-        assert_string_equal(said, found);
+        assert_string_equal(actual, expected);
         genesis_clear(&genesis);
-    } else if (!strstr(error, found)) {
+    } else if (!strstr(error, expected)) {
         fail_msg("%s\nrefused: %s", text, error);
     }
     assert_int_equal(unlink(path), 0);
 }
 
-static void test_files(void **state)
+static void test_each_file_is_read_or_refused(void **state)
 {
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        check(cases[i].text, cases[i].found);
+        assert_network_read_as(cases[i].text, cases[i].expected);
     (void)state;
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_files)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_file_is_read_or_refused)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

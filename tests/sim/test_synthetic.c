@@ -1,4 +1,4 @@
-/* Made-up networks: the same for the same name, and plausible. */
+/* Tests that synthetic networks are reproducible and plausible. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 
 #include "sim/genesis/synthetic.h"
 
-static void test_synthetic(void **state)
+static void test_network_is_reproducible_and_plausible(void **state)
 {
     struct genesis first, second, other;
     uint32_t counts[STATUS_JAILED + 1] = {0}, prefix = 0;
@@ -45,6 +45,7 @@ static void test_synthetic(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_synthetic)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_network_is_reproducible_and_plausible)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

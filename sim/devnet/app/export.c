@@ -1,5 +1,6 @@
-/* The state as `export` writes it, laid over the genesis from which the chain began: modules that are not simulated stay as
- * they were there. What queries tell in the same words is made here too. */
+/* Writes the application's state as the chain's `export` command does. It overwrites parts of the
+ * chain's genesis, so modules that are not simulated stay as they were. Queries use the same JSON
+ * builders. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,7 +12,7 @@
 #include "proto/base/utc.h"
 #include "sim/devnet/app/internal.h"
 
-#define EXPORTED_VERSION "v0.1.22.11" /* whatever version of sekaid exports */
+#define EXPORTED_VERSION "v0.1.22.11" /* the same for every version of sekaid */
 #define DECIMAL_ZERO "0.000000000000000000"
 
 const char *const app_outcome_names[APP_OUTCOMES] = {
@@ -27,14 +28,15 @@ const char *const app_option_names[APP_OPTIONS] = {"VOTE_OPTION_UNSPECIFIED", "V
                                                    "VOTE_OPTION_ABSTAIN", "VOTE_OPTION_NO",
                                                    "VOTE_OPTION_NO_WITH_VETO"};
 
-/* --- pieces --- */
+/* --- JSON builders --- */
 
+/* Parses a JSON document that is embedded as a NULL-terminated array of lines. It must be valid. */
 json_t *app_json_template(const char *const *lines)
 {
     char *text = NULL;
     size_t size;
     FILE *out = open_memstream(&text, &size);
-    assert(out); /* memory is short */
+    assert(out); /* out of memory */
     for (; *lines; lines++)
         (void)fputs(*lines, out);
     (void)fclose(out);
@@ -44,11 +46,14 @@ json_t *app_json_template(const char *const *lines)
     return json;
 }
 
+/* Returns the number as a JSON string, as the Cosmos SDK writes 64-bit integers. */
 json_t *app_json_number(uint64_t value)
 {
     return json_sprintf("%" PRIu64, value);
 }
 
+/* Returns the text as a JSON string. If it is not valid UTF-8, each byte outside ASCII becomes
+ * '?'. */
 json_t *app_json_text(const char *text)
 {
     json_t *value = json_string(text);
@@ -63,11 +68,13 @@ json_t *app_json_text(const char *text)
     return value;
 }
 
+/* Returns the bytes as a JSON string, without checking that they are UTF-8. */
 json_t *app_json_bytes(struct tx_bytes bytes)
 {
     return json_stringn_nocheck(bytes.size ? (const char *)bytes.bytes : "", bytes.size);
 }
 
+/* Splits a comma-separated list into a JSON array of strings. */
 json_t *app_json_names(const char *names)
 {
     json_t *list = json_array();
@@ -79,12 +86,15 @@ json_t *app_json_names(const char *names)
     return list;
 }
 
+/* Returns a Unix time in milliseconds as a JSON string with the UTC date and time. */
 json_t *app_json_moment(int64_t unix_ms)
 {
     char text[UTC_TEXT_MAX];
     return json_string(utc_text(unix_ms, text));
 }
 
+/* Returns an address as a JSON string in bech32. `kind` follows the chain's prefix: "", "valoper"
+ * or "valcons". */
 json_t *app_json_address(const struct app *app, const char *kind, const uint8_t *bytes)
 {
     char text[BECH32_TEXT_MAX];
@@ -92,24 +102,29 @@ json_t *app_json_address(const struct app *app, const char *kind, const uint8_t 
     return json_string(text);
 }
 
-static json_t *key(const char *type, const uint8_t *bytes, size_t size)
+/* Returns a public key as the Cosmos SDK writes it: its type URL and its bytes in base64. */
+static json_t *make_public_key_json(const char *type, const uint8_t *bytes, size_t size)
 {
     char text[BASE64_TEXT(ACCOUNT_PUBLIC_SIZE)];
     base64_encode(bytes, size, text);
     return json_pack("{s:s, s:s}", "@type", type, "key", text);
 }
 
+/* Returns a validator's ed25519 consensus key as a JSON object. */
 json_t *app_json_consensus(const uint8_t bytes[ED25519_KEY_SIZE])
 {
-    return key("/cosmos.crypto.ed25519.PubKey", bytes, ED25519_KEY_SIZE);
+    return make_public_key_json("/cosmos.crypto.ed25519.PubKey", bytes, ED25519_KEY_SIZE);
 }
 
+/* Returns an account's secp256k1 public key as a JSON object. */
 json_t *app_json_account(const uint8_t bytes[ACCOUNT_PUBLIC_SIZE])
 {
-    return key("/cosmos.crypto.secp256k1.PubKey", bytes, ACCOUNT_PUBLIC_SIZE);
+    return make_public_key_json("/cosmos.crypto.secp256k1.PubKey", bytes, ACCOUNT_PUBLIC_SIZE);
 }
 
-static void put(json_t *state, const char *module, const char *name, json_t *value)
+/* Sets state[module][name] to `value`, and creates the module if it is missing. Takes ownership of
+ * `value`. */
+static void set_module_field(json_t *state, const char *module, const char *name, json_t *value)
 {
     json_t *into = json_object_get(state, module);
     if (!into) {
@@ -117,12 +132,13 @@ static void put(json_t *state, const char *module, const char *name, json_t *val
         (void)json_object_set_new(state, module, into);
     }
     int rc = json_object_set_new(into, name, value);
-    assert(rc == 0); /* memory is short */
+    assert(rc == 0); /* out of memory */
     (void)rc;
 }
 
 /* --- KIRA: accounts --- */
 
+/* Returns a BaseAccount object of the Cosmos SDK with these fields. Takes ownership of `key`. */
 json_t *app_json_owner(const char *address, json_t *key, uint64_t number, uint64_t sequence)
 {
     return json_pack("{s:s, s:s, s:o, s:o, s:o}", "@type", "/cosmos.auth.v1beta1.BaseAccount",
@@ -130,12 +146,14 @@ json_t *app_json_owner(const char *address, json_t *key, uint64_t number, uint64
                      "sequence", app_json_number(sequence));
 }
 
+/* Returns an entry of the bank's balances: an address with an amount of one coin. */
 json_t *app_json_balance(const char *address, const char *denom, uint64_t amount)
 {
     return json_pack("{s:s, s:[{s:s, s:o}]}", "address", address, "coins", "denom", denom, "amount",
                      app_json_number(amount));
 }
 
+/* Returns the application's account number `index` as a BaseAccount object. */
 json_t *app_json_holder(const struct app *app, uint32_t index)
 {
     const struct app_account *account = app->accounts[index];
@@ -145,7 +163,8 @@ json_t *app_json_holder(const struct app *app, uint32_t index)
                           account->number, app_account_sequence(app, index));
 }
 
-static void put_accounts(const struct app *app, json_t *state)
+/* Writes all accounts, their balances and the total supply into the exported state. */
+static void export_accounts(const struct app *app, json_t *state)
 {
     json_t *accounts = json_array(), *balances = json_array();
     uint64_t supply = 0;
@@ -159,14 +178,16 @@ static void put_accounts(const struct app *app, json_t *state)
             (void)json_array_append_new(balances,
                                         app_json_balance(address, app->genesis.denom, balance));
     }
-    put(state, "auth", "accounts", accounts);
-    put(state, "bank", "balances", balances);
-    put(state, "bank", "supply",
+    set_module_field(state, "auth", "accounts", accounts);
+    set_module_field(state, "bank", "balances", balances);
+    set_module_field(
+        state, "bank", "supply",
         json_pack("[{s:s, s:o}]", "denom", app->genesis.denom, "amount", app_json_number(supply)));
 }
 
 /* --- KIRA: validators --- */
 
+/* Returns KIRA's signing info of validator v: its counters of missed and produced blocks. */
 json_t *app_json_signing(const struct app *app, uint32_t v)
 {
     const struct genesis_record *r = model_record(app->model, v);
@@ -180,7 +201,8 @@ json_t *app_json_signing(const struct app *app, uint32_t v)
                      app_json_number(r->produced_blocks));
 }
 
-static void put_validators(const struct app *app, json_t *state)
+/* Writes KIRA's validators and their signing infos into the exported state. */
+static void export_validators(const struct app *app, json_t *state)
 {
     json_t *validators = json_array(), *signings = json_array();
     for (uint32_t v = 0; v < app->genesis.count; v++) {
@@ -197,12 +219,14 @@ static void put_validators(const struct app *app, json_t *state)
                                               app_json_address(app, "valcons", r->address),
                                               "validator_signing_info", app_json_signing(app, v)));
     }
-    put(state, "customstaking", "validators", validators);
-    put(state, "customslashing", "signing_infos", signings);
+    set_module_field(state, "customstaking", "validators", validators);
+    set_module_field(state, "customslashing", "signing_infos", signings);
 }
 
 /* --- KIRA: governance --- */
 
+/* Returns a KIRA governance proposal as JSON. Takes ownership of `content`, the JSON of what it
+ * proposes. */
 json_t *app_json_proposal(const struct app_proposal *p, json_t *content)
 {
     return json_pack(
@@ -216,7 +240,8 @@ json_t *app_json_proposal(const struct app_proposal *p, json_t *content)
         "exec_result", p->exec_result ? p->exec_result : "");
 }
 
-/* What its proposal asked for. */
+/* Returns the upgrade plan of proposal `id` as KIRA exports it, or JSON null if there is no such
+ * proposal. */
 json_t *app_json_plan(const struct app *app, uint64_t id)
 {
     const struct app_proposal *p = app_proposal(app, id);
@@ -231,7 +256,8 @@ json_t *app_json_plan(const struct app *app, uint64_t id)
     return plan;
 }
 
-static void put_governance(const struct app *app, json_t *state)
+/* Writes KIRA's proposals, votes, network properties and upgrade plans into the exported state. */
+static void export_governance(const struct app *app, json_t *state)
 {
     json_t *proposals = json_array(), *votes = json_array();
     for (uint32_t i = 0; i < app->proposal_count; i++) {
@@ -247,17 +273,19 @@ static void put_governance(const struct app *app, json_t *state)
                           "option", app_option_names[p->votes[v].option % APP_OPTIONS], "slash",
                           DECIMAL_ZERO));
     }
-    put(state, "customgov", "proposals", proposals);
-    put(state, "customgov", "votes", votes);
+    set_module_field(state, "customgov", "proposals", proposals);
+    set_module_field(state, "customgov", "votes", votes);
     app_properties_export(app, json_object_get(state, "customgov"));
-    put(state, "customgov", "starting_proposal_id", app_json_number(app->proposal_count + 1));
-    put(state, "upgrade", "version", json_string(EXPORTED_VERSION));
-    put(state, "upgrade", "current_plan", app_json_plan(app, app->plans.current));
-    put(state, "upgrade", "next_plan", app_json_plan(app, app->plans.next));
+    set_module_field(state, "customgov", "starting_proposal_id",
+                     app_json_number(app->proposal_count + 1));
+    set_module_field(state, "upgrade", "version", json_string(EXPORTED_VERSION));
+    set_module_field(state, "upgrade", "current_plan", app_json_plan(app, app->plans.current));
+    set_module_field(state, "upgrade", "next_plan", app_json_plan(app, app->plans.next));
 }
 
-/* Texts of users are bytes, and have to be UTF-8 from here on. */
-static json_t *clean(json_t *json)
+/* Replaces, recursively, each string that is not valid UTF-8, because texts from transactions can
+ * be any bytes. Returns a new reference to the result. */
+static json_t *sanitize_utf8(json_t *json)
 {
     const char *key;
     json_t *inner;
@@ -266,15 +294,17 @@ static json_t *clean(json_t *json)
         return app_json_text(json_string_value(json));
     json_array_foreach(json, i, inner)
     {
-        (void)json_array_set_new(json, i, clean(inner));
+        (void)json_array_set_new(json, i, sanitize_utf8(inner));
     }
     json_object_foreach(json, key, inner)
     {
-        (void)json_object_set_new(json, key, clean(inner));
+        (void)json_object_set_new(json, key, sanitize_utf8(inner));
     }
     return json_incref(json);
 }
 
+/* Overwrites the simulated parts of `genesis` with the application's present state, and sets its
+ * initial height to the next block. */
 void app_export(const struct app *app, json_t *genesis)
 {
     json_t *state = json_object_get(genesis, "app_state");
@@ -283,9 +313,9 @@ void app_export(const struct app *app, json_t *genesis)
     if (app->genesis.kind != CHAIN_KIRA) {
         app_dcl_export(app, genesis);
     } else {
-        put_accounts(app, state);
-        put_validators(app, state);
-        put_governance(app, state);
+        export_accounts(app, state);
+        export_validators(app, state);
+        export_governance(app, state);
     }
-    json_decref(clean(state));
+    json_decref(sanitize_utf8(state));
 }

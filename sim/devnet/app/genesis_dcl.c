@@ -1,4 +1,5 @@
-/* DCL: the state as a genesis has it. The scheduled plan is not in it, as with every chain of Cosmos SDK. */
+/* Exports the state of a DCL chain to a genesis, and imports it from one. As on every Cosmos SDK
+ * chain, a genesis does not hold the scheduled upgrade plan. */
 #include <string.h>
 
 #include "proto/base/encoding.h"
@@ -15,26 +16,29 @@ static const char *const disabling_lists[] = {
     [STAGE_REJECTED] = "rejectedValidatorList",
 };
 
-/* --- there --- */
+/* --- export --- */
 
-static json_t *address(const struct app *app, const char *kind, uint32_t account)
+/* Returns the bech32 address of an account as a JSON string. `kind` is "" or "valoper". */
+static json_t *make_address_json(const struct app *app, const char *kind, uint32_t account)
 {
     return app_json_address(app, kind, app->accounts[account]->address);
 }
 
-static json_t *grants(const struct app *app, const struct app_grants *from)
+/* Returns the trustees' approvals or rejections as a JSON array. */
+static json_t *make_grants_json(const struct app *app, const struct app_grants *from)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < from->count; i++)
         (void)json_array_append_new(
-            list, json_pack("{s:o, s:o, s:o}", "address", address(app, "", from->list[i].account),
-                            "time", app_json_number((uint64_t)from->list[i].time_s), "info",
+            list, json_pack("{s:o, s:o, s:o}", "address",
+                            make_address_json(app, "", from->list[i].account), "time",
+                            app_json_number((uint64_t)from->list[i].time_s), "info",
                             app_json_bytes(app_text_bytes(from->list[i].info))));
     return list;
 }
 
-/* The records that are there, with what has changed since. */
-static void put_accounts(const struct app *app, json_t *accounts)
+/* Updates the sequence number of each account in the genesis's list of accounts. */
+static void update_account_sequences(const struct app *app, json_t *accounts)
 {
     json_t *one;
     size_t i;
@@ -46,6 +50,8 @@ static void put_accounts(const struct app *app, json_t *accounts)
     }
 }
 
+/* Rebuilds CometBFT's top-level list "validators" of a DCL genesis from the validators that have
+ * power in its app_state. */
 void app_dcl_set(json_t *genesis)
 {
     const json_t *module = json_object_get(json_object_get(genesis, "app_state"), "validator"),
@@ -74,7 +80,9 @@ void app_dcl_set(json_t *genesis)
     (void)json_object_set_new(genesis, "validators", members);
 }
 
-static void put_validators(const struct app *app, json_t *genesis, json_t *module)
+/* Updates each validator's power and jailed flag in the genesis's validator module, and rebuilds
+ * the lists that follow from them. */
+static void export_validators(const struct app *app, json_t *genesis, json_t *module)
 {
     json_t *powers = json_array(), *one;
     size_t i;
@@ -85,14 +93,16 @@ static void put_validators(const struct app *app, json_t *genesis, json_t *modul
         (void)json_object_set_new(one, "jailed", json_boolean(!active));
         (void)json_object_set_new(one, "power", json_integer(active ? r->power : 0));
         if (active)
-            (void)json_array_append_new(powers, json_pack("{s:o, s:I}", "owner",
-                                                          address(app, "valoper", (uint32_t)i),
-                                                          "power", (json_int_t)r->power));
+            (void)json_array_append_new(powers,
+                                        json_pack("{s:o, s:I}", "owner",
+                                                  make_address_json(app, "valoper", (uint32_t)i),
+                                                  "power", (json_int_t)r->power));
     }
     app_dcl_set(genesis);
     (void)json_object_set_new(module, "lastValidatorPowerList", powers);
 }
 
+/* Returns the upgrade plan of a trustees' decision as JSON: its name, height and info. */
 json_t *app_json_upgrade(const struct app_decision *plan)
 {
     return json_pack("{s:o, s:s, s:o, s:o, s:n}", "name",
@@ -101,15 +111,20 @@ json_t *app_json_upgrade(const struct app_decision *plan)
                      app_json_bytes(app_text_bytes(plan->info)), "upgraded_client_state");
 }
 
+/* Returns a trustees' decision, about an upgrade or about disabling a validator, as JSON with its
+ * approvals and rejections. */
 json_t *app_json_decision(const struct app *app, const struct app_decision *d)
 {
-    return json_pack("{s:o, s:o, s:o, s:o}", d->name ? "plan" : "address",
-                     d->name ? app_json_upgrade(d) : address(app, "valoper", d->validator),
-                     "creator", address(app, "", d->creator), "approvals",
-                     grants(app, &d->approvals), "rejects", grants(app, &d->rejects));
+    return json_pack(
+        "{s:o, s:o, s:o, s:o}", d->name ? "plan" : "address",
+        d->name ? app_json_upgrade(d) : make_address_json(app, "valoper", d->validator), "creator",
+        make_address_json(app, "", d->creator), "approvals", make_grants_json(app, &d->approvals),
+        "rejects", make_grants_json(app, &d->rejects));
 }
 
-static void put_decisions(const struct app *app, json_t *upgrades, json_t *validators)
+/* Writes the proposed, accepted and rejected decisions into the JSON modules for upgrades and for
+ * validators. */
+static void export_decisions(const struct app *app, json_t *upgrades, json_t *validators)
 {
     for (int stage = STAGE_PROPOSED; stage <= STAGE_REJECTED; stage++) {
         (void)json_object_set_new(upgrades, upgrade_lists[stage], json_array());
@@ -127,34 +142,41 @@ static void put_decisions(const struct app *app, json_t *upgrades, json_t *valid
     }
 }
 
+/* Overwrites the accounts, validators and trustees' decisions in a DCL genesis with the present
+ * state. */
 void app_dcl_export(const struct app *app, json_t *genesis)
 {
     json_t *state = json_object_get(genesis, "app_state");
     json_t *module = json_object_get(state, "validator");
-    put_accounts(app, json_object_get(json_object_get(state, "dclauth"), "accountList"));
-    put_validators(app, genesis, module);
-    put_decisions(app, json_object_get(state, "dclupgrade"), module);
+    update_account_sequences(app,
+                             json_object_get(json_object_get(state, "dclauth"), "accountList"));
+    export_validators(app, genesis, module);
+    export_decisions(app, json_object_get(state, "dclupgrade"), module);
 }
 
-/* --- and back --- */
+/* --- import --- */
 
-static bool account_of(const struct app *app, const json_t *object, const char *name,
-                       uint32_t *account)
+/* Sets *account to the index of the account whose bech32 address is in object[name]. Returns false
+ * if there is no such account. */
+static bool find_named_account(const struct app *app, const json_t *object, const char *name,
+                               uint32_t *account)
 {
     uint8_t address[ACCOUNT_ADDRESS_SIZE];
     *account = app_address_of(object, name, address) ? app_account_find(app, address) : UINT32_MAX;
     return *account < app->account_count;
 }
 
-static bool grants_take(struct app *app, const json_t *from, const char *name,
-                        struct app_grants *grants)
+/* Reads the approvals or rejections in from[name]. Fails if there are too many or an account is
+ * unknown. */
+static bool import_grants(struct app *app, const json_t *from, const char *name,
+                          struct app_grants *grants)
 {
     const json_t *one;
     size_t i;
     json_array_foreach(json_object_get(from, name), i, one)
     {
         uint32_t account;
-        if (grants->count == APP_GRANTS_MAX || !account_of(app, one, "address", &account))
+        if (grants->count == APP_GRANTS_MAX || !find_named_account(app, one, "address", &account))
             return false;
         grants->list[grants->count++] = (struct app_grant){
             account, (int64_t)app_number_of(one, "time"), app_text_of(app, one, "info")};
@@ -162,7 +184,9 @@ static bool grants_take(struct app *app, const json_t *from, const char *name,
     return true;
 }
 
-static bool decision_take(struct app *app, bool upgrade, enum app_stage stage, const json_t *from)
+/* Adds one decision at this stage from its JSON: about an upgrade if `upgrade`, otherwise about
+ * disabling a validator. Fails if an account is unknown. */
+static bool import_decision(struct app *app, bool upgrade, enum app_stage stage, const json_t *from)
 {
     const json_t *plan = json_object_get(from, "plan");
     struct app_decision *d =
@@ -173,13 +197,16 @@ static bool decision_take(struct app *app, bool upgrade, enum app_stage stage, c
         d->info = app_text_of(app, plan, "info");
         d->height = (int64_t)app_number_of(plan, "height");
     }
-    return (upgrade || account_of(app, from, "address", &d->validator)) &&
-           account_of(app, from, "creator", &d->creator) &&
-           grants_take(app, from, "approvals", &d->approvals) &&
-           grants_take(app, from, "rejects", &d->rejects);
+    return (upgrade || find_named_account(app, from, "address", &d->validator)) &&
+           find_named_account(app, from, "creator", &d->creator) &&
+           import_grants(app, from, "approvals", &d->approvals) &&
+           import_grants(app, from, "rejects", &d->rejects);
 }
 
-static bool lists_take(struct app *app, const json_t *module, bool upgrade, struct fault *fault)
+/* Imports a module's proposed, accepted and rejected decisions: about upgrades if `upgrade`,
+ * otherwise about disabling validators. */
+static bool import_decision_lists(struct app *app, const json_t *module, bool upgrade,
+                                  struct fault *fault)
 {
     const json_t *one;
     size_t i;
@@ -187,7 +214,7 @@ static bool lists_take(struct app *app, const json_t *module, bool upgrade, stru
         const char *name = (upgrade ? upgrade_lists : disabling_lists)[stage];
         json_array_foreach(json_object_get(module, name), i, one)
         {
-            if (!decision_take(app, upgrade, (enum app_stage)stage, one))
+            if (!import_decision(app, upgrade, (enum app_stage)stage, one))
                 return fault_set(fault, "%s[%zu]: it names an account that is not in dclauth", name,
                                  i);
         }
@@ -195,6 +222,8 @@ static bool lists_take(struct app *app, const json_t *module, bool upgrade, stru
     return true;
 }
 
+/* Loads the validators' sequence numbers and the trustees' decisions from the app_state of a DCL
+ * genesis. */
 bool app_dcl_import(struct app *app, const json_t *state, struct fault *fault)
 {
     const json_t *accounts = json_object_get(json_object_get(state, "dclauth"), "accountList"),
@@ -204,11 +233,11 @@ bool app_dcl_import(struct app *app, const json_t *state, struct fault *fault)
     {
         uint32_t account;
         const json_t *base = json_object_get(one, "base_account");
-        if (account_of(app, base, "address", &account) && account < app->genesis.count)
+        if (find_named_account(app, base, "address", &account) && account < app->genesis.count)
             model_record(app->model, account)->sequence = app_number_of(base, "sequence");
     }
-    if (!lists_take(app, json_object_get(state, "dclupgrade"), true, fault) ||
-        !lists_take(app, json_object_get(state, "validator"), false, fault))
+    if (!import_decision_lists(app, json_object_get(state, "dclupgrade"), true, fault) ||
+        !import_decision_lists(app, json_object_get(state, "validator"), false, fault))
         return false;
     const struct app_decisions *disablings = &app->trust.disablings;
     for (uint32_t d = 0; d < disablings->count; d++)

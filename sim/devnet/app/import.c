@@ -1,4 +1,5 @@
-/* What a genesis holds beyond its validators: accounts of others, proposals and votes, plans. */
+/* Loads what a genesis holds besides its validators: further accounts, proposals, votes and upgrade
+ * plans. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,8 +10,10 @@
 #include "proto/genesis/value.h"
 #include "sim/devnet/app/internal.h"
 
-/* --- pieces --- */
+/* --- readers of JSON fields --- */
 
+/* Returns object[name] as a number, whether it is a JSON integer or a string of digits; 0 if it is
+ * missing. */
 uint64_t app_number_of(const json_t *object, const char *name)
 {
     const json_t *value = json_object_get(object, name);
@@ -18,13 +21,15 @@ uint64_t app_number_of(const json_t *object, const char *name)
     return text ? strtoull(text, NULL, 10) : (uint64_t)json_integer_value(value);
 }
 
-static int64_t moment_of(const json_t *object, const char *name)
+/* Returns the timestamp in object[name] as Unix milliseconds, or 0 if it is missing or invalid. */
+static int64_t read_time_ms(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
     int64_t ms;
     return text && genesis_time(text, strlen(text), &ms) ? ms : 0;
 }
 
+/* Returns a copy of the string object[name], which the application owns. */
 struct app_text *app_text_of(struct app *app, const json_t *object, const char *name)
 {
     const json_t *text = json_object_get(object, name);
@@ -32,6 +37,7 @@ struct app_text *app_text_of(struct app *app, const json_t *object, const char *
         app, (struct tx_bytes){(const uint8_t *)json_string_value(text), json_string_length(text)});
 }
 
+/* Decodes the bech32 account address in object[name]. Returns false if it is missing or invalid. */
 bool app_address_of(const json_t *object, const char *name, uint8_t address[ACCOUNT_ADDRESS_SIZE])
 {
     const json_t *text = json_object_get(object, name);
@@ -44,8 +50,9 @@ bool app_address_of(const json_t *object, const char *name, uint8_t address[ACCO
     return true;
 }
 
-/* The account with this address, made when it is new; UINT32_MAX: it is no address of this network. */
-static uint32_t account_of(struct app *app, const json_t *object, const char *name)
+/* Returns the index of the account whose address is in object[name], and creates it if it is new.
+ * UINT32_MAX if the address is invalid. */
+static uint32_t find_or_create_account(struct app *app, const json_t *object, const char *name)
 {
     uint8_t address[ACCOUNT_ADDRESS_SIZE];
     if (!app_address_of(object, name, address))
@@ -56,11 +63,12 @@ static uint32_t account_of(struct app *app, const json_t *object, const char *na
 
 /* --- accounts --- */
 
-/* Those of validators have their sequences and balances from the records. */
-static void account_take(struct app *app, const json_t *from)
+/* Loads an account's number, public key and sequence from its JSON. A validator's sequence comes
+ * from its record instead. */
+static void import_account(struct app *app, const json_t *from)
 {
     const json_t *key = json_object_get(json_object_get(from, "pub_key"), "key");
-    uint32_t index = account_of(app, from, "address");
+    uint32_t index = find_or_create_account(app, from, "address");
     size_t size;
     if (index == UINT32_MAX)
         return;
@@ -74,9 +82,11 @@ static void account_take(struct app *app, const json_t *from)
         account->own.sequence = app_number_of(from, "sequence");
 }
 
-static void balance_take(struct app *app, const json_t *from)
+/* Loads an account's balance in the chain's own coin. A validator's balance comes from its record
+ * instead. */
+static void import_balance(struct app *app, const json_t *from)
 {
-    uint32_t index = account_of(app, from, "address");
+    uint32_t index = find_or_create_account(app, from, "address");
     const json_t *coin;
     size_t i;
     json_array_foreach(json_object_get(from, "coins"), i, coin)
@@ -90,8 +100,9 @@ static void balance_take(struct app *app, const json_t *from)
 
 /* --- governance --- */
 
-static uint32_t place_of(const json_t *object, const char *name, const char *const *names,
-                         uint32_t count)
+/* Returns the index of the string object[name] among `names`, or 0 if it is not among them. */
+static uint32_t read_enum_index(const json_t *object, const char *name, const char *const *names,
+                                uint32_t count)
 {
     const char *text = json_string_value(json_object_get(object, name));
     for (uint32_t i = 0; text && i < count; i++)
@@ -100,15 +111,17 @@ static uint32_t place_of(const json_t *object, const char *name, const char *con
     return 0;
 }
 
-static const char *result_of(const json_t *from)
+/* Returns a proposal's "exec_result" as a static string, or NULL if it is empty or unknown. */
+static const char *read_exec_result(const json_t *from)
 {
     static const char *const known[] = {"", "execution failed", "executed successfully"};
-    uint32_t place = place_of(from, "exec_result", known, 3);
+    uint32_t place = read_enum_index(from, "exec_result", known, 3);
     return place ? known[place] : NULL;
 }
 
-/* As sekaid, which forgets whose vote or enactment was still to come. */
-static bool proposal_take(struct app *app, const json_t *from)
+/* Appends a KIRA proposal from its JSON. Fails if its content is unknown or its id is not the next
+ * one. As in sekaid, a vote or an enactment that was still pending is not resumed. */
+static bool import_proposal(struct app *app, const json_t *from)
 {
     const json_t *content = json_object_get(from, "content");
     size_t size;
@@ -127,13 +140,14 @@ static bool proposal_take(struct app *app, const json_t *from)
         .upgrade_time_s = (int64_t)app_number_of(content, "upgrade_time"),
         .instate = json_is_true(json_object_get(content, "instate_upgrade")),
         .skip_handler = json_is_true(json_object_get(content, "skip_handler")),
-        .submitted_ms = moment_of(from, "submit_time"),
-        .voting_end_ms = moment_of(from, "voting_end_time"),
-        .enactment_end_ms = moment_of(from, "enactment_end_time"),
+        .submitted_ms = read_time_ms(from, "submit_time"),
+        .voting_end_ms = read_time_ms(from, "voting_end_time"),
+        .enactment_end_ms = read_time_ms(from, "enactment_end_time"),
         .voting_end_height = (int64_t)app_number_of(from, "min_voting_end_block_height"),
         .enactment_end_height = (int64_t)app_number_of(from, "min_enactment_end_block_height"),
-        .outcome = (enum app_outcome)place_of(from, "result", app_outcome_names, APP_OUTCOMES),
-        .exec_result = result_of(from),
+        .outcome =
+            (enum app_outcome)read_enum_index(from, "result", app_outcome_names, APP_OUTCOMES),
+        .exec_result = read_exec_result(from),
     };
     p->cancel = strstr(p->type_url->bytes, "Cancel") != NULL;
     p->sets = strstr(p->type_url->bytes, "/kira.gov.Set") != NULL;
@@ -146,18 +160,21 @@ static bool proposal_take(struct app *app, const json_t *from)
     return true;
 }
 
-static void vote_take(struct app *app, const json_t *from)
+/* Records a vote from its JSON, unless its proposal is unknown or its voter's address is
+ * invalid. */
+static void import_vote(struct app *app, const json_t *from)
 {
     uint64_t id = app_number_of(from, "proposal_id");
-    uint32_t account = account_of(app, from, "voter");
+    uint32_t account = find_or_create_account(app, from, "voter");
     if (account != UINT32_MAX && app_proposal(app, id))
-        app_vote_save(
-            app, app->proposals[id - 1],
-            (struct app_vote){account, place_of(from, "option", app_option_names, APP_OPTIONS)});
+        app_vote_save(app, app->proposals[id - 1],
+                      (struct app_vote){
+                          account, read_enum_index(from, "option", app_option_names, APP_OPTIONS)});
 }
 
-/* A plan is that of a proposal here. */
-static bool plans_take(struct app *app, const json_t *upgrade, struct fault *fault)
+/* Loads the current and the next upgrade plan. The devnet keeps a plan as the id of its proposal,
+ * so it fails if the next plan's proposal is missing. */
+static bool import_upgrade_plans(struct app *app, const json_t *upgrade, struct fault *fault)
 {
     const json_t *next = json_object_get(upgrade, "next_plan"),
                  *current = json_object_get(upgrade, "current_plan");
@@ -174,30 +191,33 @@ static bool plans_take(struct app *app, const json_t *upgrade, struct fault *fau
     return true;
 }
 
-static bool kira_import(struct app *app, const json_t *state, struct fault *fault)
+/* Loads accounts, balances, proposals, votes and upgrade plans from the app_state of a KIRA
+ * genesis. */
+static bool import_kira_state(struct app *app, const json_t *state, struct fault *fault)
 {
     const json_t *governance = json_object_get(state, "customgov"), *one;
     size_t i;
     json_array_foreach(json_object_get(json_object_get(state, "auth"), "accounts"), i, one)
-        account_take(app, one);
+        import_account(app, one);
     json_array_foreach(json_object_get(json_object_get(state, "bank"), "balances"), i, one)
-        balance_take(app, one);
+        import_balance(app, one);
     json_array_foreach(json_object_get(governance, "proposals"), i, one)
     {
-        if (!proposal_take(app, one))
+        if (!import_proposal(app, one))
             return fault_set(fault,
                              "app_state.customgov.proposals[%zu]: a devnet knows software "
                              "upgrades and their cancellation, numbered from 1 on",
                              i);
     }
-    json_array_foreach(json_object_get(governance, "votes"), i, one) vote_take(app, one);
-    return plans_take(app, json_object_get(state, "upgrade"), fault);
+    json_array_foreach(json_object_get(governance, "votes"), i, one) import_vote(app, one);
+    return import_upgrade_plans(app, json_object_get(state, "upgrade"), fault);
 }
 
+/* Loads the app_state of a genesis into a newly created application. */
 bool app_import(struct app *app, const json_t *state, struct fault *fault)
 {
-    bool good = app->genesis.kind == CHAIN_KIRA ? kira_import(app, state, fault)
+    bool good = app->genesis.kind == CHAIN_KIRA ? import_kira_state(app, state, fault)
                                                 : app_dcl_import(app, state, fault);
-    app->change_count = 0; /* nothing of it is taken back */
+    app->change_count = 0; /* the import is never undone */
     return good;
 }

@@ -7,12 +7,15 @@
 #define STILL_JAILED 4
 #define NOT_JAILED 5
 
+/* Returns whether the validator is jailed. It never is on a chain without a signing window. */
 bool app_is_jailed(const struct app *app, uint32_t validator)
 {
     return app->genesis.signed_blocks_window > 0 &&
            model_record(app->model, validator)->status == STATUS_PAUSED;
 }
 
+/* Updates each validator's sliding window of missed blocks with those in `missing`, and jails any
+ * that has missed more than half of the window. */
 void app_missed_count(struct app *app, const uint32_t *missing, uint32_t missing_count)
 {
     int64_t window = app->genesis.signed_blocks_window;
@@ -36,6 +39,8 @@ void app_missed_count(struct app *app, const uint32_t *missing, uint32_t missing
     }
 }
 
+/* Sets the release time of each validator that was jailed in this block, and clears its missed
+ * blocks. */
 void app_jail_start_sentences(struct app *app)
 {
     int64_t until_ms = app->time_ms + app->genesis.jail_s * 1000;
@@ -44,6 +49,8 @@ void app_jail_start_sentences(struct app *app)
             app->missed[v] = (struct app_missed){.jailed_until_ms = until_ms};
 }
 
+/* Returns whether this account's validator can be unjailed now. If it is not jailed or its time is
+ * not over, `result` gets the refusal of x/slashing. */
 bool app_jail_check_return(const struct app *app, const uint8_t account[ACCOUNT_ADDRESS_SIZE],
                            struct app_result *result)
 {

@@ -1,10 +1,14 @@
-/* KIRA: what governance makes of the network's properties, as far as a devnet has them. */
+/* Applies KIRA's governance proposals that change network properties, as far as a devnet has
+ * those. */
 #include <string.h>
 
 #include "proto/answer/json.h"
 #include "sim/devnet/app/internal.h"
 
-static const char *property_set(struct genesis_properties *properties, const json_t *setting)
+/* Sets the one property that a proposal specifies, min_validators or the limit for transfers on a
+ * poor network. Returns NULL, or why that is refused. */
+static const char *set_numeric_property(struct genesis_properties *properties,
+                                        const json_t *setting)
 {
     const char *name = json_string_value(json_object_get(setting, "network_property"));
     uint64_t value = app_number_of(json_object_get(setting, "value"), "value");
@@ -21,6 +25,8 @@ static const char *property_set(struct genesis_properties *properties, const jso
     return NULL;
 }
 
+/* Applies a proposal that sets a network property or the messages allowed on a poor network. With
+ * `dry` it only checks. Returns NULL, or why the proposal is refused. */
 const char *app_properties_set(struct app *app, struct tx_bytes type_url, struct tx_bytes content,
                                bool dry)
 {
@@ -33,13 +39,14 @@ const char *app_properties_set(struct app *app, struct tx_bytes type_url, struct
     else if (messages)
         genesis_messages_set(&properties, messages);
     else
-        wrong = property_set(&properties, setting);
+        wrong = set_numeric_property(&properties, setting);
     json_decref(setting);
     if (!wrong && !dry)
         *model_properties(app->model) = properties;
     return wrong;
 }
 
+/* Writes the properties that governance can change into the exported module customgov. */
 void app_properties_export(const struct app *app, json_t *governance)
 {
     const struct genesis_properties *p = model_properties(app->model);

@@ -1,10 +1,11 @@
-/* The queries of a plain chain of Cosmos SDK: who has missed how many of the latest blocks, and who is jailed. Upgrades are
- * decided as on DCL, for want of its governance. */
+/* Answers the queries of a plain Cosmos SDK chain: how many recent blocks a validator has missed,
+ * and who is jailed. The devnet has no x/gov, so upgrades are decided as on DCL. */
 #include <inttypes.h>
 
 #include "sim/devnet/app/query.h"
 
-/* Of the window, times 10^18: on a chain that jails nobody, and on one that does. */
+/* The share of the window that a validator must sign, times 10^18: on a chain without jailing, and
+ * on one with it. */
 #define MUST_SHARE "50000000000000000"
 #define MUST_HALF "500000000000000000"
 #define UNBONDING 2
@@ -13,7 +14,8 @@
 
 /* --- x/slashing --- */
 
-static void params(struct app_ask *ask)
+/* Answers with the parameters of x/slashing: the window, the share to sign and the jail time. */
+static void on_slashing_params_query(struct app_ask *ask)
 {
     const struct app_genesis *genesis = &ask->app->genesis;
     bool jails = genesis->signed_blocks_window > 0;
@@ -24,7 +26,9 @@ static void params(struct app_ask *ask)
                   "seconds", (json_int_t)(jails ? genesis->jail_s : JAIL_S));
 }
 
-static json_t *signing_make(const struct app_ask *ask, uint32_t v)
+/* Returns validator v's signing info as JSON: its address, its release time and its missed
+ * blocks. */
+static json_t *make_signing_info(const struct app_ask *ask, uint32_t v)
 {
     const struct app *app = ask->app;
     int64_t until_ms = app->missed ? app->missed[v].jailed_until_ms : 0;
@@ -37,7 +41,8 @@ static json_t *signing_make(const struct app_ask *ask, uint32_t v)
                      "missed_blocks_counter", (json_int_t)(app->missed ? app->missed[v].count : 0));
 }
 
-static void signing_info(struct app_ask *ask)
+/* Answers with the signing info of the validator whose consensus address is in the query. */
+static void on_signing_info_query(struct app_ask *ask)
 {
     uint8_t address[ACCOUNT_ADDRESS_SIZE];
     if (!app_ask_address(ask, "valcons", address))
@@ -47,17 +52,19 @@ static void signing_info(struct app_ask *ask)
         app_refuse(ask->answer, SDK_NOT_FOUND, "sdk",
                    APP_NOT_FOUND("SigningInfo not found for validator"));
     else
-        ask->reply = json_pack("{s:o}", "val_signing_info", signing_make(ask, v));
+        ask->reply = json_pack("{s:o}", "val_signing_info", make_signing_info(ask, v));
 }
 
-static void signing_infos(struct app_ask *ask)
+/* Answers with a page of all validators' signing infos. */
+static void on_signing_infos_query(struct app_ask *ask)
 {
-    app_ask_validators(ask, true, NULL, "info", signing_make);
+    app_ask_validators(ask, true, NULL, "info", make_signing_info);
 }
 
 /* --- x/staking --- */
 
-static json_t *validator_make(const struct app_ask *ask, uint32_t v)
+/* Returns validator v as x/staking describes it in JSON. */
+static json_t *make_staking_validator(const struct app_ask *ask, uint32_t v)
 {
     const struct app *app = ask->app;
     bool jailed = app_is_jailed(app, v); /* it keeps its stake */
@@ -70,19 +77,20 @@ static json_t *validator_make(const struct app_ask *ask, uint32_t v)
         "description", "moniker", json_string_nocheck(model_record(app->model, v)->moniker));
 }
 
-static void validators(struct app_ask *ask)
+/* Answers with a page of the validators of x/staking. */
+static void on_validators_query(struct app_ask *ask)
 {
-    app_ask_validators(ask, false, NULL, "validators", validator_make);
+    app_ask_validators(ask, false, NULL, "validators", make_staking_validator);
 }
 
 const struct app_ask_path app_ask_paths_cosmos[] = {
-    {"/cosmos.slashing.v1beta1.Query/Params", ANSWER_NOTHING, params,
+    {"/cosmos.slashing.v1beta1.Query/Params", ANSWER_NOTHING, on_slashing_params_query,
      "cosmos.QuerySlashingParamsResponse", 0},
-    {"/cosmos.slashing.v1beta1.Query/SigningInfo", ANSWER_TEXT, signing_info,
+    {"/cosmos.slashing.v1beta1.Query/SigningInfo", ANSWER_TEXT, on_signing_info_query,
      "cosmos.QuerySigningInfoResponse", 0},
-    {"/cosmos.slashing.v1beta1.Query/SigningInfos", ANSWER_PAGE, signing_infos,
+    {"/cosmos.slashing.v1beta1.Query/SigningInfos", ANSWER_PAGE, on_signing_infos_query,
      "cosmos.QuerySigningInfosResponse", 0},
-    {"/cosmos.staking.v1beta1.Query/Validators", ANSWER_PROPOSALS, validators,
+    {"/cosmos.staking.v1beta1.Query/Validators", ANSWER_PROPOSALS, on_validators_query,
      "cosmos.QueryStakingValidatorsResponse", 0},
     {NULL, ANSWER_NOTHING, NULL, NULL, 0},
 };

@@ -1,4 +1,5 @@
-/* Queries of KIRA about what governance has set. */
+/* Answers KIRA's queries about what governance sets: network properties, allowed messages and
+ * fees. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -6,8 +7,9 @@
 
 #define PERCENT "0000000000000000" /* scaled by 10^18 */
 
-/* Decimals are texts such as "0.330000000000000000" in a genesis, and their digits in a reply. */
-static void decimals_scale(json_t *values)
+/* Converts each decimal in the object from its form in a genesis, such as "0.330000000000000000",
+ * to its form in a reply, which is only the significant digits. */
+static void strip_decimal_prefixes(json_t *values)
 {
     const char *name, *text;
     json_t *value;
@@ -19,7 +21,8 @@ static void decimals_scale(json_t *values)
     }
 }
 
-/* What nothing here depends on is as in every new genesis. */
+/* Answers the query for the network properties. Those that the devnet does not model have the
+ * values of a new genesis. */
 void app_ask_properties(struct app_ask *ask)
 {
     const struct app_genesis *genesis = &ask->app->genesis;
@@ -44,7 +47,7 @@ void app_ask_properties(struct app_ask *ask)
     json_t *chain = app_json_template(devnet_kira_json);
     json_t *state = json_object_get(chain, "app_state");
     json_t *values = json_object_get(json_object_get(state, "customgov"), "network_properties");
-    decimals_scale(values);
+    strip_decimal_prefixes(values);
     (void)json_object_set_new(values, "inactive_rank_decrease_percent",
                               json_sprintf("%" PRIu64 "%s", p->inactive_rank_percent,
                                            p->inactive_rank_percent ? PERCENT : ""));
@@ -54,6 +57,8 @@ void app_ask_properties(struct app_ask *ask)
     json_decref(chain);
 }
 
+/* Answers the query for the message types that are allowed while the network has too few
+ * validators. */
 void app_ask_poor_messages(struct app_ask *ask)
 {
     const struct genesis_properties *p = model_properties(ask->app->model);
@@ -64,7 +69,7 @@ void app_ask_poor_messages(struct app_ask *ask)
 
 #define FEE_TIMEOUT 10
 
-/* All that the chain knows, in no order: it reads them from a map. */
+/* All transaction types that the chain knows. A real one reads them from a map, in no order. */
 static const char tx_types[] =
     "activate,add_to_custody_custodians,add_to_custody_whitelist,approve_custody_transaction,"
     "assign_role,blacklist_permissions,blacklist_role_permission,"
@@ -81,7 +86,8 @@ static const char tx_types[] =
     "upsert_staking_pool,upsert_token_info,vote_proposal,whitelist_permissions,"
     "whitelist_role_permission";
 
-/* All of them, ascending by type as the chain stores them, or the one that is named. */
+/* Answers the query for execution fees: those of the named transaction type, or all, sorted by type
+ * as the chain stores them. */
 void app_ask_fees(struct app_ask *ask)
 {
     const struct genesis_properties *p = model_properties(ask->app->model);

@@ -1,7 +1,10 @@
+/* Executes a stored block on the devnet's application. */
 #include <stdlib.h>
 
 #include "sim/devnet/app/store.h"
 
+/* Executes the block on the application, and stores the results of its transactions and the
+ * validator updates in it. `set` maps the signatures of its last commit to validators. */
 void stored_block_run(struct stored_block *block, struct app *app, const uint32_t *set,
                       uint32_t set_count)
 {

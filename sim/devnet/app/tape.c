@@ -1,3 +1,4 @@
+/* Reads and writes the fields of a struct on a tape of bytes. */
 #include "sim/devnet/app/tape.h"
 
 #include <string.h>

@@ -1,3 +1,5 @@
+/* The `export` command of a devnet's node: replays the chain's blocks and prints the state as a
+ * genesis. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,9 +9,11 @@
 #include "sim/devnet/home.h"
 #include "sim/devnet/node/ledger.h"
 
-/* The blocks again, up to the first upgrade that these data have not seen. */
-static struct devnet_ledger *replay(const struct devnet_dir *dir, int64_t upgraded, int64_t height,
-                                    struct fault *fault)
+/* Replays the chain on a new application up to `height`. With height 0 it goes as far as it can,
+ * which is up to the first upgrade after `upgraded`. Returns NULL with a fault if it cannot reach
+ * the height. */
+static struct devnet_ledger *replay_blocks(const struct devnet_dir *dir, int64_t upgraded,
+                                           int64_t height, struct fault *fault)
 {
     char path[DEVNET_PATH_MAX];
     int64_t begin = (int64_t)dir->genesis.initial_height.n - 1;
@@ -19,7 +23,9 @@ static struct devnet_ledger *replay(const struct devnet_dir *dir, int64_t upgrad
     app_program(app, "", true, upgraded);
     struct devnet_ledger *ledger =
         devnet_ledger_create(devnet_chain_file(dir, "blocks.log", path), app, NULL, NULL);
-    uint32_t limit = height > begin ? (uint32_t)(height - begin) : height ? 0 : UINT32_MAX;
+    uint32_t limit = height ? 0 : UINT32_MAX;
+    if (height > begin)
+        limit = (uint32_t)(height - begin);
     if (!devnet_ledger_follow(ledger, limit, fault)) {
         devnet_ledger_destroy(&ledger);
         return NULL;
@@ -31,8 +37,9 @@ static struct devnet_ledger *replay(const struct devnet_dir *dir, int64_t upgrad
     return NULL;
 }
 
-static bool print(const struct devnet_dir *dir, const struct devnet_ledger *ledger,
-                  struct fault *fault)
+/* Prints the ledger's state as a genesis on standard output. */
+static bool print_exported_genesis(const struct devnet_dir *dir, const struct devnet_ledger *ledger,
+                                   struct fault *fault)
 {
     char path[DEVNET_PATH_MAX];
     json_t *genesis = devnet_read_json(devnet_chain_file(dir, "genesis.json", path), fault);
@@ -47,6 +54,8 @@ static bool print(const struct devnet_dir *dir, const struct devnet_ledger *ledg
     return good || fault_set(fault, "the state cannot be written");
 }
 
+/* Prints the state of the home's chain after block `height`, or with 0 after the last block that
+ * its data have executed. Returns the exit status. */
 int devnet_node_export(const struct devnet_dir *dir, const char *home, int64_t height)
 {
     struct devnet_data data;
@@ -55,8 +64,8 @@ int devnet_node_export(const struct devnet_dir *dir, const char *home, int64_t h
     bool good = devnet_home_chain(dir, home, &data, &fault) &&
                 devnet_chain_open(dir, data.chain, &view, &fault);
     if (good) {
-        struct devnet_ledger *ledger = replay(&view, data.upgraded, height, &fault);
-        good = ledger && print(&view, ledger, &fault);
+        struct devnet_ledger *ledger = replay_blocks(&view, data.upgraded, height, &fault);
+        good = ledger && print_exported_genesis(&view, ledger, &fault);
         devnet_ledger_destroy(&ledger);
         devnet_dir_close(&view);
     }

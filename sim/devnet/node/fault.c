@@ -1,3 +1,4 @@
+/* Derives a node's deliberate fault from the name of its version. */
 #include "sim/devnet/node/fault.h"
 
 #include <stdlib.h>

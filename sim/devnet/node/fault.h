@@ -1,11 +1,13 @@
-/* Programs that are broken on purpose, for what comes after an upgrade to one. The end of the version's name says how:
+/* Versions that are broken on purpose, to test what follows an upgrade to one. The end of the
+ * version's name selects the fault:
  *
- *     v2-no-start         it ends at each start, with status 2
- *     v2-no-blocks        it starts and answers, and signs nothing
- *     v2-stops-after-20   it executes 20 blocks, of the chain or behind the upgrade, and no more
- *     v2-other-hash       its state has a hash that no other node has, so the first block that it executes is its last; data that
- *                         it had stay spoilt for every program. It keeps answering, and shows that hash in /abci_info
- *     v2-signs-a-third    it stays in sync, and signs only the blocks whose height is a multiple of three
+ *     v2-no-start         it exits with status 2 at each start
+ *     v2-no-blocks        it starts and answers, but signs nothing
+ *     v2-stops-after-20   it executes only 20 blocks, from the chain's start or from the upgrade
+ *     v2-other-hash       its state has a hash that no other node has, so the first block that it
+ *                         executes is its last. Its data stay corrupt for every version. It keeps
+ *                         answering, and shows that hash in /abci_info
+ *     v2-signs-a-third    it stays in sync, but signs only heights that are a multiple of three
  */
 #ifndef STAGGER_SIM_DEVNET_NODE_FAULT_H
 #define STAGGER_SIM_DEVNET_NODE_FAULT_H
@@ -23,10 +25,12 @@ enum node_fault_kind {
 
 struct node_fault {
     enum node_fault_kind kind;
-    int64_t blocks;    /* of FAULT_STOPS */
-    const char *words; /* that the program says */
+    int64_t blocks;    /* for FAULT_STOPS: how many it executes */
+    const char *words; /* the message that the node logs */
 };
 
-struct node_fault node_fault_of(const char *version); /* NULL: none */
+/* Returns the deliberate fault that the version's name selects. FAULT_NONE if it selects none or is
+ * NULL. */
+struct node_fault node_fault_of(const char *version);
 
 #endif

@@ -1,3 +1,4 @@
+/* Reads and writes the file in which a devnet's nodes publish their heights. */
 #include "sim/devnet/node/heights.h"
 
 #include <fcntl.h>
@@ -8,7 +9,7 @@
 
 #define LINE_SIZE 32
 
-static int open_heights(const struct devnet_dir *dir, int flags)
+static int open_heights_file(const struct devnet_dir *dir, int flags)
 {
     char path[DEVNET_PATH_MAX];
     return open(devnet_dir_file(dir, "chain/heights", path), flags | O_CLOEXEC, 0600);
@@ -17,7 +18,7 @@ static int open_heights(const struct devnet_dir *dir, int flags)
 void devnet_height_publish(const struct devnet_dir *dir, uint32_t node, int64_t height)
 {
     char line[2 * LINE_SIZE];
-    int file = open_heights(dir, O_WRONLY | O_CREAT);
+    int file = open_heights_file(dir, O_WRONLY | O_CREAT);
     if (file < 0)
         return;
     (void)snprintf(line, sizeof line, "%10ld %20" PRId64 "\n", (long)getpid(), height);
@@ -29,7 +30,7 @@ void devnet_height_publish(const struct devnet_dir *dir, uint32_t node, int64_t 
 int64_t devnet_height_read(const struct devnet_dir *dir, uint32_t node, pid_t process)
 {
     char line[LINE_SIZE + 1] = "", *rest;
-    int file = open_heights(dir, O_RDONLY);
+    int file = open_heights_file(dir, O_RDONLY);
     if (file < 0)
         return 0;
     ssize_t size = pread(file, line, LINE_SIZE, (off_t)node * LINE_SIZE);
