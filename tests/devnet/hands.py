@@ -1,12 +1,13 @@
-"""Who starts and stops a devnet's node for an agent, and how that goes wrong: what docker, systemd and commands of the operator
-answer, refuse, delay and cut off. For test_way_back.py.
+"""Puts a devnet's node under a runtime driver (the operator's commands, systemd or Docker) and injects faults into the driver's
+calls: they are refused, delayed or cut off. test_way_back.py uses this.
 
-    with HANDS["docker stop"](net, 3) as hand:
-        Agent(net, 3, hand.settings)            # the node is in these hands
-        hand.turn("docker stop", "refused")     # one call has a habit from now on
-        hand.turn("", "")                       # and none any more
+    with HANDS["docker stop"](net, 3) as driver:
+        Agent(net, 3, driver.settings)            # the agent controls the node through this driver
+        driver.turn("docker stop", "refused")     # from now on this call has this fault
+        driver.turn("", "")                       # no call has a fault
 
-Docker is a real engine on a socket of its own (docker_engine.py), systemd a stand-in on a bus of its own (SYSTEMD_STANDIN).
+CALLS lists the calls of a driver that can fail, and HABITS its faults. Docker is a real engine on a separate socket
+(docker_engine.py), and systemd is a stand-in on a separate bus (SYSTEMD_STANDIN).
 """
 import contextlib
 import os
@@ -25,8 +26,8 @@ from test_runtime_systemd import STANDIN, Bus
 LATE_S = 2.0
 
 
-class Hand:
-    """The node of one validator."""
+class FaultyDriver:
+    """Runs one validator's node. `settings` makes an agent use this driver."""
 
     CALLS: ClassVar[dict[str, Any]]
     HABITS: ClassVar[dict[str, Any]]
@@ -38,6 +39,7 @@ class Hand:
         self.call = self.habit = ""
 
     def turn(self, call: str, habit: str) -> None:
+        """Gives `call` the fault `habit`, in place of any previous one. Empty strings clear the fault."""
         self.call, self.habit = call, habit
 
     def __enter__(self) -> Self:
@@ -49,15 +51,17 @@ class Hand:
 
 # --- the operator's commands ---
 
-class Commands(Hand):
-    WORKS: ClassVar = {
+class Commands(FaultyDriver):
+    """The driver `command`: a shell script for each step, which a fault rewrites."""
+
+    SCRIPTS: ClassVar = {
         "stop": "{devnet} node stop {number} --dir {dir}",
         "reinit": "true",
         "start": "{devnet} node start {number} --dir {dir}",
         "restore": "true",
         "health": "kill -0 $(cut -d' ' -f1 {dir}/node/{number}/lock)",
     }
-    CALLS: ClassVar = {f"command {word}": word for word in WORKS}
+    CALLS: ClassVar = {f"command {word}": word for word in SCRIPTS}
     HABITS: ClassVar = {
         "refused": "exit 3",
         "done and refused": "{work}; exit 3",
@@ -69,12 +73,13 @@ class Commands(Hand):
     def __init__(self, net: Devnet, number: int) -> None:
         super().__init__(net, number)
         self.settings = {"runtime.driver": "command", "hooks.timeout": "5s",
-                         **{f"command.{word}": str(self.folder / word) for word in self.WORKS}}
+                         **{f"command.{word}": str(self.folder / word) for word in self.SCRIPTS}}
         self.turn("", "")
 
     def turn(self, call: str, habit: str) -> None:
+        """Rewrites every script: the one for `call` with the fault `habit`, and the others without a fault."""
         super().turn(call, habit)
-        for word, plain in self.WORKS.items():
+        for word, plain in self.SCRIPTS.items():
             work = plain.format(devnet=f"{STAGGER} devnet", number=self.number, dir=self.net.dir)
             text = self.HABITS[habit].format(work=work) if self.CALLS.get(call) == word else work
             new = self.folder / "new"
@@ -85,8 +90,8 @@ class Commands(Hand):
 
 # --- systemd ---
 
-class Systemd(Hand):
-    """Its stand-in has moods; the node follows the state of the unit."""
+class Systemd(FaultyDriver):
+    """The driver `systemd`. A fault is a mood of the stand-in, and the node follows the state of the unit."""
 
     CALLS: ClassVar = {"systemd": None}
     HABITS: ClassVar = {mood: None for mood in ("denied", "password", "nounit", "odd", "silent", "deaf", "crash", "loop", "stuck",
@@ -97,22 +102,24 @@ class Systemd(Hand):
         self.bus = Bus(str(self.folder))
         self.bus.start()
         self.settings = {"runtime.driver": "systemd", "systemd.unit": "node", "systemd.bus": self.bus.address}
-        threading.Thread(target=self.follow, daemon=True).start()
+        threading.Thread(target=self.follow_unit_state, daemon=True).start()
 
-    def follow(self) -> None:
+    def follow_unit_state(self) -> None:
+        """Starts or stops the devnet's node whenever the stand-in reports a new state of the unit."""
         for line in self.bus.standin.stdout:
             word, _, rest = line.partition(" ")
             if word == "state" and rest.startswith(("active", "inactive", "failed")):
                 self.net.command("node", "start" if rest.startswith("active") else "stop", str(self.number))
 
     def turn(self, call: str, habit: str) -> None:
+        """Sets the stand-in's mood to `habit`, and lets a job finish that was stuck."""
         was = self.habit
         super().turn(call, habit)
-        self.tell(f"mood {habit or 'good'}")
+        self.send_to_standin(f"mood {habit or 'good'}")
         if was == "stuck":
-            self.tell("finish done")
+            self.send_to_standin("finish done")
 
-    def tell(self, line: str) -> None:
+    def send_to_standin(self, line: str) -> None:
         self.bus.standin.stdin.write(line + "\n")
         self.bus.standin.stdin.flush()
 
@@ -123,22 +130,22 @@ class Systemd(Hand):
 
 # --- docker ---
 
-def reply(status: int, text: str) -> bytes:
+def make_http_reply(status: int, text: str) -> bytes:
     return f"HTTP/1.1 {status} X\r\nContent-Type: application/json\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode()
 
 
-class Docker(Hand):
-    """The node runs in a container of a real engine; in between sits somebody who spoils one kind of request."""
+class Docker(FaultyDriver):
+    """The driver `docker`. The node runs in a container of a real engine, behind a proxy that breaks one kind of request."""
 
     CALLS: ClassVar = {f"docker {word}": part for word, part in {
         "version": "GET /version", "events": "/events", "inspect": "node/json", "previous": "stagger-previous/json",
         "images": "/images/", "stop": "/stop", "rename": "/rename", "create": "/create", "update": "/update", "start": "/start",
         "remove": "DELETE"}.items()}
     HABITS: ClassVar = {
-        "refused": reply(500, '{"message":"the disk is full"}'),
-        "gone": reply(404, '{"message":"No such container"}'),
-        "of another version": reply(400, '{"message":"client version 1.41 is too new"}'),
-        "cut": reply(200, '{"Id":"')[:-3],
+        "refused": make_http_reply(500, '{"message":"the disk is full"}'),
+        "gone": make_http_reply(404, '{"message":"No such container"}'),
+        "of another version": make_http_reply(400, '{"message":"client version 1.41 is too new"}'),
+        "cut": make_http_reply(200, '{"Id":"')[:-3],
         "done and cut": None,
         "late": None,
         "silent": None,
@@ -148,8 +155,8 @@ class Docker(Hand):
 
     def __init__(self, net: Devnet, number: int) -> None:
         super().__init__(net, number)
-        self.over = threading.Event()
-        self.proxy = DockerProxy(str(self.folder / "docker.sock"), self.engine.path, self.before, self.after)
+        self.fault_ended = threading.Event()
+        self.proxy = DockerProxy(str(self.folder / "docker.sock"), self.engine.path, self.on_request_received, self.on_request_forwarded)
         self.settings = {"runtime.driver": "docker", "docker.container": f"lane{number}-node", "docker.grace": "1s",
                          "docker.socket": str(self.folder / "docker.sock")}
         net.node("stop", number)
@@ -160,30 +167,35 @@ class Docker(Hand):
         self.engine.run(f"lane{number}-node")
 
     @classmethod
-    def open(cls) -> None:
+    def start_engine(cls) -> None:
+        """Starts the Docker engine that all instances share, and builds the empty image for the nodes."""
         cls.engine = Engine()
         cls.engine.start()
         cls.engine.build(cls.image, "FROM scratch\nCOPY nothing /nothing\nCMD [\"/nothing\"]\n", {"nothing": b""})
 
-    def is_meant(self, line: str) -> bool:
+    def is_faulty_request(self, line: str) -> bool:
+        """Returns whether this HTTP request line is the call that has a fault at present."""
         return bool(self.habit) and self.CALLS[self.call] in line
 
-    def before(self, _number: int, line: str) -> None:
-        if not self.is_meant(line):
+    def on_request_received(self, _number: int, line: str) -> None:
+        """Answers a faulty request with its canned reply, or delays it, before the engine sees it."""
+        if not self.is_faulty_request(line):
             return
         if self.HABITS[self.habit]:
             raise DockerProxy.Cut(self.HABITS[self.habit])
         if self.habit in ("late", "silent"):
-            self.over.wait(LATE_S if self.habit == "late" else None)
+            self.fault_ended.wait(LATE_S if self.habit == "late" else None)
 
-    def after(self, _number: int, line: str) -> None:
-        if self.habit == "done and cut" and self.is_meant(line):
+    def on_request_forwarded(self, _number: int, line: str) -> None:
+        """Cuts the connection after the engine has carried out the request, if the fault is "done and cut"."""
+        if self.habit == "done and cut" and self.is_faulty_request(line):
             raise DockerProxy.Cut
 
     def turn(self, call: str, habit: str) -> None:
+        """Sets the fault, and releases the requests that the previous one has delayed."""
         super().turn(call, habit)
-        self.over.set()
-        self.over = threading.Event()
+        self.fault_ended.set()
+        self.fault_ended = threading.Event()
 
     def __exit__(self, *how: object) -> None:
         self.turn("", "")
@@ -195,21 +207,21 @@ class Docker(Hand):
         super().__exit__(*how)
 
 
-# --- all of them ---
+# --- all drivers ---
 
-HANDS = {call: hand for hand in (Commands, Systemd, Docker) for call in hand.CALLS}
+HANDS = {call: driver for driver in (Commands, Systemd, Docker) for call in driver.CALLS}
 
 
 @contextlib.contextmanager
 def docker_for(calls: Iterable[str]) -> Iterator[dict[str, str]]:
-    """The engine that all lanes share, if one of these calls needs it. Yields {call: why it cannot be tried here}."""
+    """Runs the shared Docker engine if one of these calls needs it. Yields {call: why it cannot be tested here}."""
     missing = {}
     wanted = [call for call in calls if HANDS.get(call) is Docker]
     if not os.access(STANDIN, os.X_OK) or not shutil.which("dbus-daemon"):
         missing = {call: "SYSTEMD_STANDIN names no program, or there is no dbus-daemon" for call in Systemd.CALLS}
     try:
         if wanted:
-            Docker.open()
+            Docker.start_engine()
     except Missing as why:
         missing.update(dict.fromkeys(wanted, str(why)))
     try:

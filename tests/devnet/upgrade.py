@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""What real nodes do around an upgrade, on a devnet's: which chain a home is on, who counts with whom, what a program that is
-broken does. Each node is the devnet's own program on a home of its own.
+"""Checks that a devnet's nodes behave like real ones around an upgrade: which chain a home is on, which nodes form a chain
+together, and what a broken version does. Each node runs the devnet's imitated binary in a separate home.
 
     STAGGER=build/dev/stagger python3 tests/devnet/upgrade.py [GROUP]
 """
@@ -22,7 +22,7 @@ OLD, NEW = "v0.4.13", "v0.4.14"
 
 
 class Homes(Devnet):  # type: ignore[misc]
-    """Nodes by their programs, as an operator or an agent has them."""
+    """A devnet of four validators whose nodes the test runs from their binaries, as an operator or an agent does."""
 
     def __init__(self, chain: str = "kira", *options: str) -> None:
         super().__init__(chain, 4, *QUICK, *options)
@@ -34,65 +34,73 @@ class Homes(Devnet):  # type: ignore[misc]
             node.wait()
         super().__exit__()
 
-    def program(self, version: str) -> Path:
+    def install_binary(self, version: str) -> Path:
+        """Returns the path of the imitated binary of this version, and writes it if it is missing."""
         path = self.home / f"program-{version}"
         if not path.exists():
             self.hand("program", str(path), "--software", version)
         return path
 
-    def homes(self) -> Iterator[Path]:
+    def list_homes(self) -> Iterator[Path]:
         return (self.dir / "node" / str(node) for node in range(self.count))
 
-    def says(self, node: int) -> str:
+    def read_log(self, node: int) -> str:
+        """Returns what the node has printed since its latest start."""
         return (self.home / f"said-{node}").read_text(errors="replace")
 
-    def begin(self, node: int, version: str = OLD, *options: str) -> None:
-        with (self.home / f"said-{node}").open("wb") as said:
+    def start_node(self, node: int, version: str = OLD, *options: str) -> None:
+        """Starts the node in the background with the binary of this version."""
+        with (self.home / f"said-{node}").open("wb") as log:
             self.nodes[node] = subprocess.Popen(
-                [self.program(version), "start", "--home", self.dir / "node" / str(node), *options], stdout=said, stderr=said,
+                [self.install_binary(version), "start", "--home", self.dir / "node" / str(node), *options], stdout=log, stderr=log,
                 stdin=subprocess.DEVNULL, preexec_fn=dies_with_me)  # noqa: PLW1509
 
-    def begin_all(self, version: str = OLD, *options: str) -> None:
+    def start_all_nodes(self, version: str = OLD, *options: str) -> None:
         for node in range(self.count):
-            self.begin(node, version, *options)
+            self.start_node(node, version, *options)
 
-    def end(self, *nodes: int) -> None:
+    def stop_nodes(self, *nodes: int) -> None:
+        """Terminates these nodes, or all if none is given, and waits until they have exited."""
         for node in nodes or range(self.count):
             self.nodes[node].terminate()
             self.nodes[node].wait()
 
-    def run(self, version: str, *words: object) -> str:
-        done = subprocess.run([self.program(version), *map(str, words)], capture_output=True, text=True, check=False)
+    def run_binary(self, version: str, *words: object) -> str:
+        """Runs the binary of this version with these arguments, asserts that it succeeds, and returns its output."""
+        done = subprocess.run([self.install_binary(version), *map(str, words)], capture_output=True, text=True, check=False)
         assert done.returncode == 0, f"{words}: {done.returncode}: {done.stderr}"
         return done.stdout
 
-    def export(self, node: int = 0, version: str = OLD) -> dict[str, Any]:
-        said = self.run(version, "export", "--home", self.dir / "node" / str(node))
-        return json.loads(said[said.index("{"):])
+    def export_state(self, node: int = 0, version: str = OLD) -> dict[str, Any]:
+        """Returns the genesis that `export` prints for the home of this stopped node."""
+        output = self.run_binary(version, "export", "--home", self.dir / "node" / str(node))
+        return json.loads(output[output.index("{"):])
 
-    def renew(self, node: int, genesis: dict[str, Any], version: str = NEW) -> None:
-        """The home begins anew with this. What was signed under its chain id stays known."""
+    def reset_to_genesis(self, node: int, genesis: dict[str, Any], version: str = NEW) -> None:
+        """Empties the node's data and installs this genesis. The signing state is kept if the chain id is the original one."""
         home = self.dir / "node" / str(node)
         signed = (home / "data/priv_validator_state.json").read_text()
-        self.run(version, "tendermint", "unsafe-reset-all", "--home", home)
+        self.run_binary(version, "tendermint", "unsafe-reset-all", "--home", home)
         if genesis["chain_id"] == self.public["chain_id"]:
             (home / "data/priv_validator_state.json").write_text(signed)
         (home / "config/genesis.json").write_text(json.dumps(genesis))
 
-    def goes_on(self, *nodes: int, blocks: int = 2) -> None:
+    def wait_for_blocks(self, *nodes: int, blocks: int = 2) -> None:
+        """Waits until these nodes, or all, answer, and then until the first of them has so many further blocks."""
         for node in nodes or range(self.count):
-            poll(lambda node=node: self.answers(node), f"node {node} answers: {self.says(node)[-300:]}")
+            poll(lambda node=node: self.answers(node), f"node {node} answers: {self.read_log(node)[-300:]}")
         self.next_blocks(blocks, (nodes or (0,))[0])
 
-    def stands(self, *nodes: int) -> None:
-        """Nothing comes for as long as eight blocks take."""
+    def assert_no_blocks(self, *nodes: int) -> None:
+        """Fails if the height of any of these nodes changes within the time of eight blocks."""
         heights = [self.height(node) for node in nodes]
         with contextlib.suppress(AssertionError):
             poll(lambda: [self.height(node) for node in nodes] != heights, "a block", 2)
             raise RuntimeError(f"nodes {nodes} made a block behind {heights}")
 
 
-def follower(exported: dict[str, Any], first: int = 1, chain: str = "next-1", version: str = NEW) -> dict[str, Any]:
+def make_next_genesis(exported: dict[str, Any], first: int = 1, chain: str = "next-1", version: str = NEW) -> dict[str, Any]:
+    """Returns a copy of an exported state as the genesis of a next chain: with this first height, id and version, and no plan."""
     genesis = json.loads(json.dumps(exported))
     genesis["app_state"]["upgrade"] |= {"version": version, "next_plan": None}
     return {**genesis, "chain_id": chain, "initial_height": str(first)}
@@ -101,40 +109,40 @@ def follower(exported: dict[str, Any], first: int = 1, chain: str = "next-1", ve
 def forks(say: Lines) -> None:
     """A fork: state, signing states, who has another genesis"""
     with Homes() as net:
-        net.begin_all()
-        net.goes_on()
+        net.start_all_nodes()
+        net.wait_for_blocks()
         accounts = [Account(net, node) for node in range(4)]
         with say("state is carried: PAUSED stays so, balances and sequences are as they were"):
             accounts[3].run(pause(accounts[3]))
             net.next_blocks(3)
             before = [account.state() for account in accounts]
-            net.end()
-            exported = net.export()
-            assert all(net.export(node) == exported for node in range(1, 4)), "every node exports the same"
+            net.stop_nodes()
+            exported = net.export_state()
+            assert all(net.export_state(node) == exported for node in range(1, 4)), "every node exports the same"
             for node in range(4):
-                net.renew(node, follower(exported))
-            net.begin_all(NEW)
-            net.goes_on()
+                net.reset_to_genesis(node, make_next_genesis(exported))
+            net.start_all_nodes(NEW)
+            net.wait_for_blocks()
             assert net.call(0, "status")["node_info"]["network"] == "next-1"
             assert [account.state() for account in accounts] == before
             assert [record_of(net, account)["status"] for account in accounts] == ["ACTIVE"] * 3 + ["PAUSED"]
         with say("who has another genesis is alone, and counts with nobody"):
-            net.end(0)
-            net.renew(0, follower(exported, chain="other-1"))
-            net.begin(0, NEW)
+            net.stop_nodes(0)
+            net.reset_to_genesis(0, make_next_genesis(exported, chain="other-1"))
+            net.start_node(0, NEW)
             poll(lambda: net.answers(0), "it answers")
-            net.stands(0, 1)  # 2 of 3 in the set are no more than two thirds
+            net.assert_no_blocks(0, 1)  # 2 of 3 in the set are no more than two thirds
         with say("data of before stay on their chain, whatever genesis.json says"):
-            net.end(1)
-            (net.dir / "node/1/config/genesis.json").write_text(json.dumps(follower(exported, chain="other-1")))
-            net.begin(1, NEW)
+            net.stop_nodes(1)
+            (net.dir / "node/1/config/genesis.json").write_text(json.dumps(make_next_genesis(exported, chain="other-1")))
+            net.start_node(1, NEW)
             poll(lambda: net.answers(1), "it answers")
             assert net.call(1, "status")["node_info"]["network"] == "next-1"
         with say("with [mempool] size = 0 a node takes no transactions"):
-            net.end(2)
+            net.stop_nodes(2)
             settings = net.dir / "node/2/config/config.toml"
             settings.write_text(settings.read_text().replace("size = 5000", "size = 0"))
-            net.begin(2, NEW)
+            net.start_node(2, NEW)
             poll(lambda: net.answers(2), "it answers")
             try:
                 raise AssertionError(f"taken: {broadcast(net, b'any', 2)}")
@@ -145,134 +153,136 @@ def forks(say: Lines) -> None:
 def signed_before(say: Lines) -> None:
     """A chain that begins where its validators have signed stands still for ever; one above goes on"""
     with Homes() as net:
-        net.begin_all()
-        net.goes_on(blocks=4)
-        net.end()
-        exported = net.export()
+        net.start_all_nodes()
+        net.wait_for_blocks(blocks=4)
+        net.stop_nodes()
+        exported = net.export_state()
         stored = int(exported["initial_height"]) - 1
         with say("at the height that all have signed: stuck"):
             for node in range(4):
-                net.renew(node, follower(exported, stored, "kira-devnet-1", OLD))
-            net.begin_all()
+                net.reset_to_genesis(node, make_next_genesis(exported, stored, "kira-devnet-1", OLD))
+            net.start_all_nodes()
             for node in range(4):
                 poll(lambda node=node: net.answers(node), f"node {node} answers")
-            net.stands(0, 1, 2, 3)
-        above = follower(exported, stored + 2, "kira-devnet-1", OLD)
+            net.assert_no_blocks(0, 1, 2, 3)
+        above = make_next_genesis(exported, stored + 2, "kira-devnet-1", OLD)
         with say("one higher: it goes on"):
-            net.end()
+            net.stop_nodes()
             for node in range(4):
-                net.renew(node, above)
-            net.begin_all()
-            net.goes_on()
+                net.reset_to_genesis(node, above)
+            net.start_all_nodes()
+            net.wait_for_blocks()
         with say("one that has lost its data gets the blocks from the others"):
-            net.end(0)
-            net.renew(0, above)
-            net.begin(0)
-            net.goes_on(0)
+            net.stop_nodes(0)
+            net.reset_to_genesis(0, above)
+            net.start_node(0)
+            net.wait_for_blocks(0)
         with say("all have: the same genesis once more is stuck"):
-            net.end()
+            net.stop_nodes()
             for node in range(4):
-                net.renew(node, above)
-            net.begin_all()
+                net.reset_to_genesis(node, above)
+            net.start_all_nodes()
             for node in range(4):
                 poll(lambda node=node: net.answers(node), f"node {node} answers")
-            net.stands(0, 1, 2, 3)
+            net.assert_no_blocks(0, 1, 2, 3)
             assert net.height() == 0
 
 
 def broken_programs(say: Lines) -> None:
     """Programs that are broken on purpose"""
     with Homes() as net:
-        net.begin_all()
-        net.goes_on()
-        net.end()
-        exported = net.export()
+        net.start_all_nodes()
+        net.wait_for_blocks()
+        net.stop_nodes()
+        exported = net.export_state()
 
-        def found(version: str) -> None:
+        def start_new_chain(version: str) -> None:
+            """Starts all nodes with this version, on a new chain that is named after it."""
             for node in range(4):
-                net.renew(node, follower(exported, chain=version, version=version), version)
-            net.begin_all(version)
+                net.reset_to_genesis(node, make_next_genesis(exported, chain=version, version=version), version)
+            net.start_all_nodes(version)
         with say("no-start: it ends with status 2"):
-            found(f"{NEW}-no-start")
+            start_new_chain(f"{NEW}-no-start")
             assert [net.nodes[node].wait() for node in range(4)] == [2] * 4
         with say("no-blocks: it answers, and no block comes"):
-            found(f"{NEW}-no-blocks")
+            start_new_chain(f"{NEW}-no-blocks")
             for node in range(4):
                 poll(lambda node=node: net.answers(node), f"node {node} answers")
-            net.stands(0)
-            net.end()
+            net.assert_no_blocks(0)
+            net.stop_nodes()
         with say("stops-after-5: five blocks"):
-            found(f"{NEW}-stops-after-5")
+            start_new_chain(f"{NEW}-stops-after-5")
             poll(lambda: net.answers(0) and net.height() == 5, "the fifth block")
-            net.stands(0)
-            net.end()
+            net.assert_no_blocks(0)
+            net.stop_nodes()
         with say("other-hash: one block, and its data are good for nobody"):
-            found(f"{NEW}-other-hash")
+            start_new_chain(f"{NEW}-other-hash")
             poll(lambda: net.answers(0) and net.height() == 1, "the first block")
-            net.end()
-            net.begin_all(f"{NEW}-other-hash")
-            poll(lambda: "wrong Block.Header.AppHash" in net.says(0), "it says so again")
-            net.stands(0)
+            net.stop_nodes()
+            net.start_all_nodes(f"{NEW}-other-hash")
+            poll(lambda: "wrong Block.Header.AppHash" in net.read_log(0), "it says so again")
+            net.assert_no_blocks(0)
 
 
 def dcl_skips(say: Lines) -> None:
     """DCL: the upgrade on the data of the halt, and back with the upgrade skipped"""
     with Homes("dcl", "--empty-blocks", "250ms") as net:
         old, new = "1.5.2", "1.6.0"
-        net.begin_all(old)
-        net.goes_on()
+        net.start_all_nodes(old)
+        net.wait_for_blocks()
         accounts = [Account(net, node) for node in range(4)]
         height = net.height() + 16
         accounts[0].run(upgrade(accounts[0], "submit", "v1.6.0", height))
         accounts[1].run(upgrade(accounts[1], "approve", "v1.6.0"))
-        poll(lambda: all(f"NEEDED at height: {height}" in net.says(node) for node in range(4)), "the height comes")
-        net.end()
-        for home in net.homes():
+        poll(lambda: all(f"NEEDED at height: {height}" in net.read_log(node) for node in range(4)), "the height comes")
+        net.stop_nodes()
+        for home in net.list_homes():
             shutil.copytree(home / "data", home / "halted")
         with say("the old program ends with status 2, each time"):
-            net.begin(0, old)
+            net.start_node(0, old)
             assert net.nodes[0].wait() == 2
         with say("one with the new program alone: nothing; the old chain goes on with the others on the data of the halt"):
-            net.begin(0, new)
+            net.start_node(0, new)
             poll(lambda: net.answers(0), "it answers")
-            net.end(0)
-            for home in net.homes():
+            net.stop_nodes(0)
+            for home in net.list_homes():
                 shutil.rmtree(home / "data")
                 shutil.copytree(home / "halted", home / "data")
-            net.begin_all(old, "--unsafe-skip-upgrades", str(height))
-            net.goes_on()
-            assert net.height() > height, f"{net.height()} {height} {net.says(0)}"
+            net.start_all_nodes(old, "--unsafe-skip-upgrades", str(height))
+            net.wait_for_blocks()
+            assert net.height() > height, f"{net.height()} {height} {net.read_log(0)}"
         with say("later without the option"):
-            net.end()
-            net.begin_all(old)
-            net.goes_on()
+            net.stop_nodes()
+            net.start_all_nodes(old)
+            net.wait_for_blocks()
 
 
 def dcl_rehearsed(say: Lines) -> None:
     """DCL: any state becomes the genesis of a next chain, on which local keys make blocks"""
     with Homes("dcl", "--empty-blocks", "250ms") as net:
         old, new = "1.5.2", "1.6.0"
-        net.begin_all(old)
-        net.goes_on()
+        net.start_all_nodes(old)
+        net.wait_for_blocks()
         account = Account(net, 3)
         account.run(disable(account))
         net.next_blocks(3)
-        net.end()
+        net.stop_nodes()
         state, genesis = net.home / "state.json", net.home / "genesis.json"
-        state.write_text(json.dumps(net.export(version=old)))
+        state.write_text(json.dumps(net.export_state(version=old)))
 
-        def run(*words: object, status: int = 0) -> str:
-            done = subprocess.run([STAGGER, "genesis", *map(str, words), "--program", net.program(new)], capture_output=True,
+        def run_genesis_command(*words: object, status: int = 0) -> str:
+            """Runs `stagger genesis` with the new binary, asserts its exit status, and returns all its output."""
+            done = subprocess.run([STAGGER, "genesis", *map(str, words), "--program", net.install_binary(new)], capture_output=True,
                                   text=True, check=False, timeout=PATIENCE_S)
             assert done.returncode == status, f"{words}: {done}"
             return done.stdout + done.stderr
         with say("an exported state as it is begins no chain: its validators all had power before"):
-            assert "validator set is empty" in run("check", state, status=4)
+            assert "validator set is empty" in run_genesis_command("check", state, status=4)
         with say("updated, it does"):
-            run("update", state, "--chain-id", "next-1", "--out", genesis)
-            assert "was made" in run("check", genesis)
+            run_genesis_command("update", state, "--chain-id", "next-1", "--out", genesis)
+            assert "was made" in run_genesis_command("check", genesis)
         with say("a rehearsal has as many validators as were in the set"), subprocess.Popen(
-                [STAGGER, "genesis", "rehearse", state, "--program", net.program(new)], stdout=subprocess.PIPE, text=True,
+                [STAGGER, "genesis", "rehearse", state, "--program", net.install_binary(new)], stdout=subprocess.PIPE, text=True,
                 preexec_fn=dies_with_me) as rehearsal:  # noqa: PLW1509
             assert rehearsal.stdout
             assert "3 validators make blocks" in rehearsal.stdout.readline()
@@ -283,6 +293,7 @@ GROUPS = [forks, signed_before, broken_programs, dcl_skips, dcl_rehearsed]
 
 
 def main() -> None:
+    """Runs the groups of checks that the arguments name, or all of them."""
     need_stagger()
     wanted = sys.argv[1:]
     sys.exit(1 if run_groups([group for group in GROUPS if not wanted or group.__name__ in wanted], len(GROUPS)) else 0)

@@ -25,24 +25,26 @@ def read_node_id(net: Homes, node: int) -> str:
 
 
 def has_signed(net: Homes, validator: int, height: int) -> bool:
+    """Returns whether the commit of the block at this height has the validator's signature."""
     signatures = net.call(0, "block", height=str(height + 1))["block"]["last_commit"]["signatures"]
     return any(signature["validator_address"] == net.address(validator) for signature in signatures)
 
 
 def restart_with(net: Homes, node: int, version: str) -> None:
-    net.end(node)
-    net.begin(node, version)
+    """Restarts the node with this version, and waits until it answers."""
+    net.stop_nodes(node)
+    net.start_node(node, version)
     poll(lambda: net.answers(node), f"node {node} answers")
 
 
 class Faults(unittest.TestCase):
     def test_a_node_with_a_wrong_app_hash_looks_well_and_sees_its_peers_advance(self) -> None:
         with Homes("cosmos") as net:
-            net.begin_all(GOOD)
-            net.goes_on()
+            net.start_all_nodes(GOOD)
+            net.wait_for_blocks()
             for version in (f"{GOOD}-other-hash", GOOD):  # the data stay ruined
                 restart_with(net, 3, version)
-                poll(lambda: "wrong Block.Header.AppHash" in net.says(3), "the node says why it is stuck")
+                poll(lambda: "wrong Block.Header.AppHash" in net.read_log(3), "the node says why it is stuck")
                 stuck = net.height(3)
                 net.next_blocks(4)
                 self.assertEqual(net.height(3), stuck)
@@ -59,16 +61,16 @@ class Faults(unittest.TestCase):
 
     def test_peers_of_a_halted_chain_are_one_block_ahead(self) -> None:
         with Homes("cosmos") as net:
-            net.begin_all(GOOD)
-            net.goes_on()
+            net.start_all_nodes(GOOD)
+            net.wait_for_blocks()
             peer = read_node_id(net, 1)
-            net.end(2, 3)
+            net.stop_nodes(2, 3)
             poll(lambda: read_heights(net, 0) == (net.height() + 1, {peer: net.height() + 1}), "one peer is left")
 
     def test_a_version_signs_a_third_and_stays_in_sync(self) -> None:
         with Homes("cosmos") as net:
-            net.begin_all(GOOD)
-            net.goes_on()
+            net.start_all_nodes(GOOD)
+            net.wait_for_blocks()
             restart_with(net, 3, f"{GOOD}-signs-a-third")
             first = net.height() + 1
             poll(lambda: net.height() > first and has_signed(net, 3, net.height() - 1), "it signs a block")
@@ -79,23 +81,23 @@ class Faults(unittest.TestCase):
 
     def test_a_validator_is_jailed_and_returns(self) -> None:
         with Homes("cosmos", "--signed-blocks-window", "40", "--jail-time", "1s") as net:
-            net.begin_all(GOOD)
-            net.goes_on()
+            net.start_all_nodes(GOOD)
+            net.wait_for_blocks()
             self.assertIn("not jailed", net.command("node", "unjail", "3")[1])
-            net.end(3)
+            net.stop_nodes(3)
             poll(lambda: net.address(3) not in net.members(net.height()), "the chain jails the validator")
             self.assertIn("jailed already", net.command("node", "jail", "3")[1])
-            net.begin(3, GOOD)
-            net.goes_on(3, blocks=6)
+            net.start_node(3, GOOD)
+            net.wait_for_blocks(3, blocks=6)
             net.hand("node", "unjail", "3")
             self.assertIn(net.address(3), net.members(net.next_blocks(2)))
             net.hand("node", "jail", "2")
             self.assertNotIn(net.address(2), net.members(net.next_blocks(2)))
-            net.end()
+            net.stop_nodes()
             net.stop()
-            status, said = net.command("--chain", "cosmos", "--signed-blocks-window", "50")
+            status, output = net.command("--chain", "cosmos", "--signed-blocks-window", "50")
             self.assertEqual(status, 1)
-            self.assertIn("was created with 40", said)
+            self.assertIn("was created with 40", output)
 
     def test_no_one_is_jailed_without_the_option(self) -> None:
         with Homes("cosmos") as net:
