@@ -123,7 +123,8 @@ class Driver:
         (folder / "lib/libwasmvm.so").write_text(f"the library of {version.name}\n")
 
     def spawn_node(self, binary: Path, by: Actor, output: int, environment: dict[str, str] | None = None) -> Process:
-        return self.processes.spawn(self.nodes.disks.user.launch([binary, *ARGUMENTS]), output, {ACTOR_VARIABLE: by.value, **(environment or {})})
+        return self.processes.spawn(self.nodes.disks.user.launch([binary, *ARGUMENTS]), output, {ACTOR_VARIABLE: by.value, **(environment or {})},
+                                    own_session=True)
 
 
 def point_link(link: Path, target: Path) -> None:

@@ -11,7 +11,8 @@ from typing import Any
 
 from .sandbox import bind
 
-ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root", "LANG": "C.UTF-8"}
+ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root", "LANG": "C.UTF-8",
+               "STAGGER_VARIANT": os.environ.get("STAGGER_VARIANT", "0")}  # only a program with the variants of tests/mutations reads it
 
 
 class Output:
@@ -86,12 +87,16 @@ class Processes:
         if not task.cancelled() and (error := task.exception()):
             self.fail(error)
 
-    def spawn(self, words: Sequence[str | Path], output: int, environment: dict[str, str] | None = None, umask: int = 0o022) -> Process:
+    def spawn(self, words: Sequence[str | Path], output: int, environment: dict[str, str] | None = None, umask: int = 0o022,
+              own_session: bool = False) -> Process:
+        """Starts a process in a group of its own. Linux schedules each session separately, so a process in another one would neither
+        get the processor that the clock yields, nor keep the test's priority."""
+        group: dict[str, Any] = {"setsid": True} if own_session else {"setpgroup": 0}
         actions = [(os.POSIX_SPAWN_OPEN, 0, "/dev/null", os.O_RDONLY, 0), (os.POSIX_SPAWN_DUP2, output, 1), (os.POSIX_SPAWN_DUP2, output, 2)]
         before = os.umask(umask)
         try:
-            pid = os.posix_spawn(words[0], tuple(words), ENVIRONMENT | (environment or {}), file_actions=actions, setsid=True,
-                                 setsigdef=(signal.SIGPIPE, signal.SIGINT, signal.SIGHUP))
+            pid = os.posix_spawn(words[0], tuple(words), ENVIRONMENT | (environment or {}), file_actions=actions,
+                                 setsigdef=(signal.SIGPIPE, signal.SIGINT, signal.SIGHUP), **group)
         finally:
             os.umask(before)
         self.children[pid] = Process(pid)

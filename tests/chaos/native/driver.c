@@ -21,6 +21,7 @@
 
 #define LIVE_THREADS_MAX 400
 #define YIELDS_BEFORE_SLEEP 20
+#define NAP_NS (NS_PER_MS / 2)
 
 struct thread {
     int id, stat_file, wchan_file;
@@ -38,10 +39,10 @@ void driver_set_busy(int process, int64_t from_ns, int64_t until_ns);
 void driver_set_kill_countdown(int64_t changes);
 int64_t driver_read_kill_countdown(void);
 
-static int64_t read_real_clock(clockid_t which)
+static int64_t read_real_clock(void)
 {
     struct timespec now;
-    (void)clock_gettime(which, &now);
+    (void)clock_gettime(CLOCK_REALTIME, &now);
     return now.tv_sec * NS_PER_S + now.tv_nsec;
 }
 
@@ -50,7 +51,7 @@ static void move_clock(int64_t to_ns)
     shared->now_ns = to_ns;
     if (shared->step_count == CLOCK_STEPS_MAX)
         return;
-    shared->steps[shared->step_count] = (struct clock_step){read_real_clock(CLOCK_REALTIME), to_ns};
+    shared->steps[shared->step_count] = (struct clock_step){read_real_clock(), to_ns};
     shared->step_count++;
 }
 
@@ -133,18 +134,18 @@ static bool all_threads_wait(void)
     return count_interruptions() == interruptions;
 }
 
-/* Returns false if the patience has run out. */
+/* Returns false if the patience has run out. It counts the naps and not the time, which also passes while a busy machine keeps the whole
+ * story waiting. */
 static bool wait_until_idle(void)
 {
-    int64_t since_ns = read_real_clock(CLOCK_MONOTONIC);
     for (int tries = 0;; tries++) {
         if (tries < YIELDS_BEFORE_SLEEP)
             (void)sched_yield();
         else
-            (void)nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS / 2}, NULL);
+            (void)nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
         if (all_threads_wait())
             return true;
-        if (read_real_clock(CLOCK_MONOTONIC) - since_ns > patience_ns)
+        if (tries * NAP_NS > patience_ns)
             return false;
     }
 }
