@@ -27,6 +27,7 @@ struct coord_policy coord_policy_default(void)
         .retry_ms = 5000,
         .still_ms = 20000,
         .trial = true,
+        .needs_new_signature = true,
     };
 }
 

@@ -237,6 +237,8 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     bool there = !code->reading || code->at < code->size;
     p->trial = there && code_flag(code, p->trial);
     c->mute = there ? code_instant(code, c->mute) : INSTANT_NEVER;
+    there = !code->reading || code->at < code->size;
+    p->needs_new_signature = there && code_flag(code, p->needs_new_signature);
 }
 
 static void code_self(struct code *code, struct coord_self *s)

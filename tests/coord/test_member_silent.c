@@ -195,6 +195,43 @@ static void what_does_not_run_is_undone(void **state)
     assert_int_equal(w->restores, 1);
 }
 
+/* Restores the node before the next block, and lets that block have the signature that it made before its stop. */
+static struct member_world *restore_within_a_block(bool needs_new_signature)
+{
+    struct member_world *w = begin();
+    w->setup.policy.needs_new_signature = needs_new_signature;
+    w->setup.policy.attempts_max = 1;
+    world_start(w, JOURNAL_KEPT);
+    world_blocks(w, 1);
+    world_fail_step(w, STEP_START, 1);
+    world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
+    permit(w);
+    world_wait(w, w->setup.policy.retry_ms);
+    world_show(w);
+    world_tell_node(w);
+    assert_int_equal(w->restores, 1);
+    assert_int_equal(world_state(w), COORD_SETTLING);
+    assert_int_equal(coord_memory(&w->core)->pause.n, w->height);
+    world_blocks(w, 1);
+    assert_true(view_signed(w->view, US, height_at(w->height)));
+    return w;
+}
+
+static void a_signature_from_before_the_stop_ends_no_restore(void **state)
+{
+    (void)state;
+    struct member_world *w = restore_within_a_block(true);
+    assert_int_equal(world_state(w), COORD_SETTLING);
+    world_blocks(w, 1);
+    assert_int_equal(world_state(w), COORD_DONE);
+}
+
+static void in_an_older_journal_that_signature_ends_it(void **state)
+{
+    (void)state;
+    assert_int_equal(world_state(restore_within_a_block(false)), COORD_DONE);
+}
+
 /* A node that does not sign is restarted without a permit. */
 static void nobody_misses_who_signs_nothing(void **state)
 {
@@ -383,6 +420,8 @@ int main(void)
         TEST(a_force_stops_no_chain),
         TEST(a_stop_that_fails_needs_another_permit),
         TEST(what_does_not_run_is_undone),
+        TEST(a_signature_from_before_the_stop_ends_no_restore),
+        TEST(in_an_older_journal_that_signature_ends_it),
         TEST(nobody_misses_who_signs_nothing),
         TEST(who_was_cut_off_is_missed),
         TEST(who_is_jailed_is_told),
