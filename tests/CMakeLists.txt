@@ -522,7 +522,7 @@ endif()
 # --- the control socket, and the agent's desk behind it ---
 
 stagger_fuzz(fuzz_control SOURCES node/fuzz_control.c LIBS stagger_node)
-foreach(name IN ITEMS test_agent_open test_agent_operator test_agent_status test_agent_stand)
+foreach(name IN ITEMS test_agent_jail test_agent_open test_agent_operator test_agent_status test_agent_stand)
     stagger_test(${name} SOURCES node/${name}.c node/desk_world.c node/control_probe.c coord/member_world.c coord/member_chain.c LIBS stagger_node)
 endforeach()
 stagger_test(test_boundary SOURCES coord/test_boundary.c LIBS stagger_coord)

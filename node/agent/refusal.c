@@ -115,6 +115,8 @@ struct agent_request agent_make_return(const struct agent *agent,
     struct agent_request back = *cancel;
     back.question = ASK_REBOOT;
     back.restore = true;
+    back.expected_ms =
+        agent_fit_expected_ms(agent, settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
     snprintf(back.target, sizeof back.target, "%s",
              runtime_is_installed(agent->runtime, previous) ? "" : previous);
     return back;

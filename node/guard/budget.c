@@ -51,17 +51,23 @@ static enum backup_health judge_health(const struct agent *agent, struct signatu
     return count.signs > 0 && !is_mute && agent_in_set(agent) ? BACKUP_SIGNING : BACKUP_IN_SYNC;
 }
 
+static uint64_t find_budget(const struct agent *agent)
+{
+    int64_t forgiven = count_forgiven(agent);
+    bool has_limit = forgiven >= 0 && forgiven != INT64_MAX;
+    return verdict_budget(has_limit ? (uint64_t)forgiven : VERDICT_NO_BUDGET,
+                          agent->guard.trial.record.health != BACKUP_STUCK);
+}
+
 void guard_open_account(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct signatures count = count_signatures(agent);
-    int64_t forgiven = count_forgiven(agent);
-    bool has_limit = forgiven >= 0 && forgiven != INT64_MAX;
     record->health = judge_health(agent, count);
     record->account = (struct verdict_account){
-        .budget = verdict_budget(has_limit ? (uint64_t)forgiven : VERDICT_NO_BUDGET,
-                                 record->health != BACKUP_STUCK),
+        .budget = find_budget(agent),
         .share_before = count.blocks > 0 ? count.signs * VERDICT_ALL / count.blocks : VERDICT_ALL};
+    record->jailed_until.ms = agent_facts(agent)->patience.own.jailed_until_ms;
     record->counted = agent_is_ready(agent) ? view_head(agent_view(agent)) : HEIGHT_NONE;
     record->counted_at = agent_now();
     record->counts_from =
@@ -128,6 +134,27 @@ static void end_maintenance(struct agent *agent)
     guard_save_trial(agent);
 }
 
+/* A chain that jails a validator forgets its missed blocks, and counts none until it is back. So the account begins again: otherwise the
+ * first block that is missed after the return would cost a good version its place. */
+static void follow_jail(struct agent *agent)
+{
+    struct guarded_trial *trial = &agent->guard.trial;
+    struct trial_record *record = &trial->record;
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    bool is_new = patience->known && patience->own.jailed_until_ms > record->jailed_until.ms;
+    bool is_jailed =
+        patience->known && patience->who.jailed && agent_is_ready(agent) && !agent_in_set(agent);
+    if (!is_new && !is_jailed)
+        return;
+    uint64_t budget =
+        record->account.budget == VERDICT_NO_BUDGET ? VERDICT_NO_BUDGET : find_budget(agent);
+    trial->is_unsaved |= is_new || record->account.missed > 0 || record->account.budget != budget;
+    record->account.budget = budget;
+    record->account.missed = 0;
+    record->jailed_until.ms = patience->own.jailed_until_ms;
+    record->counts_from = record->counted_at = agent_now();
+}
+
 void guard_look_at_account(struct agent *agent)
 {
     struct guarded_trial *trial = &agent->guard.trial;
@@ -142,6 +169,7 @@ void guard_look_at_account(struct agent *agent)
     } else if (!rests && record->rests_since.ms != 0) {
         end_maintenance(agent);
     }
+    follow_jail(agent);
     if (guard_judge_chain(agent) == VERDICT_CHAIN_HALTED || guard_is_at_upgrade(agent))
         record->counted_at = agent_now();
     trial->unseen = rests ? 0 : guard_count_unseen(agent, record->counted_at);

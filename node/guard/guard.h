@@ -96,7 +96,7 @@ bool guard_free_reserve(const struct agent *agent);
 void guard_open_account(struct agent *agent);
 void guard_count_block(struct agent *agent, const struct view *view, struct height height);
 
-/* Keeps maintenances and halts out of the account. */
+/* Keeps maintenances, halts and jail out of the account. */
 void guard_look_at_account(struct agent *agent);
 
 /* --- trial.c --- */

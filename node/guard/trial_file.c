@@ -25,6 +25,7 @@ static void read_record(const json_t *kept, struct trial_record *record)
                                                       : VERDICT_NO_BUDGET,
                     .missed = (uint64_t)in_number(kept, "missed"),
                     .share_before = (uint32_t)in_number(kept, "share_before")},
+        .jailed_until = {in_number(kept, "jailed_until_ms")},
         .has_signed_last = in_bool(kept, "signed_last"),
         .counted = height_at((uint64_t)in_number(kept, "counted")),
         .counted_at = {in_number(kept, "counted_ms")},
@@ -51,7 +52,7 @@ static json_t *record_json(const struct trial_record *record)
     for (size_t i = 0; i < GUARD_FAILED_MAX && *record->failed[i]; i++)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
-        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o}",
+        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -59,7 +60,8 @@ static json_t *record_json(const struct trial_record *record)
         "counted_ms", (json_int_t)record->counted_at.ms, "from_ms",
         (json_int_t)record->counts_from.ms, "maintenance_ms", (json_int_t)record->rests_since.ms,
         "health", (int)record->health, "waived", record->is_waived, "wants_return",
-        record->wants_return, "upgrade_height", json_number(record->last_height), "failed", failed);
+        record->wants_return, "upgrade_height", json_number(record->last_height), "failed", failed,
+        "jailed_until_ms", (json_int_t)record->jailed_until.ms);
 }
 
 /* The runtime keeps the previous version for as long as the record needs it. */

@@ -82,6 +82,8 @@ struct trial_record {
     enum trial_stage stage;
     char version[RUNTIME_TARGET_MAX]; /* "" for a plain restart */
     struct verdict_account account;
+    struct instant
+        jailed_until; /* as the chain had it when the budget was fixed; each jail changes it */
     bool has_signed_last;
     struct height counted;      /* the latest block in the account */
     struct instant counted_at;  /* blocks are estimated from here on */

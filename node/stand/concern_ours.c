@@ -52,6 +52,13 @@ static struct advice advise_signature(const struct agent *agent)
     return advise_restart(agent);
 }
 
+/* Blocks that were missed before the present version's first signature are no reason to give it up. */
+static struct advice advise_share(const struct agent *agent)
+{
+    return agent->guard.trial.evidence.misses > 0 ? advise_undo(agent)
+                                                  : (struct advice){.text = ""};
+}
+
 /* Where to look when it does not sign, and what to do when it signs nothing at all. */
 static struct advice why_silent(const struct agent *agent, bool at_all)
 {
@@ -59,7 +66,7 @@ static struct advice why_silent(const struct agent *agent, bool at_all)
     const struct advice log = remedy_log(agent->settings);
     uint64_t head = guard_chain_height(agent);
     bool is_behind = own->ours && own->latest.n + CONCERN_BEHIND_BLOCKS < head;
-    const struct advice mend = at_all ? advise_signature(agent) : advise_undo(agent);
+    const struct advice mend = at_all ? advise_signature(agent) : advise_share(agent);
     struct advice why = {.remedy = shell_has_command(&mend.remedy) && !is_behind ? mend.remedy
                                                                                  : log.remedy};
     if (is_behind)
@@ -459,6 +466,39 @@ static void look_signing(const struct agent *agent, struct concerns *all)
             all->list[i].settle_ms = SILENT_MS;
 }
 
+static bool has_critical_concern(const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].level == MESSAGE_CRITICAL)
+            return true;
+    return false;
+}
+
+/* The distance to jail sets the urgency, also where missed blocks are planned, as in a turn or a maintenance. */
+static void look_jail(const struct agent *agent, struct concerns *all)
+{
+    const struct query_slashing *limit = &agent_facts(agent)->patience.limit;
+    char left[INPUT_DURATION_MAX];
+    if (limit->window == 0 || !agent_is_ready(agent) || !agent_in_set(agent) ||
+        has_critical_concern(all) || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
+        return;
+    bool is_stopped = agent_is_away(agent) && !agent_node_answers(agent) &&
+                      !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
+    int64_t jail_ms = agent_jail_in_ms(agent);
+    if ((!is_stopped && count_missed(agent).lately == 0) ||
+        jail_ms > (int64_t)(limit->window - limit->must) * agent_pace_ms(agent) / NEAR_JAIL)
+        return;
+    const struct advice next =
+        agent_is_in_maintenance(agent)
+            ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
+            : remedy_log(agent->settings);
+    concern_advise(agent,
+                   concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "!", 0,
+                               "it is close to jail: the chain jails it in %s unless it signs; %s",
+                               concern_duration(jail_ms, left), next.text),
+                   next.remedy);
+}
+
 /* --- its turn --- */
 
 /* The same matter as the turn that fails by it in the end. */
@@ -591,9 +631,9 @@ static void look_care(const struct agent *agent, struct concerns *all)
 
 void concerns_of_validator(const struct agent *agent, struct concerns *all)
 {
-
     look_away(agent, all);
     look_signing(agent, all);
     look_turn(agent, all);
+    look_jail(agent, all);
     look_care(agent, all);
 }

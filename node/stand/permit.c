@@ -7,6 +7,7 @@
 #define MUTE_MS 10000
 #define LOOK_MS 50
 #define MINUTE_MS 60000
+#define RESTART_MS 15000 /* no node is back in less */
 
 /* --- the draw --- */
 
@@ -252,6 +253,17 @@ static struct agent_reason before_upgrade(const struct agent *agent, int64_t exp
                          "an upgrade comes at block %" PRId64 " and needs this node: the next turn "
                          "starts after that block",
                          next->height);
+}
+
+/* A quarter leaves room for the blocks that are missed until the turn comes. */
+int64_t agent_fit_expected_ms(const struct agent *agent, int64_t expected_ms)
+{
+    int64_t left_ms = patience_ms(agent);
+    if (!settings_watches_only(agent->settings))
+        return expected_ms;
+    if (expected_ms > left_ms / 2 && left_ms / 4 >= RESTART_MS)
+        expected_ms = left_ms / 4;
+    return expected_ms < OPEN_TURN_MS ? expected_ms : OPEN_TURN_MS;
 }
 
 struct agent_reason agent_too_long(const struct agent *agent, int64_t expected_ms)

@@ -141,6 +141,10 @@ bool agent_names_validator(const struct agent *agent);
 bool agent_is_outside(const struct agent *agent);
 struct advice agent_outside_sentence(const struct agent *agent);
 
+/* Returns expected_ms, or less if a turn of that length would be refused. It is for the return to a previous version, which cannot wait
+ * until missed blocks are forgotten. */
+int64_t agent_fit_expected_ms(const struct agent *agent, int64_t expected_ms);
+
 /* Why work of so long must not begin now; code NULL: it may. */
 struct agent_reason agent_too_long(const struct agent *agent, int64_t expected_ms);
 

@@ -1,0 +1,205 @@
+/* What the agent says and does near jail and after it, on a chain that jails after 120 missed blocks of 240. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "node/base/file.h"
+#include "node/guard/guard.h"
+#include "node/runtime/internal.h"
+#include "node/stand/concern.h"
+#include "node/stand/stand.h"
+#include "tests/node/desk_world.h"
+
+#define FIRST_DRAW 512
+
+static struct chain_facts *facts;
+static struct runtime_driver driver;
+static struct runtime runtime;
+
+static void set_missed(uint64_t missed)
+{
+    facts->patience.own.missed = missed;
+    facts->self_at.read_ms = zclock_mono();
+}
+
+/* The endpoint is never asked: the tests write what the chain has told. */
+static int begin_test(void **state)
+{
+    const char *const urls[] = {"http://127.0.0.1:26657"};
+    struct fault fault;
+    desk_begin_open(state);
+    desk_agent->rpc =
+        rpc_create(desk_agent->loop, &(struct rpc_config){.urls = urls, .url_count = 1}, &fault);
+    desk_agent->chain =
+        chain_create(&(struct chain_config){.loop = desk_agent->loop,
+                                            .rpc = desk_agent->rpc,
+                                            .driver = settings_chain(desk_agent->settings),
+                                            .compare_off = true},
+                     &fault);
+    assert_non_null(desk_agent->chain);
+    facts = (struct chain_facts *)chain_facts(desk_agent->chain);
+    facts->patience = (struct chain_patience){.known = true, .limit = {.window = 240, .must = 120}};
+    desk_blocks(FIRST_DRAW + 4);
+    set_missed(0);
+    return 0;
+}
+
+static int end_test(void **state)
+{
+    desk_agent->runtime = NULL;
+    chain_destroy(&desk_agent->chain);
+    rpc_destroy(&desk_agent->rpc);
+    return desk_end(state);
+}
+
+static struct trial_record *begin_trial(void)
+{
+    struct trial_record *record = &desk_agent->guard.trial.record;
+    guard_open_account(desk_agent);
+    record->stage = TRIAL_INSTALLED;
+    driver = *runtime_driver(desk_agent->settings);
+    driver.starts = true;
+    runtime = (struct runtime){.driver = &driver, .previous = "v1"};
+    desk_agent->runtime = &runtime;
+    return record;
+}
+
+/* Returns a concern about missed blocks; its text is "" if there is none. */
+static struct concern find_signing_concern(void)
+{
+    struct concerns *all = calloc(1, sizeof *all);
+    struct concern found = {.text = ""};
+    concerns_of_validator(desk_agent, all);
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == MESSAGE_SIGNING)
+            found = all->list[i];
+    free(all);
+    return found;
+}
+
+static void jail_renews_the_budget(void **state)
+{
+    (void)state;
+    set_missed(4);
+    struct trial_record *record = begin_trial();
+    record->account.missed = 119;
+    guard_look_at_account(desk_agent);
+    assert_int_equal(record->account.budget, 58);
+    assert_int_equal(record->account.missed, 119);
+
+    set_missed(0);
+    facts->patience.own.jailed_until_ms = desk_world.now.ms + MINUTE_MS;
+    guard_look_at_account(desk_agent);
+    assert_int_equal(record->account.budget, 60);
+    assert_int_equal(record->account.missed, 0);
+
+    record->account.missed = 7;
+    guard_look_at_account(desk_agent);
+    assert_int_equal(record->account.missed, 7);
+}
+
+static void an_earlier_jail_renews_nothing(void **state)
+{
+    (void)state;
+    facts->patience.own.jailed_until_ms = MINUTE_MS;
+    struct trial_record *record = begin_trial();
+    record->account.missed = 30;
+    guard_save_trial(desk_agent);
+    guard_load_trial(desk_agent);
+    assert_true(file_remove(agent_dir(desk_agent), "trial.json"));
+    guard_look_at_account(desk_agent);
+    assert_int_equal(record->account.missed, 30);
+}
+
+static void jail_leaves_a_waived_budget_waived(void **state)
+{
+    (void)state;
+    struct trial_record *record = begin_trial();
+    record->account.budget = VERDICT_NO_BUDGET;
+    facts->patience.own.jailed_until_ms = desk_world.now.ms + MINUTE_MS;
+    guard_look_at_account(desk_agent);
+    assert_int_equal(record->account.budget, VERDICT_NO_BUDGET);
+}
+
+static void a_maintenance_close_to_jail_is_critical(void **state)
+{
+    (void)state;
+    char line[SHELL_TEXT_MAX];
+    json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"a disk\"}\n"));
+    desk_until(COORD_OFFLINE);
+    desk_blocks(3);
+    set_missed(60);
+    assert_string_equal(find_signing_concern().text, "");
+
+    set_missed(91);
+    const struct concern concern = find_signing_concern();
+    assert_int_equal(concern.level, MESSAGE_CRITICAL);
+    assert_non_null(strstr(concern.text, "close to jail"));
+    assert_string_equal(shell_write_line(&concern.remedy, line), "stagger unpause");
+}
+
+static void a_validator_that_signs_close_to_jail_is_calm(void **state)
+{
+    (void)state;
+    set_missed(110);
+    assert_string_equal(find_signing_concern().text, "");
+}
+
+static void miss_every_other_block(uint32_t times)
+{
+    for (uint32_t i = 0; i < 2 * times; i++) {
+        desk_world.silent[US] = i % 2 == 0;
+        desk_blocks(1);
+    }
+}
+
+static void only_its_own_misses_advise_against_a_version(void **state)
+{
+    (void)state;
+    miss_every_other_block(10);
+    begin_trial();
+    assert_non_null(strstr(find_signing_concern().text, "it has missed 10 of the last"));
+    assert_null(strstr(find_signing_concern().text, "restores"));
+
+    desk_agent->guard.trial.evidence.misses = 10;
+    assert_non_null(strstr(find_signing_concern().text, "restores the previous version"));
+}
+
+static void a_return_fits_into_the_time_until_jail(void **state)
+{
+    (void)state;
+    const struct agent_request cancel = {
+        .question = ASK_CANCEL, .restore = true, .expected_ms = EXPECTED_UNSAID};
+    begin_trial();
+    assert_int_equal(agent_make_return(desk_agent, &cancel).expected_ms, 5 * MINUTE_MS);
+
+    set_missed(40);
+    assert_string_equal(agent_too_long(desk_agent, 5 * MINUTE_MS).code, "jail");
+    assert_int_equal(agent_make_return(desk_agent, &cancel).expected_ms, 2 * MINUTE_MS);
+    assert_null(agent_too_long(desk_agent, 2 * MINUTE_MS).code);
+
+    set_missed(118); /* the restart itself would get it jailed */
+    assert_string_equal(
+        agent_too_long(desk_agent, agent_make_return(desk_agent, &cancel).expected_ms).code,
+        "jail");
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
+    const struct CMUnitTest tests[] = {
+        TEST(jail_renews_the_budget),
+        TEST(an_earlier_jail_renews_nothing),
+        TEST(jail_leaves_a_waived_budget_waived),
+        TEST(a_maintenance_close_to_jail_is_critical),
+        TEST(a_validator_that_signs_close_to_jail_is_calm),
+        TEST(only_its_own_misses_advise_against_a_version),
+        TEST(a_return_fits_into_the_time_until_jail),
+    };
+#undef TEST
+    return cmocka_run_group_tests_name("agent_jail", tests, NULL, NULL);
+}
