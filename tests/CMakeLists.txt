@@ -305,7 +305,7 @@ stagger_script(test_open_sim command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CUR
 
 # --- broken variants of the rules, which the checks must notice ---
 
-# The core once more, and of the simulator the few files that mutations/variants.txt names: copies with all variants in them.
+# The core once more, and of the simulator and the agent the few files that mutations/variants.txt names: copies with all variants in them.
 # Assertions are off there, since it is the checks that are tried.
 function(stagger_broken_core)
     set(list "${CMAKE_CURRENT_SOURCE_DIR}/mutations/variants.txt")
@@ -320,12 +320,15 @@ function(stagger_broken_core)
     list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/")
     set(broken "${CMAKE_CURRENT_BINARY_DIR}/broken")
     set(sim_sources "")
+    set(node_sources "")
     foreach(file IN LISTS changed)
         add_custom_command(OUTPUT "${broken}/${file}"
             COMMAND "${Python3_EXECUTABLE}" -B "${tool}" "${file}" "${broken}/${file}"
             DEPENDS "${list}" "${tool}" "${PROJECT_SOURCE_DIR}/${file}" VERBATIM)
         if(file MATCHES "^sim/")
             list(APPEND sim_sources "${broken}/${file}")
+        elseif(file MATCHES "^node/")
+            list(APPEND node_sources "${broken}/${file}")
         else()
             list(APPEND sources "${broken}/${file}")
         endif()
@@ -336,6 +339,8 @@ function(stagger_broken_core)
         target_include_directories(${part} BEFORE PRIVATE "${broken}")
         stagger_compiled(${part} "PkgConfig::LIBCRYPTO" -DNDEBUG -Wno-unused)
     endforeach()
+    add_library(broken_node OBJECT mutations/variant.c ${node_sources})
+    stagger_compiled(broken_node "PkgConfig::CZMQ;PkgConfig::JANSSON" -O0 -Wno-unused -D_GNU_SOURCE=) # variant.h comes before a file's own
 endfunction()
 
 if(STAGGER_LINTS) # once is enough
@@ -640,6 +645,13 @@ if(NOT STAGGER_SANITIZE AND NOT STAGGER_FUZZ AND NOT STAGGER_PORTABLE AND NOT ST
     stagger_script(chaos_calm long 300 ${chaos} --calm)
     stagger_script(chaos_all long 7200 ${chaos} --seeds 1-2000)
     stagger_script(chaos_released long 1800 ${chaos} --released --seeds 1-100 --expect 7 --no-shrink)
+    if(STAGGER_LINTS) # the program's own main(), with the broken files in place of the library's
+        add_executable(broken_stagger $<TARGET_OBJECTS:stagger>)
+        target_link_libraries(broken_stagger PRIVATE broken_node stagger_node stagger_sim)
+        add_dependencies(broken_stagger stagger)
+        stagger_script(chaos_broken long 1800 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/mutations/catch.py" chaos
+            "$<TARGET_FILE:broken_stagger>")
+    endif()
 endif()
 
 # --- fleets: a devnet whose nodes belong to agents, judged from its blocks ---

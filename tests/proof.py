@@ -101,10 +101,11 @@ HOST = """
 ## The agent's host
 
 The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/invariants.py` judges it. `host_search` explores the pure
-decisions about a start and about a new version, and notices all {host} broken variants of them.
+decisions about a start and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
+`tests/test_rights.py` also types every command as root in a hostile home.
 
-|invariant|checked in the chaos test by|
-|---|---|
+|invariant|checked in the chaos test by|which catches|
+|---|---|---|
 """
 RUNS = """
 ## Runs with random faults
@@ -125,7 +126,9 @@ def row(*cells):
 def list_host_rows():
     """Returns a row for each invariant of the chaos test."""
     judge = (SOURCE / "tests" / "chaos" / "invariants.py").read_text()
-    return [row(f"`{name}`", f"`{function}()`") for name, function in re.findall(r'"([a-z-]+)": Invariant\((\w+)', judge)]
+    broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\d+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
+    return [row(f"`{name}`", f"`{function}()`", ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name))
+            for name, function in re.findall(r'"([a-z-]+)": Invariant\((\w+)', judge)]
 
 
 def page():

@@ -4,6 +4,7 @@
     catch.py simulator build/dev/tests/broken_simulator          the same for search, worlds, open and host
     catch.py units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
     catch.py worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
+    catch.py chaos build/dev/tests/broken_stagger                the real program, by the chaos test; 77 if that cannot run here
 """
 import glob
 import json
@@ -76,6 +77,19 @@ def host(program: str, number: int, _: str) -> Found:
     return found[1] if done.returncode == 1 and found else None
 
 
+def run_chaos(program: str, number: int, options: str) -> Found:
+    """Plays the seed in the built tree that has the program. Only a violation of the named invariant counts, or any if nothing is broken."""
+    invariant, seed = options.split()
+    path = os.path.abspath(program)
+    done = run(number, "env", "-C", str(variants.ROOT), sys.executable, "-B", "-m", "tests.chaos", "--build", os.path.dirname(os.path.dirname(path)),
+               "--program", path, "--seeds", seed, "--no-shrink")
+    if done.returncode not in (0, 1) or "violated: " not in done.stdout:
+        print(done.stdout + done.stderr)
+        sys.exit(done.returncode)
+    found = re.search(rf"^{seed}: (?:{invariant}: {'' if number else '|'})(.*?), at ", done.stdout, re.MULTILINE)
+    return found[1] if found else None
+
+
 def units(programs: str, number: int, _: str) -> Found:
     for program in sorted(glob.glob(programs + "*")):
         done = run(number, program)
@@ -85,16 +99,22 @@ def units(programs: str, number: int, _: str) -> Found:
     return None
 
 
-CATCHERS = {"simulator": simulate, "search": search, "worlds": worlds, "open": open_worlds, "host": host, "units": units}
+CATCHERS = {"simulator": simulate, "search": search, "worlds": worlds, "open": open_worlds, "host": host, "chaos": run_chaos, "units": units}
 
 
 def is_of_turns(variant: variants.Variant) -> bool:
-    return variant.number > 0 and not {"worlds", "host"} & set(variant.catchers)
+    return variant.number > 0 and not {"worlds", "host", "chaos"} & {line.split()[0] for line in variant.catchers}
 
 
 def catchers_of(variant: variants.Variant) -> list[str]:
     """Those that it names; and of turns, a unit test says what is wrong."""
     return [*variant.catchers, *([] if not is_of_turns(variant) else ["units"])]
+
+
+def format_command(catcher: str, program: str, options: str) -> str:
+    if catcher == "chaos":
+        return f"python3 -m tests.chaos --program {program} --seeds {options.split()[1]} --log --no-shrink"
+    return f"{program} {options}"
 
 
 def main(catcher: str, program: str, names: list[str]) -> int:
@@ -109,8 +129,8 @@ def main(catcher: str, program: str, names: list[str]) -> int:
             missed += found is None
             print(f"{'SURVIVED' if found is None else 'caught  '} {variant.name:<21} {found or ''}{options and ': ' + options}", flush=True)
             if names:
-                print(f"repeat: STAGGER_VARIANT={variant.number} {program} {options}")
-            sound |= {options} if catcher in ("simulator", "units") else set()
+                print(f"repeat: STAGGER_VARIANT={variant.number} {format_command(catcher, program, options)}")
+            sound |= {options} if catcher in ("simulator", "units", "chaos") else set()
     alarms = [f"FALSE ALARM {found}: {options}" for options in sorted(sound) if (found := CATCHERS[catcher](program, 0, options))]
     print("\n".join([*alarms, f"{tried} variants, {missed + len(alarms)} failures"]))
     return 1 if missed or alarms or not tried else 0

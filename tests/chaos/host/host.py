@@ -93,6 +93,7 @@ class Host:
         await self.configure_agent()
         await self.add_neighbours()
         self.user.lay_traps(HOME)
+        self.take_inventory()  # before the first backup, which can remove something too
         await self.driver.hand_over()
         if self.drawn["earlier_backup"] == "yes" and self.history.makes_backups:
             await self.driver.stop_by_hand()
