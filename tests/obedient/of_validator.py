@@ -244,6 +244,13 @@ def forgotten(world: World) -> None:
     world.ready().command("pause", "--reason", "a disk", "--expected", "1s", "--wait")
 
 
+@scene("look_jail", says="it is close to jail", chains=("cosmos",), limit_s=240)
+def paused_close_to_jail(world: World) -> None:
+    """A pause that is planned for longer than the chain forgives."""
+    world.devnet("cosmos", 4, *QUICK, "--signed-blocks-window", "400")
+    world.ready(0, world.in_its_hands()).command("pause", "--reason", "a disk", "--expected", "1h", "--force", "--wait")
+
+
 @scene("look_unpaused", says="the chain makes blocks again", limit_s=120)
 def paused_in_a_halt(world: World) -> Acts:
     """Nobody misses a validator while the chain has halted, so none was paused; then it continues."""
