@@ -198,14 +198,14 @@ static void what_does_not_run_is_undone(void **state)
 /* Restores the node before the next block, and lets that block have the signature that it made before its stop. */
 static struct member_world *restore_within_a_block(bool needs_new_signature)
 {
-    struct member_world *w = begin();
+    struct member_world *w = begin_open_chain();
     w->setup.policy.needs_new_signature = needs_new_signature;
     w->setup.policy.attempts_max = 1;
     world_start(w, JOURNAL_KEPT);
     world_blocks(w, 1);
     world_fail_step(w, STEP_START, 1);
     world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
-    permit(w);
+    grant_permit(w);
     world_wait(w, w->setup.policy.retry_ms);
     world_show(w);
     world_tell_node(w);
