@@ -87,7 +87,7 @@ class Notify(unittest.TestCase):
             (line, *_) = self.told("webhook", 1, "that its vote is missing")
             self.assertIn("`stagger tx vote --proposal 1 --option yes`", line)
             self.assertIn("title: *Why* now; memo: by <all>", line)
-        self.assertIn("no longer missing", self.told("webhook", 2, "that it has voted")[1])
+        self.assertIn("its vote is not needed any more", self.told("webhook", 2, "that it has voted")[1])
         for words in (("cancel-upgrade", "--name", "v*2*", "--description", "too early"), ("vote", "--proposal", "2", "--option", "no")):
             status, said = self.agent.command("tx", *words, "--wait")
             self.assertEqual(status, 0, said)
