@@ -46,7 +46,7 @@ class WayOut(unittest.TestCase):
         net.stop()
         shutil.rmtree(net.dir)
         net.start(*net.options)
-        agent.says("the network has begun again")
+        agent.says("the network has restarted")
         status = agent.until(lambda s: s.get("signing") and s["head"] < 30, "it signs on the new chain")
         self.assertEqual(status["concerns"], [])
         self.assertFalse([line for line in agent.lines() if "fork" in line])
@@ -96,7 +96,8 @@ class OnTrial(unittest.TestCase):
             "process.args": f"start --home {home}", "process.on_stop": "stop"}))
         agent.start().runs()
         agent.command("reboot", "--to", "new", "--wait")
-        self.assertEqual(agent.command("cancel")[0], 0)
+        self.assertEqual(agent.command("cancel")[0], 2, "it signs, so its data are not given up unasked")
+        self.assertEqual(agent.command("cancel", "--restore")[0], 0)
         agent.until(lambda status: status.get("signing") and status["runtime"]["installed"] == "genesis" and status["state"] == "DONE",
                     "the previous version signs")
         self.assertFalse((home / "data/new").exists())
