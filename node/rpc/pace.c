@@ -1,3 +1,4 @@
+/* Adjusts the gap between calls to an endpoint from its answers and refusals. */
 #include "node/rpc/pace.h"
 
 #include <stddef.h>
@@ -6,7 +7,7 @@
 #define HOLD_FIRST_US 250000
 #define GAP_MAX_US PACE_HOLD_MAX_US
 #define GAP_MIN_US 500
-#define SURE 8 /* answers in a second that tell a pace */
+#define RELIABLE_COUNT 8 /* answers in one second that are enough to estimate the limit */
 #define REFUSED_MAX 3
 
 static int64_t at_most(int64_t value, int64_t most)
@@ -19,7 +20,7 @@ static int64_t at_least(int64_t value, int64_t least)
     return value > least ? value : least;
 }
 
-/* --- kinds of calls --- */
+/* --- refusals by kind of call --- */
 
 bool pace_doubts(const struct pace *pace, uint32_t kind)
 {
@@ -29,7 +30,8 @@ bool pace_doubts(const struct pace *pace, uint32_t kind)
     return doubts;
 }
 
-static struct pace_kind *find_kind(struct pace *pace, uint32_t kind)
+/* Returns the entry of a kind of call whose latest calls were refused, or NULL. */
+static struct pace_kind *find_refused_kind(struct pace *pace, uint32_t kind)
 {
     for (uint32_t i = 0; i < PACE_KINDS; i++)
         if (pace->kinds[i].kind == kind && pace->kinds[i].refused > 0)
@@ -37,9 +39,10 @@ static struct pace_kind *find_kind(struct pace *pace, uint32_t kind)
     return NULL;
 }
 
+/* Counts one more refusal of this kind of call, and returns how many there were in a row. */
 static uint32_t count_refusal(struct pace *pace, uint32_t kind)
 {
-    struct pace_kind *found = find_kind(pace, kind);
+    struct pace_kind *found = find_refused_kind(pace, kind);
     if (!found) {
         found = &pace->kinds[pace->kind_next++ % PACE_KINDS];
         *found = (struct pace_kind){.kind = kind};
@@ -47,13 +50,15 @@ static uint32_t count_refusal(struct pace *pace, uint32_t kind)
     return ++found->refused;
 }
 
-/* Whether it, or its method whatever the path, has been refused more often than a limit explains. */
-static bool is_unserved(struct pace *pace, uint32_t kind)
+/* Counts a refusal. Returns true if this kind, or its method with any path, has been refused more
+ * often than a rate limit explains, while other calls were answered. */
+static bool count_and_check_unserved(struct pace *pace, uint32_t kind)
 {
     uint32_t method = count_refusal(pace, kind & PACE_METHOD), all = count_refusal(pace, kind);
     return (method > REFUSED_MAX || all > REFUSED_MAX) && !pace->silent;
 }
 
+/* Resets the refusal counts of this kind of call and of its method. */
 static void forget_refusals(struct pace *pace, uint32_t kind)
 {
     for (uint32_t i = 0; i < PACE_KINDS; i++)
@@ -61,7 +66,7 @@ static void forget_refusals(struct pace *pace, uint32_t kind)
             pace->kinds[i].refused = 0;
 }
 
-/* --- the pace --- */
+/* --- sending --- */
 
 void pace_sent(struct pace *pace, int64_t now_us)
 {
@@ -69,11 +74,11 @@ void pace_sent(struct pace *pace, int64_t now_us)
         pace->next_us = at_least(pace->next_us, now_us - pace->gap_us) + pace->gap_us;
 }
 
-/* --- faster --- */
+/* --- speeding up --- */
 
-/* Once a second: half of the way to just below what was refused; from there on slowly, and faster the longer nothing is
- * refused. */
-static void grow(struct pace *pace, int64_t now_us)
+/* Shortens the gap between calls; it runs once a second. It goes halfway to just below the rate
+ * that was refused. From there it goes slowly, and faster the longer nothing is refused. */
+static void raise_rate(struct pace *pace, int64_t now_us)
 {
     int64_t near_us = pace->refused_gap_us + pace->refused_gap_us / 25;
     int64_t calm_s = (now_us - pace->refused_us) / SECOND_US;
@@ -96,7 +101,7 @@ void pace_taken(struct pace *pace, uint32_t kind, int64_t now_us)
     pace->silent = false;
     pace->taken++;
     if (pace->gap_us > 0 && now_us - pace->grown_us >= SECOND_US)
-        grow(pace, now_us);
+        raise_rate(pace, now_us);
     if (pace->gap_us == 0 && now_us - pace->since_us >= SECOND_US) {
         pace->taken_before = now_us - pace->since_us < 2 * SECOND_US ? pace->taken : 0;
         pace->taken = 0;
@@ -104,18 +109,20 @@ void pace_taken(struct pace *pace, uint32_t kind, int64_t now_us)
     }
 }
 
-/* --- slower --- */
+/* --- slowing down --- */
 
-/* What was answered in the last second is what is allowed in one, if it was more than a few. */
-static void find_first(struct pace *pace)
+/* Sets the gap after a first refusal from the number of answers in the last second. That counts as
+ * the endpoint's limit only if there were RELIABLE_COUNT or more. */
+static void estimate_first_gap(struct pace *pace)
 {
     uint32_t count = pace->taken > pace->taken_before ? pace->taken : pace->taken_before;
     pace->gap_us = SECOND_US / (count > 0 ? count : 1);
-    pace->refused_gap_us = count >= SURE ? pace->gap_us : 0;
+    pace->refused_gap_us = count >= RELIABLE_COUNT ? pace->gap_us : 0;
 }
 
-/* Between two refusals an endpoint answers what it allows in that time; of the waiting it may count all or nothing. */
-static void find_next(struct pace *pace, int64_t now_us)
+/* Widens the gap after a further refusal to the rate of answers since the previous one. Half of the
+ * pause counts, since an endpoint might count all of it or none. */
+static void estimate_next_gap(struct pace *pace, int64_t now_us)
 {
     int64_t spent_us = now_us - pace->since_us - pace->hold_us / 2;
     int64_t measured_us = spent_us / pace->taken;
@@ -127,13 +134,13 @@ bool pace_refused(struct pace *pace, uint32_t kind, int64_t sent_us, int64_t aft
                   int64_t now_us)
 {
     if (pace->refused_us > 0 && sent_us <= pace->refused_us)
-        return true; /* several calls that are put off together count once */
-    if (is_unserved(pace, kind))
+        return true; /* calls that are throttled together count once */
+    if (count_and_check_unserved(pace, kind))
         return false;
     if (pace->gap_us == 0)
-        find_first(pace);
-    else if (!pace->silent) /* otherwise the wait was too short, which says nothing of the pace */
-        find_next(pace, now_us);
+        estimate_first_gap(pace);
+    else if (!pace->silent) /* otherwise only the pause was too short */
+        estimate_next_gap(pace, now_us);
     if (!pace->silent)
         pace->gap_us = at_most(pace->gap_us + pace->gap_us / 20, GAP_MAX_US);
     pace->hold_us = pace->silent ? 2 * pace->hold_us : HOLD_FIRST_US;

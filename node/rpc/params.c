@@ -1,3 +1,4 @@
+/* Builds the parameters of CometBFT's RPC calls. Each function returns a new JSON object. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -6,11 +7,13 @@
 #include "proto/base/encoding.h"
 #include "proto/query/query.h"
 
+/* Returns the parameters of a call that takes only a height. */
 json_t *params_height(int64_t height)
 {
     return json_pack("{s:o}", "height", json_sprintf("%" PRId64, height));
 }
 
+/* Returns the parameters of abci_query, at `height`, or at the latest block if that is 0. */
 json_t *params_query(const struct query *query, int64_t height)
 {
     char data[HEX_TEXT(QUERY_REQUEST_MAX)];
@@ -21,6 +24,7 @@ json_t *params_query(const struct query *query, int64_t height)
     return params;
 }
 
+/* Returns the parameters for one page of 100 validators at `height`. Pages count from 1. */
 json_t *params_page(int64_t height, uint32_t page)
 {
     json_t *params = params_height(height);
@@ -29,6 +33,7 @@ json_t *params_page(int64_t height, uint32_t page)
     return params;
 }
 
+/* Returns parameters with one member, `name`, that holds the bytes in base64. */
 json_t *params_bytes(const char *name, const uint8_t *bytes, size_t size)
 {
     char *text = malloc(BASE64_TEXT(size));

@@ -1,3 +1,4 @@
+/* Matches CometBFT's error messages, and parses its rejection of a transaction. */
 #include "node/rpc/refusal.h"
 
 #include <assert.h>
@@ -6,12 +7,12 @@
 
 #include "proto/base/encoding.h"
 
-/* state/errors.go, rpc/core/env.go, rpc/core/tx.go, mempool/errors.go of CometBFT 0.34.29, 0.37.18, 0.38.26, 0.40.0, 1.0.1;
+/* The messages are those of state/errors.go, rpc/core/env.go, rpc/core/tx.go, mempool/errors.go of CometBFT 0.34.29, 0.37.18, 0.38.26, 0.40.0, 1.0.1;
  * mempool/app_mempool.go, where the application keeps the mempool, from 0.39 on */
 static const struct {
     const char *words;
     enum rpc_refusal means;
-} table[] = {
+} known_errors[] = {
     {"is not available, lowest height is", RPC_SAYS_PRUNED},
     {"must be less than or equal to the current blockchain height", RPC_SAYS_AHEAD},
     {"could not find ", RPC_SAYS_MISSING}, /* block, results, validator set */
@@ -30,23 +31,25 @@ enum rpc_refusal rpc_refusal(const struct rpc_answer *answer)
 {
     const char *data = answer->error_data;
     assert(answer->outcome == RPC_REFUSED);
-    for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)
-        if (strstr(data, table[i].words))
-            return table[i].means;
+    for (size_t i = 0; i < sizeof known_errors / sizeof known_errors[0]; i++)
+        if (strstr(data, known_errors[i].words))
+            return known_errors[i].means;
     size_t size = strlen(data);
     bool absent =
         strncmp(data, "tx (", 4) == 0 && size > 11 && strcmp(data + size - 11, ") not found") == 0;
     return absent ? RPC_SAYS_NO_SUCH_TX : RPC_SAYS_NOTHING;
 }
 
-static void copy_cut(char *out, size_t room, const char *from, const char *to)
+/* Copies the text between `from` and `to` into `out` as a string, cut to fit. */
+static void copy_range(char *out, size_t room, const char *from, const char *to)
 {
     size_t size = (size_t)(to - from) < room ? (size_t)(to - from) : room - 1;
     memcpy(out, from, size);
     out[size] = '\0';
 }
 
-/* The last place: a log may hold anything. */
+/* Returns the last occurrence of `words` in `text`, or NULL. An earlier one can be part of the log,
+ * which can hold anything. */
 static const char *find_last(const char *text, const char *words)
 {
     const char *last = NULL;
@@ -55,8 +58,9 @@ static const char *find_last(const char *text, const char *words)
     return last;
 }
 
-/* "... tx HASH is invalid: code=13, data=, log='...', codespace='sdk'" */
-static bool read_invalid(const char *text, struct reply_broadcast *out)
+/* Parses CometBFT 1.x's error "... tx HASH is invalid: code=13, data=, log='...', codespace='sdk'"
+ * into `out`. Returns false for any other text. */
+static bool parse_invalid_tx_error(const char *text, struct reply_broadcast *out)
 {
     static const char before[] = " is invalid: code=", space[] = "', codespace='";
     const char *code = strstr(text, before), *log = code ? strstr(code, ", log='") : NULL;
@@ -70,8 +74,8 @@ static bool read_invalid(const char *text, struct reply_broadcast *out)
     if (*end != ',' || number == 0 || number > UINT32_MAX || !quote)
         return false;
     out->code = (uint32_t)number;
-    copy_cut(out->log, sizeof out->log, log + strlen(", log='"), codespace);
-    copy_cut(out->codespace, sizeof out->codespace, tail, quote);
+    copy_range(out->log, sizeof out->log, log + strlen(", log='"), codespace);
+    copy_range(out->codespace, sizeof out->codespace, tail, quote);
     return true;
 }
 
@@ -81,7 +85,7 @@ bool rpc_broadcast(const struct rpc_answer *answer, struct reply_broadcast *out,
     *out = (struct reply_broadcast){0};
     if (answer->outcome == RPC_OK)
         return reply_broadcast(answer->result, out, fault);
-    if (answer->outcome == RPC_REFUSED && read_invalid(answer->error_data, out))
+    if (answer->outcome == RPC_REFUSED && parse_invalid_tx_error(answer->error_data, out))
         return true;
     *out = (struct reply_broadcast){0};
     return fault_set(fault, "%s", answer->text);

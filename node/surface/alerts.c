@@ -1,3 +1,4 @@
+/* Polls Prometheus or Alertmanager for firing alerts. */
 #include "node/surface/alerts.h"
 
 #include <assert.h>
@@ -10,43 +11,45 @@
 #include "proto/base/shown.h"
 #include "node/rpc/http.h"
 
-#define ASK_MS 15000
-#define ASK_SOON_MS 2000
-#define ANSWER_MS 10000
+#define POLL_MS 15000
+#define POLL_HASTY_MS 2000
+#define TIMEOUT_MS 10000
 #define REPLY_MAX ((size_t)1 << 20)
 #define NAME_MAX_BYTES 120
 #define WHY_MAX 200
 
-/* One sample for each name, however many there are of it. */
-#define QUESTION "count by (alertname, alertstate) (ALERTS{alertstate=\"firing\"})"
+/* The query gives one sample for each alert name, however many instances fire. */
+#define FIRING_QUERY "count by (alertname, alertstate) (ALERTS{alertstate=\"firing\"})"
 #define MANAGER_PATH "/api/v2/alerts?active=true&silenced=false&inhibited=false"
 
 struct alerts {
     struct alerts_config config;
-    bool manager;        /* Alertmanager is asked, and not Prometheus */
-    struct rpc_url url;  /* of the one that is asked; for messages */
-    struct rpc_url asks; /* of the question */
+    bool manager;             /* Alertmanager is asked, and not Prometheus */
+    struct rpc_url url;       /* of the service; for messages */
+    struct rpc_url query_url; /* the same with the query */
     struct rpc_http *http;
-    bool has_pattern, all_but, go; /* all_but: what the pattern is found in does not count */
+    bool has_pattern, inverted, go_if_unreachable; /* inverted: names that match do not count */
     regex_t pattern;
-    bool asked;                 /* its answer is awaited */
-    int64_t asked_ms, heard_ms; /* zclock_mono(); heard_ms 0: never */
-    uint32_t count;             /* of those that fire and are meant */
-    char name[NAME_MAX_BYTES];  /* of the first of them */
-    char why[WHY_MAX];          /* it does not answer */
-    bool blocked;               /* as was last told */
+    bool in_flight;
+    int64_t asked_ms, answered_ms; /* zclock_mono(); heard_ms 0: never */
+    uint32_t count;                /* of firing alerts that count */
+    char name[NAME_MAX_BYTES];     /* of the first of them */
+    char why[WHY_MAX];             /* why the latest poll failed */
+    bool blocked;                  /* as last reported through changed() */
 };
 
 /* --- answers --- */
 
-static bool is_meant(const struct alerts *alerts, const char *name)
+/* Returns whether an alert of this name counts under limits.alerts. */
+static bool matches_alert_filter(const struct alerts *alerts, const char *name)
 {
     return !alerts->has_pattern ||
-           (regexec(&alerts->pattern, name, 0, NULL, 0) == 0) != alerts->all_but;
+           (regexec(&alerts->pattern, name, 0, NULL, 0) == 0) != alerts->inverted;
 }
 
-/* NULL: it does not fire, or is silenced. */
-static const char *name_of(const struct alerts *alerts, const json_t *alert)
+/* Returns the name of an alert in the service's answer, or NULL if it is not firing or is
+ * silenced. */
+static const char *get_firing_alert_name(const struct alerts *alerts, const json_t *alert)
 {
     const json_t *labels = json_object_get(alert, alerts->manager ? "labels" : "metric");
     const json_t *state = alerts->manager
@@ -58,27 +61,29 @@ static const char *name_of(const struct alerts *alerts, const json_t *alert)
     return fires ? json_string_value(json_object_get(labels, "alertname")) : NULL;
 }
 
-/* whole: there are no others. False: that nothing fires is not proven. */
-static bool take_alerts(struct alerts *alerts, const json_t *list, bool whole)
+/* Stores how many relevant alerts in `list` fire, and the alphabetically first name. Returns false,
+ * and stores nothing, if none fires but the list is not `complete`. */
+static bool store_firing_alerts(struct alerts *alerts, const json_t *list, bool complete)
 {
     const char *first = NULL;
     uint32_t count = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *name = name_of(alerts, json_array_get(list, i));
-        if (!name || !is_meant(alerts, name))
+        const char *name = get_firing_alert_name(alerts, json_array_get(list, i));
+        if (!name || !matches_alert_filter(alerts, name))
             continue;
         count++;
         if (!first || strcmp(name, first) < 0)
             first = name;
     }
-    if (count == 0 && !whole)
+    if (count == 0 && !complete)
         return false;
     alerts->count = count;
     text_shown(first ? first : "", alerts->name, sizeof alerts->name);
     return true;
 }
 
-static void tell(struct alerts *alerts)
+/* Calls the owner's changed() if alerts have started or stopped blocking turns. */
+static void notify_if_changed(struct alerts *alerts)
 {
     bool blocked = alerts_block(alerts);
     if (blocked == alerts->blocked)
@@ -87,13 +92,15 @@ static void tell(struct alerts *alerts)
     alerts->config.changed(alerts->config.owner);
 }
 
-static const char *who(const struct alerts *alerts)
+static const char *get_service_name(const struct alerts *alerts)
 {
     return alerts->manager ? "Alertmanager" : "Prometheus";
 }
 
-static void note_why(struct alerts *alerts, const struct rpc_http_answer *answer,
-                     const json_t *object, const char *warning)
+/* Stores in alerts->why why an answer is unusable: a transport error, a partial result or an
+ * unexpected reply. */
+static void store_poll_error(struct alerts *alerts, const struct rpc_http_answer *answer,
+                             const json_t *object, const char *warning)
 {
     const char *error = json_string_value(json_object_get(object, "error"));
     char why[WHY_MAX];
@@ -102,15 +109,16 @@ static void note_why(struct alerts *alerts, const struct rpc_http_answer *answer
     else if (warning)
         snprintf(why, sizeof why, "it has only a part of the answer: %.150s", warning);
     else if (answer->status == 200)
-        snprintf(why, sizeof why, "HTTP 200, but not an answer of %s", who(alerts));
+        snprintf(why, sizeof why, "HTTP 200, but not an answer of %s", get_service_name(alerts));
     else
         snprintf(why, sizeof why, "HTTP %ld%s%.150s", answer->status, error ? ", " : "",
                  error ? error : "");
     text_shown(why, alerts->why, sizeof alerts->why);
 }
 
-/* Thanos says in words that it has not reached everybody, VictoriaMetrics with a flag; NULL: the answer is whole. */
-static const char *warning_of(const json_t *object)
+/* Returns the warning that marks an answer as partial, or NULL if it is complete. Thanos gives a
+ * text, and VictoriaMetrics a flag. */
+static const char *find_partial_warning(const json_t *object)
 {
     const json_t *first = json_array_get(json_object_get(object, "warnings"), 0);
     if (first)
@@ -118,54 +126,59 @@ static const char *warning_of(const json_t *object)
     return json_is_true(json_object_get(object, "isPartial")) ? "isPartial" : NULL;
 }
 
-static void on_answer(void *owner, void *subject, const struct rpc_http_answer *answer)
+/* Stores the firing alerts or the poll's error, and notifies the owner of a change. */
+static void on_poll_answered(void *owner, void *subject, const struct rpc_http_answer *answer)
 {
     struct alerts *alerts = owner;
     json_t *object = json_loadb(answer->body ? answer->body : "", answer->size, 0, NULL);
     const json_t *list =
         alerts->manager ? object : json_object_get(json_object_get(object, "data"), "result");
-    const char *warning = warning_of(object);
+    const char *warning = find_partial_warning(object);
     (void)subject;
-    alerts->asked = false;
-    if (answer->status == 200 && json_is_array(list) && take_alerts(alerts, list, !warning)) {
-        alerts->heard_ms = zclock_mono();
+    alerts->in_flight = false;
+    if (answer->status == 200 && json_is_array(list) &&
+        store_firing_alerts(alerts, list, !warning)) {
+        alerts->answered_ms = zclock_mono();
         alerts->why[0] = '\0';
     } else
-        note_why(alerts, answer, object, warning);
+        store_poll_error(alerts, answer, object, warning);
     json_decref(object);
-    tell(alerts);
+    notify_if_changed(alerts);
 }
 
-/* --- what follows --- */
+/* --- the effect on turns --- */
 
-static bool is_away(const struct alerts *alerts)
+/* Returns whether the service has never answered, or not within ALERTS_AWAY_MS. */
+static bool is_service_unreachable(const struct alerts *alerts)
 {
-    return alerts->heard_ms == 0 || zclock_mono() - alerts->heard_ms > ALERTS_AWAY_MS;
+    return alerts->answered_ms == 0 || zclock_mono() - alerts->answered_ms > ALERTS_AWAY_MS;
 }
 
 bool alerts_block(const struct alerts *alerts)
 {
-    return alerts && (is_away(alerts) ? !alerts->go : alerts->count > 0);
+    return alerts &&
+           (is_service_unreachable(alerts) ? !alerts->go_if_unreachable : alerts->count > 0);
 }
 
 bool alerts_sentence(const struct alerts *alerts, char *text, size_t size)
 {
     if (!alerts_block(alerts))
         return false;
-    if (!is_away(alerts) && alerts->count == 1)
+    if (!is_service_unreachable(alerts) && alerts->count == 1)
         snprintf(text, size, "the alert %s is firing: no turn starts until it is over",
                  alerts->name);
-    else if (!is_away(alerts))
+    else if (!is_service_unreachable(alerts))
         snprintf(text, size,
                  "%u alerts are firing, %s among them: no turn starts until they are over",
                  alerts->count, alerts->name);
-    else if (alerts->heard_ms == 0 && !*alerts->why)
-        snprintf(text, size, "%s has not answered yet whether an alert is firing", who(alerts));
+    else if (alerts->answered_ms == 0 && !*alerts->why)
+        snprintf(text, size, "%s has not answered yet whether an alert is firing",
+                 get_service_name(alerts));
     else
         snprintf(text, size,
                  "%s at %.100s does not answer whether an alert is firing (%.120s): no turn starts "
                  "until it does, unless limits.prometheus_away is go",
-                 who(alerts), alerts->url.text, alerts->why);
+                 get_service_name(alerts), alerts->url.text, alerts->why);
     return true;
 }
 
@@ -173,20 +186,21 @@ void alerts_beat(struct alerts *alerts, bool hasty)
 {
     if (!alerts)
         return;
-    tell(alerts); /* it may have been silent for too long */
-    if (alerts->asked || (alerts->asked_ms != 0 &&
-                          zclock_mono() - alerts->asked_ms < (hasty ? ASK_SOON_MS : ASK_MS)))
+    notify_if_changed(alerts); /* the service might have become unreachable */
+    if (alerts->in_flight || (alerts->asked_ms != 0 &&
+                              zclock_mono() - alerts->asked_ms < (hasty ? POLL_HASTY_MS : POLL_MS)))
         return;
-    const struct rpc_http_request request = {.url = &alerts->asks, .method = "GET"};
-    alerts->asked = true;
+    const struct rpc_http_request request = {.url = &alerts->query_url, .method = "GET"};
+    alerts->in_flight = true;
     alerts->asked_ms = zclock_mono();
     (void)rpc_http_send(alerts->http, &request, alerts);
 }
 
-/* --- life --- */
+/* --- settings, creation and destruction --- */
 
-/* "A, B" and "/A/", as other programs take them, are "A|B" and "A"; a comma of "{2,3}" stays. */
-static char *pattern_of(const char *text)
+/* Converts "A, B" and "/A/", as other programs accept them, to the regular expressions "A|B" and
+ * "A". A comma as in "{2,3}" stays. The caller frees the result. */
+static char *normalize_pattern(const char *text)
 {
     size_t length = strlen(text), used = 0;
     bool enclosed = length > 2 && *text == '/' && text[length - 1] == '/';
@@ -206,22 +220,23 @@ static char *pattern_of(const char *text)
     return pattern;
 }
 
-/* What Prometheus' own patterns know and these do not would quietly mean something else. */
-static bool take_pattern(struct alerts *alerts, struct fault *fault)
+/* Compiles limits.alerts, if it is set. It refuses syntax that Prometheus has and POSIX lacks,
+ * which would silently mean something else. */
+static bool compile_alert_filter(struct alerts *alerts, struct fault *fault)
 {
     const struct settings *settings = alerts->config.settings;
     const char *text = settings_text(settings, SETTING_LIMITS_ALERTS);
     char why[100];
     if (!text)
         return true;
-    alerts->all_but = *text == '!';
-    text += alerts->all_but;
+    alerts->inverted = *text == '!';
+    text += alerts->inverted;
     text += strspn(text, " ");
     if (strstr(text, "(?") || strstr(text, "\\d") || strstr(text, "\\D"))
         return settings_refuse(
             settings, SETTING_LIMITS_ALERTS, fault,
             "(?...) and \\d are not supported here: write [0-9]; upper and lower case are the same");
-    char *pattern = pattern_of(text);
+    char *pattern = normalize_pattern(text);
     int wrong = regcomp(&alerts->pattern, pattern, REG_EXTENDED | REG_NOSUB | REG_ICASE);
     free(pattern);
     if (wrong == 0) {
@@ -236,10 +251,12 @@ static bool take_pattern(struct alerts *alerts, struct fault *fault)
         why);
 }
 
-static char *question_url(const char *base, bool manager)
+/* Returns the URL that lists the firing alerts of the Prometheus or Alertmanager at `base`. The
+ * caller frees it. */
+static char *make_query_url(const char *base, bool manager)
 {
-    char *question = curl_easy_escape(NULL, QUESTION, 0);
-    size_t length = strlen(base), size = length + 2 * sizeof QUESTION * 3;
+    char *question = curl_easy_escape(NULL, FIRING_QUERY, 0);
+    size_t length = strlen(base), size = length + 2 * sizeof FIRING_QUERY * 3;
     char *url = malloc(size);
     assert(question && url);
     while (length > 0 && base[length - 1] == '/')
@@ -252,25 +269,26 @@ static char *question_url(const char *base, bool manager)
     return url;
 }
 
-static bool open_all(struct alerts *alerts, struct fault *fault)
+/* Sets up the filter, the URL and the HTTP client from the settings. */
+static bool init_from_settings(struct alerts *alerts, struct fault *fault)
 {
     const struct settings *settings = alerts->config.settings;
     const struct rpc_http_config http = {
         .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
-        .timeout_ms = ANSWER_MS,
+        .timeout_ms = TIMEOUT_MS,
         .reply_max = REPLY_MAX,
         .in_flight_max = 1,
     };
     alerts->manager = settings_given(settings, SETTING_LIMITS_ALERTMANAGER);
     const char *url = settings_text(settings, alerts->manager ? SETTING_LIMITS_ALERTMANAGER
                                                               : SETTING_LIMITS_PROMETHEUS);
-    if (!take_pattern(alerts, fault) || !rpc_url_parse(url, &alerts->url, fault))
+    if (!compile_alert_filter(alerts, fault) || !rpc_url_parse(url, &alerts->url, fault))
         return false;
-    alerts->asks = alerts->url;
-    alerts->asks.text = question_url(alerts->url.text, alerts->manager);
-    alerts->go = settings_choice(settings, SETTING_LIMITS_PROMETHEUS_AWAY) == 1;
+    alerts->query_url = alerts->url;
+    alerts->query_url.text = make_query_url(alerts->url.text, alerts->manager);
+    alerts->go_if_unreachable = settings_choice(settings, SETTING_LIMITS_PROMETHEUS_AWAY) == 1;
     alerts->blocked = alerts_block(alerts);
-    alerts->http = rpc_http_create(alerts->config.loop, &http, on_answer, alerts);
+    alerts->http = rpc_http_create(alerts->config.loop, &http, on_poll_answered, alerts);
     return true;
 }
 
@@ -294,7 +312,7 @@ bool alerts_create(const struct alerts_config *config, struct alerts **alerts, s
     *alerts = calloc(1, sizeof **alerts);
     assert(*alerts);
     (*alerts)->config = *config;
-    if (open_all(*alerts, fault))
+    if (init_from_settings(*alerts, fault))
         return true;
     alerts_destroy(alerts);
     return false;
@@ -308,7 +326,7 @@ void alerts_destroy(struct alerts **alerts_pointer)
     rpc_http_destroy(&alerts->http);
     if (alerts->has_pattern)
         regfree(&alerts->pattern);
-    free(alerts->asks.text);
+    free(alerts->query_url.text);
     rpc_url_destroy(&alerts->url);
     free(alerts);
     *alerts_pointer = NULL;

@@ -1,15 +1,16 @@
-/* Alerts that keep a turn from beginning: [limits] prometheus, alertmanager, alerts, prometheus_away.
+/* Keeps turns from starting while monitoring alerts fire. The settings are [limits] prometheus,
+ * alertmanager, alerts and prometheus_away.
  *
  *     Prometheus   <-- every 15 s, or 2 s: which alerts fire? -- alerts.c --> agent: REASON_ALERT, or not
  *     Alertmanager                         and are not silenced?
  *
- * Prometheus knows of no silences; where Alertmanager is named, it alone is asked. Only what fires counts, not what is pending, and of
- * that the names in which the pattern is found, or with '!' before it those in which it is not. An answer of a Thanos or
- * VictoriaMetrics that did not reach everybody proves that something fires and not that nothing does. Who does not answer for ALERTS_AWAY_MS is
- * away; then the operator's choice holds: `wait`, as an alert may well fire, or `go`.
+ * Prometheus does not know about silences, so if Alertmanager is set, only that is asked. An alert
+ * counts if it is firing, not pending, and its name matches the pattern, or with a leading '!' does
+ * not match. A partial answer of Thanos or VictoriaMetrics can prove that something fires, but not
+ * that nothing does. After ALERTS_AWAY_MS without an answer the operator's choice applies: `wait`,
+ * since an alert might be firing, or `go`.
  *
- * They only withhold: a turn that has begun goes on, and whoever is paused comes back.
- */
+ * Alerts only delay new turns: a turn in progress continues, and a paused validator returns. */
 #ifndef STAGGER_NODE_ALERTS_H
 #define STAGGER_NODE_ALERTS_H
 
@@ -25,22 +26,26 @@ struct alerts_config {
     zloop_t *loop;                   /* borrowed */
     const struct settings *settings; /* read now, not kept */
     void *owner;
-    void (*changed)(void *owner); /* alerts_block() says otherwise than before */
+    void (*changed)(void *owner); /* the result of alerts_block() has changed */
 };
 
-/* What the operator probably did not mean; NULL: nothing. */
+/* Returns a warning about alert settings that are probably a mistake, or NULL. */
 const char *alerts_doubt(const struct settings *settings);
 
-/* False with a fault when the pattern is none. *alerts is NULL when nobody is to be asked. */
+/* Creates the poller of alerts; *alerts is NULL if neither service is set. Returns false with a
+ * fault if the pattern or the URL is not valid. */
 MUST_CHECK bool alerts_create(const struct alerts_config *config, struct alerts **alerts,
                               struct fault *fault);
 void alerts_destroy(struct alerts **alerts); /* not from within changed() */
 
-/* Each second; NULL: nothing. hasty: a turn is wanted, and its answer may matter at once. */
+/* Polls for alerts when that is due; call it every second. `alerts` can be NULL. `hasty` means that
+ * a turn is wanted, which shortens the interval. */
 void alerts_beat(struct alerts *alerts, bool hasty);
 
-/* Whether no turn is to begin, and why. NULL: nobody is asked. */
+/* Returns whether alerts, or the lack of an answer, keep turns from starting. It is false for
+ * NULL. */
 bool alerts_block(const struct alerts *alerts);
+/* Writes why alerts keep turns from starting into `text`. Returns false if they do not. */
 MUST_CHECK bool alerts_sentence(const struct alerts *alerts, char *text, size_t size);
 
 #endif

@@ -1,3 +1,4 @@
+/* Versions the live page's state, and keeps its latest changes as JSON merge patches. */
 #include "node/surface/board.h"
 
 #include <assert.h>
@@ -31,8 +32,9 @@ void board_destroy(struct board **slot)
     *slot = NULL;
 }
 
-/* What makes `from` to `to`; an empty object when they are the same. Both are objects. */
-static json_t *difference(json_t *from, json_t *to)
+/* Returns a new JSON merge patch that turns the object `from` into the object `to`. It is empty if
+ * they are equal. */
+static json_t *make_merge_patch(json_t *from, json_t *to)
 {
     json_t *patch = json_object(), *value;
     const char *key;
@@ -41,7 +43,7 @@ static json_t *difference(json_t *from, json_t *to)
         json_t *old = json_object_get(from, key);
         assert(!json_is_null(value));
         if (json_is_object(old) && json_is_object(value)) {
-            json_t *inner = difference(old, value);
+            json_t *inner = make_merge_patch(old, value);
             if (json_object_size(inner) > 0)
                 json_object_set(patch, key, inner);
             json_decref(inner);
@@ -57,8 +59,9 @@ static json_t *difference(json_t *from, json_t *to)
     return patch;
 }
 
-/* An event of a stream; takes the object. */
-static char *event(const char *head, json_t *object)
+/* Returns a server-sent event with the header lines `head` and `object` as its data. Takes
+ * ownership of the object. The caller frees the text. */
+static char *format_event(const char *head, json_t *object)
 {
     char *data = json_dumps(object, JSON_COMPACT);
     size_t room = data ? strlen(head) + strlen(data) + sizeof "data: \n\n" : 0;
@@ -72,31 +75,32 @@ static char *event(const char *head, json_t *object)
 
 bool board_show(struct board *board, json_t *state, json_t *once)
 {
-    json_t *patch = difference(board->state ? board->state : state, state);
-    bool news = !board->state || json_object_size(patch) > 0;
+    json_t *patch = make_merge_patch(board->state ? board->state : state, state);
+    bool changed = !board->state || json_object_size(patch) > 0;
     json_decref(board->state);
     board->state = state;
     if (once) {
         json_decref(board->once);
         board->once = once;
     }
-    if (!news) {
+    if (!changed) {
         json_decref(patch);
         return false;
     }
     board->version++;
     char **place = &board->patches[board->version % BOARD_PATCHES_KEPT];
     free(*place);
-    *place = event("", patch);
+    *place = format_event("", patch);
     return true;
 }
 
-static char *whole(const struct board *board)
+/* Returns the event that carries the full state, with the members that are sent only once. */
+static char *format_full_state(const struct board *board)
 {
     json_t *all = json_copy(board->state);
     if (board->once)
         (void)json_object_update(all, board->once);
-    return event("event: whole\n", all);
+    return format_event("event: whole\n", all);
 }
 
 char *board_source(const struct board *board, uint64_t *mark)
@@ -111,5 +115,5 @@ char *board_source(const struct board *board, uint64_t *mark)
         }
     }
     *mark = board->version;
-    return whole(board);
+    return format_full_state(board);
 }

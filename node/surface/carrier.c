@@ -1,3 +1,5 @@
+/* Sends notifications over HTTP or through a command, and turns each answer into an outcome and a
+ * text without secrets. */
 #include "node/surface/carrier.h"
 
 #include <assert.h>
@@ -18,18 +20,18 @@
 
 #define TIMEOUT_MS 20000
 #define COMMAND_MS 60000
-#define SECRET_PIECE 8 /* shorter pieces of an address are no secrets */
-#define WORDS_MAX 160  /* of an answer that are shown */
+#define SECRET_PIECE 8 /* shorter pieces of a secret can be shown */
+#define WORDS_MAX 160  /* bytes of an answer that are shown */
 #define HEADER_MAX 2100
 #define MINUTE_MS INT64_C(60000)
 #define DAY_MS INT64_C(86400000)
 
-/* What is on its way to one receiver. */
-struct parcel {
+/* The message that is in flight to one receiver. */
+struct delivery {
     struct carrier *carrier;
     enum message_shape shape;
-    bool busy, moved; /* moved: sent once more, to the group's new number */
-    char *body, *url; /* url: Matrix has another one for each message */
+    bool busy, moved; /* moved: sent again, to the group's new id */
+    char *body, *url; /* url: differs for each message to Matrix */
     char header[HEADER_MAX];
     const char *headers[2];
     struct rpc_url address;
@@ -40,42 +42,47 @@ struct parcel {
 struct carrier {
     struct carrier_config config;
     struct rpc_http *http;
-    struct parcel parcels[SHAPE_COUNT];
-    char chat[24];     /* where the group of Telegram's is now; "": where the settings say */
-    struct wake *soon; /* for what could not even be begun */
-    bool awaited;      /* carrier_wait() runs the loop */
+    struct delivery deliveries[SHAPE_COUNT];
+    char chat[24];             /* the Telegram group's new id; "": the configured one */
+    struct wake *failure_wake; /* reports a command that could not be started */
+    bool awaited;              /* carrier_wait() runs the loop */
 };
 
-static void parcel_clear(struct parcel *parcel)
+/* Frees a delivery's request, wipes its secret header and makes it idle. */
+static void clear_delivery(struct delivery *delivery)
 {
-    free(parcel->body);
-    free(parcel->url);
-    OPENSSL_cleanse(parcel->header, sizeof parcel->header);
-    *parcel = (struct parcel){.carrier = parcel->carrier, .shape = parcel->shape};
+    free(delivery->body);
+    free(delivery->url);
+    OPENSSL_cleanse(delivery->header, sizeof delivery->header);
+    *delivery = (struct delivery){.carrier = delivery->carrier, .shape = delivery->shape};
 }
 
-static bool is_idle(const struct carrier *carrier)
+/* Returns whether no message is in flight to any receiver. */
+static bool are_all_idle(const struct carrier *carrier)
 {
     for (int i = 0; i < SHAPE_COUNT; i++)
-        if (carrier->parcels[i].busy)
+        if (carrier->deliveries[i].busy)
             return false;
     return true;
 }
 
-static void finish(struct parcel *parcel, const struct carrier_answer *answer)
+/* Ends a delivery and reports its outcome to the owner. Stops the loop if carrier_wait() was
+ * waiting for the last one. */
+static void finish_delivery(struct delivery *delivery, const struct carrier_answer *answer)
 {
-    struct carrier *carrier = parcel->carrier;
-    enum message_shape shape = parcel->shape;
-    parcel_clear(parcel);
+    struct carrier *carrier = delivery->carrier;
+    enum message_shape shape = delivery->shape;
+    clear_delivery(delivery);
     carrier->config.done(carrier->config.owner, shape, answer);
-    if (carrier->awaited && is_idle(carrier))
+    if (carrier->awaited && are_all_idle(carrier))
         zloop_timer(carrier->config.loop, 0, 1, loop_end, NULL);
 }
 
-/* --- what an answer says --- */
+/* --- interpreting answers --- */
 
-/* Whether the text repeats a piece of what nobody else should know. */
-static bool repeats(const char *text, const char *secret)
+/* Returns whether `text` contains any SECRET_PIECE consecutive characters of `secret`, which can be
+ * NULL. */
+static bool contains_piece_of(const char *text, const char *secret)
 {
     char piece[SECRET_PIECE + 1];
     size_t length = secret ? strlen(secret) : 0;
@@ -88,17 +95,20 @@ static bool repeats(const char *text, const char *secret)
     return false;
 }
 
-static bool is_secret(const struct receiver *receiver, const char *text)
+/* Returns whether `text` contains a piece of the receiver's URL path, destination, key or
+ * password. */
+static bool leaks_secret(const struct receiver *receiver, const char *text)
 {
     const char *host = strstr(receiver->url, "://");
     const char *path = host ? strchr(host + 3, '/') : NULL;
-    return repeats(text, path) || repeats(text, receiver->to) || repeats(text, receiver->secret) ||
-           repeats(text, receiver->password);
+    return contains_piece_of(text, path) || contains_piece_of(text, receiver->to) ||
+           contains_piece_of(text, receiver->secret) || contains_piece_of(text, receiver->password);
 }
 
-/* Services say in JSON what is wrong, or in a word. */
-static void reply_words(const struct receiver *receiver, const json_t *object, const char *body,
-                        size_t size, char out[WORDS_MAX])
+/* Writes a service's error message into `out`: from the usual JSON members, or the first line of a
+ * plain body. It is "" for HTML, or if it would leak a secret. */
+static void extract_error_text(const struct receiver *receiver, const json_t *object,
+                               const char *body, size_t size, char out[WORDS_MAX])
 {
     static const char *const keys[] = {"description", "error", "message"};
     char plain[WORDS_MAX];
@@ -114,11 +124,12 @@ static void reply_words(const struct receiver *receiver, const json_t *object, c
     char whole[2 * WORDS_MAX];
     snprintf(whole, sizeof whole, "%.150s%s%.150s", text ? text : "", more ? ": " : "",
              more ? more : "");
-    text_shown(is_secret(receiver, whole) ? "" : whole, out, WORDS_MAX);
+    text_shown(leaks_secret(receiver, whole) ? "" : whole, out, WORDS_MAX);
 }
 
-/* The header has it in seconds or as a date; Telegram and older Matrix servers say it in the body. */
-static int64_t pause_of(const json_t *object, const struct rpc_http_answer *answer)
+/* Returns the pause that a service asks for, at most a day, or 0. The header gives it in seconds or
+ * as a date; Telegram and older Matrix servers give it in the body. */
+static int64_t read_retry_after_ms(const json_t *object, const struct rpc_http_answer *answer)
 {
     const json_t *parameters = json_object_get(object, "parameters");
     json_int_t s = in_number(parameters, "retry_after");
@@ -127,175 +138,197 @@ static int64_t pause_of(const json_t *object, const struct rpc_http_answer *answ
         s = answer->retry_after_s;
     if (s > 0)
         ms = s < DAY_MS / 1000 ? s * 1000 : DAY_MS;
-    return ms <= 0 ? 0 : ms < DAY_MS ? ms : DAY_MS;
+    if (ms <= 0)
+        return 0;
+    return ms < DAY_MS ? ms : DAY_MS;
 }
 
-/* Whoever takes no redirect, key or address now may do so when it has been put right. */
-static enum carried carried_of(long status)
+/* Maps an HTTP status to delivered, refused or "try again". A redirect or a rejected key or URL is
+ * tried again, since someone might fix it. */
+static enum carried classify_http_status(long status)
 {
     if (status >= 200 && status < 300)
         return CARRIED;
     return status == 400 || status == 413 || status == 422 ? CARRY_REFUSED : CARRY_AGAIN;
 }
 
-static void explain(const struct carrier *carrier, const struct parcel *parcel,
-                    const struct rpc_http_answer *answer, const json_t *object,
-                    struct carrier_answer *out)
+/* Fills `out` with the outcome of an HTTP answer, the pause that it asks for, and a text for the
+ * operator. */
+static void interpret_answer(const struct carrier *carrier, const struct delivery *delivery,
+                             const struct rpc_http_answer *answer, const json_t *object,
+                             struct carrier_answer *out)
 {
-    const struct receiver *receiver = &carrier->config.receivers->list[parcel->shape];
-    struct carrier_answer told = {.carried = carried_of(answer->status)};
+    const struct receiver *receiver = &carrier->config.receivers->list[delivery->shape];
+    struct carrier_answer outcome = {.carried = classify_http_status(answer->status)};
     char words[WORDS_MAX] = "", pause[INPUT_DURATION_MAX] = "";
-    if (told.carried != CARRIED)
-        told.after_ms = pause_of(object, answer);
-    if (told.after_ms > 0)
-        input_duration_text(told.after_ms <= MINUTE_MS
-                                ? told.after_ms
-                                : (told.after_ms + MINUTE_MS - 1) / MINUTE_MS * MINUTE_MS,
+    if (outcome.carried != CARRIED)
+        outcome.after_ms = read_retry_after_ms(object, answer);
+    if (outcome.after_ms > 0)
+        input_duration_text(outcome.after_ms <= MINUTE_MS
+                                ? outcome.after_ms
+                                : (outcome.after_ms + MINUTE_MS - 1) / MINUTE_MS * MINUTE_MS,
                             pause);
     if (answer->status == 0)
-        text_fit(told.text, sizeof told.text, "%s",
-                 is_secret(receiver, answer->error) ? "it is unreachable" : answer->error);
+        text_fit(outcome.text, sizeof outcome.text, "%s",
+                 leaks_secret(receiver, answer->error) ? "it is unreachable" : answer->error);
     else if (answer->status >= 300 && answer->status < 400)
-        snprintf(told.text, sizeof told.text,
+        snprintf(outcome.text, sizeof outcome.text,
                  "HTTP %ld, a redirect, which is not followed: use the address that it points to",
                  answer->status);
-    else if (told.carried != CARRIED) {
-        reply_words(receiver, object, answer->body, answer->size, words);
-        snprintf(told.text, sizeof told.text, "HTTP %ld%s%s%s%s", answer->status,
+    else if (outcome.carried != CARRIED) {
+        extract_error_text(receiver, object, answer->body, answer->size, words);
+        snprintf(outcome.text, sizeof outcome.text, "HTTP %ld%s%s%s%s", answer->status,
                  *words ? ", " : "", words, *pause ? "; it asks for a pause of " : "", pause);
-    } else if (parcel->moved)
-        snprintf(told.text, sizeof told.text, "the group has a new id, set telegram_chat = %s",
-                 carrier->chat);
-    *out = told;
+    } else if (delivery->moved)
+        snprintf(outcome.text, sizeof outcome.text,
+                 "the group has a new id, set telegram_chat = %s", carrier->chat);
+    *out = outcome;
 }
 
-static void request(struct carrier *carrier, struct parcel *parcel);
+static void submit_request(struct carrier *carrier, struct delivery *delivery);
 
-/* A group of Telegram's that grows gets another number, which the answer names: the same message goes there. */
-static bool follow(struct carrier *carrier, struct parcel *parcel, const json_t *object)
+/* Sends the message again if Telegram answers that the group has a new id, as happens when it
+ * grows. Returns whether it did. */
+static bool follow_telegram_migration(struct carrier *carrier, struct delivery *delivery,
+                                      const json_t *object)
 {
     json_int_t chat = in_number(json_object_get(object, "parameters"), "migrate_to_chat_id");
-    if (parcel->shape != SHAPE_TELEGRAM || chat == 0 || parcel->moved)
+    if (delivery->shape != SHAPE_TELEGRAM || chat == 0 || delivery->moved)
         return false;
     snprintf(carrier->chat, sizeof carrier->chat, "%" JSON_INTEGER_FORMAT, chat);
-    json_t *body = json_loads(parcel->body, 0, NULL);
+    json_t *body = json_loads(delivery->body, 0, NULL);
     int failed = json_object_set_new(body, "chat_id", json_string(carrier->chat));
-    free(parcel->body);
-    parcel->body = json_dumps(body, JSON_COMPACT);
-    assert(failed == 0 && parcel->body);
+    free(delivery->body);
+    delivery->body = json_dumps(body, JSON_COMPACT);
+    assert(failed == 0 && delivery->body);
     json_decref(body);
-    parcel->moved = true;
-    request(carrier, parcel);
+    delivery->moved = true;
+    submit_request(carrier, delivery);
     return true;
 }
 
-static void on_answer(void *owner, void *subject, const struct rpc_http_answer *answer)
+/* Finishes a delivery with the service's answer, unless it is sent again to a moved Telegram
+ * group. */
+static void on_http_answer(void *owner, void *subject, const struct rpc_http_answer *answer)
 {
-    struct parcel *parcel = subject;
+    struct delivery *delivery = subject;
     struct carrier *carrier = owner;
-    struct carrier_answer told;
+    struct carrier_answer outcome;
     json_t *object = answer->status == 0 ? NULL : json_loadb(answer->body, answer->size, 0, NULL);
-    bool goes_on = follow(carrier, parcel, object);
+    bool goes_on = follow_telegram_migration(carrier, delivery, object);
     if (!goes_on)
-        explain(carrier, parcel, answer, object, &told);
+        interpret_answer(carrier, delivery, answer, object, &outcome);
     json_decref(object);
     if (!goes_on)
-        finish(parcel, &told);
+        finish_delivery(delivery, &outcome);
 }
 
-/* --- requests --- */
+/* --- HTTP requests --- */
 
-static void sign(struct parcel *parcel, const char *key)
+/* Sets the header X-Stagger-Signature to the HMAC-SHA256 of the body. */
+static void add_signature_header(struct delivery *delivery, const char *key)
 {
     uint8_t sum[EVP_MAX_MD_SIZE];
     unsigned size = 0;
     char hex[HEX_TEXT(EVP_MAX_MD_SIZE)];
-    const uint8_t *made = HMAC(EVP_sha256(), key, (int)strlen(key), (const uint8_t *)parcel->body,
-                               strlen(parcel->body), sum, &size);
+    const uint8_t *made = HMAC(EVP_sha256(), key, (int)strlen(key), (const uint8_t *)delivery->body,
+                               strlen(delivery->body), sum, &size);
     assert(made);
     hex_encode(sum, size, hex);
-    snprintf(parcel->header, sizeof parcel->header, "X-Stagger-Signature: sha256=%s", hex);
+    snprintf(delivery->header, sizeof delivery->header, "X-Stagger-Signature: sha256=%s", hex);
 }
 
-static void on_leaves(void *owner, void *subject)
+/* Tells the owner that the receiver might have the message from now on. */
+static void on_message_leaves(void *owner, void *subject)
 {
     const struct carrier *carrier = owner;
-    const struct parcel *parcel = subject;
+    const struct delivery *delivery = subject;
     if (carrier->config.leaves)
-        carrier->config.leaves(carrier->config.owner, parcel->shape);
+        carrier->config.leaves(carrier->config.owner, delivery->shape);
 }
 
-/* Matrix takes a message with the same id only once. */
-static void set_address(struct parcel *parcel, const struct receiver *receiver, const char *id)
+/* Sets the delivery's URL and credentials. For Matrix it appends the message's id, by which the
+ * server accepts a message only once. */
+static void set_request_url(struct delivery *delivery, const struct receiver *receiver,
+                            const char *id)
 {
     size_t room = strlen(receiver->url) + strlen(id) + 2;
-    parcel->url = malloc(room);
-    assert(parcel->url);
-    snprintf(parcel->url, room, "%s%s%s", receiver->url, parcel->shape == SHAPE_MATRIX ? "/" : "",
-             parcel->shape == SHAPE_MATRIX ? id : "");
-    parcel->address = (struct rpc_url){
-        .text = parcel->url, .user = receiver->user, .password = receiver->password};
+    delivery->url = malloc(room);
+    assert(delivery->url);
+    snprintf(delivery->url, room, "%s%s%s", receiver->url,
+             delivery->shape == SHAPE_MATRIX ? "/" : "", delivery->shape == SHAPE_MATRIX ? id : "");
+    delivery->address = (struct rpc_url){
+        .text = delivery->url, .user = receiver->user, .password = receiver->password};
 }
 
-static void post(struct carrier *carrier, struct parcel *parcel, const struct message *message)
+/* Builds the body, URL and authentication header for the receiver's service, and sends the
+ * request. */
+static void send_over_http(struct carrier *carrier, struct delivery *delivery,
+                           const struct message *message)
 {
-    const struct receiver *receiver = &carrier->config.receivers->list[parcel->shape];
-    bool moved = parcel->shape == SHAPE_TELEGRAM && *carrier->chat;
-    parcel->body = message_body(message, parcel->shape, moved ? carrier->chat : receiver->to);
-    set_address(parcel, receiver, message->id);
-    if (receiver->secret && parcel->shape == SHAPE_MATRIX)
-        snprintf(parcel->header, sizeof parcel->header, "Authorization: Bearer %s",
+    const struct receiver *receiver = &carrier->config.receivers->list[delivery->shape];
+    bool moved = delivery->shape == SHAPE_TELEGRAM && *carrier->chat;
+    delivery->body = message_body(message, delivery->shape, moved ? carrier->chat : receiver->to);
+    set_request_url(delivery, receiver, message->id);
+    if (receiver->secret && delivery->shape == SHAPE_MATRIX)
+        snprintf(delivery->header, sizeof delivery->header, "Authorization: Bearer %s",
                  receiver->secret);
     else if (receiver->secret)
-        sign(parcel, receiver->secret);
-    parcel->headers[0] = *parcel->header ? parcel->header : NULL;
-    request(carrier, parcel);
+        add_signature_header(delivery, receiver->secret);
+    delivery->headers[0] = *delivery->header ? delivery->header : NULL;
+    submit_request(carrier, delivery);
 }
 
-static void request(struct carrier *carrier, struct parcel *parcel)
+/* Sends a delivery's prepared request, and creates the HTTP client first if there is none. */
+static void submit_request(struct carrier *carrier, struct delivery *delivery)
 {
     const struct rpc_http_request request = {
-        .url = &parcel->address,
-        .method = parcel->shape == SHAPE_MATRIX ? "PUT" : "POST",
-        .body = parcel->body,
-        .size = strlen(parcel->body),
-        .headers = parcel->headers,
-        .leaves = on_leaves,
+        .url = &delivery->address,
+        .method = delivery->shape == SHAPE_MATRIX ? "PUT" : "POST",
+        .body = delivery->body,
+        .size = strlen(delivery->body),
+        .headers = delivery->headers,
+        .leaves = on_message_leaves,
     };
     if (!carrier->http) {
         const struct rpc_http_config config = {.ca_file = carrier->config.ca_file,
                                                .timeout_ms = TIMEOUT_MS,
                                                .reply_max = CARRIER_REPLY_MAX,
                                                .in_flight_max = SHAPE_COUNT};
-        carrier->http = rpc_http_create(carrier->config.loop, &config, on_answer, carrier);
+        carrier->http = rpc_http_create(carrier->config.loop, &config, on_http_answer, carrier);
     }
-    (void)rpc_http_send(carrier->http, &request, parcel);
+    (void)rpc_http_send(carrier->http, &request, delivery);
 }
 
 /* --- the command --- */
 
-static void on_ended(void *owner, bool ok, const char *text)
+/* Finishes the delivery with the command's result. A failure quotes its last line of output, and is
+ * tried again. */
+static void on_command_exited(void *owner, bool ok, const char *text)
 {
-    struct parcel *parcel = owner;
+    struct delivery *delivery = owner;
     struct carrier_answer answer = {.carried = ok ? CARRIED : CARRY_AGAIN};
     if (!ok)
         snprintf(answer.text, sizeof answer.text, "it %.100s%s%.150s", text,
-                 *parcel->line ? ": " : "", parcel->line);
-    parcel->errand = NULL;
-    finish(parcel, &answer);
+                 *delivery->line ? ": " : "", delivery->line);
+    delivery->errand = NULL;
+    finish_delivery(delivery, &answer);
 }
 
-/* Out of memory or processes, or no such program. */
-static void on_soon(void *owner)
+/* Reports from the event loop that the command could not be started, for lack of memory, processes
+ * or the program. */
+static void on_command_not_started(void *owner)
 {
     struct carrier *carrier = owner;
-    struct parcel *parcel = &carrier->parcels[SHAPE_COMMAND];
+    struct delivery *delivery = &carrier->deliveries[SHAPE_COMMAND];
     struct carrier_answer answer = {.carried = CARRY_AGAIN};
-    snprintf(answer.text, sizeof answer.text, "%.290s", parcel->line);
-    finish(parcel, &answer);
+    snprintf(answer.text, sizeof answer.text, "%.290s", delivery->line);
+    finish_delivery(delivery, &answer);
 }
 
-static void run(struct carrier *carrier, struct parcel *parcel, const struct message *message)
+/* Starts the notify command with the message in STAGGER_NEWS_* environment variables. */
+static void send_through_command(struct carrier *carrier, struct delivery *delivery,
+                                 const struct message *message)
 {
     char values[10][MESSAGE_TEXT_MAX + 2 * MESSAGE_WHO_MAX + 200], time[UTC_TEXT_MAX];
     char line[MESSAGE_TEXT_MAX + 2 * MESSAGE_WHO_MAX + 100];
@@ -324,40 +357,40 @@ static void run(struct carrier *carrier, struct parcel *parcel, const struct mes
                                          .timeout_ms = COMMAND_MS,
                                          .output = carrier->config.output,
                                          .as_agent = true,
-                                         .owner = parcel,
-                                         .last = parcel->line,
-                                         .done = on_ended};
-    on_leaves(carrier, parcel);
-    parcel->errand = words ? errand_run(&config, &fault) : NULL;
+                                         .owner = delivery,
+                                         .last = delivery->line,
+                                         .done = on_command_exited};
+    on_message_leaves(carrier, delivery);
+    delivery->errand = words ? errand_run(&config, &fault) : NULL;
     free(words);
-    if (parcel->errand)
+    if (delivery->errand)
         return;
-    text_fit(parcel->line, sizeof parcel->line, "%s", fault.text);
-    wake_set(carrier->soon, 0);
+    text_fit(delivery->line, sizeof delivery->line, "%s", fault.text);
+    wake_set(carrier->failure_wake, 0);
 }
 
-/* --- all of them --- */
+/* --- the interface --- */
 
 void carrier_send(struct carrier *carrier, enum message_shape shape, const struct message *message)
 {
-    struct parcel *parcel = &carrier->parcels[shape];
-    assert(!parcel->busy && carrier->config.receivers->list[shape].url);
-    parcel->busy = true;
+    struct delivery *delivery = &carrier->deliveries[shape];
+    assert(!delivery->busy && carrier->config.receivers->list[shape].url);
+    delivery->busy = true;
     if (shape == SHAPE_COMMAND)
-        run(carrier, parcel, message);
+        send_through_command(carrier, delivery, message);
     else
-        post(carrier, parcel, message);
+        send_over_http(carrier, delivery, message);
 }
 
 void carrier_rest(struct carrier *carrier)
 {
-    if (carrier->http && is_idle(carrier))
+    if (carrier->http && are_all_idle(carrier))
         rpc_http_destroy(&carrier->http);
 }
 
 void carrier_wait(struct carrier *carrier, int64_t most_ms)
 {
-    if (is_idle(carrier))
+    if (are_all_idle(carrier))
         return;
     int timer = zloop_timer(carrier->config.loop, (size_t)most_ms, 1, loop_end, NULL);
     carrier->awaited = true;
@@ -371,10 +404,10 @@ struct carrier *carrier_create(const struct carrier_config *config)
     struct carrier *carrier = calloc(1, sizeof *carrier);
     assert(carrier);
     carrier->config = *config;
-    carrier->soon = wake_create(config->loop, on_soon, carrier);
-    assert(carrier->soon);
+    carrier->failure_wake = wake_create(config->loop, on_command_not_started, carrier);
+    assert(carrier->failure_wake);
     for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
-        carrier->parcels[shape] = (struct parcel){.carrier = carrier, .shape = shape};
+        carrier->deliveries[shape] = (struct delivery){.carrier = carrier, .shape = shape};
     return carrier;
 }
 
@@ -385,10 +418,10 @@ void carrier_destroy(struct carrier **carrier_pointer)
         return;
     rpc_http_destroy(&carrier->http);
     for (int i = 0; i < SHAPE_COUNT; i++) {
-        errand_leave(&carrier->parcels[i].errand);
-        parcel_clear(&carrier->parcels[i]);
+        errand_leave(&carrier->deliveries[i].errand);
+        clear_delivery(&carrier->deliveries[i]);
     }
-    wake_destroy(&carrier->soon);
+    wake_destroy(&carrier->failure_wake);
     free(carrier);
     *carrier_pointer = NULL;
 }

@@ -1,8 +1,8 @@
-/* One message to one receiver: the request or the command, and what its answer means.
+/* Delivers one message to one receiver, by an HTTP request or a command, and interprets the answer.
  *
- * One at a time is on its way to each receiver. Redirects are not followed, answers are read up to CARRIER_REPLY_MAX bytes,
- * certificates are checked. A group of Telegram's that has got another number is followed there. What is told of an answer holds no piece of an address or a key.
- */
+ * At most one message is in flight to each receiver. Redirects are not followed, answers are read
+ * up to CARRIER_REPLY_MAX bytes, and certificates are checked. A Telegram group that has a new id
+ * is followed there. The text about an answer never contains a piece of a secret URL or key. */
 #ifndef STAGGER_NODE_CARRIER_H
 #define STAGGER_NODE_CARRIER_H
 
@@ -15,23 +15,23 @@
 
 enum carried {
     CARRIED,
-    CARRY_AGAIN,   /* later: it is away, busy, or lets us in no more */
-    CARRY_REFUSED, /* this one is not understood or too long, or the key or the address is wrong: services say the same to all */
+    CARRY_AGAIN, /* retry later: the receiver is unreachable, busy, or denies access */
+    CARRY_REFUSED, /* the message is malformed or too long, or the key or URL is wrong; services answer all alike */
 };
 
 struct carrier_answer {
     enum carried carried;
-    char text[CARRIER_TEXT_MAX]; /* "HTTP 404, no_service"; "" when it was taken without a word */
-    int64_t after_ms; /* it asks to be left alone for so long, at most a day; 0: it does not */
+    char text[CARRIER_TEXT_MAX]; /* "HTTP 404, no_service"; "" after a plain success */
+    int64_t after_ms;            /* the pause that the receiver asks for, at most a day; 0: none */
 };
 
 struct carrier_config {
     zloop_t *loop;                     /* borrowed, as are the receivers */
     const struct receivers *receivers; /* none of them changes */
     const char *ca_file;               /* NULL: the system's; borrowed */
-    const char *output;                /* of the command; borrowed */
+    const char *output;                /* the file for the command's output; borrowed */
     void *owner;
-    /* From here on the receiver may have it; may be NULL. */
+    /* Is called once the receiver might have the message. It can be NULL. */
     void (*leaves)(void *owner, enum message_shape shape);
     void (*done)(void *owner, enum message_shape shape, const struct carrier_answer *answer);
 };
@@ -39,16 +39,19 @@ struct carrier_config {
 struct carrier;
 
 struct carrier *carrier_create(const struct carrier_config *config);
-/* What is on its way to a service ends without a word; a command goes on. */
+/* Frees the carrier. Requests in flight are dropped without done(); a command keeps running. */
 void carrier_destroy(struct carrier **carrier);
 
-/* The message is not needed afterwards. done() never comes from within the call. */
+/* Starts delivering a message to the receiver of this shape, which must be idle. The message is not
+ * needed afterwards. done() is never called from within this call. */
 void carrier_send(struct carrier *carrier, enum message_shape shape, const struct message *message);
 
-/* Gives back what connections take, when nothing is on its way. Not from within done(). */
+/* Frees the HTTP client and its connections if nothing is in flight. Must not be called from
+ * done(). */
 void carrier_rest(struct carrier *carrier);
 
-/* Runs the loop until nothing is on its way, and not longer than this. For who has no loop that runs. */
+/* Runs the event loop until nothing is in flight, for at most `most_ms`. It is for callers whose
+ * loop is not running. */
 void carrier_wait(struct carrier *carrier, int64_t most_ms);
 
 #endif

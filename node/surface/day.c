@@ -1,3 +1,4 @@
+/* Downsamples blocks into the points of the day's chart, and stores them in a file. */
 #include "node/surface/day.h"
 
 #include <inttypes.h>
@@ -7,9 +8,9 @@
 
 #include "node/base/file.h"
 
-#define NAME "day"
-#define FIRST "stagger day 1 "
-#define STILL_BLOCKS 5 /* without a block for so many blocks' time a chain stands */
+#define FILE_NAME "day"
+#define FILE_HEADER "stagger day 1 "
+#define STILL_BLOCKS 5 /* a chain has stopped after this many block times without a block */
 #define PACE_MEMORY 15
 #define LINE_MAX_BYTES 160
 #define FILE_BYTES_MAX ((DAY_POINTS_MAX + 1) * LINE_MAX_BYTES)
@@ -19,19 +20,21 @@ void day_begin(struct day *day)
     *day = (struct day){.width_ms = 1000};
 }
 
-static int64_t margin(const struct day_block *block)
+static int64_t margin_above_floor(const struct day_block *block)
 {
     return block->live - block->floor;
 }
 
-/* A boundary's first draw tells the floor of blocks that came before any. */
-static void join(struct day_point *point, const struct day_block *block)
+/* Makes `block` the point's worst block if it has less margin above the floor. It always replaces a
+ * block from before the first draw, which has no floor. */
+static void keep_worse_block(struct day_point *point, const struct day_block *block)
 {
-    if (point->worst.floor == 0 || margin(block) < margin(&point->worst))
+    if (point->worst.floor == 0 || margin_above_floor(block) < margin_above_floor(&point->worst))
         point->worst = *block;
 }
 
-static void drop_old(struct day *day, struct instant now)
+/* Removes the points that are more than a day old. */
+static void drop_old_points(struct day *day, struct instant now)
 {
     uint32_t old = 0;
     while (old < day->count && instant_since(now, day->points[old].worst.time) > DAY_MS)
@@ -40,23 +43,24 @@ static void drop_old(struct day *day, struct instant now)
     memmove(day->points, day->points + old, day->count * sizeof *day->points);
 }
 
-static bool same_stretch(const struct day *day, struct instant a, struct instant b)
+static bool in_same_interval(const struct day *day, struct instant a, struct instant b)
 {
     return a.ms / day->width_ms == b.ms / day->width_ms;
 }
 
-/* A standstill stays a point of its own. */
-static void make_room(struct day *day, struct instant now)
+/* Frees room for a new point: drops old points, then doubles the interval and merges points as
+ * needed. A point that follows a stop of the chain stays separate. */
+static void compact_points(struct day *day, struct instant now)
 {
-    drop_old(day, now);
+    drop_old_points(day, now);
     while (day->count >= DAY_POINTS_MAX) {
         uint32_t kept = 0;
         day->width_ms *= 2;
         for (uint32_t i = 1; i < day->count; i++) {
             const struct day_point *point = &day->points[i];
             if (point->still_ms == 0 &&
-                same_stretch(day, day->points[kept].worst.time, point->worst.time))
-                join(&day->points[kept], &point->worst);
+                in_same_interval(day, day->points[kept].worst.time, point->worst.time))
+                keep_worse_block(&day->points[kept], &point->worst);
             else
                 day->points[++kept] = *point;
         }
@@ -69,8 +73,9 @@ bool day_is_still(const struct day *day, int64_t since_ms, int64_t least_ms)
     return day->pace_ms > 0 && since_ms >= least_ms && since_ms > STILL_BLOCKS * day->pace_ms;
 }
 
-/* A chain that an upgrade has made goes on at the pace of the one before. */
-static void keep_pace(struct day *day, int64_t since_ms)
+/* Adds the time between two blocks to the moving average. The average carries over to a chain that
+ * an upgrade creates. */
+static void update_block_time(struct day *day, int64_t since_ms)
 {
     day->pace_ms =
         day->pace_ms > 0 ? (PACE_MEMORY * day->pace_ms + since_ms) / (PACE_MEMORY + 1) : since_ms;
@@ -85,15 +90,15 @@ void day_add(struct day *day, const struct day_block *block, int64_t least_ms)
     bool follows = before.height.n > 0 && block->height.n <= before.height.n + 1;
     bool still = follows && day_is_still(day, since_ms, least_ms);
     if (follows && !still)
-        keep_pace(day, since_ms);
+        update_block_time(day, since_ms);
     day->latest = *block;
     if (day->count > 0 && !still &&
-        same_stretch(day, day->points[day->count - 1].worst.time, block->time)) {
-        join(&day->points[day->count - 1], block);
+        in_same_interval(day, day->points[day->count - 1].worst.time, block->time)) {
+        keep_worse_block(&day->points[day->count - 1], block);
         return;
     }
     if (day->count == DAY_POINTS_MAX)
-        make_room(day, block->time);
+        compact_points(day, block->time);
     day->points[day->count++] = (struct day_point){*block, still ? since_ms : 0};
 }
 
@@ -115,7 +120,7 @@ json_t *day_json(const struct day *day)
 
 /* --- the file --- */
 
-static bool line_read(const char *line, struct day_point *point)
+static bool parse_point_line(const char *line, struct day_point *point)
 {
     struct day_block *worst = &point->worst;
     return sscanf(line, "%" SCNd64 " %" SCNu64 " %" SCNd64 " %" SCNd64 " %" SCNd64 " %" SCNd64,
@@ -123,14 +128,16 @@ static bool line_read(const char *line, struct day_point *point)
                   &point->still_ms) == 6;
 }
 
-static void lines_read(struct day *day, char *text)
+/* Reads the header and the points from the file's text, which it modifies. It stops at the first
+ * malformed line. */
+static void parse_history_file(struct day *day, char *text)
 {
     char *rest = NULL, *line = strtok_r(text, "\n", &rest);
-    if (!line || strncmp(line, FIRST, strlen(FIRST)) != 0)
+    if (!line || strncmp(line, FILE_HEADER, strlen(FILE_HEADER)) != 0)
         return;
-    day->pace_ms = strtoll(line + strlen(FIRST), NULL, 10);
+    day->pace_ms = strtoll(line + strlen(FILE_HEADER), NULL, 10);
     while (day->count < DAY_POINTS_MAX && (line = strtok_r(NULL, "\n", &rest)) &&
-           line_read(line, &day->points[day->count]))
+           parse_point_line(line, &day->points[day->count]))
         day->count++;
     if (day->count > 0)
         day->latest = day->points[day->count - 1].worst;
@@ -143,9 +150,9 @@ void day_read(struct day *day, const char *folder)
     size_t size = 0;
     char *text = malloc(FILE_BYTES_MAX + 1);
     day_begin(day);
-    if (text && file_load(folder, NAME, text, FILE_BYTES_MAX, &size, &missing, &fault)) {
+    if (text && file_load(folder, FILE_NAME, text, FILE_BYTES_MAX, &size, &missing, &fault)) {
         text[size] = '\0';
-        lines_read(day, text);
+        parse_history_file(day, text);
     }
     free(text);
 }
@@ -156,7 +163,7 @@ bool day_write(const struct day *day, const char *folder, struct fault *fault)
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     if (out) {
-        fprintf(out, FIRST "%" PRId64 "\n", day->pace_ms);
+        fprintf(out, FILE_HEADER "%" PRId64 "\n", day->pace_ms);
         for (uint32_t i = 0; i < day->count; i++) {
             const struct day_point *point = &day->points[i];
             const struct day_block *worst = &point->worst;
@@ -167,8 +174,8 @@ bool day_write(const struct day *day, const char *folder, struct fault *fault)
         }
         fclose(out);
     }
-    bool good =
-        text ? file_save(folder, NAME, text, size, fault) : fault_set(fault, "out of memory");
+    bool ok =
+        text ? file_save(folder, FILE_NAME, text, size, fault) : fault_set(fault, "out of memory");
     free(text);
-    return good;
+    return ok;
 }

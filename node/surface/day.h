@@ -1,13 +1,14 @@
-/* The last day in a few hundred points: how many were live, against the floor.
+/* The last day's history of live validators against the floor, in a few hundred points for the
+ * page's chart.
  *
  *     a block --> day_add() --> | 10:00 live 260 floor 201 | 10:04 live 198 floor 201 | ... 480 of them
  *
- * A point stands for a stretch of time, and tells its worst moment: the one nearest to the floor, or deepest below it.
- * Stretches begin at a second; when there is no room left they are joined two by two, so that a chain of a minute and one of
- * a day are both drawn as finely as a screen shows.
+ * A point covers an interval of time and shows its worst block: the one nearest to the floor, or
+ * furthest below it. Intervals start at one second and double whenever the points are used up. So a
+ * minute of a chain and a day of it are both drawn as finely as a screen can show.
  *
- * A file keeps it while the agent is started anew: a chain that an upgrade has made knows nothing of the one before.
- */
+ * A file keeps the history across restarts of the agent, since a chain that an upgrade has created
+ * lacks the blocks of the previous one. */
 #ifndef STAGGER_NODE_DAY_H
 #define STAGGER_NODE_DAY_H
 
@@ -27,7 +28,8 @@ struct day_block {
 
 struct day_point {
     struct day_block worst;
-    /* how long there was no block before this stretch; 0: as usual, or not known */
+    /* How long the chain had stopped before this interval; 0 if it had not, or that is not
+     * known. */
     int64_t still_ms;
 };
 
@@ -35,24 +37,28 @@ struct day {
     struct day_point points[DAY_POINTS_MAX]; /* ascending */
     uint32_t count;
     int64_t width_ms;
-    int64_t pace_ms; /* between two blocks, as a rule; 0: not known */
+    int64_t pace_ms; /* the average time between blocks; 0: not known */
     struct day_block latest;
 };
 
+/* Initializes an empty history. */
 void day_begin(struct day *day);
 
-/* Blocks ascend. One that is no later than the latest is known already, and left out. A silence of some blocks' time and at least
- * `least_ms` is a standstill, unless heights are missing in between. */
+/* Adds a block to the history, unless it is no later than the latest one. A gap before it is
+ * recorded as a stop of the chain if day_is_still() holds and no heights are missing. */
 void day_add(struct day *day, const struct day_block *block, int64_t least_ms);
 
-/* Whether so long without a block is a standstill. */
+/* Returns whether `since_ms` without a block means that the chain has stopped: it is several block
+ * times, and at least `least_ms`. */
 bool day_is_still(const struct day *day, int64_t since_ms, int64_t least_ms);
 
-/* The points as arrays: seconds, live, floor, members, and seconds without a block before, if there were any. */
+/* Returns the points as arrays: Unix seconds, live, floor, members, and after a stop of the chain
+ * its length in seconds. */
 json_t *day_json(const struct day *day);
 
-/* In the agent's folder. What cannot be read counts as nothing. */
+/* Loads the history from the agent's folder. What cannot be read is left out. */
 void day_read(struct day *day, const char *folder);
+/* Saves the history in the agent's folder. */
 MUST_CHECK bool day_write(const struct day *day, const char *folder, struct fault *fault);
 
 #endif

@@ -1,3 +1,4 @@
+/* The names and headlines of notifications, and their request bodies for each service. */
 #include "node/surface/message.h"
 
 #include <assert.h>
@@ -38,8 +39,8 @@ static const struct {
     [MESSAGE_TEST] = {"test", "a test", "a test is over"},
 };
 
-/* Of what is no alarm. */
-static const char *const planned[MESSAGE_KIND_COUNT] = {
+/* These headlines replace the usual ones at the level info, where the condition is no alarm. */
+static const char *const info_headlines[MESSAGE_KIND_COUNT] = {
     [MESSAGE_HALTED] = "the chain has halted for an upgrade",
     [MESSAGE_NETWORK] = "a different validator is overdue",
 };
@@ -82,7 +83,8 @@ enum message_level message_level_of(const char *name)
     return level;
 }
 
-static size_t case_length(const char *about)
+/* Returns the length of an `about` key without its trailing '!'. */
+static size_t length_without_urgency(const char *about)
 {
     size_t length = strlen(about);
     while (length > 0 && about[length - 1] == '!')
@@ -92,19 +94,23 @@ static size_t case_length(const char *about)
 
 bool message_case_same(const char *about, const char *other)
 {
-    size_t length = case_length(about);
-    return length == case_length(other) && memcmp(about, other, length) == 0;
+    size_t length = length_without_urgency(about);
+    return length == length_without_urgency(other) && memcmp(about, other, length) == 0;
 }
 
 const char *message_headline(const struct message *message)
 {
-    const char *good = message->level == MESSAGE_INFO ? planned[message->kind] : NULL;
-    return message->over ? kinds[message->kind].over : good ? good : kinds[message->kind].begins;
+    const char *info = message->level == MESSAGE_INFO ? info_headlines[message->kind] : NULL;
+    if (message->over)
+        return kinds[message->kind].over;
+    return info ? info : kinds[message->kind].begins;
 }
 
-/* --- text --- */
+/* --- cleaning and escaping text --- */
 
-static void clean(char *text, size_t size)
+/* Terminates a buffer of `size` bytes, and replaces the characters in it that are unsafe to
+ * show. */
+static void sanitize_in_place(char *text, size_t size)
 {
     char shown[MESSAGE_TEXT_MAX];
     assert(size <= sizeof shown);
@@ -115,11 +121,11 @@ static void clean(char *text, size_t size)
 
 void message_clean(struct message *message)
 {
-    clean(message->id, sizeof message->id);
-    clean(message->began, sizeof message->began);
-    clean(message->who, sizeof message->who);
-    clean(message->chain_id, sizeof message->chain_id);
-    clean(message->text, sizeof message->text);
+    sanitize_in_place(message->id, sizeof message->id);
+    sanitize_in_place(message->began, sizeof message->began);
+    sanitize_in_place(message->who, sizeof message->who);
+    sanitize_in_place(message->chain_id, sizeof message->chain_id);
+    sanitize_in_place(message->text, sizeof message->text);
 }
 
 const char *message_line(const struct message *message, char *out, size_t size)
@@ -132,8 +138,9 @@ const char *message_line(const struct message *message, char *out, size_t size)
     return text_shown(line, out, size);
 }
 
-/* Slack reads these three as the beginning of a link, a mention or an entity, also where formatting is off. */
-static json_t *slack_text(const char *line)
+/* Returns the line as a JSON string with &, < and > escaped. Slack reads them as links, mentions or
+ * entities even with formatting off. */
+static json_t *escape_for_slack(const char *line)
 {
     char text[5 * LINE_MAX_BYTES], *end = text;
     for (; *line; line++)
@@ -149,8 +156,9 @@ static json_t *slack_text(const char *line)
     return json_string(text);
 }
 
-/* In a code block nothing but its end is markup. */
-static json_t *discord_text(const char *line)
+/* Returns the line as a JSON string in a code block, with backticks replaced. Nothing else is
+ * markup there. */
+static json_t *escape_for_discord(const char *line)
 {
     char text[LINE_MAX_BYTES + 8];
     snprintf(text, sizeof text, "```\n%s\n```", line);
@@ -159,8 +167,9 @@ static json_t *discord_text(const char *line)
     return json_string(text);
 }
 
-/* Telegram finds @name in any text, unless a letter stands before it. A word joiner between the two is not seen. */
-static json_t *telegram_text(const char *line)
+/* Returns the line as a JSON string with an invisible word joiner after each '@' that could start a
+ * mention. Telegram finds @name in any text, unless a letter precedes it. */
+static json_t *escape_for_telegram(const char *line)
 {
     char text[4 * LINE_MAX_BYTES], *end = text;
     for (const char *at = line; *at; at++) {
@@ -172,9 +181,9 @@ static json_t *telegram_text(const char *line)
     return json_string(text);
 }
 
-/* --- shapes --- */
+/* --- request bodies --- */
 
-static json_t *webhook_json(const struct message *message)
+static json_t *make_webhook_body(const struct message *message)
 {
     char time[UTC_TEXT_MAX], line[LINE_MAX_BYTES];
     return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "version", 1,
@@ -185,7 +194,9 @@ static json_t *webhook_json(const struct message *message)
                      message->text, "line", message_line(message, line, sizeof line));
 }
 
-static json_t *pagerduty_json(const struct message *message, const char *key)
+/* Returns an event for PagerDuty's Events API v2 that triggers an incident, or resolves it if the
+ * message is an end. */
+static json_t *make_pagerduty_event(const struct message *message, const char *key)
 {
     char time[UTC_TEXT_MAX], line[SUMMARY_MAX];
     const char *source = *message->who ? message->who : "stagger";
@@ -198,26 +209,28 @@ static json_t *pagerduty_json(const struct message *message, const char *key)
                      kinds[message->kind].name, "custom_details", "text", message->text);
 }
 
-static json_t *shape_json(const struct message *message, enum message_shape shape, const char *to)
+/* Returns the JSON body for the service `shape`, or NULL for the command. */
+static json_t *make_request_body(const struct message *message, enum message_shape shape,
+                                 const char *to)
 {
     char line[LINE_MAX_BYTES];
     message_line(message, line, sizeof line);
     switch (shape) {
     case SHAPE_WEBHOOK:
-        return webhook_json(message);
+        return make_webhook_body(message);
     case SHAPE_SLACK:
-        return json_pack("{s:o, s:b, s:b}", "text", slack_text(line), "mrkdwn", 0, "unfurl_links",
-                         0);
+        return json_pack("{s:o, s:b, s:b}", "text", escape_for_slack(line), "mrkdwn", 0,
+                         "unfurl_links", 0);
     case SHAPE_DISCORD:
-        return json_pack("{s:o, s:{s:[]}}", "content", discord_text(line), "allowed_mentions",
+        return json_pack("{s:o, s:{s:[]}}", "content", escape_for_discord(line), "allowed_mentions",
                          "parse");
     case SHAPE_MATRIX:
         return json_pack("{s:s, s:s, s:{}}", "msgtype", "m.text", "body", line, "m.mentions");
     case SHAPE_TELEGRAM:
-        return json_pack("{s:s, s:o, s:{s:b}}", "chat_id", to, "text", telegram_text(line),
+        return json_pack("{s:s, s:o, s:{s:b}}", "chat_id", to, "text", escape_for_telegram(line),
                          "link_preview_options", "is_disabled", 1);
     case SHAPE_PAGERDUTY:
-        return pagerduty_json(message, to);
+        return make_pagerduty_event(message, to);
     default:
         return NULL;
     }
@@ -225,7 +238,7 @@ static json_t *shape_json(const struct message *message, enum message_shape shap
 
 char *message_body(const struct message *message, enum message_shape shape, const char *to)
 {
-    json_t *object = shape_json(message, shape, to);
+    json_t *object = make_request_body(message, shape, to);
     char *text = object ? json_dumps(object, JSON_COMPACT) : NULL;
     json_decref(object);
     assert(text);

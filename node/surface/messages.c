@@ -1,3 +1,4 @@
+/* Turns changes in the agent's concerns into messages, and delivers the queue with retries. */
 #include "node/surface/messages.h"
 
 #include <assert.h>
@@ -13,16 +14,16 @@
 #include "proto/base/shown.h"
 
 #define LAST_ANSWER_MS 2000
-#define AWAY_MS 60000 /* that a receiver takes nothing for so long is worth a warning */
+#define FAILING_WARN_MS 60000 /* a receiver that fails for this long is worth a warning */
 
-/* They know a message that comes twice by its id. */
-#define KNOW_IDS (1u << SHAPE_PAGERDUTY | 1u << SHAPE_MATRIX)
+/* These receivers recognize a repeated message by its id. */
+#define DEDUPLICATING (1u << SHAPE_PAGERDUTY | 1u << SHAPE_MATRIX)
 
-/* How it stands with one receiver; times are of zclock_mono(). */
-struct line {
-    struct waiting *sent; /* on its way; NULL: none */
-    int64_t pause_ms, again_ms;
-    int64_t away_ms; /* since when it takes nothing, 0: it does */
+/* The delivery state of one receiver. Times are from zclock_mono(). */
+struct channel {
+    struct queued_message *sent; /* in flight; NULL: none */
+    int64_t pause_ms, retry_ms;
+    int64_t failing_ms; /* since when deliveries fail; 0: they do not */
     char why[CARRIER_TEXT_MAX];
 };
 
@@ -34,15 +35,15 @@ struct messages {
     struct receivers receivers;
     struct carrier *carrier;
     struct messages_file file;
-    struct line lines[SHAPE_COUNT];
+    struct channel channels[SHAPE_COUNT];
     struct wake *wake;
-    bool broken; /* the file cannot be written: said once */
-    bool ends;   /* nothing more is sent */
+    bool broken;  /* the file cannot be written, which is logged once */
+    bool closing; /* nothing more is sent */
 };
 
-__attribute__((format(printf, 3, 4))) static void say(const struct messages *messages,
-                                                      enum coord_level level, const char *format,
-                                                      ...)
+__attribute__((format(printf, 3, 4))) static void log_line(const struct messages *messages,
+                                                           enum coord_level level,
+                                                           const char *format, ...)
 {
     char text[FAULT_MAX + CARRIER_TEXT_MAX];
     va_list list;
@@ -52,88 +53,96 @@ __attribute__((format(printf, 3, 4))) static void say(const struct messages *mes
     messages->config.say(messages->config.owner, level, text);
 }
 
-/* A disk that is full is no reason to keep the operator in the dark. */
-static void save(struct messages *messages)
+/* Writes the message file. A failure is only logged, once: a full disk must not stop
+ * notifications. */
+static void save_queue(struct messages *messages)
 {
     struct fault fault;
-    bool good = messages_file_write(&messages->file, messages->dir, &fault);
-    if (!good && !messages->broken)
-        say(messages, LEVEL_UNUSUAL,
-            "%.200s/messages: %s; after a restart, alerts may be sent again", messages->dir,
-            fault.text);
-    messages->broken = !good;
+    bool ok = messages_file_write(&messages->file, messages->dir, &fault);
+    if (!ok && !messages->broken)
+        log_line(messages, LEVEL_UNUSUAL,
+                 "%.200s/messages: %s; after a restart, alerts may be sent again", messages->dir,
+                 fault.text);
+    messages->broken = !ok;
 }
 
 /* --- the queue --- */
 
-static void go(struct messages *messages);
+static void send_due_messages(struct messages *messages);
 
-static bool is_sent(const struct messages *messages, const struct waiting *waiting)
+static bool is_in_flight(const struct messages *messages, const struct queued_message *queued)
 {
     for (int i = 0; i < SHAPE_COUNT; i++)
-        if (messages->lines[i].sent == waiting)
+        if (messages->channels[i].sent == queued)
             return true;
     return false;
 }
 
-static void make_room(struct messages *messages)
+/* Makes room in a full queue by dropping the oldest message that is not in flight. */
+static void drop_oldest_if_full(struct messages *messages)
 {
     struct messages_file *file = &messages->file;
     uint32_t place = 0;
     if (file->count < MESSAGES_MAX)
         return;
-    while (is_sent(messages, file->queue[place])) /* at most SHAPE_COUNT of them */
+    while (is_in_flight(messages, file->queue[place])) /* at most SHAPE_COUNT of them */
         place++;
-    say(messages, LEVEL_UNUSUAL,
-        "%d messages are waiting for their receivers; the oldest is dropped: %.200s", MESSAGES_MAX,
-        file->queue[place]->message.text);
+    log_line(messages, LEVEL_UNUSUAL,
+             "%d messages are waiting for their receivers; the oldest is dropped: %.200s",
+             MESSAGES_MAX, file->queue[place]->message.text);
     messages_file_remove(file, place);
 }
 
-/* Its id and its beginning are made here. */
-static void enqueue(struct messages *messages, struct message *message, struct told *told)
+/* Gives a message its id, time and sender, and queues it for the receivers that get its kind. The
+ * first message about a concern also gives that its id. */
+static void enqueue_message(struct messages *messages, struct message *message,
+                            struct reported_concern *reported)
 {
     struct messages_file *file = &messages->file;
     message->time_ms = zclock_time();
     snprintf(message->id, sizeof message->id, "%s-%" PRIu64, file->name, file->next++);
-    if (!*told->id)
-        memcpy(told->id, message->id, sizeof told->id);
-    memcpy(message->began, told->id, sizeof message->began);
+    if (!*reported->id)
+        memcpy(reported->id, message->id, sizeof reported->id);
+    memcpy(message->began, reported->id, sizeof message->began);
     snprintf(message->who, sizeof message->who, "%s", messages->who);
     snprintf(message->chain_id, sizeof message->chain_id, "%s", messages->chain_id);
     message_clean(message);
     uint32_t due = receivers_of(&messages->receivers, message);
     if (due == 0)
         return;
-    make_room(messages);
-    struct waiting *waiting = file->queue[file->count++] = malloc(sizeof *waiting);
-    assert(waiting);
-    *waiting = (struct waiting){.message = *message, .due = due};
+    drop_oldest_if_full(messages);
+    struct queued_message *queued = file->queue[file->count++] = malloc(sizeof *queued);
+    assert(queued);
+    *queued = (struct queued_message){.message = *message, .due = due};
 }
 
-static struct waiting *next_for(const struct messages *messages, enum message_shape shape,
-                                int64_t *wait_ms)
+/* Returns the oldest message that this receiver is due now, or NULL. Lowers *wait_ms to the time
+ * until quiet hours release a held message. */
+static struct queued_message *find_next_message(const struct messages *messages,
+                                                enum message_shape shape, int64_t *wait_ms)
 {
     const struct messages_file *file = &messages->file;
     int64_t now_ms = zclock_time();
     for (uint32_t i = 0; i < file->count; i++) {
-        struct waiting *waiting = file->queue[i];
-        if (!((waiting->due & ~waiting->refused) >> shape & 1))
+        struct queued_message *queued = file->queue[i];
+        if (!((queued->due & ~queued->refused) >> shape & 1))
             continue;
-        int64_t quiet_ms = receivers_quiet_ms(&messages->receivers, &waiting->message, now_ms);
+        int64_t quiet_ms = receivers_quiet_ms(&messages->receivers, &queued->message, now_ms);
         if (quiet_ms == 0)
-            return waiting;
+            return queued;
         if (quiet_ms < *wait_ms)
             *wait_ms = quiet_ms;
     }
     return NULL;
 }
 
-static void on_leaves(void *owner, enum message_shape shape)
+/* Records durably that the receiver might have the message, so that a restart does not repeat
+ * it. */
+static void on_message_leaves(void *owner, enum message_shape shape)
 {
     struct messages *messages = owner;
-    messages->lines[shape].sent->begun |= 1u << shape;
-    save(messages);
+    messages->channels[shape].sent->begun |= 1u << shape;
+    save_queue(messages);
 }
 
 int64_t messages_wait_ms(int64_t *pause_ms, int64_t asked_ms)
@@ -144,144 +153,162 @@ int64_t messages_wait_ms(int64_t *pause_ms, int64_t asked_ms)
     return asked_ms > *pause_ms ? asked_ms : *pause_ms;
 }
 
-static void later(struct messages *messages, enum message_shape shape,
-                  const struct carrier_answer *answer)
+/* Sets the time of the next try for a receiver that has failed, and logs the reason if it is
+ * new. */
+static void schedule_retry(struct messages *messages, enum message_shape shape,
+                           const struct carrier_answer *answer)
 {
-    struct line *line = &messages->lines[shape];
+    struct channel *channel = &messages->channels[shape];
     int64_t now_ms = zclock_mono();
-    line->again_ms = now_ms + messages_wait_ms(&line->pause_ms, answer->after_ms);
-    if (line->away_ms == 0)
-        line->away_ms = now_ms;
-    if (strcmp(line->why, answer->text) != 0)
-        say(messages, LEVEL_UNUSUAL, "notify.%s: %s accepts no messages, trying again: %s",
-            message_shapes[shape], messages->receivers.list[shape].host, answer->text);
-    memcpy(line->why, answer->text, sizeof line->why);
+    channel->retry_ms = now_ms + messages_wait_ms(&channel->pause_ms, answer->after_ms);
+    if (channel->failing_ms == 0)
+        channel->failing_ms = now_ms;
+    if (strcmp(channel->why, answer->text) != 0)
+        log_line(messages, LEVEL_UNUSUAL, "notify.%s: %s accepts no messages, trying again: %s",
+                 message_shapes[shape], messages->receivers.list[shape].host, answer->text);
+    memcpy(channel->why, answer->text, sizeof channel->why);
 }
 
-static void settle(struct messages *messages, enum message_shape shape,
-                   const struct carrier_answer *answer)
+/* Resets a receiver's backoff after a delivery, and logs its recovery or its remark. */
+static void mark_receiver_working(struct messages *messages, enum message_shape shape,
+                                  const struct carrier_answer *answer)
 {
-    struct line *line = &messages->lines[shape];
-    if (line->away_ms != 0 || *answer->text)
-        say(messages, LEVEL_INFO, "notify.%s: %s accepts messages%s%s", message_shapes[shape],
-            messages->receivers.list[shape].host, *answer->text ? ": " : " again", answer->text);
-    *line = (struct line){.sent = NULL};
+    struct channel *channel = &messages->channels[shape];
+    if (channel->failing_ms != 0 || *answer->text)
+        log_line(messages, LEVEL_INFO, "notify.%s: %s accepts messages%s%s", message_shapes[shape],
+                 messages->receivers.list[shape].host, *answer->text ? ": " : " again",
+                 answer->text);
+    *channel = (struct channel){.sent = NULL};
 }
 
-/* What was refused waits, or is dropped: another one was taken in the same breath, so the address is right. */
+/* Clears the marks on the messages that this receiver has refused, so that they are tried again
+ * later. With `drop` they are dropped instead: it has just accepted a different one, so the URL and
+ * key are right. */
 static void end_refusals(struct messages *messages, enum message_shape shape, bool drop)
 {
     for (uint32_t i = 0; i < messages->file.count; i++) {
-        struct waiting *waiting = messages->file.queue[i];
-        bool dropped = drop && waiting->refused >> shape & 1;
-        waiting->refused &= ~(1u << shape);
+        struct queued_message *queued = messages->file.queue[i];
+        bool dropped = drop && queued->refused >> shape & 1;
+        queued->refused &= ~(1u << shape);
         if (!dropped)
             continue;
-        waiting->due &= ~(1u << shape);
-        say(messages, LEVEL_UNUSUAL,
+        queued->due &= ~(1u << shape);
+        log_line(
+            messages, LEVEL_UNUSUAL,
             "notify.%s: %s accepts other messages but refuses this one, which is dropped: %.200s",
-            message_shapes[shape], messages->receivers.list[shape].host, waiting->message.text);
+            message_shapes[shape], messages->receivers.list[shape].host, queued->message.text);
     }
 }
 
-static void on_done(void *owner, enum message_shape shape, const struct carrier_answer *answer)
+/* Updates and saves the queue after a delivery has succeeded or failed, then sends the next message
+ * or schedules a retry. */
+static void on_delivery_done(void *owner, enum message_shape shape,
+                             const struct carrier_answer *answer)
 {
     struct messages *messages = owner;
     bool taken = answer->carried == CARRIED, next = false;
     struct messages_file *file = &messages->file;
-    struct waiting *waiting = messages->lines[shape].sent;
+    struct queued_message *queued = messages->channels[shape].sent;
     int64_t unused = INT64_MAX;
-    waiting->begun &= ~(1u << shape);
+    queued->begun &= ~(1u << shape);
     if (taken)
-        waiting->due &= ~(1u << shape);
-    messages->lines[shape].sent = NULL;
+        queued->due &= ~(1u << shape);
+    messages->channels[shape].sent = NULL;
     if (answer->carried == CARRY_REFUSED) {
-        waiting->refused |= 1u << shape;
-        next = next_for(messages, shape, &unused) != NULL;
+        queued->refused |= 1u << shape;
+        next = find_next_message(messages, shape, &unused) != NULL;
     }
     if (!next)
         end_refusals(messages, shape, taken);
     for (uint32_t i = 0; i < file->count; i++)
         if (file->queue[i]->due == 0)
             messages_file_remove(file, i--);
-    save(messages); /* before anything else: until then it counts as begun */
+    save_queue(messages); /* first, since the file still marks it as begun */
     if (taken)
-        settle(messages, shape, answer);
+        mark_receiver_working(messages, shape, answer);
     else if (!next)
-        later(messages, shape, answer);
-    go(messages);
+        schedule_retry(messages, shape, answer);
+    send_due_messages(messages);
 }
 
-/* Whatever can go goes; the next look is when something else can. */
-static void go(struct messages *messages)
+/* Sends the next message to each idle receiver that is not backing off, and sets the timer for the
+ * earliest one that must wait. */
+static void send_due_messages(struct messages *messages)
 {
     int64_t now_ms = zclock_mono(), wait_ms = INT64_MAX;
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT && !messages->ends; shape++) {
-        struct line *line = &messages->lines[shape];
-        if (line->sent || !messages->receivers.list[shape].url)
+    for (enum message_shape shape = 0; shape < SHAPE_COUNT && !messages->closing; shape++) {
+        struct channel *channel = &messages->channels[shape];
+        if (channel->sent || !messages->receivers.list[shape].url)
             continue;
-        struct waiting *waiting = next_for(messages, shape, &wait_ms);
-        if (waiting && line->again_ms <= now_ms) {
-            line->sent = waiting;
-            carrier_send(messages->carrier, shape, &waiting->message);
-        } else if (waiting && line->again_ms - now_ms < wait_ms)
-            wait_ms = line->again_ms - now_ms;
+        struct queued_message *queued = find_next_message(messages, shape, &wait_ms);
+        if (queued && channel->retry_ms <= now_ms) {
+            channel->sent = queued;
+            carrier_send(messages->carrier, shape, &queued->message);
+        } else if (queued && channel->retry_ms - now_ms < wait_ms)
+            wait_ms = channel->retry_ms - now_ms;
     }
     if (wait_ms < INT64_MAX)
         wake_set(messages->wake, wait_ms);
 }
 
-static void on_wake(void *owner)
+static void on_send_timer(void *owner)
 {
-    go(owner);
+    send_due_messages(owner);
 }
 
-/* --- news --- */
+/* --- comparing concerns with what was reported --- */
 
-static struct told *told_of(struct messages_file *file, const struct concern *news)
+/* Returns the entry for the same case as `concern` among those already reported, or NULL. */
+static struct reported_concern *find_reported(struct messages_file *file,
+                                              const struct concern *concern)
 {
-    for (uint32_t i = 0; i < file->told_count; i++)
-        if (file->told[i].kind == news->kind && message_case_same(file->told[i].about, news->about))
-            return &file->told[i];
+    for (uint32_t i = 0; i < file->reported_count; i++)
+        if (file->reported[i].kind == concern->kind &&
+            message_case_same(file->reported[i].about, concern->about))
+            return &file->reported[i];
     return NULL;
 }
 
-/* True: there is something to be sent. */
-static bool tell_begin(struct messages *messages, const struct concern *news)
+/* Queues a message for a concern that is new and has lasted long enough, or has become more urgent.
+ * Returns whether it did. */
+static bool report_begin_if_due(struct messages *messages, const struct concern *concern)
 {
     struct messages_file *file = &messages->file;
-    struct told *told = told_of(file, news);
-    int64_t settle_ms = news->settle_ms > 0 ? news->settle_ms : MESSAGES_SETTLE_MS;
-    if (told)
-        told->gone_ms = 0;
-    if (news->returns || (told && strlen(news->about) <= strlen(told->about)) ||
-        (!told && file->told_count == TOLD_MAX) || (!news->once && news->listed_ms < settle_ms))
+    struct reported_concern *reported = find_reported(file, concern);
+    int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGES_SETTLE_MS;
+    if (reported)
+        reported->gone_ms = 0;
+    if (concern->returns || (reported && strlen(concern->about) <= strlen(reported->about)) ||
+        (!reported && file->reported_count == REPORTED_MAX) ||
+        (!concern->once && concern->listed_ms < settle_ms))
         return false;
-    if (!told) {
-        told = &file->told[file->told_count++];
-        *told = (struct told){.kind = news->kind};
+    if (!reported) {
+        reported = &file->reported[file->reported_count++];
+        *reported = (struct reported_concern){.kind = concern->kind};
     }
-    told->once = news->once;
-    snprintf(told->about, sizeof told->about, "%s", news->about);
-    struct message message = {.kind = news->kind, .level = news->level};
-    text_fit(message.text, sizeof message.text, "%s", news->text);
-    enqueue(messages, &message, told);
+    reported->once = concern->once;
+    snprintf(reported->about, sizeof reported->about, "%s", concern->about);
+    struct message message = {.kind = concern->kind, .level = concern->level};
+    text_fit(message.text, sizeof message.text, "%s", concern->text);
+    enqueue_message(messages, &message, reported);
     return true;
 }
 
-/* True: it is not among what was told any more. */
-static bool tell_end(struct messages *messages, struct told *told)
+/* Queues the "over" message for a concern that has been absent for MESSAGES_SETTLE_MS. A single
+ * event gets none. Returns true if the entry can be removed. */
+static bool report_end_if_due(struct messages *messages, struct reported_concern *reported)
 {
-    struct message message = {.kind = told->kind, .level = MESSAGE_INFO, .over = true};
+    struct message message = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
     int64_t now_ms = zclock_mono();
-    if (told->gone_ms == 0)
-        told->gone_ms = now_ms;
-    if (told->once)
+    if (reported->gone_ms == 0)
+        reported->gone_ms = now_ms;
+    if (reported->once)
         return true;
-    if (now_ms - told->gone_ms < MESSAGES_SETTLE_MS)
+    if (now_ms - reported->gone_ms < MESSAGES_SETTLE_MS)
         return false;
-    (void)messages->config.ended(messages->config.owner, told->kind, told->about, message.text);
-    enqueue(messages, &message, told);
+    (void)messages->config.ended(messages->config.owner, reported->kind, reported->about,
+                                 message.text);
+    enqueue_message(messages, &message, reported);
     return true;
 }
 
@@ -292,25 +319,25 @@ void messages_look(struct messages *messages, const char *moniker, const char *c
     bool changed = false;
     messages->who = moniker;
     messages->chain_id = chain_id;
-    for (uint32_t i = 0; i < file->told_count; i++) {
-        struct told *told = &file->told[i];
-        bool stands = !(all->known >> told->kind & 1);
-        for (uint32_t k = 0; k < all->count && !stands; k++)
-            stands = all->list[k].kind == told->kind &&
-                     message_case_same(all->list[k].about, told->about);
-        if (stands || !tell_end(messages, told))
+    for (uint32_t i = 0; i < file->reported_count; i++) {
+        struct reported_concern *reported = &file->reported[i];
+        bool present = !(all->known >> reported->kind & 1);
+        for (uint32_t k = 0; k < all->count && !present; k++)
+            present = all->list[k].kind == reported->kind &&
+                      message_case_same(all->list[k].about, reported->about);
+        if (present || !report_end_if_due(messages, reported))
             continue;
-        memmove(told, told + 1, (--file->told_count - i) * sizeof *told);
+        memmove(reported, reported + 1, (--file->reported_count - i) * sizeof *reported);
         i--;
         changed = true;
     }
     for (uint32_t i = 0; i < all->count; i++)
-        changed |= tell_begin(messages, &all->list[i]);
+        changed |= report_begin_if_due(messages, &all->list[i]);
     if (changed) {
-        save(messages);
-        go(messages);
+        save_queue(messages);
+        send_due_messages(messages);
     } else
-        carrier_rest(messages->carrier); /* also between two tries: TLS keeps 3 MB */
+        carrier_rest(messages->carrier); /* even between retries, as TLS keeps 3 MB */
 }
 
 bool messages_trouble(const struct messages *messages, char *text, size_t size)
@@ -320,38 +347,39 @@ bool messages_trouble(const struct messages *messages, char *text, size_t size)
         return true;
     }
     for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
-        const struct line *line = &messages->lines[shape];
-        if (line->away_ms == 0 || zclock_mono() - line->away_ms < AWAY_MS)
+        const struct channel *channel = &messages->channels[shape];
+        if (channel->failing_ms == 0 || zclock_mono() - channel->failing_ms < FAILING_WARN_MS)
             continue;
         snprintf(text, size,
                  "notify.%s: %s accepts no messages, and some are waiting: %.200s; `stagger notify "
                  "--test` tries it",
-                 message_shapes[shape], messages->receivers.list[shape].host, line->why);
+                 message_shapes[shape], messages->receivers.list[shape].host, channel->why);
         return true;
     }
     return false;
 }
 
-/* --- life --- */
+/* --- creation and destruction --- */
 
-/* Whoever may have it already, without knowing it again, does not get it twice. */
-static void forget_begun(struct messages *messages)
+/* Cleans the queue after a restart. A message is not sent again to a receiver that might have it
+ * and cannot deduplicate it, nor to one that is no longer configured. */
+static void prune_loaded_queue(struct messages *messages)
 {
     struct messages_file *file = &messages->file;
     for (uint32_t i = file->count; i-- > 0;) {
-        struct waiting *waiting = file->queue[i];
-        uint32_t doubtful = waiting->begun & ~KNOW_IDS;
+        struct queued_message *queued = file->queue[i];
+        uint32_t doubtful = queued->begun & ~DEDUPLICATING;
         for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
             if (!messages->receivers.list[shape].url) /* it is no longer in the settings */
-                waiting->due &= ~(1u << shape);
+                queued->due &= ~(1u << shape);
             if (doubtful >> shape & 1)
-                say(messages, LEVEL_UNUSUAL,
-                    "notify.%s: this one may have arrived, so it is not sent again: %.200s",
-                    message_shapes[shape], waiting->message.text);
+                log_line(messages, LEVEL_UNUSUAL,
+                         "notify.%s: this one may have arrived, so it is not sent again: %.200s",
+                         message_shapes[shape], queued->message.text);
         }
-        waiting->due &= ~doubtful;
-        waiting->begun = 0;
-        if (waiting->due == 0)
+        queued->due &= ~doubtful;
+        queued->begun = 0;
+        if (queued->due == 0)
             messages_file_remove(file, i);
     }
 }
@@ -365,7 +393,7 @@ struct messages *messages_create(const struct messages_config *config)
     messages->dir = settings_text(config->settings, SETTING_AGENT_DIR);
     uint32_t count = receivers_read(&messages->receivers, config->settings);
     if (*messages->receivers.trouble)
-        say(messages, LEVEL_BROKEN, "%s", messages->receivers.trouble);
+        log_line(messages, LEVEL_BROKEN, "%s", messages->receivers.trouble);
     if (count == 0 && !*messages->receivers.trouble) {
         free(messages);
         return NULL;
@@ -377,15 +405,15 @@ struct messages *messages_create(const struct messages_config *config)
         .ca_file = settings_text(config->settings, SETTING_NOTIFY_CA_FILE),
         .output = messages->output,
         .owner = messages,
-        .leaves = on_leaves,
-        .done = on_done,
+        .leaves = on_message_leaves,
+        .done = on_delivery_done,
     };
     messages->carrier = carrier_create(&carrier);
-    messages->wake = wake_create(config->loop, on_wake, messages);
+    messages->wake = wake_create(config->loop, on_send_timer, messages);
     assert(messages->wake);
     if (!messages_file_read(&messages->file, messages->dir, &fault))
-        say(messages, LEVEL_UNUSUAL, "%s", fault.text);
-    forget_begun(messages);
+        log_line(messages, LEVEL_UNUSUAL, "%s", fault.text);
+    prune_loaded_queue(messages);
     wake_set(messages->wake, 0);
     return messages;
 }
@@ -396,9 +424,10 @@ void messages_destroy(struct messages **messages_pointer)
     bool left = false;
     if (!messages)
         return;
-    messages->ends = true;
+    messages->closing = true;
     for (int i = 0; i < SHAPE_COUNT; i++)
-        left |= i != SHAPE_COMMAND && messages->lines[i].sent && messages->lines[i].sent->begun;
+        left |=
+            i != SHAPE_COMMAND && messages->channels[i].sent && messages->channels[i].sent->begun;
     if (left)
         carrier_wait(messages->carrier, LAST_ANSWER_MS);
     carrier_destroy(&messages->carrier);

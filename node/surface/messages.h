@@ -1,19 +1,22 @@
-/* What the operator has been told, and what is still to be told.
+/* Decides which notifications the operator gets, and queues them durably until they are delivered.
  *
- *     agent: what stands now, at every change --> news is what differs from what was told --> queue --> carrier.h
+ *     agent: its concerns, at every change --> what differs from what was reported -----> queue --> carrier.h
  *                                                            |                                  |
  *                                                            +------ DIR/messages, durable -----+
  *
- * The agent lists what stands. A message goes out when a matter has stood for a while, and one when it is over; what flickers for less
- * than MESSAGES_SETTLE_MS is no news. What the agent cannot know at the moment, such as just after its start, stays as it was told.
+ * The agent lists its current concerns. One message goes out when a concern has lasted a while, and
+ * one when it is over. Anything shorter than MESSAGES_SETTLE_MS is not reported. A concern that the
+ * agent cannot judge now, such as just after its start, stays as it was reported.
  *
- *   N1 what was told before a restart is not told again: before a request leaves, the file says that it has begun. If its answer
- *      was never seen it is sent again only where that is no second message: PagerDuty and Matrix know it by its id.
- *   N2 who does not take a message gets it later, in pauses that grow from MESSAGES_RETRY_MS to MESSAGES_RETRY_MAX_MS, or are as long as
- *      it asks for, in order. The queue holds MESSAGES_MAX; the oldest makes room. What is refused is dropped only when the next one
- *      is taken at once: until then the key or the address may be wrong.
- *   N3 what grows more urgent is told again, as the same matter; that it is less so is not.
- *   N4 nothing here waits, and nothing here decides anything for the agent.
+ *   N1 A restart repeats no message: the file marks a request as begun before it leaves. If no
+ *      answer was seen, it is sent again only to PagerDuty and Matrix, which know it by its id.
+ *   N2 A receiver that fails gets its messages later, in order. The pauses grow from
+ *      MESSAGES_RETRY_MS to MESSAGES_RETRY_MAX_MS, or are as long as it asks for. The queue holds
+ *      MESSAGES_MAX, and the oldest makes room. A refused message is dropped only if the next one
+ *      is accepted at once: until then the key or the URL might be wrong.
+ *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
+ *      less urgent is not.
+ *   N4 Nothing here blocks, and nothing here decides anything for the agent.
  */
 #ifndef STAGGER_NODE_MESSAGES_H
 #define STAGGER_NODE_MESSAGES_H
@@ -33,26 +36,31 @@ struct messages_config {
     const struct settings *settings;
     void *owner;
     void (*say)(void *owner, enum coord_level level, const char *text); /* a line of the log */
-    /* How it has ended; "" where nobody knows. Returns text. */
+    /* Writes how a concern has ended into `text`, or "" if that is not known. Returns `text`. */
     const char *(*ended)(void *owner, enum message_kind kind, const char *about,
                          char text[MESSAGE_TEXT_MAX]);
 };
 
 struct messages;
 
-/* NULL: nobody is to be told anything. What is wrong in [notify] is said, and ends nobody. */
+/* Creates the notifier and loads its queue. Returns NULL if no receiver is configured. Mistakes in
+ * [notify] are logged and are not fatal. */
 struct messages *messages_create(const struct messages_config *config);
-/* Waits up to two seconds for the answer to what has left. Not while the loop runs. */
+/* Waits up to two seconds for the answers to requests in flight, then frees the notifier. Must not
+ * be called while the loop runs. */
 void messages_destroy(struct messages **messages);
 
-/* What stands now, by the name of this validator. */
+/* Compares the current concerns with those already reported, and sends a message for each that has
+ * begun or ended. `moniker` and `chain_id` name the sender. */
 void messages_look(struct messages *messages, const char *moniker, const char *chain_id,
                    const struct concerns *all);
 
-/* How long a receiver is left alone that has asked for asked_ms, or 0; *pause_ms is that of the time before, 0: none. */
+/* Returns the delay before a retry: the doubled backoff, or the receiver's `asked_ms` if that is
+ * longer. *pause_ms holds the backoff, and is 0 at first. */
 int64_t messages_wait_ms(int64_t *pause_ms, int64_t asked_ms);
 
-/* Who takes no messages, and why; false: everybody does. */
+/* Writes into `text` which receiver is misconfigured or has been failing, and why. Returns false if
+ * none is. */
 MUST_CHECK bool messages_trouble(const struct messages *messages, char *text, size_t size);
 
 #endif

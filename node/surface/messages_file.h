@@ -1,42 +1,46 @@
-/* DIR/messages: what was told, and what waits (node/journal/code.h has its format). For messages.c. */
+/* The file DIR/messages, which stores what has been reported and what waits for delivery
+ * (node/journal/code.h has its format). Only messages.c uses it. */
 #ifndef STAGGER_NODE_MESSAGES_FILE_H
 #define STAGGER_NODE_MESSAGES_FILE_H
 
 #include "node/surface/messages.h"
 
-#define TOLD_MAX 32
+#define REPORTED_MAX 32
 
-/* A matter that was told and is not over. */
-struct told {
+/* A concern that has been reported and is not over. */
+struct reported_concern {
     enum message_kind kind;
     bool once;
-    int64_t gone_ms; /* since when it no longer stands, 0: it does; not in the file */
+    int64_t gone_ms; /* since when it is absent; 0: it is present; not stored */
     char id[MESSAGE_NAME_MAX];
     char about[MESSAGE_ABOUT_MAX];
 };
 
-struct waiting {
+struct queued_message {
     struct message message;
-    uint32_t due;     /* a bit for each shape that is still to get it */
-    uint32_t begun;   /* of them: it may have it, its answer is not known */
-    uint32_t refused; /* of them: the next one is tried first; not in the file */
+    uint32_t due;     /* a bit for each receiver that has yet to get it */
+    uint32_t begun;   /* those of them that might have it, with no answer yet */
+    uint32_t refused; /* those that refused it, and get the next one first; not stored */
 };
 
 struct messages_file {
-    char name[20]; /* of this file since its beginning: ids are NAME-NUMBER */
+    char name[20]; /* random, chosen when the file is created; ids are NAME-NUMBER */
     uint64_t next;
-    struct told told[TOLD_MAX];
-    uint32_t told_count;
-    struct waiting *queue[MESSAGES_MAX]; /* owned, the oldest first */
+    struct reported_concern reported[REPORTED_MAX];
+    uint32_t reported_count;
+    struct queued_message *queue[MESSAGES_MAX]; /* owned, the oldest first */
     uint32_t count;
 };
 
-/* A new one where there is none. False with a fault when there was one that cannot be read; a new one too. */
+/* Loads the file, or starts an empty one if it is missing. If it cannot be read, it also starts an
+ * empty one, but returns false with a fault. */
 MUST_CHECK bool messages_file_read(struct messages_file *file, const char *dir,
                                    struct fault *fault);
 MUST_CHECK bool messages_file_write(const struct messages_file *file, const char *dir,
                                     struct fault *fault);
+/* Frees all queued messages. */
 void messages_file_clear(struct messages_file *file);
+/* Removes and frees the queued message at the index `place`. */
 void messages_file_remove(struct messages_file *file, uint32_t place);
 
 #endif

@@ -1,3 +1,4 @@
+/* Writes the text formats of Prometheus and OpenMetrics. */
 #include "node/surface/metrics.h"
 
 #include <assert.h>
@@ -21,8 +22,9 @@ struct metrics {
     enum metric_type type;
 };
 
-/* The weight that an Accept header gives to a type, in thousandths; -1: it does not name it. */
-static int weight_of(const char *accept, const char *type)
+/* Returns the q value that an Accept header gives a media type, in thousandths, or -1 if it does
+ * not list it. */
+static int parse_accept_weight(const char *accept, const char *type)
 {
     size_t length = strlen(type);
     for (const char *at = accept; at && *at; at += strcspn(at, ","), at += *at == ',') {
@@ -39,11 +41,11 @@ static int weight_of(const char *accept, const char *type)
 struct metrics *metrics_begin(const char *accept)
 {
     struct metrics *metrics = calloc(1, sizeof *metrics);
-    int open = weight_of(accept, "application/openmetrics-text");
+    int open = parse_accept_weight(accept, "application/openmetrics-text");
     assert(metrics);
     metrics->out = open_memstream(&metrics->text, &metrics->size);
     assert(metrics->out);
-    metrics->open = open > 0 && open >= weight_of(accept, "text/plain");
+    metrics->open = open > 0 && open >= parse_accept_weight(accept, "text/plain");
     return metrics;
 }
 
@@ -66,10 +68,12 @@ char *metrics_end(struct metrics **slot)
     return text;
 }
 
-/* What stands behind the family's name in each of its samples. */
-static const char *ending(enum metric_type type)
+/* Returns what follows the metric's name in each of its samples. */
+static const char *get_name_suffix(enum metric_type type)
 {
-    return type == METRIC_COUNTER ? "_total" : type == METRIC_INFO ? "_info" : "";
+    if (type == METRIC_COUNTER)
+        return "_total";
+    return type == METRIC_INFO ? "_info" : "";
 }
 
 void metrics_family(struct metrics *metrics, const char *name, enum metric_type type,
@@ -77,7 +81,7 @@ void metrics_family(struct metrics *metrics, const char *name, enum metric_type 
 {
     static const char *const open[] = {"gauge", "counter", "info"};
     static const char *const plain[] = {"gauge", "counter", "gauge"};
-    const char *end = metrics->open ? "" : ending(type);
+    const char *end = metrics->open ? "" : get_name_suffix(type);
     assert(!strpbrk(help, "\"\\\n")); /* the two formats escape them differently */
     metrics->name = name;
     metrics->type = type;
@@ -85,6 +89,7 @@ void metrics_family(struct metrics *metrics, const char *name, enum metric_type 
             metrics->open ? open[type] : plain[type]);
 }
 
+/* Writes {label="value"}, with the value made valid UTF-8 and escaped. */
 static void write_label(struct metrics *metrics, const char *label, const char *value)
 {
     char valid[LABEL_MAX];
@@ -98,15 +103,15 @@ static void write_label(struct metrics *metrics, const char *label, const char *
     fputs("\"}", metrics->out);
 }
 
-static void begin_sample(struct metrics *metrics)
+static void write_sample_name(struct metrics *metrics)
 {
     assert(metrics->name);
-    fprintf(metrics->out, "%s%s", metrics->name, ending(metrics->type));
+    fprintf(metrics->out, "%s%s", metrics->name, get_name_suffix(metrics->type));
 }
 
 void metrics_number(struct metrics *metrics, const char *label, const char *value, int64_t number)
 {
-    begin_sample(metrics);
+    write_sample_name(metrics);
     if (label)
         write_label(metrics, label, value);
     fprintf(metrics->out, " %" PRId64 "\n", number);
@@ -114,7 +119,7 @@ void metrics_number(struct metrics *metrics, const char *label, const char *valu
 
 void metrics_ms(struct metrics *metrics, int64_t ms)
 {
-    begin_sample(metrics);
+    write_sample_name(metrics);
     fprintf(metrics->out, " %" PRId64 ".%03d\n", ms / THOUSAND, (int)(ms % THOUSAND));
 }
 

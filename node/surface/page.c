@@ -1,3 +1,4 @@
+/* The routes of the live page, and its Content-Security-Policy. */
 #include "node/surface/page.h"
 
 #include <assert.h>
@@ -19,8 +20,8 @@ struct page {
     char policy[POLICY_MAX];
 };
 
-/* The lines of the embedded file as one text. */
-static char *text_whole(void)
+/* Returns the embedded page.html as one string, which the caller frees. */
+static char *join_page_lines(void)
 {
     char *text = NULL;
     size_t size = 0;
@@ -33,9 +34,10 @@ static char *text_whole(void)
     return text;
 }
 
-/* Of what stands between <NAME> and </NAME>, as a policy names it. */
-static void hash_inside(const char *text, const char *begin, const char *end,
-                        char hash[BASE64_TEXT(SHA256_SIZE)])
+/* Writes the base64 SHA-256 of the text between the tags `begin` and `end`, for a
+ * Content-Security-Policy. */
+static void hash_element_content(const char *text, const char *begin, const char *end,
+                                 char hash[BASE64_TEXT(SHA256_SIZE)])
 {
     uint8_t digest[SHA256_SIZE];
     const char *from = strstr(text, begin), *to = from ? strstr(from, end) : NULL;
@@ -46,13 +48,14 @@ static void hash_inside(const char *text, const char *begin, const char *end,
     base64_encode(digest, sizeof digest, hash);
 }
 
-static void on_page(void *owner, struct web_exchange *exchange)
+static void on_page_requested(void *owner, struct web_exchange *exchange)
 {
     const struct page *page = owner;
     web_answer_page(exchange, page->text, page->policy);
 }
 
-static void on_events(void *owner, struct web_exchange *exchange)
+/* Lets the owner refresh the state, then answers with the stream of its changes. */
+static void on_events_requested(void *owner, struct web_exchange *exchange)
 {
     const struct page *page = owner;
     page->opened(page->owner);
@@ -74,16 +77,16 @@ struct page *page_create(struct web *web, page_opened *opened, void *owner)
                           .board = board_create(),
                           .opened = opened,
                           .owner = owner,
-                          .text = text_whole()};
-    hash_inside(page->text, "<script>", "</script>", script);
-    hash_inside(page->text, "<style>", "</style>", style);
+                          .text = join_page_lines()};
+    hash_element_content(page->text, "<script>", "</script>", script);
+    hash_element_content(page->text, "<style>", "</style>", style);
     snprintf(
         page->policy, sizeof page->policy,
         "default-src 'none'; script-src 'sha256-%s'; style-src 'sha256-%s'; connect-src 'self'; "
         "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
         script, style);
-    web_add(web, &(struct web_route){"/", WEB_GET, on_page, page});
-    web_add(web, &(struct web_route){"/events", WEB_GET, on_events, page});
+    web_add(web, &(struct web_route){"/", WEB_GET, on_page_requested, page});
+    web_add(web, &(struct web_route){"/events", WEB_GET, on_events_requested, page});
     return page;
 }
 

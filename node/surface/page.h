@@ -1,11 +1,12 @@
-/* The page: one file (page.html) with style and script in it, and the stream that keeps it up.
+/* Serves the live page: one file (page.html) with its style and script, and the event stream that
+ * updates it.
  *
  *     GET /         the file, from memory. Its Content-Security-Policy allows this one script and this one style, by their
- *                   hashes, and no address but ours
+ *                   hashes, and connections to this listener only
  *     GET /events   the board (board.h) as server-sent events
  *
- * It shows the same whether an agent stands behind it or `stagger watch`; what a state may hold: node/agent/page.c.
- */
+ * The page is the same for an agent and for `stagger watch`. node/agent/page.c describes the
+ * state. */
 #ifndef STAGGER_NODE_PAGE_H
 #define STAGGER_NODE_PAGE_H
 
@@ -15,14 +16,15 @@ extern const char *const page_text[]; /* page.html, as the build embeds it: line
 
 struct page;
 
-/* Called for every page that is opened, before it gets its first state: to show that of now. */
+/* Is called for each client before it gets its first state, so that the owner can publish a current
+ * one. */
 typedef void page_opened(void *owner);
 
-/* Adds both routes. Goes after the listener. */
+/* Creates the page and adds its two routes to the listener. Destroy it after the listener. */
 struct page *page_create(struct web *web, page_opened *opened, void *owner);
 void page_destroy(struct page **page);
 
-/* As board_show(); whoever looks gets what is new. */
+/* Publishes a new state as board_show() does, and wakes the open streams if it has changed. */
 void page_show(struct page *page, json_t *state, json_t *once);
 
 #endif

@@ -1,4 +1,4 @@
-/* Who is told what, and when: the receivers of [notify], their rules and their quiet hours. */
+/* Parses the receivers of [notify], their routing rules and their quiet hours. */
 #include "node/surface/receiver.h"
 
 #include <assert.h>
@@ -19,7 +19,7 @@
 #define EVERYBODY ((1u << SHAPE_COUNT) - 1)
 #define WORD_MAX 24
 
-/* What names each receiver, and what else it needs. */
+/* The setting that enables each receiver, and that of its separate secret, if it has one. */
 static const struct {
     enum setting setting, secret;
 } sources[SHAPE_COUNT] = {
@@ -32,14 +32,14 @@ static const struct {
     [SHAPE_COMMAND] = {SETTING_NOTIFY_COMMAND, SETTING_COUNT},
 };
 
-static char *copy(const char *text)
+static char *copy_string(const char *text)
 {
     char *made = strdup(text);
     assert(made);
     return made;
 }
 
-static void forget(char **text)
+static void wipe_and_free(char **text)
 {
     if (*text)
         OPENSSL_cleanse(*text, strlen(*text));
@@ -47,24 +47,25 @@ static void forget(char **text)
     *text = NULL;
 }
 
-static void receiver_clear(struct receiver *receiver)
+static void clear_receiver(struct receiver *receiver)
 {
-    forget(&receiver->url);
-    forget(&receiver->user);
-    forget(&receiver->password);
-    forget(&receiver->to);
-    forget(&receiver->secret);
+    wipe_and_free(&receiver->url);
+    wipe_and_free(&receiver->user);
+    wipe_and_free(&receiver->password);
+    wipe_and_free(&receiver->to);
+    wipe_and_free(&receiver->secret);
 }
 
 void receivers_clear(struct receivers *receivers)
 {
     for (int i = 0; i < SHAPE_COUNT; i++)
-        receiver_clear(&receivers->list[i]);
+        clear_receiver(&receivers->list[i]);
 }
 
 /* --- secrets --- */
 
-static bool is_word(const char *text)
+/* Returns whether the text is not empty and has only printable ASCII characters without blanks. */
+static bool is_printable_word(const char *text)
 {
     for (const char *c = text; *c; c++)
         if (*c <= ' ' || *c > '~')
@@ -72,81 +73,87 @@ static bool is_word(const char *text)
     return *text != '\0';
 }
 
-/* NULL with a fault. */
-static char *secret_of(const struct settings *settings, enum setting setting, struct fault *fault)
+/* Returns a secret setting's value, or the first line of the file if the value is a path. The
+ * caller frees it. Returns NULL with a fault. */
+static char *read_secret_setting(const struct settings *settings, enum setting setting,
+                                 struct fault *fault)
 {
     const char *text = settings_text(settings, setting);
     struct secret SECRET_WIPED secret = SECRET_NONE;
     char name[64];
     if (!settings_secret_is_path(text))
-        return copy(text);
+        return copy_string(text);
     snprintf(name, sizeof name, "%s.%s", setting_row(setting)->section, setting_row(setting)->key);
     if (!secret_read_file(name, text, SECRET_MAX, SECRET_LINE, &secret, fault))
         return NULL;
-    if (is_word(secret.bytes))
-        return copy(secret.bytes);
+    if (is_printable_word(secret.bytes))
+        return copy_string(secret.bytes);
     settings_refuse(settings, setting, fault,
                     "its first line is not valid: expected printable characters without blanks");
     return NULL;
 }
 
-/* --- addresses --- */
+/* --- URLs --- */
 
-static char *part(CURLU *url, CURLUPart which, unsigned flags)
+/* Returns one part of a parsed URL, which the caller frees, or NULL if it has none. */
+static char *copy_url_part(CURLU *url, CURLUPart which, unsigned flags)
 {
     char *theirs;
     if (curl_url_get(url, which, &theirs, flags) != CURLUE_OK)
         return NULL;
-    char *ours = copy(theirs);
+    char *ours = copy_string(theirs);
     curl_free(theirs);
     return ours;
 }
 
-/* The fault repeats nothing: all of it may be secret. */
-static bool take_url(struct receiver *receiver, const char *text, struct fault *fault)
+/* Parses an http or https URL into the receiver's URL, host and credentials. The fault quotes
+ * nothing, since all of it can be secret. */
+static bool set_receiver_url(struct receiver *receiver, const char *text, struct fault *fault)
 {
     CURLU *url = curl_url();
     assert(url);
-    bool good = (strncmp(text, "https://", 8) == 0 || strncmp(text, "http://", 7) == 0) &&
-                curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK;
-    if (good) {
-        receiver->user = part(url, CURLUPART_USER, CURLU_URLDECODE);
-        receiver->password = part(url, CURLUPART_PASSWORD, CURLU_URLDECODE);
+    bool ok = (strncmp(text, "https://", 8) == 0 || strncmp(text, "http://", 7) == 0) &&
+              curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK;
+    if (ok) {
+        receiver->user = copy_url_part(url, CURLUPART_USER, CURLU_URLDECODE);
+        receiver->password = copy_url_part(url, CURLUPART_PASSWORD, CURLU_URLDECODE);
         (void)curl_url_set(url, CURLUPART_USER, NULL, 0);
         (void)curl_url_set(url, CURLUPART_PASSWORD, NULL, 0);
         (void)curl_url_set(url, CURLUPART_FRAGMENT, NULL, 0);
-        char *host = part(url, CURLUPART_HOST, 0);
+        char *host = copy_url_part(url, CURLUPART_HOST, 0);
         snprintf(receiver->host, sizeof receiver->host, "%s", host ? host : "");
         free(host);
-        receiver->url = part(url, CURLUPART_URL, 0);
+        receiver->url = copy_url_part(url, CURLUPART_URL, 0);
     }
     curl_url_cleanup(url);
     return receiver->url || fault_set(fault, "it is not a URL such as https://example.org/hook");
 }
 
-static char *escaped(const char *text)
+/* Returns the text percent-encoded. The caller frees it. */
+static char *escape_for_url(const char *text)
 {
     char *theirs = curl_easy_escape(NULL, text, 0);
     assert(theirs);
-    char *ours = copy(theirs);
+    char *ours = copy_string(theirs);
     curl_free(theirs);
     return ours;
 }
 
-__attribute__((format(printf, 1, 2))) static char *joined(const char *format, ...)
+/* Returns a formatted string, which the caller frees, and leaves no copy of it on the stack. */
+__attribute__((format(printf, 1, 2))) static char *format_secret_string(const char *format, ...)
 {
     char text[2 * SECRET_MAX];
     va_list list;
     va_start(list, format);
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
-    char *made = copy(text);
+    char *made = copy_string(text);
     OPENSSL_cleanse(text, sizeof text);
     return made;
 }
 
-/* Without the slash at the end, if there is one. */
-static int base_length(const char *url)
+/* Returns the length of a URL without its trailing slash. */
+static int length_without_slash(const char *url)
 {
     int length = (int)strlen(url);
     return length > 0 && url[length - 1] == '/' ? length - 1 : length;
@@ -154,96 +161,112 @@ static int base_length(const char *url)
 
 /* --- one receiver --- */
 
-static bool need(const struct settings *settings, enum setting setting, struct fault *fault)
+/* Returns true if the setting is given, and otherwise sets a fault. */
+static bool require_setting(const struct settings *settings, enum setting setting,
+                            struct fault *fault)
 {
     return settings_given(settings, setting) ||
            settings_refuse(settings, setting, fault, "it is not set, and the one above needs it");
 }
 
-static bool matrix_open(struct receiver *receiver, const struct settings *settings,
-                        struct fault *fault)
+/* Builds the URL that sends to the configured Matrix room. The room and the token must be set. */
+static bool configure_matrix(struct receiver *receiver, const struct settings *settings,
+                             struct fault *fault)
 {
     const char *server = settings_text(settings, SETTING_NOTIFY_MATRIX);
-    if (!need(settings, SETTING_NOTIFY_MATRIX_ROOM, fault) ||
-        !need(settings, SETTING_NOTIFY_MATRIX_TOKEN, fault))
+    if (!require_setting(settings, SETTING_NOTIFY_MATRIX_ROOM, fault) ||
+        !require_setting(settings, SETTING_NOTIFY_MATRIX_TOKEN, fault))
         return false;
-    char *room = escaped(settings_text(settings, SETTING_NOTIFY_MATRIX_ROOM));
-    char *url = joined("%.*s/_matrix/client/v3/rooms/%s/send/m.room.message", base_length(server),
-                       server, room);
-    bool good = take_url(receiver, url, fault);
+    char *room = escape_for_url(settings_text(settings, SETTING_NOTIFY_MATRIX_ROOM));
+    char *url = format_secret_string("%.*s/_matrix/client/v3/rooms/%s/send/m.room.message",
+                                     length_without_slash(server), server, room);
+    bool ok = set_receiver_url(receiver, url, fault);
     free(url);
     free(room);
-    return good;
+    return ok;
 }
 
-static bool telegram_open(struct receiver *receiver, const struct settings *settings,
-                          const char *token, struct fault *fault)
+/* Builds the sendMessage URL from the bot's token, and stores the chat, which must be set. */
+static bool configure_telegram(struct receiver *receiver, const struct settings *settings,
+                               const char *token, struct fault *fault)
 {
     const char *server = settings_text(settings, SETTING_NOTIFY_TELEGRAM_URL);
-    if (!need(settings, SETTING_NOTIFY_TELEGRAM_CHAT, fault))
+    if (!require_setting(settings, SETTING_NOTIFY_TELEGRAM_CHAT, fault))
         return false;
-    char *url = joined("%.*s/bot%s/sendMessage", base_length(server), server, token);
-    bool good = take_url(receiver, url, fault);
-    forget(&url);
-    receiver->to = copy(settings_text(settings, SETTING_NOTIFY_TELEGRAM_CHAT));
-    return good;
+    char *url =
+        format_secret_string("%.*s/bot%s/sendMessage", length_without_slash(server), server, token);
+    bool ok = set_receiver_url(receiver, url, fault);
+    wipe_and_free(&url);
+    receiver->to = copy_string(settings_text(settings, SETTING_NOTIFY_TELEGRAM_CHAT));
+    return ok;
 }
 
-static bool pagerduty_open(struct receiver *receiver, const struct settings *settings,
-                           const char *key, struct fault *fault)
+/* Stores PagerDuty's URL and integration key in the receiver. */
+static bool configure_pagerduty(struct receiver *receiver, const struct settings *settings,
+                                const char *key, struct fault *fault)
 {
-    receiver->to = copy(key);
-    return take_url(receiver, settings_text(settings, SETTING_NOTIFY_PAGERDUTY_URL), fault);
+    receiver->to = copy_string(key);
+    return set_receiver_url(receiver, settings_text(settings, SETTING_NOTIFY_PAGERDUTY_URL), fault);
 }
 
-static bool command_open(struct receiver *receiver, const char *text, struct fault *fault)
+/* Stores the notify command line in the receiver. Returns false if it cannot be split into
+ * words. */
+static bool configure_command(struct receiver *receiver, const char *text, struct fault *fault)
 {
     char **words = settings_words(text, fault);
     if (words)
         snprintf(receiver->host, sizeof receiver->host, "%s", words[0]);
     free(words);
-    receiver->url = copy(text);
+    receiver->url = copy_string(text);
     return words != NULL;
 }
 
-static bool open_named(struct receiver *receiver, enum message_shape shape,
-                       const struct settings *settings, struct fault *fault)
+/* Sets where the receiver of this shape is reached, from its main setting. */
+static bool configure_destination(struct receiver *receiver, enum message_shape shape,
+                                  const struct settings *settings, struct fault *fault)
 {
     if (shape == SHAPE_MATRIX)
-        return matrix_open(receiver, settings, fault);
+        return configure_matrix(receiver, settings, fault);
     if (shape == SHAPE_COMMAND)
-        return command_open(receiver, settings_text(settings, SETTING_NOTIFY_COMMAND), fault);
-    char *secret = secret_of(settings, sources[shape].setting, fault);
+        return configure_command(receiver, settings_text(settings, SETTING_NOTIFY_COMMAND), fault);
+    char *secret = read_secret_setting(settings, sources[shape].setting, fault);
     if (!secret)
         return false;
-    bool good = shape == SHAPE_TELEGRAM    ? telegram_open(receiver, settings, secret, fault)
-                : shape == SHAPE_PAGERDUTY ? pagerduty_open(receiver, settings, secret, fault)
-                                           : take_url(receiver, secret, fault);
-    forget(&secret);
-    return good;
+    bool ok;
+    if (shape == SHAPE_TELEGRAM)
+        ok = configure_telegram(receiver, settings, secret, fault);
+    else if (shape == SHAPE_PAGERDUTY)
+        ok = configure_pagerduty(receiver, settings, secret, fault);
+    else
+        ok = set_receiver_url(receiver, secret, fault);
+    wipe_and_free(&secret);
+    return ok;
 }
 
-static bool receiver_open(struct receiver *receiver, enum message_shape shape,
-                          const struct settings *settings, struct fault *fault)
+/* Configures one receiver from the settings: its destination and its optional secret. The fault
+ * names the setting that is wrong. */
+static bool configure_receiver(struct receiver *receiver, enum message_shape shape,
+                               const struct settings *settings, struct fault *fault)
 {
     enum setting key = sources[shape].secret;
     struct fault why;
-    bool good = open_named(receiver, shape, settings, &why);
-    if (good && key < SETTING_COUNT && settings_given(settings, key)) {
-        receiver->secret = secret_of(settings, key, &why);
-        good = receiver->secret != NULL;
+    bool ok = configure_destination(receiver, shape, settings, &why);
+    if (ok && key < SETTING_COUNT && settings_given(settings, key)) {
+        receiver->secret = read_secret_setting(settings, key, &why);
+        ok = receiver->secret != NULL;
     }
-    if (!good) /* reading a file, or another setting, has named itself */
+    if (!ok) /* the reason can already name a setting */
         strstr(why.text, "notify.")
             ? (void)fault_set(fault, "%s", why.text)
             : (void)settings_refuse(settings, sources[shape].setting, fault, "%s", why.text);
-    return good;
+    return ok;
 }
 
-/* --- rules --- */
+/* --- routing rules --- */
 
-/* The next word of letters, '-' and '_', which are one. False: there is none. */
-static bool next_word(const char **text, char word[WORD_MAX])
+/* Reads the next word of a rule into `word`, in lower case and with '_' as '-', and advances *text.
+ * Returns false if there is none, or it is too long. */
+static bool read_next_word(const char **text, char word[WORD_MAX])
 {
     static const char letters[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_*";
@@ -253,7 +276,11 @@ static bool next_word(const char **text, char word[WORD_MAX])
         return false;
     for (size_t i = 0; i < length; i++) {
         char c = (*text)[i];
-        word[i] = c == '_' ? '-' : c >= 'A' && c <= 'Z' ? (char)(c + 'a' - 'A') : c;
+        if (c == '_')
+            c = '-';
+        else if (c >= 'A' && c <= 'Z')
+            c = (char)(c + 'a' - 'A');
+        word[i] = c;
     }
     word[length] = '\0';
     *text += length;
@@ -261,7 +288,9 @@ static bool next_word(const char **text, char word[WORD_MAX])
     return true;
 }
 
-static bool unknown_kind(const char *word, struct fault *fault)
+/* Sets a fault for a word that is not a kind of alert, with the nearest one as a hint. Returns
+ * false. */
+static bool refuse_unknown_kind(const char *word, struct fault *fault)
 {
     struct input_nearest nearest = {word, NULL, 0};
     for (enum message_kind kind = 0; kind < MESSAGE_TEST; kind++)
@@ -270,8 +299,10 @@ static bool unknown_kind(const char *word, struct fault *fault)
                      input_hint(&nearest).text);
 }
 
-static bool shape_take(const struct receivers *receivers, const char *word, uint32_t *hears,
-                       struct fault *fault)
+/* Adds the receiver `word`, or "all" or "none", to the bits in *hears. Fails if it is unknown or
+ * not configured. */
+static bool parse_receiver_name(const struct receivers *receivers, const char *word,
+                                uint32_t *hears, struct fault *fault)
 {
     if (strcmp(word, "none") == 0)
         return true;
@@ -292,20 +323,21 @@ static bool shape_take(const struct receivers *receivers, const char *word, uint
         word);
 }
 
-/* "KIND: RECEIVER RECEIVER" */
-static bool rule_take(struct receivers *receivers, const char **text, bool named[],
-                      struct fault *fault)
+/* Parses and applies one rule, "KIND: RECEIVER RECEIVER", and advances *text. `named` marks the
+ * kinds that have their own rule, which "all" does not override. */
+static bool parse_rule(struct receivers *receivers, const char **text, bool named[],
+                       struct fault *fault)
 {
     char word[WORD_MAX];
     uint32_t hears = 0;
-    if (!next_word(text, word) || **text != ':')
+    if (!read_next_word(text, word) || **text != ':')
         return fault_set(fault, "expected rules such as frozen: slack pagerduty, vote: none");
     enum message_kind kind = message_kind_of(word);
     bool all = strcmp(word, "all") == 0;
     if (!all && kind >= MESSAGE_TEST)
-        return unknown_kind(word, fault);
-    for ((*text)++; next_word(text, word);)
-        if (!shape_take(receivers, word, &hears, fault))
+        return refuse_unknown_kind(word, fault);
+    for ((*text)++; read_next_word(text, word);)
+        if (!parse_receiver_name(receivers, word, &hears, fault))
             return false;
     for (enum message_kind k = 0; k < MESSAGE_TEST; k++)
         if (all ? !named[k] : k == kind)
@@ -315,11 +347,12 @@ static bool rule_take(struct receivers *receivers, const char **text, bool named
     return true;
 }
 
-static bool rules_take(struct receivers *receivers, const char *text, struct fault *fault)
+/* Parses the comma-separated rules of notify.rules. `text` can be NULL. */
+static bool parse_rules(struct receivers *receivers, const char *text, struct fault *fault)
 {
     bool named[MESSAGE_KIND_COUNT] = {false};
     while (text && *text) {
-        if (!rule_take(receivers, &text, named, fault))
+        if (!parse_rule(receivers, &text, named, fault))
             return false;
         if (*text && *text != ',')
             return fault_set(fault,
@@ -330,17 +363,18 @@ static bool rules_take(struct receivers *receivers, const char *text, struct fau
     return true;
 }
 
-static bool urgent_take(struct receivers *receivers, const char *text, struct fault *fault)
+/* Parses notify.urgent, the kinds of alerts that are sent even in quiet hours. */
+static bool parse_urgent_kinds(struct receivers *receivers, const char *text, struct fault *fault)
 {
     char word[WORD_MAX];
     while (*text) {
-        if (!next_word(&text, word))
+        if (!read_next_word(&text, word))
             return fault_set(fault, "expected kinds of alerts, with blanks between them");
         if (strcmp(word, "all") == 0)
             receivers->urgent = UINT32_MAX;
         else if (strcmp(word, "none") != 0) {
             if (message_kind_of(word) >= MESSAGE_TEST)
-                return unknown_kind(word, fault);
+                return refuse_unknown_kind(word, fault);
             receivers->urgent |= 1u << message_kind_of(word);
         }
         text += *text == ',';
@@ -348,9 +382,10 @@ static bool urgent_take(struct receivers *receivers, const char *text, struct fa
     return true;
 }
 
-/* --- all of them --- */
+/* --- the interface --- */
 
-static void note(struct receivers *receivers, const struct fault *fault)
+/* Stores the fault as the receivers' trouble, unless there already is one. */
+static void keep_first_trouble(struct receivers *receivers, const struct fault *fault)
 {
     if (!*receivers->trouble)
         memcpy(receivers->trouble, fault->text, sizeof receivers->trouble);
@@ -365,29 +400,29 @@ uint32_t receivers_read(struct receivers *receivers, const struct settings *sett
     for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
         if (!settings_given(settings, sources[shape].setting))
             continue;
-        if (receiver_open(&receivers->list[shape], shape, settings, &fault)) {
+        if (configure_receiver(&receivers->list[shape], shape, settings, &fault)) {
             count++;
             continue;
         }
-        note(receivers, &fault);
-        receiver_clear(&receivers->list[shape]);
+        keep_first_trouble(receivers, &fault);
+        clear_receiver(&receivers->list[shape]);
     }
     for (int i = 0; i < MESSAGE_KIND_COUNT; i++)
         receivers->hears[i] = EVERYBODY;
-    if (!rules_take(receivers, settings_text(settings, SETTING_NOTIFY_RULES), &why)) {
+    if (!parse_rules(receivers, settings_text(settings, SETTING_NOTIFY_RULES), &why)) {
         settings_refuse(settings, SETTING_NOTIFY_RULES, &fault, "%s", why.text);
-        note(receivers, &fault);
+        keep_first_trouble(receivers, &fault);
         for (int i = 0; i < MESSAGE_KIND_COUNT; i++)
             receivers->hears[i] = EVERYBODY;
     }
-    if (!urgent_take(receivers, settings_text(settings, SETTING_NOTIFY_URGENT), &why)) {
+    if (!parse_urgent_kinds(receivers, settings_text(settings, SETTING_NOTIFY_URGENT), &why)) {
         settings_refuse(settings, SETTING_NOTIFY_URGENT, &fault, "%s", why.text);
-        note(receivers, &fault);
+        keep_first_trouble(receivers, &fault);
     }
     if (!limits_hours(settings, SETTING_NOTIFY_QUIET, &receivers->quiet_from_min,
                       &receivers->quiet_to_min, &fault)) {
         receivers->quiet_from_min = receivers->quiet_to_min = 0;
-        note(receivers, &fault);
+        keep_first_trouble(receivers, &fault);
     }
     return count;
 }

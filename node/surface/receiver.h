@@ -1,4 +1,4 @@
-/* Who hears the agent's messages, and when: [notify] of the settings.
+/* Reads the [notify] settings: which receivers get the agent's messages, and when.
  *
  *     [notify]
  *     slack = /etc/stagger/slack                  its first line is the webhook's URL
@@ -6,11 +6,11 @@
  *     rules = all: slack, halted: slack pagerduty, vote: none
  *     quiet = 22:00-07:00                         UTC; what is not urgent waits
  *
- * Without rules every kind goes to everybody who is configured. PagerDuty never hears good news: they would wake people.
+ * Without rules, every kind goes to every configured receiver. PagerDuty never gets good news,
+ * which would wake people.
  *
- * A receiver that cannot be right is left out and named in `trouble`: an agent that did not start for it could leave its
- * validator paused.
- */
+ * A misconfigured receiver is left out and described in `trouble`. An agent that refused to start
+ * because of it could leave its validator paused. */
 #ifndef STAGGER_NODE_RECEIVER_H
 #define STAGGER_NODE_RECEIVER_H
 
@@ -18,30 +18,33 @@
 #include "node/surface/message.h"
 
 struct receiver {
-    char *url; /* owned, as are all; without user and password. NULL: there is no such receiver */
+    char *url; /* without credentials; NULL: not configured. All strings are owned */
     char *user, *password;
     char *to;      /* Telegram's chat, PagerDuty's key; "" for others */
-    char *secret;  /* that signs or lets in; NULL: none */
-    char host[80]; /* who is asked, to be shown */
+    char *secret;  /* the HMAC key or access token; NULL: none */
+    char host[80]; /* the host or program, for messages */
 };
 
 struct receivers {
-    struct receiver list[SHAPE_COUNT];    /* of SHAPE_COMMAND the URL is the command line */
+    struct receiver list[SHAPE_COUNT];    /* for SHAPE_COMMAND, `url` is the command line */
     uint32_t hears[MESSAGE_KIND_COUNT];   /* a bit for each shape */
-    int32_t quiet_from_min, quiet_to_min; /* of the day; alike: never */
+    int32_t quiet_from_min, quiet_to_min; /* minutes of the day; equal: no quiet hours */
     uint32_t urgent;                      /* a bit for each kind */
     bool by_level;                        /* beginnings are urgent by their level instead */
     char trouble[FAULT_MAX];              /* the first thing that is wrong; "" for nothing */
 };
 
-/* Returns how many there are. receivers_clear() is due in any case. */
+/* Reads the receivers, rules and quiet hours from the settings, and returns the number of usable
+ * receivers. Always call receivers_clear() afterwards. */
 uint32_t receivers_read(struct receivers *receivers, const struct settings *settings);
+/* Wipes and frees the URLs and secrets of all receivers. */
 void receivers_clear(struct receivers *receivers);
 
-/* To whom this one goes: a bit for each shape. */
+/* Returns the receivers that get this message, as a bit for each shape. */
 uint32_t receivers_of(const struct receivers *receivers, const struct message *message);
 
-/* How long a message of this kind still waits for the end of the quiet time; 0: it may go. */
+/* Returns how long the message must wait for the end of the quiet hours, or 0 if it can be sent at
+ * the Unix time `now_ms`. */
 int64_t receivers_quiet_ms(const struct receivers *receivers, const struct message *message,
                            int64_t now_ms);
 

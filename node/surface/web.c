@@ -1,3 +1,4 @@
+/* Runs libmicrohttpd in the agent's event loop, accepts connections and bounds their number. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* accept4() */
 #endif
@@ -17,32 +18,32 @@
 #include "node/base/rights.h"
 
 #define BACKLOG 128
-#define ACCEPTED_PER_TURN 16
-#define TURNS_MAX 8 /* of the daemon, before others of the loop get theirs */
+#define ACCEPTED_PER_PASS 16
+#define PASSES_MAX 8 /* of the daemon, before the loop serves others */
 #define BEAT_MS 1000
 #define CONNECTION_MEMORY ((size_t)64 << 10) /* bounds address and headers; touched when used */
 #define SPARE_CONNECTIONS 16                 /* those that are being closed */
 
-static void run(struct web *web);
+static void run_daemon(struct web *web);
 
 /* --- the loop --- */
 
-static void on_soon(void *context)
+static void on_daemon_timer(void *context)
 {
     struct web *web = context;
     web->soon_ms = 0;
-    run(web);
+    run_daemon(web);
 }
 
-static int on_event(zloop_t *loop, zmq_pollitem_t *item, void *context)
+static int on_daemon_ready(zloop_t *loop, zmq_pollitem_t *item, void *context)
 {
     (void)loop;
     (void)item;
-    run(context);
+    run_daemon(context);
     return 0;
 }
 
-void web_soon(struct web *web, uint64_t ms)
+void web_run_within(struct web *web, uint64_t ms)
 {
     int64_t due_ms = zclock_mono() + (int64_t)ms;
     if (web->soon_ms > 0 && web->soon_ms <= due_ms)
@@ -51,18 +52,19 @@ void web_soon(struct web *web, uint64_t ms)
     web->soon_ms = due_ms;
 }
 
-/* Serves what is ready. What goes on longer than a few turns comes back through the timer. */
-static void run(struct web *web)
+/* Lets libmicrohttpd serve what is ready, for at most PASSES_MAX passes. The timer resumes whatever
+ * remains. */
+static void run_daemon(struct web *web)
 {
     MHD_UNSIGNED_LONG_LONG ms = 0;
-    for (int turn = 0; turn < TURNS_MAX; turn++) {
+    for (int pass = 0; pass < PASSES_MAX; pass++) {
         (void)MHD_run(web->daemon);
         if (MHD_get_timeout(web->daemon, &ms) != MHD_YES)
             return;
         if (ms > 0)
             break;
     }
-    web_soon(web, ms);
+    web_run_within(web, ms);
 }
 
 /* --- clients --- */
@@ -88,8 +90,9 @@ struct web_client *web_client_of(struct MHD_Connection *connection)
     return info ? info->socket_context : NULL;
 }
 
-static void on_connection(void *context, struct MHD_Connection *connection, void **slot,
-                          enum MHD_ConnectionNotificationCode code)
+/* Adds a client to the list when its connection opens, and frees it when that closes. */
+static void on_connection_changed(void *context, struct MHD_Connection *connection, void **slot,
+                                  enum MHD_ConnectionNotificationCode code)
 {
     struct web *web = context;
     struct web_client *client = *slot;
@@ -110,23 +113,26 @@ static void on_connection(void *context, struct MHD_Connection *connection, void
     }
 }
 
-/* The daemon sees its end and closes it. All may be streams whose clients have just gone: then the daemon's own limit holds. */
-static void make_room(struct web *web)
+/* Shuts down the longest idle connection if the limit is reached; the daemon then closes it. If all
+ * are streams whose clients have just gone, the daemon's own limit applies. */
+static void evict_idlest_client(struct web *web)
 {
     if (web->client_count < WEB_CLIENTS_MAX || !web->first)
         return;
     (void)shutdown(web->first->descriptor, SHUT_RDWR);
-    run(web);
+    run_daemon(web);
 }
 
-/* --- the door --- */
+/* --- the listening socket --- */
 
-static int on_listener(zloop_t *loop, zmq_pollitem_t *item, void *context)
+/* Accepts a bounded number of new connections and hands them to the daemon. If descriptors or
+ * memory run out, it closes the listener until the next beat. */
+static int on_listener_ready(zloop_t *loop, zmq_pollitem_t *item, void *context)
 {
     struct web *web = context;
     (void)loop;
     (void)item;
-    for (int i = 0; i < ACCEPTED_PER_TURN; i++) {
+    for (int i = 0; i < ACCEPTED_PER_PASS; i++) {
         struct sockaddr_storage from;
         socklen_t size = sizeof from;
         int on = 1, descriptor = accept4(web->listener, (struct sockaddr *)&from, &size,
@@ -138,14 +144,15 @@ static int on_listener(zloop_t *loop, zmq_pollitem_t *item, void *context)
         }
         if (descriptor < 0)
             break;
-        make_room(web);
+        evict_idlest_client(web);
         (void)setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
         (void)MHD_add_connection(web->daemon, descriptor, (struct sockaddr *)&from, size);
     }
-    run(web);
+    run_daemon(web);
     return 0;
 }
 
+/* Opens the listening socket and adds it to the loop. A failure is stored in web->trouble. */
 static void open_listener(struct web *web)
 {
     RIGHTS_AS(0); /* for a port below 1024 */
@@ -155,7 +162,8 @@ static void open_listener(struct web *web)
     zmq_pollitem_t item = {.fd = descriptor, .events = ZMQ_POLLIN};
     if (descriptor >= 0 && setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
         bind(descriptor, (const struct sockaddr *)&gate->address, gate->address_size) == 0 &&
-        listen(descriptor, BACKLOG) == 0 && zloop_poller(web->loop, &item, on_listener, web) == 0) {
+        listen(descriptor, BACKLOG) == 0 &&
+        zloop_poller(web->loop, &item, on_listener_ready, web) == 0) {
         web->listener = descriptor;
         web->trouble[0] = '\0';
         return;
@@ -165,6 +173,7 @@ static void open_listener(struct web *web)
         (void)close(descriptor);
 }
 
+/* Runs every second: opens the listener again if it is closed, and tends the streams. */
 static void on_beat(void *context)
 {
     struct web *web = context;
@@ -172,10 +181,10 @@ static void on_beat(void *context)
     if (web->listener < 0)
         open_listener(web);
     web->beats++;
-    web_streams_look(web);
+    web_tend_streams(web);
 }
 
-/* --- life --- */
+/* --- creation and destruction --- */
 
 bool web_settings_good(const struct settings *settings, struct fault *fault)
 {
@@ -183,21 +192,23 @@ bool web_settings_good(const struct settings *settings, struct fault *fault)
     return !settings_given(settings, SETTING_WEB_LISTEN) || web_gate_open(&gate, settings, fault);
 }
 
+/* Starts libmicrohttpd without a thread or a listening socket, and adds its epoll descriptor to the
+ * loop. */
 static bool start_daemon(struct web *web, struct fault *fault)
 {
-    web->daemon =
-        MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0,
-                         NULL, NULL, web_on_request, web, MHD_OPTION_NOTIFY_COMPLETED, web_on_end,
-                         web, MHD_OPTION_NOTIFY_CONNECTION, on_connection, web,
-                         MHD_OPTION_CONNECTION_LIMIT, (unsigned)WEB_CLIENTS_MAX + SPARE_CONNECTIONS,
-                         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)WEB_PATIENCE_S,
-                         MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_MEMORY, MHD_OPTION_END);
+    web->daemon = MHD_start_daemon(
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
+        web_on_request, web, MHD_OPTION_NOTIFY_COMPLETED, web_on_request_ended, web,
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection_changed, web, MHD_OPTION_CONNECTION_LIMIT,
+        (unsigned)WEB_CLIENTS_MAX + SPARE_CONNECTIONS, MHD_OPTION_CONNECTION_TIMEOUT,
+        (unsigned)WEB_PATIENCE_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_MEMORY,
+        MHD_OPTION_END);
     if (!web->daemon)
         return fault_set(fault, "web.listen: out of memory, or of file descriptors (ulimit -n)");
     web->poll =
         (zmq_pollitem_t){.fd = MHD_get_daemon_info(web->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
                          .events = ZMQ_POLLIN};
-    (void)zloop_poller(web->loop, &web->poll, on_event, web);
+    (void)zloop_poller(web->loop, &web->poll, on_daemon_ready, web);
     return true;
 }
 
@@ -212,7 +223,7 @@ struct web *web_create(zloop_t *loop, const struct settings *settings, struct fa
     web->listener = -1;
     if (!web_gate_open(&web->gate, settings, fault) ||
         !wake_open(&web->beat, loop, on_beat, web, fault) ||
-        !wake_open(&web->soon, loop, on_soon, web, fault) || !start_daemon(web, fault)) {
+        !wake_open(&web->soon, loop, on_daemon_timer, web, fault) || !start_daemon(web, fault)) {
         web_destroy(&web);
         return NULL;
     }

@@ -1,9 +1,9 @@
 /* The agent's web listener: [web] listen = 127.0.0.1:26680, off by default.
  *
  *     browser, Prometheus, probe, --HTTP/1.1--> gate: Host, token --> the route of its path --> one answer,
- *     host that wants to reboot                 (web_gate.c)                                    or a stream of news
+ *     host that wants to reboot                 (web_gate.c)                                    or an event stream
  *
- * Whoever has something to show or to take adds a route, and is called with each request for that path:
+ * A module adds a route, and its handler is called with each request for that path:
  *
  *     static void on_lock(void *owner, struct web_exchange *exchange)
  *     {
@@ -12,18 +12,20 @@
  *     }
  *     web_add(web, &(struct web_route){"/v1/pre-reboot", WEB_POST, on_lock, owner});
  *
- * A handler answers before it returns, or holds the request with web_hold(). GET means HEAD as well. A POST from a page of any kind (it names its origin) is
- * refused before a route hears of it: pages only look.
+ * A handler answers before it returns, or holds the request with web_hold(). GET includes HEAD. A
+ * POST from a browser page, which gives its origin, is refused before it reaches a route: pages are
+ * read-only.
  *
- * A stream is pulled, never pushed: when its client has taken what was written, the board is asked for what is new since the
- * client's mark. Who reads slowly therefore misses steps and costs no memory. web_wake() says that there is news.
+ * A stream is pulled, never pushed: once the client has taken what was written, the board is asked
+ * for what is new for it. So a slow client skips steps and costs no memory. web_wake() signals a
+ * change.
  *
- *   W1 nothing here waits, and a turn of the loop serves a bounded share of what is ready.
- *   W2 at most WEB_CLIENTS_MAX connections: a newcomer takes the place of the one that has asked for nothing longest. So
- *      neither hundreds of idle ones keep a probe out, nor do they use up the agent's file descriptors.
+ *   W1 nothing here blocks, and one pass of the loop serves a bounded share of what is ready.
+ *   W2 at most WEB_CLIENTS_MAX connections: a new one replaces the one that has been idle longest. So
+ *      hundreds of idle ones neither keep a probe out nor use up the agent's file descriptors.
  *   W3 a request is read to its end, and kept up to WEB_BODY_MAX bytes; a client that takes or sends nothing for
  *      WEB_PATIENCE_S is dropped.
- *   W4 a port that is taken ends nobody: it is tried again, and web_trouble() says so.
+ *   W4 a port that is in use is not fatal: it is tried again, and web_trouble() reports it.
  */
 #ifndef STAGGER_NODE_WEB_H
 #define STAGGER_NODE_WEB_H
@@ -48,51 +50,64 @@ enum web_method { WEB_GET, WEB_POST };
 typedef void web_handler(void *owner, struct web_exchange *exchange);
 
 struct web_route {
-    const char *path; /* the whole of it; lives as long as the listener */
+    const char *path; /* matched exactly; must live as long as the listener */
     enum web_method method;
     web_handler *handle;
     void *owner;
 };
 
-/* False with a fault when [web] cannot be right: an address that is none, no token for who comes from elsewhere. */
+/* Checks the [web] settings. Fails if the address is not valid, or other hosts can reach it and
+ * there is no token. */
 MUST_CHECK bool web_settings_good(const struct settings *settings, struct fault *fault);
 
-/* NULL with a fault for the same; NULL without one (fault->text is "") when web.listen is unset. */
+/* Creates the listener on the loop. Returns NULL with a fault if the settings are wrong, and NULL
+ * with an empty fault if web.listen is not set. */
 struct web *web_create(zloop_t *loop, const struct settings *settings, struct fault *fault);
 void web_destroy(struct web **web); /* not from within a handler */
 
+/* Adds a route, which is copied. */
 void web_add(struct web *web, const struct web_route *route);
-const char *web_trouble(const struct web *web); /* why it does not listen; "" when it does */
+/* Returns why the listener's port is not open, or "" if it is. */
+const char *web_trouble(const struct web *web);
 
 /* --- for handlers --- */
 
-/* Of the request; NULL: not there. */
+/* Returns the value of a request header, or NULL. */
 const char *web_header(const struct web_exchange *exchange, const char *name);
 
-/* Of a POST, with a zero byte behind it; "" for none. */
+/* Returns the body of a POST, zero-terminated, and its *size. It is "" if there is none. */
 const char *web_body(const struct web_exchange *exchange, size_t *size);
 
-/* Whether it comes from this very host: over a loopback address, and not by way of a proxy. */
+/* Returns whether the request comes from this host: over a loopback address, and not through a
+ * proxy. */
 bool web_is_local(const struct web_exchange *exchange);
 
-/* One of these, once. `body` is taken (free), NULL answers 500. */
+/* Answers the request, and takes ownership of `body`; NULL gives status 500. A request gets exactly
+ * one answer. */
 void web_answer(struct web_exchange *exchange, unsigned status, const char *type, char *body);
 
+/* Answers the request with one line of plain text. */
 void web_answer_line(struct web_exchange *exchange, unsigned status, const char *line);
 
-/* No answer yet: the handler is called anew within seconds, with the same request, until it answers. False: too many are held, so
- * answer now. */
+/* Postpones the answer: the handler is called again within seconds with the same request, until it
+ * answers. Returns false if too many are held or the client has gone; the handler must then answer
+ * now. */
 MUST_CHECK bool web_hold(struct web_exchange *exchange);
-int64_t web_held_ms(const struct web_exchange *exchange); /* since its first web_hold(); 0: never */
-bool web_gone(const struct web_exchange
-                  *exchange); /* a held one whose client has hung up: any answer will do */
+/* Returns the time since the request was first held, or 0 if it never was. */
+int64_t web_held_ms(const struct web_exchange *exchange);
+/* Returns whether the client of a held request has hung up. Any answer will then do. */
+bool web_gone(const struct web_exchange *exchange);
 
-/* A page from memory that lives as long as the program, with a Content-Security-Policy of its own. */
+/* Answers with an HTML page and its Content-Security-Policy. `page` is not copied, and must live as
+ * long as the program. */
 void web_answer_page(struct web_exchange *exchange, const char *page, const char *policy);
 
-/* What a board shows, as an event stream; 503 when WEB_STREAMS_MAX are open. The board lives as long as the listener. */
+/* Answers with a stream of the board's changes as server-sent events, or with 503 if
+ * WEB_STREAMS_MAX are open. The board must live as long as the listener. */
 void web_stream(struct web_exchange *exchange, const struct board *board);
-uint32_t web_streams(const struct web *web); /* open ones: nobody looks while it is 0 */
+/* Returns the number of open event streams. While it is 0, no page is open. */
+uint32_t web_streams(const struct web *web);
+/* Resumes all event streams, because a board has changed. */
 void web_wake(struct web *web);
 
 #endif

@@ -9,9 +9,9 @@
 
 #define FLOOD_MIN ((uint64_t)16 << 20) /* a longer request is not read to its end */
 #define STREAM_BLOCK 4096
-#define LIFE_BEATS 15 /* between two signs of life */
+#define KEEP_ALIVE_BEATS 15 /* between two keep-alives */
 
-static const char closed_policy[] = "default-src 'none'; frame-ancestors 'none'";
+static const char strict_policy[] = "default-src 'none'; frame-ancestors 'none'";
 
 struct web_exchange {
     struct web *web;
@@ -19,10 +19,10 @@ struct web_exchange {
     const struct web_route *route; /* NULL: there is none for it */
     char *body;
     size_t size;
-    unsigned refused; /* a status, 0: not; with a sentence */
+    unsigned refused; /* the HTTP status of a refusal, with `why`; 0: none */
     const char *why;
     bool handled;
-    bool old; /* HTTP/1.0 */
+    bool is_http_1_0;
     struct MHD_Response *response;
     unsigned status;
     struct web_stream *stream;
@@ -35,9 +35,10 @@ static void add_header(struct MHD_Response *response, const char *name, const ch
     (void)MHD_add_response_header(response, name, value);
 }
 
-/* What every answer says: no other page may hold, guess at or keep it. */
-static void answer(struct web_exchange *exchange, unsigned status, const char *type,
-                   const char *policy, struct MHD_Response *response)
+/* Sets the exchange's response, or an empty 500 if that is NULL. Every response gets headers that
+ * forbid embedding, type sniffing and caching. */
+static void set_response(struct web_exchange *exchange, unsigned status, const char *type,
+                         const char *policy, struct MHD_Response *response)
 {
     assert(!exchange->response);
     exchange->status = response ? status : MHD_HTTP_INTERNAL_SERVER_ERROR;
@@ -60,14 +61,14 @@ void web_answer(struct web_exchange *exchange, unsigned status, const char *type
         body ? MHD_create_response_from_buffer(strlen(body), body, MHD_RESPMEM_MUST_FREE) : NULL;
     if (!response)
         free(body);
-    answer(exchange, status, type, closed_policy, response);
+    set_response(exchange, status, type, strict_policy, response);
 }
 
 void web_answer_page(struct web_exchange *exchange, const char *page, const char *policy)
 {
-    answer(exchange, MHD_HTTP_OK, "text/html; charset=utf-8", policy,
-           MHD_create_response_from_buffer(strlen(page), (void *)(uintptr_t)page,
-                                           MHD_RESPMEM_PERSISTENT));
+    set_response(exchange, MHD_HTTP_OK, "text/html; charset=utf-8", policy,
+                 MHD_create_response_from_buffer(strlen(page), (void *)(uintptr_t)page,
+                                                 MHD_RESPMEM_PERSISTENT));
 }
 
 void web_answer_line(struct web_exchange *exchange, unsigned status, const char *line)
@@ -79,7 +80,8 @@ void web_answer_line(struct web_exchange *exchange, unsigned status, const char 
     web_answer(exchange, status, "text/plain; charset=utf-8", text);
 }
 
-static void refuse(struct web_exchange *exchange)
+/* Answers with the stored refusal, and with the header that a 401 or a 405 requires. */
+static void answer_with_refusal(struct web_exchange *exchange)
 {
     web_answer_line(exchange, exchange->refused, exchange->why);
     if (exchange->refused == MHD_HTTP_UNAUTHORIZED && exchange->response)
@@ -91,16 +93,18 @@ static void refuse(struct web_exchange *exchange)
 
 /* --- streams --- */
 
-static const char life[] = ": \n\n";
+static const char keep_alive[] = ": \n\n";
 
-static ssize_t on_read(void *context, uint64_t at, char *into, size_t room)
+/* Copies the next bytes of an event stream into libmicrohttpd's buffer. Suspends the connection if
+ * there is nothing to send. */
+static ssize_t on_stream_writable(void *context, uint64_t at, char *into, size_t room)
 {
     struct web_stream *stream = context;
     (void)at;
     if (!stream->text) {
         stream->text = board_source(stream->board, &stream->mark);
         if (!stream->text && stream->beats)
-            stream->text = strdup(life);
+            stream->text = strdup(keep_alive);
         stream->beats = false;
         stream->size = stream->text ? strlen(stream->text) : 0;
         stream->sent = 0;
@@ -120,23 +124,25 @@ static ssize_t on_read(void *context, uint64_t at, char *into, size_t room)
     return (ssize_t)size;
 }
 
-static void wake(struct web_stream *stream)
+/* Resumes the stream's connection if it is suspended. */
+static void resume_stream(struct web_stream *stream)
 {
     if (!stream->asleep)
         return;
     stream->asleep = false;
     MHD_resume_connection(stream->connection);
-    web_soon(stream->web, 0);
+    web_run_within(stream->web, 0);
 }
 
 void web_wake(struct web *web)
 {
     for (struct web_stream *stream = web->streams; stream; stream = stream->next)
         if (stream->board)
-            wake(stream);
+            resume_stream(stream);
 }
 
-static uint32_t *count_of(const struct web_stream *stream)
+/* Returns the listener's counter for this kind of stream: event streams or held requests. */
+static uint32_t *get_stream_counter(const struct web_stream *stream)
 {
     return stream->board ? &stream->web->stream_count : &stream->web->held_count;
 }
@@ -146,57 +152,61 @@ uint32_t web_streams(const struct web *web)
     return web->stream_count;
 }
 
-static bool has_gone(const struct web_stream *stream)
+static bool has_client_hung_up(const struct web_stream *stream)
 {
     char byte;
     return recv(stream->client->descriptor, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
 }
 
-/* A client that sleeps is not looked at by the daemon. Who has gone counts no more, and is closed with its next event. */
-static void drop_gone(struct web *web)
+/* Stops counting the streams whose clients have hung up, and wakes them so that they close. The
+ * daemon does not watch a suspended connection itself. */
+static void drop_hung_up_streams(struct web *web)
 {
     for (struct web_stream *stream = web->streams; stream; stream = stream->next) {
-        if (stream->gone || !has_gone(stream))
+        if (stream->gone || !has_client_hung_up(stream))
             continue;
         stream->gone = stream->beats = true;
-        --*count_of(stream);
+        --*get_stream_counter(stream);
         (void)shutdown(stream->client->descriptor, SHUT_RDWR);
-        wake(stream);
+        resume_stream(stream);
     }
 }
 
-void web_streams_look(struct web *web)
+void web_tend_streams(struct web *web)
 {
-    drop_gone(web);
+    drop_hung_up_streams(web);
     for (struct web_stream *stream = web->streams; stream; stream = stream->next) {
-        stream->beats |= !stream->board || web->beats % LIFE_BEATS == 0;
+        stream->beats |= !stream->board || web->beats % KEEP_ALIVE_BEATS == 0;
         if (stream->beats)
-            wake(stream);
+            resume_stream(stream);
     }
 }
 
-static void stream_end(struct web_stream *stream)
+/* Removes and frees a stream, and returns its client to the list of ordinary connections. */
+static void destroy_stream(struct web_stream *stream)
 {
     struct web *web = stream->web;
     struct web_stream **at = &web->streams;
     while (*at != stream)
         at = &(*at)->next;
     *at = stream->next;
-    *count_of(stream) -= !stream->gone;
+    *get_stream_counter(stream) -= !stream->gone;
     web_client_link(web, stream->client);
     free(stream->text);
     free(stream);
 }
 
-/* While it lasts its client is none of those that can lose their place to a newcomer. NULL: there are `most` already. */
-static struct web_stream *stream_begin(struct web_exchange *exchange, const struct web_stream *as,
-                                       uint32_t most)
+/* Turns the exchange into a stream modelled on `as`, whose client no new connection can displace.
+ * Returns NULL if there are already `most` of that kind. */
+static struct web_stream *create_stream(struct web_exchange *exchange, const struct web_stream *as,
+                                        uint32_t most)
 {
     struct web *web = exchange->web;
     struct web_client *client = web_client_of(exchange->connection);
-    if (*count_of(as) >= most)
-        drop_gone(web);
-    struct web_stream *stream = client && *count_of(as) < most ? malloc(sizeof *stream) : NULL;
+    if (*get_stream_counter(as) >= most)
+        drop_hung_up_streams(web);
+    struct web_stream *stream =
+        client && *get_stream_counter(as) < most ? malloc(sizeof *stream) : NULL;
     if (!stream)
         return NULL;
     *stream = *as;
@@ -205,7 +215,7 @@ static struct web_stream *stream_begin(struct web_exchange *exchange, const stru
     stream->next = web->streams;
     stream->since_ms = zclock_mono();
     web->streams = exchange->stream = stream;
-    ++*count_of(stream);
+    ++*get_stream_counter(stream);
     web_client_unlink(web, client);
     return stream;
 }
@@ -213,15 +223,15 @@ static struct web_stream *stream_begin(struct web_exchange *exchange, const stru
 void web_stream(struct web_exchange *exchange, const struct board *board)
 {
     const struct web_stream as = {.web = exchange->web, .board = board};
-    struct web_stream *stream = stream_begin(exchange, &as, WEB_STREAMS_MAX);
+    struct web_stream *stream = create_stream(exchange, &as, WEB_STREAMS_MAX);
     if (!stream) {
         web_answer_line(exchange, MHD_HTTP_SERVICE_UNAVAILABLE,
                         "too many pages are open; close one");
         return;
     }
-    answer(
-        exchange, MHD_HTTP_OK, "text/event-stream", closed_policy,
-        MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK, on_read, stream, NULL));
+    set_response(exchange, MHD_HTTP_OK, "text/event-stream", strict_policy,
+                 MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK,
+                                                   on_stream_writable, stream, NULL));
     if (exchange->response)
         add_header(exchange->response, "X-Accel-Buffering", "no"); /* nginx would keep it back */
 }
@@ -229,7 +239,7 @@ void web_stream(struct web_exchange *exchange, const struct board *board)
 bool web_hold(struct web_exchange *exchange)
 {
     const struct web_stream as = {.web = exchange->web};
-    if (exchange->stream ? exchange->stream->gone : !stream_begin(exchange, &as, WEB_HELD_MAX))
+    if (exchange->stream ? exchange->stream->gone : !create_stream(exchange, &as, WEB_HELD_MAX))
         return false;
     exchange->handled = exchange->stream->beats = false;
     exchange->stream->asleep = true;
@@ -249,9 +259,10 @@ int64_t web_held_ms(const struct web_exchange *exchange)
 
 /* --- requests --- */
 
-/* What programs say of themselves. Proxies add names without end (X-Forwarded-For, Forwarded, Via, CF-Connecting-IP, ...), so
- * whatever is not here counts as theirs. */
-static bool is_plain(const char *name)
+/* Returns whether a header is one that programs send themselves. Proxies add countless names
+ * (X-Forwarded-For, Forwarded, Via, CF-Connecting-IP, ...), so any other header counts as a
+ * proxy's. */
+static bool is_direct_client_header(const char *name)
 {
     static const char *const plain[] = {
         "accept",
@@ -278,18 +289,20 @@ static bool is_plain(const char *name)
     return false;
 }
 
+/* Sets the flag at `context` if this header suggests a proxy. */
 static enum MHD_Result on_header(void *context, enum MHD_ValueKind kind, const char *name,
                                  const char *value)
 {
     bool *forwarded = context;
     (void)kind, (void)value;
-    *forwarded |= !is_plain(name);
+    *forwarded |= !is_direct_client_header(name);
     return MHD_YES;
 }
 
+/* Returns whether the request might have come through a proxy. */
 static bool is_forwarded(const struct web_exchange *exchange)
 {
-    bool forwarded = exchange->old; /* nginx speaks so by default, and adds no header */
+    bool forwarded = exchange->is_http_1_0; /* nginx's default, with no added header */
     (void)MHD_get_connection_values(exchange->connection, MHD_HEADER_KIND, on_header, &forwarded);
     return forwarded;
 }
@@ -299,7 +312,7 @@ bool web_is_local(const struct web_exchange *exchange)
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
     const void *address = info ? info->client_addr : NULL; /* of whichever family */
-    return address && web_gate_loopback(address) && !is_forwarded(exchange);
+    return address && web_gate_is_loopback(address) && !is_forwarded(exchange);
 }
 
 const char *web_header(const struct web_exchange *exchange, const char *name)
@@ -313,8 +326,10 @@ const char *web_body(const struct web_exchange *exchange, size_t *size)
     return exchange->body ? exchange->body : "";
 }
 
-static const struct web_route *route_of(const struct web *web, const char *path, bool posts,
-                                        bool *other_method)
+/* Returns the route for this path and method (POST if `posts`, else GET), or NULL. Sets
+ * *other_method if the path has a route for the other method. */
+static const struct web_route *find_route(const struct web *web, const char *path, bool posts,
+                                          bool *other_method)
 {
     for (uint32_t i = 0; i < web->route_count; i++) {
         const struct web_route *route = &web->routes[i];
@@ -327,7 +342,8 @@ static const struct web_route *route_of(const struct web *web, const char *path,
     return NULL;
 }
 
-static void refuse_with(struct web_exchange *exchange, unsigned status, const char *why)
+/* Stores the status and reason with which the request will be refused. The first refusal wins. */
+static void mark_refused(struct web_exchange *exchange, unsigned status, const char *why)
 {
     if (exchange->refused == 0) {
         exchange->refused = status;
@@ -335,37 +351,41 @@ static void refuse_with(struct web_exchange *exchange, unsigned status, const ch
     }
 }
 
-/* Everything that the headers alone decide. */
-static void judge(struct web_exchange *exchange, const char *path, const char *method)
+/* Decides all that the headers allow: checks Host, token and origin, and finds the route. A failure
+ * is stored as the exchange's refusal. */
+static void authorize_and_route(struct web_exchange *exchange, const char *path, const char *method)
 {
     const struct web_gate *gate = &exchange->web->gate;
     bool posts = strcmp(method, MHD_HTTP_METHOD_POST) == 0, other_method = false;
     bool looks =
         strcmp(method, MHD_HTTP_METHOD_GET) == 0 || strcmp(method, MHD_HTTP_METHOD_HEAD) == 0;
-    if (!web_gate_host(gate, web_header(exchange, MHD_HTTP_HEADER_HOST)))
-        refuse_with(exchange, MHD_HTTP_FORBIDDEN,
-                    "without a token, this page is shown only at a number or localhost: open "
-                    "http://127.0.0.1:PORT/, or set web.token_file");
-    if (!web_gate_token(gate, web_header(exchange, MHD_HTTP_HEADER_AUTHORIZATION)))
-        refuse_with(
+    if (!web_gate_allows_host(gate, web_header(exchange, MHD_HTTP_HEADER_HOST)))
+        mark_refused(exchange, MHD_HTTP_FORBIDDEN,
+                     "without a token, this page is shown only at a number or localhost: open "
+                     "http://127.0.0.1:PORT/, or set web.token_file");
+    if (!web_gate_accepts_token(gate, web_header(exchange, MHD_HTTP_HEADER_AUTHORIZATION)))
+        mark_refused(
             exchange, MHD_HTTP_UNAUTHORIZED,
             "the token of web.token_file is missing or wrong: it is the password of any user, or "
             "\"Authorization: Bearer TOKEN\"");
     if (posts && (web_header(exchange, "Origin") || web_header(exchange, "Sec-Fetch-Site")))
-        refuse_with(exchange, MHD_HTTP_FORBIDDEN,
-                    "pages only show things: they accept no commands");
+        mark_refused(exchange, MHD_HTTP_FORBIDDEN,
+                     "pages only show things: they accept no commands");
     if (looks || posts)
-        exchange->route = route_of(exchange->web, path, posts, &other_method);
+        exchange->route = find_route(exchange->web, path, posts, &other_method);
     if (exchange->route)
         return;
     if ((!looks && !posts) || other_method)
-        refuse_with(exchange, MHD_HTTP_METHOD_NOT_ALLOWED, "this path does not accept that method");
+        mark_refused(exchange, MHD_HTTP_METHOD_NOT_ALLOWED,
+                     "this path does not accept that method");
     else
-        refuse_with(exchange, MHD_HTTP_NOT_FOUND, "there is no page at this path");
+        mark_refused(exchange, MHD_HTTP_NOT_FOUND, "there is no page at this path");
 }
 
-static struct web_exchange *exchange_new(struct web *web, struct MHD_Connection *connection,
-                                         const char *path, const char *method)
+/* Creates the exchange for a new request, marks its client as active, and checks the headers.
+ * Returns NULL if memory runs out. */
+static struct web_exchange *create_exchange(struct web *web, struct MHD_Connection *connection,
+                                            const char *path, const char *method)
 {
     struct web_exchange *exchange = calloc(1, sizeof *exchange);
     struct web_client *client = web_client_of(connection);
@@ -377,11 +397,13 @@ static struct web_exchange *exchange_new(struct web *web, struct MHD_Connection 
     exchange->connection = connection;
     web_client_unlink(web, client);
     web_client_link(web, client);
-    judge(exchange, path, method);
+    authorize_and_route(exchange, path, method);
     return exchange;
 }
 
-static void keep(struct web_exchange *exchange, const char *bytes, size_t size)
+/* Appends a piece of the request's body, or refuses the request if it exceeds WEB_BODY_MAX. The
+ * body of a refused request is discarded. */
+static void append_body(struct web_exchange *exchange, const char *bytes, size_t size)
 {
     if (exchange->refused != 0)
         return;
@@ -389,7 +411,7 @@ static void keep(struct web_exchange *exchange, const char *bytes, size_t size)
                      ? realloc(exchange->body, exchange->size + size + 1)
                      : NULL;
     if (!body) {
-        refuse_with(exchange, MHD_HTTP_CONTENT_TOO_LARGE, "the request is longer than 16 KB");
+        mark_refused(exchange, MHD_HTTP_CONTENT_TOO_LARGE, "the request is longer than 16 KB");
         return;
     }
     memcpy(body + exchange->size, bytes, size);
@@ -398,11 +420,13 @@ static void keep(struct web_exchange *exchange, const char *bytes, size_t size)
     body[exchange->size] = '\0';
 }
 
-static enum MHD_Result handle(struct web_exchange *exchange)
+/* Runs the route's handler, or answers with the refusal, and queues the response unless the handler
+ * holds the request. */
+static enum MHD_Result dispatch_request(struct web_exchange *exchange)
 {
     exchange->handled = true;
     if (exchange->refused != 0)
-        refuse(exchange);
+        answer_with_refusal(exchange);
     else
         exchange->route->handle(exchange->route->owner, exchange);
     if (!exchange->handled)
@@ -412,9 +436,9 @@ static enum MHD_Result handle(struct web_exchange *exchange)
                : MHD_NO;
 }
 
-/* A client that is still sending misses its answer when the connection is closed on it, so what is refused is read to its
- * end; but not when that is far away. */
-static bool announces_flood(const struct web_exchange *exchange)
+/* Returns whether Content-Length is too large to read at all. Other refused requests are read to
+ * their end, because a client that is still sending would miss the answer. */
+static bool announces_huge_body(const struct web_exchange *exchange)
 {
     const char *length = web_header(exchange, MHD_HTTP_HEADER_CONTENT_LENGTH);
     return length && strtoull(length, NULL, 10) > FLOOD_MIN;
@@ -426,26 +450,26 @@ enum MHD_Result web_on_request(void *context, struct MHD_Connection *connection,
 {
     struct web_exchange *exchange = *slot;
     if (!exchange) {
-        *slot = exchange = exchange_new(context, connection, path, method);
+        *slot = exchange = create_exchange(context, connection, path, method);
         if (!exchange)
             return MHD_NO;
-        exchange->old = strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
-        if (!announces_flood(exchange))
+        exchange->is_http_1_0 = strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
+        if (!announces_huge_body(exchange))
             return MHD_YES;
-        refuse_with(exchange, MHD_HTTP_CONTENT_TOO_LARGE, "the request is longer than 16 KB");
-        return handle(exchange);
+        mark_refused(exchange, MHD_HTTP_CONTENT_TOO_LARGE, "the request is longer than 16 KB");
+        return dispatch_request(exchange);
     }
     if (exchange->handled)
         return MHD_NO;
     if (*size == 0)
-        return handle(exchange);
-    keep(exchange, bytes, *size);
+        return dispatch_request(exchange);
+    append_body(exchange, bytes, *size);
     *size = 0;
     return MHD_YES;
 }
 
-void web_on_end(void *context, struct MHD_Connection *connection, void **slot,
-                enum MHD_RequestTerminationCode code)
+void web_on_request_ended(void *context, struct MHD_Connection *connection, void **slot,
+                          enum MHD_RequestTerminationCode code)
 {
     struct web_exchange *exchange = *slot;
     (void)context;
@@ -456,7 +480,7 @@ void web_on_end(void *context, struct MHD_Connection *connection, void **slot,
     if (exchange->response)
         MHD_destroy_response(exchange->response);
     if (exchange->stream)
-        stream_end(exchange->stream);
+        destroy_stream(exchange->stream);
     free(exchange->body);
     free(exchange);
     *slot = NULL;

@@ -1,4 +1,5 @@
-/* The listener from within: web.c has sockets and the loop, web_exchange.c requests, answers and streams. */
+/* The internals of the web listener. web.c has the sockets and the loop, web_exchange.c the
+ * requests, answers and streams, and web_gate.c the access control. */
 #ifndef STAGGER_NODE_WEB_INTERNAL_H
 #define STAGGER_NODE_WEB_INTERNAL_H
 
@@ -11,15 +12,16 @@
 
 /* --- web_gate.c --- */
 
-/* Who may come in at the web listener.
+/* Access control for the web listener.
  *
- * Other hosts need the token of web.token_file: as "Authorization: Bearer TOKEN", or as the password of any user, for
- * which browsers ask by themselves. On a loopback address none is demanded, unless one is set.
+ * Other hosts need the token of web.token_file: as "Authorization: Bearer TOKEN", or as the
+ * password of any user, for which browsers prompt. On a loopback address it is required only if one
+ * is set.
  *
- * Without a token a page on the internet could have its own name point to 127.0.0.1 and read ours in the operator's browser
- * (DNS rebinding). Its requests name that host. So they must name a number or localhost then; who has the token may use
- * any name, such as that of a proxy.
- */
+ * Without a token, a page on the internet could point its own name at 127.0.0.1 and read this
+ * listener in the operator's browser (DNS rebinding). Its requests carry that name, so the Host
+ * must then be an IP address or localhost. With a token any name is allowed, such as that of a
+ * proxy. */
 #define WEB_TOKEN_MIN 16
 #define WEB_TOKEN_MAX 256
 
@@ -30,47 +32,49 @@ struct web_gate {
     uint8_t token[HASH_SIZE]; /* its SHA-256 */
 };
 
-/* From web.listen, which must be given, and web.token_file. */
+/* Reads the address and the token from web.listen, which must be set, and web.token_file. An
+ * address other than loopback needs a token. */
 MUST_CHECK bool web_gate_open(struct web_gate *gate, const struct settings *settings,
                               struct fault *fault);
 
-bool web_gate_loopback(const struct sockaddr_storage *address);
+bool web_gate_is_loopback(const struct sockaddr_storage *address);
 
-/* "Host" of a request, NULL: none. */
-MUST_CHECK bool web_gate_host(const struct web_gate *gate, const char *host);
+/* Returns whether a request with this Host header, which can be NULL, is allowed. */
+MUST_CHECK bool web_gate_allows_host(const struct web_gate *gate, const char *host);
 
-/* "Authorization" of a request, NULL: none. In the same time whatever it holds. */
-MUST_CHECK bool web_gate_token(const struct web_gate *gate, const char *authorization);
+/* Returns whether the Authorization header, which can be NULL, carries the token, or none is
+ * required. The comparison takes constant time. */
+MUST_CHECK bool web_gate_accepts_token(const struct web_gate *gate, const char *authorization);
 
 /* --- what the listener holds --- */
 
-/* One connection; the list of them begins with the one that has asked for nothing longest. */
+/* One connection. The list of them starts with the one that has been idle longest. */
 struct web_client {
     int descriptor;
     struct web_client *next, *before;
 };
 
-/* What lasts: a stream of news, or a request that is held. */
+/* A long-lived exchange: an event stream, or a request that is held. */
 struct web_stream {
     struct web *web;
     struct MHD_Connection *connection;
     struct web_client *client;
     struct web_stream *next;
     const struct board *board; /* NULL: it is held */
-    uint64_t mark;             /* of what the client has */
+    uint64_t mark;             /* the version of the board that the client has */
     int64_t since_ms;
     char *text; /* being written; owned */
     size_t size, sent;
-    bool asleep; /* there was nothing new */
+    bool asleep; /* the connection is suspended */
     bool gone;   /* its client has hung up */
-    bool beats;  /* a comment is due, so that nobody between takes the stream for dead */
+    bool beats;  /* a keep-alive is due, so that no proxy closes the stream */
 };
 
 struct web {
     zloop_t *loop;
     struct web_gate gate;
     struct MHD_Daemon *daemon;
-    zmq_pollitem_t poll; /* of what the daemon waits for */
+    zmq_pollitem_t poll; /* the daemon's epoll descriptor */
     int listener;        /* -1: it does not listen */
     struct wake *beat, *soon;
     int64_t soon_ms; /* zclock_mono() at which the daemon has something to do, 0: not yet known */
@@ -87,18 +91,27 @@ struct web {
 
 /* --- web.c --- */
 
-void web_soon(struct web *web, uint64_t ms); /* the daemon has something to do by then */
+/* Makes sure that the HTTP daemon runs again within `ms`. */
+void web_run_within(struct web *web, uint64_t ms);
+/* Returns the client that belongs to a connection, or NULL. */
 struct web_client *web_client_of(struct MHD_Connection *connection);
-void web_client_link(struct web *web, struct web_client *client); /* as the latest */
+/* Appends a client to the list, as the most recently active one. */
+void web_client_link(struct web *web, struct web_client *client);
+/* Takes a client out of the list, so that no new connection can displace it. */
 void web_client_unlink(struct web *web, struct web_client *client);
 
-/* --- web_exchange.c; both are MHD's callbacks, the context is the web --- */
+/* --- web_exchange.c; the first two are libmicrohttpd's callbacks, with the web as context --- */
 
+/* Handles each stage of a request: its headers, each piece of its body, and its end, which runs the
+ * route's handler. */
 enum MHD_Result web_on_request(void *context, struct MHD_Connection *connection, const char *path,
                                const char *method, const char *version, const char *bytes,
                                size_t *size, void **slot);
-void web_on_end(void *context, struct MHD_Connection *connection, void **slot,
-                enum MHD_RequestTerminationCode code);
-void web_streams_look(struct web *web); /* whose clients have gone; and who needs a sign of life */
+/* Frees a request's exchange once it is answered or aborted. */
+void web_on_request_ended(void *context, struct MHD_Connection *connection, void **slot,
+                          enum MHD_RequestTerminationCode code);
+/* Drops the streams whose clients have gone, and wakes held requests and the streams that are due a
+ * keep-alive. It runs once a second. */
+void web_tend_streams(struct web *web);
 
 #endif

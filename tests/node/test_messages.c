@@ -145,17 +145,17 @@ static void file_comes_back(void **state)
     (void)state;
     assert_true(messages_file_read(&file, folder, &fault)); /* there is none */
     file.next = 7;
-    file.told[file.told_count++] =
-        (struct told){.kind = MESSAGE_FROZEN, .id = "a-3", .about = "x \"y\""};
+    file.reported[file.reported_count++] =
+        (struct reported_concern){.kind = MESSAGE_FROZEN, .id = "a-3", .about = "x \"y\""};
     file.queue[file.count++] = malloc(sizeof **file.queue);
-    *file.queue[0] = (struct waiting){.message = message_of("<m>", "text"),
-                                      .due = 1u << SHAPE_SLACK | 1u << SHAPE_MATRIX,
-                                      .begun = 1u << SHAPE_SLACK};
+    *file.queue[0] = (struct queued_message){.message = message_of("<m>", "text"),
+                                             .due = 1u << SHAPE_SLACK | 1u << SHAPE_MATRIX,
+                                             .begun = 1u << SHAPE_SLACK};
     assert_true(messages_file_write(&file, folder, &fault));
     assert_true(messages_file_read(&again, folder, &fault));
     assert_string_equal(again.name, file.name);
     assert_int_equal(again.next, 7);
-    assert_memory_equal(again.told, file.told, sizeof file.told);
+    assert_memory_equal(again.reported, file.reported, sizeof file.reported);
     assert_int_equal(again.count, 1);
     assert_memory_equal(again.queue[0], file.queue[0], sizeof **file.queue);
     messages_file_clear(&file);
@@ -173,9 +173,9 @@ static void file_of_others(void **state)
         "\"warning\",\"over\":false,\"time_ms\":5,\"who\":\"a\",\"chain_id\":\"c\",\"text\":\"t\",\"due\":[\"pigeon\",\"slack\"],"
         "\"begun\":[]},{\"kind\":\"halted\",\"due\":[\"pigeon\"]},7]}");
     assert_true(messages_file_read(&file, folder, &fault));
-    assert_int_equal(file.told_count, 1);
-    assert_int_equal(file.told[0].kind, MESSAGE_HALTED);
-    assert_string_equal(file.told[0].about, "v2");
+    assert_int_equal(file.reported_count, 1);
+    assert_int_equal(file.reported[0].kind, MESSAGE_HALTED);
+    assert_string_equal(file.reported[0].about, "v2");
     assert_int_equal(file.count, 1);
     assert_int_equal(file.queue[0]->due, 1u << SHAPE_SLACK);
     assert_int_equal(file.queue[0]->message.level, MESSAGE_WARNING);
