@@ -1,4 +1,5 @@
-/* What an agent is given by who runs it: a process that lasts (`stagger run`), or one for a single upgrade. */
+/* What an agent gets from the program that runs it: the service (`stagger run`), or a command for a
+ * single upgrade. */
 #ifndef STAGGER_NODE_PARTS_CONFIG_H
 #define STAGGER_NODE_PARTS_CONFIG_H
 
@@ -10,13 +11,15 @@
 struct agent_config {
     zloop_t *loop;                   /* borrowed */
     const struct settings *settings; /* borrowed */
-    /* What systemd and the like are told: "READY=1", "STATUS=..."; may be NULL. */
+    /* Sends a state to the service manager: "READY=1", "STATUS=...". It can be NULL. */
     void (*notify)(void *owner, const char *state);
-    /* A line of the log, of at least the level that agent.log asks for; may be NULL. */
+    /* Logs a line of at least the level that agent.log asks for. It can be NULL. */
     void (*say)(void *owner, enum coord_level level, const char *text);
-    /* The agent is to be destroyed and created anew, once it is out of its handlers: an upgrade is over. */
+    /* Asks for the agent to be destroyed and created again once its handlers have returned, as
+     * after an upgrade. */
     void (*anew)(void *owner);
-    /* Where too few others can compare it, our genesis is started only when the operator vouches for it: "trust". */
+    /* If too few others can compare this node's genesis, it is started only after the operator
+     * confirms it with "trust". */
     bool vouches;
     void *owner;
 };

@@ -1,5 +1,5 @@
-/* What the guard (node/guard/guard.h) knows about the agent's own node. All of it is zero in the beginning, and times that end in _ms are
- * those of zclock_mono(). */
+/* What the guard (node/guard/guard.h) knows about the agent's own node. All of it starts as zero,
+ * and times that end in _ms are from zclock_mono(). */
 #ifndef STAGGER_NODE_PARTS_GUARDED_H
 #define STAGGER_NODE_PARTS_GUARDED_H
 
@@ -19,29 +19,31 @@
 struct height_report {
     uint64_t height;
     int64_t heard_ms; /* 0: never */
-    int64_t since_ms; /* since when it is this height */
-    bool has_risen;   /* to it */
+    int64_t since_ms; /* when it reached this height */
+    bool has_risen;   /* it got there by rising */
 };
 
+/* Whether the node's height rises, compared with the heights that others report. */
 struct guarded_progress {
     bool answers, catches_up;
     uint64_t height;   /* the latest that the node has shown */
-    int64_t height_ms; /* since when */
+    int64_t height_ms; /* when it first showed that height */
     int64_t rose_ms;   /* when it last rose; 0: it has not since the node's start */
     struct height_report peers, others; /* the node's peers; the nodes of chain.others */
     uint64_t peers_ticket, others_ticket;
     int64_t asked_ms;
-    int64_t idle_ms;   /* for so long its config.toml lets the chain wait for transactions */
+    int64_t idle_ms;   /* how long its config.toml lets the chain wait for transactions */
     int64_t config_ms; /* when that was read */
 };
 
-/* Why the node does not work. It stays until the node's height rises, or another version is installed. */
+/* Why the node does not work. The cause stays until the node's height rises, or a different version
+ * is installed. */
 struct guarded_cause {
     struct failure_line line;
     uint64_t height; /* of the node then */
     uint32_t exits;  /* since its height last rose */
     char last_exit[RUNTIME_TEXT_MAX];
-    /* looking for it */
+    /* These serve the search for the cause. */
     struct node_log log;
     struct log_position since, next_since;
     uint64_t seen_height, falls;
@@ -59,10 +61,10 @@ struct guarded_signing {
     bool is_final, has_chain_halted;
     struct height seen_block; /* the chain's latest one when the copy was read, */
     struct instant seen_time; /* and its time */
-    bool is_put_back;         /* and the node has signed nothing since */
+    bool is_put_back;         /* the copy was restored, and the node has signed nothing since */
     json_t *replaced;         /* the file before that; NULL: it was missing */
     bool needs_restart;       /* the node runs on a state that no longer counts */
-    /* reading it */
+    /* These serve the reading of the node's file. */
     char *path; /* NULL: it is not guarded */
     int64_t found_ms, read_ms;
     bool was_down, was_stopped;
@@ -77,7 +79,8 @@ enum trial_stage {
     TRIAL_RETURNING, /* it is given up, and the previous one is not back yet */
 };
 
-/* What outlasts turns, maintenances and restarts of the agent. */
+/* The stored state of a version's trial. It outlasts turns, maintenances and restarts of the
+ * agent. */
 struct trial_record {
     enum trial_stage stage;
     char version[RUNTIME_TARGET_MAX]; /* "" for a plain restart */

@@ -1,13 +1,14 @@
+/* Answers the questions about the agent's state that several of its parts have. */
 #include "node/parts/parts.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define RESTING_MS 660000 /* a chain without empty blocks makes one every ten minutes */
-#define PATIENCE_MS 30000 /* in which a transaction makes a block anywhere */
+#define IDLE_CHAIN_MS 660000 /* a chain without empty blocks makes one every ten minutes */
+#define TX_BLOCK_MS 30000    /* a transaction causes a block within this time on any chain */
 #define STILL_BLOCKS 5
 
-/* Without a chain nothing is forbidden by one. */
+/* Without a chain, the slashing rules count as known, and as having no limit. */
 const struct chain_facts *agent_facts(const struct agent *agent)
 {
     static const struct chain_facts none = {.patience = {.known = true}};
@@ -59,8 +60,9 @@ bool agent_follows(const struct agent *agent)
     return agent_is_ready(agent) && !agent->follow.blind && !agent->voice.waiting_for[0];
 }
 
-/* Returns NULL if nothing is known of turns. */
-static const struct coord_memory *find_memory(const struct agent *agent)
+/* Returns the core's stored state of turns, or the journal's before the core has started. Returns
+ * NULL if there is neither. */
+static const struct coord_memory *find_turn_memory(const struct agent *agent)
 {
     if (agent->turn.started)
         return &agent->core.memory;
@@ -69,13 +71,13 @@ static const struct coord_memory *find_memory(const struct agent *agent)
 
 bool agent_node_is_wanted(const struct agent *agent)
 {
-    const struct coord_memory *memory = find_memory(agent);
+    const struct coord_memory *memory = find_turn_memory(agent);
     return !memory || memory->state != COORD_OFFLINE;
 }
 
 bool agent_is_in_maintenance(const struct agent *agent)
 {
-    const struct coord_memory *memory = find_memory(agent);
+    const struct coord_memory *memory = find_turn_memory(agent);
     return memory && coord_in_maintenance(memory);
 }
 
@@ -104,7 +106,7 @@ int64_t agent_misses_left(const struct agent *agent)
     return patience->limit.window > used ? (int64_t)(patience->limit.window - used) : 0;
 }
 
-/* --- the chain's time and its rhythm --- */
+/* --- the chain's time and block interval --- */
 
 void agent_wake_at(const struct agent *agent, struct wake *wake, struct instant at)
 {
@@ -127,13 +129,13 @@ static int compare_gaps(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* The middle one of the latest gaps between blocks: an outage among them changes nothing. */
+/* The median is used so that an outage among the gaps changes nothing. */
 int64_t agent_block_ms(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
     int64_t gaps[VIEW_BLOCKS_KEPT];
     size_t count = 0;
-    if (!view) /* blocks are about to be read anew */
+    if (!view) /* the blocks are about to be read again */
         return 0;
     struct height h = view_head(view);
     const struct view_pulse *pulse = view_pulse(view, h), *before;
@@ -153,7 +155,8 @@ int64_t agent_pace_ms(const struct agent *agent)
     return ms > 0 ? ms : settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
 }
 
-/* Most applications change their state in every block, and then there is one whatever config.toml says. */
+/* Returns whether the view's blocks have all come without a long gap. Most applications change
+ * their state in every block, which forces the next one whatever config.toml says. */
 static bool has_regular_blocks(const struct agent *agent, const struct view *view)
 {
     struct height at = view_head(view);
@@ -177,14 +180,16 @@ bool agent_may_idle(const struct agent *agent)
            (idle_ms > 0 && (idle_ms < INT64_MAX || !has_regular_blocks(agent, view)));
 }
 
-static int64_t longest_rest_ms(const struct agent *agent)
+/* Returns the longest time without a block that is normal on a chain that waits for
+ * transactions. */
+static int64_t longest_normal_gap_ms(const struct agent *agent)
 {
     int64_t idle_ms = agent->guard.progress.idle_ms;
-    if (agent->send.ticket != 0 && zclock_mono() - agent->send.sent_ms > PATIENCE_MS)
-        return PATIENCE_MS; /* one's own transactions make blocks */
+    if (agent->send.ticket != 0 && zclock_mono() - agent->send.sent_ms > TX_BLOCK_MS)
+        return TX_BLOCK_MS; /* the agent's pending transaction should cause a block */
     return idle_ms > 0 && idle_ms < INT64_MAX && view_empty_blocks(agent_view(agent))
-               ? idle_ms + PATIENCE_MS
-               : RESTING_MS;
+               ? idle_ms + TX_BLOCK_MS
+               : IDLE_CHAIN_MS;
 }
 
 int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms)
@@ -197,6 +202,6 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms)
                             ? zclock_mono() - agent->follow.block_seen_ms
                             : instant_since(agent_now(), pulse->time);
     int64_t usual_ms =
-        agent_may_idle(agent) ? longest_rest_ms(agent) : STILL_BLOCKS * agent_block_ms(agent);
+        agent_may_idle(agent) ? longest_normal_gap_ms(agent) : STILL_BLOCKS * agent_block_ms(agent);
     return silent_ms > usual_ms && silent_ms > least_ms ? silent_ms : 0;
 }

@@ -1,3 +1,4 @@
+/* The agent's log, clocks and journal sync, and the calls from its parts to the upper layer. */
 #include "node/parts/parts.h"
 
 #include <signal.h>
@@ -19,10 +20,12 @@ struct instant agent_clock(const struct agent *agent)
 
 const struct view *agent_view(const struct agent *agent)
 {
-    return agent->follow.blind ? agent->follow.blind : agent->feed ? feed_view(agent->feed) : NULL;
+    if (agent->follow.blind)
+        return agent->follow.blind;
+    return agent->feed ? feed_view(agent->feed) : NULL;
 }
 
-/* --- upward --- */
+/* --- calls to the upper layer --- */
 
 void agent_event(struct agent *agent, struct coord_event *event)
 {
@@ -48,12 +51,12 @@ void agent_point(struct agent *agent)
         (void)raise(SIGKILL);
 }
 
-/* --- what is said --- */
+/* --- the log and the status --- */
 
 void agent_say(struct agent *agent, enum coord_level level, const char *format, ...)
 {
     struct agent_said *said = &agent->voice.said[agent->voice.said_count++ % AGENT_SAID_MAX];
-    agent_point(agent); /* sending and the runtime tell each of their steps here */
+    agent_point(agent); /* sending and the runtime log each of their steps here */
     va_list list;
     va_start(list, format);
     vsnprintf(said->text, sizeof said->text, format, list);
@@ -66,7 +69,10 @@ void agent_say(struct agent *agent, enum coord_level level, const char *format, 
         agent->config.say(agent->config.owner, level, said->text);
 }
 
-static void wait_for(struct agent *agent, bool progresses, const char *format, va_list list)
+/* Stores the sentence that says what the agent waits for, and announces a change. It is logged only
+ * if its gist is new. `progresses` marks normal progress. */
+static void set_waiting_status(struct agent *agent, bool progresses, const char *format,
+                               va_list list)
 {
     char text[FAULT_MAX];
     vsnprintf(text, sizeof text, format, list);
@@ -85,7 +91,7 @@ void agent_wait_for(struct agent *agent, const char *format, ...)
 {
     va_list list;
     va_start(list, format);
-    wait_for(agent, false, format, list);
+    set_waiting_status(agent, false, format, list);
     va_end(list);
 }
 
@@ -93,7 +99,7 @@ void agent_progress(struct agent *agent, const char *format, ...)
 {
     va_list list;
     va_start(list, format);
-    wait_for(agent, true, format, list);
+    set_waiting_status(agent, true, format, list);
     va_end(list);
 }
 

@@ -1,4 +1,4 @@
-/* The configuration that belongs to this installation, for commands that are told of no other. */
+/* Finds the configuration that belongs to this installation, for commands that are given none. */
 #include <errno.h>
 #include <glob.h>
 #include <limits.h>
@@ -23,7 +23,8 @@ static bool is_there(const char *folder, const char *name)
     return access(path, F_OK) == 0;
 }
 
-/* As node/package/service.cmake writes it. A program that was moved away from its prefix has /etc. */
+/* Sets `path` to this installation's configuration file, as node/package/service.cmake places it; a
+ * binary that was moved from its prefix uses /etc. Returns false if it runs from a build folder. */
 bool settings_installed(char path[SETTINGS_PATH_MAX])
 {
     char folder[PATH_MAX];
@@ -45,6 +46,8 @@ bool settings_installed(char path[SETTINGS_PATH_MAX])
     return true;
 }
 
+/* Writes the name of the systemd service that reads `config`: "stagger", or "stagger@NAME" for
+ * NAME.conf next to the installed file. Returns false if none does. */
 bool settings_service(const char *config, char service[SETTINGS_SERVICE_MAX])
 {
     static const char letters[] =
@@ -64,6 +67,8 @@ bool settings_service(const char *config, char service[SETTINGS_SERVICE_MAX])
            strspn(config + folder, letters) == length - folder;
 }
 
+/* Sets `path` to the configuration number `index` among the others next to the installed one.
+ * Returns false if there are no more. */
 bool settings_beside(size_t index, char path[SETTINGS_PATH_MAX])
 {
     char installed[SETTINGS_PATH_MAX];
@@ -83,7 +88,8 @@ bool settings_beside(size_t index, char path[SETTINGS_PATH_MAX])
     return there;
 }
 
-/* The installed one names the folder that it lies in. */
+/* Returns whether `text` is the unchanged example configuration. The installed example has the
+ * folder of its path, `name`, in place of EXAMPLE_FOLDER. */
 static bool example_matches(const char *text, const char *name)
 {
     const char *slash = strrchr(name, '/');

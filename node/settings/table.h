@@ -1,8 +1,8 @@
-/* The table of every setting: a new one is a row here, and nothing else.
+/* The table of all settings. A new setting needs only a row here.
  *
- * It is included twice, with another SETTING() each time: settings.h makes the names of it, settings.c the rows. What all settings of a kind
- * have in common is in the macro of the kind.
- */
+ * The file is included twice, with different definitions of SETTING(): settings.h makes the enum
+ * from it, and settings.c the rows. The macro of each kind holds what all settings of that kind
+ * share. */
 #ifndef STAGGER_NODE_SETTINGS_TABLE_H
 #define STAGGER_NODE_SETTINGS_TABLE_H
 
