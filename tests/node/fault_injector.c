@@ -94,12 +94,15 @@ struct injector {
 
 /* --- starting the program --- */
 
+/* Returns the BPF instruction that loads the 32-bit word at this offset of the system call's
+ * data. */
 static struct sock_filter load_word(size_t offset)
 {
     return (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (unsigned)offset);
 }
 
-/* Returns the descriptor on which the kernel reports the calls, or -1. Files that are only read are opened without a report, for speed. */
+/* Installs the seccomp filter, and returns the descriptor on which the kernel reports the calls, or
+ * -1. Opening a file only to read it is not reported, for speed. */
 static int install_filter(void)
 {
     const struct sock_filter notify = BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF);
@@ -125,7 +128,8 @@ static int install_filter(void)
                         &program);
 }
 
-/* Runs in a thread, because a filter holds for the thread that installs it and for its children. */
+/* Installs the filter and starts the program under it. This runs in a thread, because a filter
+ * applies to the thread that installs it and to its children. */
 static void *start_program(void *context)
 {
     struct injector *injector = context;
@@ -140,6 +144,7 @@ static void *start_program(void *context)
 
 /* --- its calls --- */
 
+/* Returns whether this descriptor of the traced thread refers to a regular file. */
 static bool is_regular_file(pid_t thread, unsigned long long descriptor)
 {
     char path[64];
@@ -148,6 +153,8 @@ static bool is_regular_file(pid_t thread, unsigned long long descriptor)
     return stat(path, &about) == 0 && S_ISREG(about.st_mode);
 }
 
+/* Returns whether the reported call counts as a place for a fault: the program itself made it, and
+ * it matters for this kind of fault. */
 static bool is_counted(const struct injector *injector, const struct call *call,
                        const struct seccomp_notif *request)
 {
@@ -168,6 +175,8 @@ static bool is_counted(const struct injector *injector, const struct call *call,
     }
 }
 
+/* Receives one reported call, counts it, and lets it proceed, fails it with ENOSPC or kills the
+ * program. */
 static void answer_call(struct injector *injector)
 {
     struct seccomp_notif request = {0};

@@ -1,6 +1,6 @@
-/* An agent that lies about an upgrade: the whole program, but for what its records say. Its words, heights, hashes and the attempts
- * that it has left change every few seconds, as $STAGGER_LIES chooses; its node does what the others agree upon.
- */
+/* Linked into the whole program, this makes an agent that lies about an upgrade. The state,
+ * heights, hashes and abandoned attempts in its gossip records change every few seconds, seeded by
+ * $STAGGER_LIES. Its node still does what the others agree on. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -15,13 +15,16 @@ const char *const stagger_libraries[][2] = {{NULL, NULL}};
 void __real_statement_write(const struct statement *statement, struct record *record);
 void __wrap_statement_write(const struct statement *statement, struct record *record);
 
-static uint64_t chance(uint64_t n)
+/* Scrambles a number into a pseudo-random one, with the finalizer of splitmix64. */
+static uint64_t mix_bits(uint64_t n)
 {
     n = (n ^ (n >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
     n = (n ^ (n >> 27)) * UINT64_C(0x94d049bb133111eb);
     return n ^ (n >> 31);
 }
 
+/* Encodes a randomly falsified copy of the agent's statement. Without $STAGGER_LIES, or while the
+ * agent announces nothing, it encodes the true one. */
 void __wrap_statement_write(const struct statement *statement, struct record *record)
 {
     const char *seed = getenv("STAGGER_LIES");
@@ -30,7 +33,7 @@ void __wrap_statement_write(const struct statement *statement, struct record *re
         __real_statement_write(statement, record);
         return;
     }
-    uint64_t dice = chance(strtoull(seed, NULL, 10) + (uint64_t)time(NULL) / LIE_S);
+    uint64_t dice = mix_bits(strtoull(seed, NULL, 10) + (uint64_t)time(NULL) / LIE_S);
     if (dice & 1)
         s.words.word =
             (enum roll_word)(ROLL_HALTED + (dice >> 8) % (ROLL_PROVEN - ROLL_HALTED + 1));

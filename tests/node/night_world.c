@@ -1,3 +1,4 @@
+/* Implements the fixture of night_world.h: the fakes around the agent, and the passing of time. */
 #include "tests/node/night_world.h"
 
 #include <dirent.h>
@@ -36,10 +37,10 @@ static struct settings *settings;
 static struct query_record records[MEMBERS];
 static struct feed_validator seen[MEMBERS];
 static struct carrier_config carrier;
-static bool carrying; /* a message waits for its answer */
+static bool is_sending; /* a message awaits its answer */
 static json_t *page;
-static char *body;      /* of the latest answer over HTTP */
-static char nothing[8]; /* what pointers to things that are made here point to */
+static char *body;          /* the body of the latest HTTP answer */
+static char placeholder[8]; /* what the pointers to fake objects point to */
 
 /* --- the clock --- */
 
@@ -159,7 +160,7 @@ STAND_IN(const char *, runtime_target, const struct runtime *runtime)
 STAND_IN(bool, runtime_sees_node, const struct runtime *runtime)
 {
     (void)runtime;
-    return night.chain.node.up || night.runs;
+    return night.chain.node.up || night.process_runs;
 }
 
 STAND_IN(const char *, services_trouble, const struct services *services)
@@ -168,7 +169,7 @@ STAND_IN(const char *, services_trouble, const struct services *services)
     return "";
 }
 
-/* --- the program of an upgrade --- */
+/* --- the binary of an upgrade --- */
 
 STAND_IN(enum ready_state, ready_state, const struct ready *ready)
 {
@@ -188,12 +189,12 @@ STAND_IN(const uint8_t *, ready_digest, const struct ready *ready)
     return NULL;
 }
 
-/* --- the disk, the others --- */
+/* --- the disk and gossip --- */
 
 STAND_IN(const char *, journal_trouble, const struct journal *journal)
 {
     (void)journal;
-    return *night.journal ? night.journal : NULL;
+    return *night.journal_error ? night.journal_error : NULL;
 }
 
 STAND_IN(bool, journal_has_gap, const struct journal *journal)
@@ -205,7 +206,7 @@ STAND_IN(bool, journal_has_gap, const struct journal *journal)
 STAND_IN(bool, backup_is_full, const char *folder)
 {
     (void)folder;
-    return night.full;
+    return night.disk_full;
 }
 
 STAND_IN(struct gossip_stats, gossip_stats, const struct gossip *gossip)
@@ -229,7 +230,8 @@ STAND_IN(uint32_t, gossip_find, const struct gossip *gossip, const uint8_t *addr
 STAND_IN(bool, gossip_record, const struct gossip *gossip, uint32_t member, struct record *record)
 {
     (void)gossip;
-    *record = (struct record){.charter = night.agent->charter.id ^ (member <= night.foreign)};
+    *record =
+        (struct record){.charter = night.agent->charter.id ^ (member <= night.other_charters)};
     return member > 0;
 }
 
@@ -246,17 +248,17 @@ STAND_IN(enum gossip_double, gossip_double, const struct gossip *gossip)
     return (enum gossip_double)0;
 }
 
-/* --- who takes messages --- */
+/* --- the receiver of messages --- */
 
 STAND_IN(struct carrier *, carrier_create, const struct carrier_config *config)
 {
     carrier = *config;
-    return (struct carrier *)nothing;
+    return (struct carrier *)placeholder;
 }
 
 STAND_IN(void, carrier_destroy, struct carrier **own)
 {
-    carrying = false;
+    is_sending = false;
     *own = NULL;
 }
 
@@ -276,30 +278,32 @@ STAND_IN(void, carrier_send, struct carrier *own, enum message_shape shape,
     (void)own;
     assert_int_equal(shape, SHAPE_WEBHOOK);
     carrier.leaves(carrier.owner, shape);
-    carrying = true;
-    if (night.refuses)
+    is_sending = true;
+    if (night.receiver_refuses)
         return;
     assert_true(night.sent_count < NIGHT_SENT_MAX);
     night.sent[night.sent_count++] = *message;
 }
 
+/* Completes each message that is being sent: as delivered, or with HTTP 503 if the receiver
+ * refuses. */
 static void answer_messages(void)
 {
     struct carrier_answer answer = {.carried = CARRIED};
-    if (night.refuses)
+    if (night.receiver_refuses)
         answer = (struct carrier_answer){.carried = CARRY_AGAIN, .text = "HTTP 503"};
-    for (; carrying;) {
-        carrying = false;
+    for (; is_sending;) {
+        is_sending = false;
         carrier.done(carrier.owner, SHAPE_WEBHOOK, &answer);
     }
 }
 
-/* --- who looks at the page and the metrics --- */
+/* --- the web page and the metrics --- */
 
 STAND_IN(struct page *, page_create, struct web *web, page_opened *opened, void *owner)
 {
     (void)web, (void)opened, (void)owner;
-    return (struct page *)nothing;
+    return (struct page *)placeholder;
 }
 
 STAND_IN(void, page_destroy, struct page **own)
@@ -336,10 +340,11 @@ STAND_IN(void, web_answer, struct web_exchange *exchange, unsigned status, const
     body = text;
 }
 
-/* --- time goes on --- */
+/* --- the passing of time --- */
 
-/* A validator is put in or out by the block before the latest. */
-static void follow_sets(void)
+/* Updates the fake feed's record of when each validator entered or left the set, or paused. A
+ * change of the set is caused by the block before the latest. */
+static void update_feed_validators(void)
 {
     const struct view *view = night.chain.view;
     struct height head = view_head(view);
@@ -359,25 +364,27 @@ static void follow_sets(void)
     }
 }
 
-/* What our node does not show the feed reads from others. */
-static void make_block(void)
+/* Commits the next block and shows it to the agent. If our node does not show it, the feed reads it
+ * from other nodes. */
+static void produce_block(void)
 {
     struct member_world *w = &night.chain;
     bool silent = w->silent[US];
     w->time.ms = w->now.ms - w->block_ms;
-    w->silent[US] |= night.misses > 0 && w->height % night.misses == 0;
+    w->silent[US] |= night.miss_every > 0 && w->height % night.miss_every == 0;
     world_commit(w);
     w->silent[US] = silent;
     if (w->node.up && !w->node.stuck)
         world_show(w);
     else
         world_event(w, (struct coord_event){.kind = EVENT_BLOCK, .block = {w->height}});
-    follow_sets();
+    update_feed_validators();
     night.agent->follow.block_seen_ms = w->now.ms;
     agent_page_block(night.agent);
 }
 
-static void follow_node(void)
+/* Updates what the fake feed knows about our node from the simulated one. */
+static void update_own_node(void)
 {
     const struct world_node *node = &night.chain.node;
     struct feed_own *own = &night.own;
@@ -392,7 +399,8 @@ static void follow_node(void)
         own->latest = height_at(night.chain.height - node->lag);
 }
 
-static void compare_nodes(void)
+/* Records which of the two configured nodes, ours and the other, answer at present. */
+static void update_node_comparison(void)
 {
     struct chain_comparison *all = (struct chain_comparison *)chain_comparison(night.agent->chain);
     all->count = 2;
@@ -400,11 +408,13 @@ static void compare_nodes(void)
     all->witnesses[1].answered = night.reachable;
 }
 
-static void look(void)
+/* Brings the agent up to date with the simulated world, runs its periodic checks, and answers its
+ * messages. */
+static void run_agent_tick(void)
 {
     struct agent *agent = night.agent;
-    follow_node();
-    compare_nodes();
+    update_own_node();
+    update_node_comparison();
     agent->core = night.chain.core;
     agent->guard.trial.record.stage = agent->core.memory.trial ? TRIAL_INSTALLED : TRIAL_NONE;
     upgrade_tell_halt(agent);
@@ -414,7 +424,7 @@ static void look(void)
     answer_messages();
 }
 
-void night_pass(int64_t ms)
+void night_advance(int64_t ms)
 {
     struct member_world *w = &night.chain;
     uint64_t ahead = w->core.peers.head.n > w->height ? w->core.peers.head.n - w->height : 0;
@@ -424,16 +434,16 @@ void night_pass(int64_t ms)
             world_event(w, (struct coord_event){
                                .kind = EVENT_PEERS,
                                .peers = {.known = true, .head = height_at(w->height + ++ahead)}});
-        else if (w->now.ms % w->block_ms == 0 && !night.stands)
-            make_block();
+        else if (w->now.ms % w->block_ms == 0 && !night.chain_stopped)
+            produce_block();
         night.gossip.silent_ms = night.gossip.bound > 0 ? 0 : night.gossip.silent_ms + TICK_MS;
-        look();
+        run_agent_tick();
     }
 }
 
-/* --- an upgrade of all --- */
+/* --- an upgrade with a halt --- */
 
-void night_plan(enum ladder_state state, int64_t in_ms)
+void night_set_upgrade(enum ladder_state state, int64_t in_ms)
 {
     struct halt *halt = &night.agent->upgrade->halt;
     struct ladder_memory *m = &halt->core.memory;
@@ -451,7 +461,8 @@ void night_plan(enum ladder_state state, int64_t in_ms)
     night.agent->voice.urgent++;
 }
 
-static void start_upgrade(struct agent *agent)
+/* Gives the agent the state for an upgrade with a halt, among MEMBERS validators of equal power. */
+static void create_upgrade_state(struct agent *agent)
 {
     struct upgrade *upgrade = agent->upgrade = calloc(1, sizeof *upgrade);
     struct halt *halt = &upgrade->halt;
@@ -459,7 +470,7 @@ static void start_upgrade(struct agent *agent)
     upgrade->timed = true;
     halt->agent = agent;
     halt->program = &upgrade->program;
-    upgrade->program.ready = (struct ready *)nothing;
+    upgrade->program.ready = (struct ready *)placeholder;
     halt->policy = ladder_policy_default();
     ladder_init(&halt->core, &halt->policy);
     halt->voices.voices = calloc(MEMBERS, sizeof *halt->voices.voices);
@@ -473,7 +484,7 @@ static void start_upgrade(struct agent *agent)
     halt->voices.self = US;
 }
 
-/* --- beginning and end --- */
+/* --- setup and teardown --- */
 
 static const char config[] = "[runtime]\ndriver = systemd\n"
                              "[systemd]\nunit = validatord\n"
@@ -481,7 +492,8 @@ static const char config[] = "[runtime]\ndriver = systemd\n"
                              "0123456789abcdef0123456789abcdef@tcp://127.0.0.1:7946\n"
                              "[notify]\nwebhook = http://127.0.0.1:9/hook\n";
 
-static void configure(void)
+/* Creates the agent's settings from the text above, with the temporary folder as its directory. */
+static void load_settings(void)
 {
     struct fault fault;
     settings = settings_create();
@@ -490,8 +502,9 @@ static void configure(void)
         fail_msg("%s", fault.text);
 }
 
-/* Two nodes are named, and nobody is asked anything. */
-static void start_chain(struct agent *agent)
+/* Gives the agent a KIRA chain client with two nodes that are never asked, and fills in healthy
+ * facts about the chain. */
+static void create_chain_client(struct agent *agent)
 {
     const char *const urls[] = {"http://127.0.0.1:26657", "http://127.0.0.1:26658"};
     struct fault fault;
@@ -511,6 +524,7 @@ static void start_chain(struct agent *agent)
     night.facts->turn_fees = 400;
 }
 
+/* Passes the agent's event to the core in the simulated world, and copies the core's state back. */
 static void on_step(struct agent *agent, struct coord_event *event)
 {
     world_event(&night.chain, *event);
@@ -522,6 +536,7 @@ static void on_change(struct agent *agent)
     (void)agent;
 }
 
+/* Creates night.agent as a running agent that is wired to the fakes. */
 static void start_agent(void)
 {
     struct agent *agent = night.agent = calloc(1, sizeof *agent);
@@ -536,17 +551,17 @@ static void start_agent(void)
     agent->node.percent = -1;
     agent->charter = night.chain.charter;
     agent->core = night.chain.core;
-    agent->feed = (struct feed *)nothing;
-    agent->runtime = (struct runtime *)nothing;
-    agent->journal = (struct journal *)nothing;
-    agent->gossip = (struct gossip *)nothing;
+    agent->feed = (struct feed *)placeholder;
+    agent->runtime = (struct runtime *)placeholder;
+    agent->journal = (struct journal *)placeholder;
+    agent->gossip = (struct gossip *)placeholder;
     memcpy(agent->self.validator, view_validator(night.chain.view, US)->address, ADDRESS_SIZE);
     snprintf(agent->self.chain_id, sizeof agent->self.chain_id, "%s", "night-1");
     snprintf(agent->self.moniker, sizeof agent->self.moniker, "%s", "v0");
-    start_chain(agent);
-    start_upgrade(agent);
+    create_chain_client(agent);
+    create_upgrade_state(agent);
     agent_page_start(agent);
-    agent->page->kept_ms = INT64_MAX; /* the day is not written */
+    agent->page->kept_ms = INT64_MAX; /* the day's history is never saved */
     agent_news_start(agent);
 }
 
@@ -570,7 +585,7 @@ void night_begin(void)
     const char *tmp = getenv("TMPDIR");
     struct world_setup setup = world_usual();
     struct fault fault;
-    night.journal = night.ready_text = night.target = "";
+    night.journal_error = night.ready_text = night.target = "";
     night.installed = "v1";
     night.ready = READY_THERE;
     night.reachable = true;
@@ -578,9 +593,8 @@ void night_begin(void)
     snprintf(dir, sizeof dir, "%s/stagger-night-XXXXXX", tmp ? tmp : "/tmp");
     assert_non_null(mkdtemp(dir));
     loop = zloop_new();
-    configure();
-    assert_true(limits_policy(settings, &setup.policy,
-                              &fault)); /* as an operator has it who sets nothing */
+    load_settings();
+    assert_true(limits_policy(settings, &setup.policy, &fault)); /* the default limits */
     world_begin(&night.chain, &setup);
     night.chain.tale = TALE_NONE;
     for (uint32_t v = 0; v < MEMBERS; v++) {
@@ -590,11 +604,12 @@ void night_begin(void)
     }
     night.chain.now.ms = (night.chain.now.ms / WORLD_BLOCK_MS + 1) * WORLD_BLOCK_MS;
     start_agent();
-    night_pass(5 * MINUTE_MS);
+    night_advance(5 * MINUTE_MS);
 }
 
-/* What stands in the chain, its charter, the journal and the node's own files is found again. */
-static void find_again(struct agent *agent, const struct agent *before)
+/* Copies to a restarted agent what a real one would find again in the chain, the charter, its
+ * journal and the node's files. */
+static void copy_durable_state(struct agent *agent, const struct agent *before)
 {
     struct halt *halt = &agent->upgrade->halt, *of_before = &before->upgrade->halt;
     agent->charter = before->charter;
@@ -611,14 +626,14 @@ static void find_again(struct agent *agent, const struct agent *before)
     agent->upgrade->alone = before->upgrade->alone;
 }
 
-void night_restart(void)
+void night_restart_agent(void)
 {
     struct agent *before = night.agent;
     struct chain_facts facts = *night.facts;
     *night.facts = (struct chain_facts){.balance = 0};
     start_agent();
     *night.facts = facts;
-    find_again(night.agent, before);
+    copy_durable_state(night.agent, before);
     stop_agent(before);
 }
 
@@ -639,32 +654,32 @@ void night_end(void)
     page = NULL;
     body = NULL;
     world_close(&night.chain);
-    night = (struct night_world){.stands = false};
+    night = (struct night_world){.chain_stopped = false};
 }
 
 /* --- the five outputs --- */
 
-void night_hear(struct night_heard *heard)
+void night_read_outputs(struct night_outputs *outputs)
 {
     size_t size;
-    FILE *out = open_memstream(&heard->text, &size);
-    heard->status = agent_status(night.agent);
-    status_page(out, heard->status);
+    FILE *out = open_memstream(&outputs->text, &size);
+    outputs->status = agent_status(night.agent);
+    status_page(out, outputs->status);
     (void)fclose(out);
-    out = open_memstream(&heard->check, &size);
-    heard->level = (int)status_check(out, heard->status);
+    out = open_memstream(&outputs->check, &size);
+    outputs->level = (int)status_check(out, outputs->status);
     (void)fclose(out);
     agent_page_beat(night.agent);
-    heard->page = json_incref(page);
+    outputs->page = json_incref(page);
     agent_on_metrics(night.agent, NULL);
-    heard->metrics = strdup(body);
+    outputs->metrics = strdup(body);
 }
 
-void night_forget(struct night_heard *heard)
+void night_free_outputs(struct night_outputs *outputs)
 {
-    json_decref(heard->status);
-    json_decref(heard->page);
-    free(heard->text);
-    free(heard->check);
-    free(heard->metrics);
+    json_decref(outputs->status);
+    json_decref(outputs->page);
+    free(outputs->text);
+    free(outputs->check);
+    free(outputs->metrics);
 }

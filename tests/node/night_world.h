@@ -1,11 +1,12 @@
-/* One validator's agent over a member's world (member_world.h), whole nights of it within milliseconds: the list of
- * concerns, its five readers and the upgrade's own sentences are the product's; the clock, the feed, the node, gossip
- * and whoever takes messages are made here, and say what a story wants.
+/* A fixture that runs one validator's agent through hours of simulated time within milliseconds, to
+ * test what its operator is told. A night is one incident. The list of concerns, its five outputs
+ * and the upgrade's messages are the product's own. The clock, the feed, the node, gossip and the
+ * receiver of messages are fakes that a test controls, on top of member_world.h.
  *
- *     night_begin();                  ten validators, blocks every 6 s, an agent that has run for a while
+ *     night_begin();                  ten validators, a block every 6 s, an agent that has settled
  *     night.chain.silent[US] = true;  something happens
- *     night_pass(MINUTE_MS);
- *     night_hear(&heard);             what stands on each output now
+ *     night_advance(MINUTE_MS);
+ *     night_read_outputs(&outputs);   what each output shows now
  */
 #ifndef STAGGER_TESTS_NIGHT_WORLD_H
 #define STAGGER_TESTS_NIGHT_WORLD_H
@@ -24,39 +25,50 @@ struct night_world {
     struct member_world chain;
     struct agent *agent;
 
-    /* what stories change */
-    bool stands;               /* the chain does, for everybody */
-    bool runs;                 /* our node's process does, though nothing of it is heard */
-    bool cut_off;              /* no block comes to us, and the others go on */
-    uint32_t misses;           /* every so many blocks lack our signature; 0: none does */
-    struct feed_own own;       /* our node, kept up from chain.node; `conflict` is the story's */
-    struct chain_facts *facts; /* what the chain has told */
-    bool reachable;            /* the other node that chain.others names */
+    /* What a test changes. */
+    bool chain_stopped;        /* for all validators */
+    bool process_runs;         /* our node's process exists, even if it does not answer */
+    bool cut_off;              /* no block reaches us, while the others continue */
+    uint32_t miss_every;       /* every so many blocks one lacks our signature; 0: none */
+    struct feed_own own;       /* follows chain.node; a test sets `conflict` */
+    struct chain_facts *facts; /* what the chain has reported */
+    bool reachable;            /* the other node in chain.others answers */
     struct gossip_stats gossip;
-    uint32_t foreign;       /* members whose charter is another */
-    bool full;              /* the disk of the agent's files */
-    const char *journal;    /* why it cannot be written; "" for nothing */
-    enum ready_state ready; /* the program of the next upgrade */
+    uint32_t other_charters;   /* how many members have a different charter */
+    bool disk_full;            /* the disk with the agent's files */
+    const char *journal_error; /* why the journal cannot be written; "": it can */
+    enum ready_state ready;    /* the state of the next upgrade's binary */
     const char *ready_text;
-    const char *installed; /* version of our node */
-    const char *target;    /* of the latest turn; "": a plain restart */
-    bool refuses;          /* the receiver of messages */
+    const char *installed; /* our node's version */
+    const char *target;    /* the version of the latest turn; "": a plain restart */
+    bool receiver_refuses; /* the receiver of messages answers with an error */
 
-    /* what was sent, in order */
+    /* The messages that were sent, in order. */
     struct message sent[NIGHT_SENT_MAX];
     uint32_t sent_count;
 };
 
 extern struct night_world night;
 
+/* Sets up the fixture, and lets five calm minutes pass. */
 void night_begin(void);
-void night_end(void);
-void night_restart(void); /* the agent alone: what it has told stands in its file */
-void night_pass(int64_t ms);
-void night_plan(enum ladder_state state, int64_t in_ms); /* an upgrade of all, as far as that */
 
-/* What the five outputs say now. */
-struct night_heard {
+/* Frees the fixture and removes its folder. */
+void night_end(void);
+
+/* Replaces the agent with a new one, as after a restart. The messages that it has sent are in its
+ * file. */
+void night_restart_agent(void);
+
+/* Advances the simulated time by `ms`, in ticks of 3 s. Blocks are produced and the agent runs. */
+void night_advance(int64_t ms);
+
+/* Puts the agent's upgrade "v2", which halts the chain, into this state. Unless in_ms is 0, the
+ * plan is due so long from now. */
+void night_set_upgrade(enum ladder_state state, int64_t in_ms);
+
+/* What the outputs show at one moment. The fifth output, the messages, is in night.sent. */
+struct night_outputs {
     json_t *status, *page; /* `status --json`, the page's state */
     char *text;            /* `status` */
     char *check;           /* the line of `status --check`, */
@@ -64,7 +76,9 @@ struct night_heard {
     char *metrics;
 };
 
-void night_hear(struct night_heard *heard);
-void night_forget(struct night_heard *heard);
+/* Captures `status`, `status --json`, `status --check`, the page and the metrics. Free them with
+ * night_free_outputs(). */
+void night_read_outputs(struct night_outputs *outputs);
+void night_free_outputs(struct night_outputs *outputs);
 
 #endif

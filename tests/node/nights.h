@@ -1,45 +1,62 @@
-/* One night of the tables (nights_*.c), as test_nights.c reads it. */
+/* One row of the tables in nights_*.c: an incident, and what the operator must be told about it.
+ * test_nights.c runs them. */
 #ifndef STAGGER_TESTS_NIGHTS_H
 #define STAGGER_TESTS_NIGHTS_H
 
 #include "node/stand/concern.h"
 #include "tests/node/night_world.h"
 
-#define NOTHING MESSAGE_KIND_COUNT /* a colleague would not even mention it */
+#define NOTHING MESSAGE_KIND_COUNT /* as a kind: the incident is not worth a mention */
 
 struct night {
     const char *name;
-    void (*before)(void);                /* how things stood; NULL: calm */
-    void (*begins)(void), (*ends)(void); /* NULL: it has no end */
+    void (*before)(void);                /* sets the scene; NULL: all is calm */
+    void (*begins)(void), (*ends)(void); /* ends NULL: the incident does not end */
     enum concern_whose whose;
     enum message_kind kind;
     enum message_level level;
-    const char *says[3]; /* in the headline or the sentence */
-    const char *fresh;   /* likewise, up to the agent's next start */
-    const char *type;    /* in the line to type; NULL: there may be none */
-    const char *never;
-    const char *last; /* in the last word */
-    const char *then; /* what goes as planned behind it; NULL: nothing is told */
-    bool also;        /* more may be told behind it */
+    const char *says[3];       /* parts of the headline or the concern's text */
+    const char *until_restart; /* a part of that text until the agent restarts */
+    const char *remedy;        /* a part of the command to type; NULL: none is required */
+    const char *never;         /* a text that must not appear */
+    const char *last;          /* a part of the message that reports the end */
+    const char *then;          /* a part of the info that follows the end; NULL: none follows */
+    bool allows_more;          /* further concerns and messages are allowed */
 };
 
-/* Each ends with one that has no name. */
+/* Each table ends with a row that has no name. */
 extern const struct night nights_of_validator[], nights_of_network[], nights_of_upgrade[];
 
-/* --- events that stories of several tables share --- */
+/* --- events that several tables use --- */
 
-void wait_for(enum coord_state state);
-void node_ends(void);
-void node_returns(void);
-void node_hangs(void); /* at a block, and signs nothing */
-void node_goes_on(void);
-void signer_leaves(void);
-void signer_returns(void);
-void a_pause_of_ten_minutes(void);
-void somebody_unpauses(void);
-void gossip_is_cut(void);
-void gossip_is_back(void);
-void chain_stands(void); /* for everybody */
-void chain_goes_on(void);
+/* Lets blocks pass until our turn is in this state, but at most 200. */
+void wait_for_turn_state(enum coord_state state);
+
+/* Takes our node down, so that it neither answers nor signs. */
+void stop_our_node(void);
+void start_our_node(void);
+
+/* Makes our node stay at its block and sign nothing, while it still answers. */
+void hang_our_node(void);
+void unhang_our_node(void);
+
+/* Makes our validator miss every block, while its node keeps following the chain. */
+void stop_our_signing(void);
+void resume_our_signing(void);
+
+/* Pauses our validator by the operator's command for a planned ten minutes, and waits until it is
+ * offline. */
+void pause_us_for_ten_minutes(void);
+
+/* Unpauses our validator by the operator's command, and waits until its turn is done. */
+void unpause_our_validator(void);
+
+/* Leaves the agent without any gossip peer that answers. */
+void cut_our_gossip(void);
+void restore_our_gossip(void);
+
+/* Stops the production of blocks for all validators. */
+void stop_chain_for_all(void);
+void resume_chain_for_all(void);
 
 #endif

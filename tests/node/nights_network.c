@@ -1,181 +1,185 @@
-/* The chain, the host's network, and the other validators. */
+/* The incidents that concern the chain, this host's network and the other validators. */
 #include "tests/node/nights.h"
 
-/* --- the chain, and others --- */
+/* --- events --- */
 
-void chain_stands(void)
+void stop_chain_for_all(void)
 {
-    night.stands = true;
+    night.chain_stopped = true;
 }
 
-void chain_goes_on(void)
+void resume_chain_for_all(void)
 {
-    night.stands = false;
+    night.chain_stopped = false;
 }
 
-static void our_network_is_cut(void)
+/* Cuts this host off: no blocks arrive, gossip is silent and the other node is unreachable. */
+static void cut_host_network(void)
 {
-    chain_stands();
-    gossip_is_cut();
+    stop_chain_for_all();
+    cut_our_gossip();
     night.reachable = false;
 }
 
-static void our_network_is_back(void)
+static void restore_host_network(void)
 {
-    chain_goes_on();
-    gossip_is_back();
+    resume_chain_for_all();
+    restore_our_gossip();
     night.reachable = true;
 }
 
-static void the_node_and_its_network(void)
+static void cut_host_network_and_stop_node(void)
 {
-    our_network_is_cut();
-    node_ends();
+    cut_host_network();
+    stop_our_node();
 }
 
-static void both_are_back(void)
+static void restore_host_network_and_node(void)
 {
-    our_network_is_back();
-    node_returns();
+    restore_host_network();
+    start_our_node();
 }
 
-static void everybody_and_gossip(void)
+static void stop_chain_and_gossip(void)
 {
-    chain_stands();
-    gossip_is_cut();
+    stop_chain_for_all();
+    cut_our_gossip();
 }
 
-static void everybody_and_gossip_are_back(void)
+static void resume_chain_and_gossip(void)
 {
-    chain_goes_on();
-    gossip_is_back();
+    resume_chain_for_all();
+    restore_our_gossip();
 }
 
-static void four_others_are_lost(void)
+/* Makes validators 3 to 6 stop signing. */
+static void silence_four_validators(void)
 {
     for (uint32_t v = 3; v < 7; v++)
         night.chain.silent[v] = true;
 }
 
-static void they_are_back(void)
+static void let_four_validators_sign(void)
 {
     for (uint32_t v = 3; v < 7; v++)
         night.chain.silent[v] = false;
 }
 
-static void too_many_are_lost(void)
+/* Makes four of the ten validators stop signing, and stops the chain a minute later. */
+static void silence_four_and_stop_chain(void)
 {
-    four_others_are_lost();
-    night_pass(MINUTE_MS);
-    chain_stands();
+    silence_four_validators();
+    night_advance(MINUTE_MS);
+    stop_chain_for_all();
 }
 
-static void all_are_back(void)
+static void let_four_sign_and_resume_chain(void)
 {
-    they_are_back();
-    chain_goes_on();
+    let_four_validators_sign();
+    resume_chain_for_all();
 }
 
-static void it_goes_on_and_we_return(void)
+static void resume_chain_and_unpause(void)
 {
-    chain_goes_on();
-    somebody_unpauses();
+    resume_chain_for_all();
+    unpause_our_validator();
 }
 
-static void one_other_is_lost(void)
+static void silence_one_validator(void)
 {
     night.chain.silent[3] = true;
 }
 
-static void another_is_jailed(void)
+static void remove_other_validator_from_set(void)
 {
     world_put(&night.chain, 4, false);
 }
 
-static void too_few_validators(void)
+static void raise_min_validators_above_set(void)
 {
     night.agent->charter.min_validators = 11;
 }
 
-static void one_more_joins(void)
+static void lower_min_validators(void)
 {
     night.agent->charter.min_validators = 1;
 }
 
-/* Of five minutes each. */
-static void turns_begin(uint32_t from, uint32_t to)
+/* Lets the validators from `from` to before `to` join for a turn of five minutes, and pause. */
+static void start_turns_of_others(uint32_t from, uint32_t to)
 {
     for (uint32_t v = from; v < to; v++)
         world_join(&night.chain, v, 5);
-    night_pass(3 * WORLD_BLOCK_MS);
+    night_advance(3 * WORLD_BLOCK_MS);
     for (uint32_t v = from; v < to; v++)
         world_tx(&night.chain, v, TX_PAUSE, 0);
-    night_pass(WORLD_BLOCK_MS);
+    night_advance(WORLD_BLOCK_MS);
 }
 
-static void a_neighbour_is_on_a_turn(void)
+static void start_turn_of_one_other(void)
 {
-    turns_begin(3, 4);
+    start_turns_of_others(3, 4);
 }
 
-static void a_neighbour_is_overdue(void)
+static void make_one_turn_overdue(void)
 {
-    turns_begin(3, 4);
-    night_pass(40 * MINUTE_MS);
+    start_turns_of_others(3, 4);
+    night_advance(40 * MINUTE_MS);
 }
 
-static void turns_end(void)
+static void unpause_other_validators(void)
 {
     for (uint32_t v = 3; v < 6; v++)
         world_tx(&night.chain, v, TX_UNPAUSE, 0);
-    night_pass(MINUTE_MS);
+    night_advance(MINUTE_MS);
 }
 
-static void three_are_overdue(void)
+static void make_three_turns_overdue(void)
 {
-    turns_begin(3, 6);
-    night_pass(40 * MINUTE_MS);
+    start_turns_of_others(3, 6);
+    night_advance(40 * MINUTE_MS);
 }
 
 /* --- the table --- */
 
 const struct night nights_of_network[] = {
-    {"the chain has stopped for everyone", .begins = chain_stands, .ends = chain_goes_on,
-     .whose = CONCERN_NETWORK, .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
+    {"the chain has stopped for everyone", .begins = stop_chain_for_all,
+     .ends = resume_chain_for_all, .whose = CONCERN_NETWORK, .kind = MESSAGE_HALTED,
+     .level = MESSAGE_CRITICAL,
      .says = {"the chain has stopped for everyone", "keep this node running"},
      .last = "in the set and signing"},
-    {"the chain stands, and gossip is cut", .begins = everybody_and_gossip,
-     .ends = everybody_and_gossip_are_back, .whose = CONCERN_NETWORK, .kind = MESSAGE_HALTED,
-     .level = MESSAGE_CRITICAL, .says = {"has stopped"}, .also = true},
-    {"this host's network is cut", .begins = our_network_is_cut, .ends = our_network_is_back,
+    {"the chain stands, and gossip is cut", .begins = stop_chain_and_gossip,
+     .ends = resume_chain_and_gossip, .whose = CONCERN_NETWORK, .kind = MESSAGE_HALTED,
+     .level = MESSAGE_CRITICAL, .says = {"has stopped"}, .allows_more = true},
+    {"this host's network is cut", .begins = cut_host_network, .ends = restore_host_network,
      .whose = CONCERN_VALIDATOR, .kind = MESSAGE_NODE, .level = MESSAGE_CRITICAL,
      .says = {"no other node answers", "check this host's network"}, .never = "for everyone"},
-    {"its node is down, and the host's network", .begins = the_node_and_its_network,
-     .ends = both_are_back, .whose = CONCERN_VALIDATOR, .kind = MESSAGE_NODE,
+    {"its node is down, and the host's network", .begins = cut_host_network_and_stop_node,
+     .ends = restore_host_network_and_node, .whose = CONCERN_VALIDATOR, .kind = MESSAGE_NODE,
      .level = MESSAGE_CRITICAL, .says = {"its node does not answer"},
-     .type = "systemctl restart validatord"},
-    {"four others are lost", .begins = four_others_are_lost, .ends = they_are_back,
+     .remedy = "systemctl restart validatord"},
+    {"four others are lost", .begins = silence_four_validators, .ends = let_four_validators_sign,
      .whose = CONCERN_NETWORK, .kind = MESSAGE_NETWORK, .level = MESSAGE_CRITICAL,
      .says = {"only 6 of 10 validators are live", "7 must be"}},
-    {"a third is lost, and then the chain stands", .before = four_others_are_lost,
-     .begins = too_many_are_lost, .ends = all_are_back, .whose = CONCERN_NETWORK,
+    {"a third is lost, and then the chain stands", .before = silence_four_validators,
+     .begins = silence_four_and_stop_chain, .ends = let_four_sign_and_resume_chain,
+     .whose = CONCERN_NETWORK, .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
+     .says = {"the chain has stopped for everyone", "down: v3, v4, v5, v6"}, .allows_more = true},
+    {"the chain stands while we are paused", .before = pause_us_for_ten_minutes,
+     .begins = stop_chain_for_all, .ends = resume_chain_and_unpause, .whose = CONCERN_NETWORK,
      .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
-     .says = {"the chain has stopped for everyone", "down: v3, v4, v5, v6"}, .also = true},
-    {"the chain stands while we are paused", .before = a_pause_of_ten_minutes,
-     .begins = chain_stands, .ends = it_goes_on_and_we_return, .whose = CONCERN_NETWORK,
-     .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
-     .says = {"the chain has stopped for everyone"}, .also = true},
-    {"one other is lost", .begins = one_other_is_lost, .kind = NOTHING},
-    {"another is jailed", .begins = another_is_jailed, .kind = NOTHING},
-    {"fewer validators than the network needs", .begins = too_few_validators,
-     .ends = one_more_joins, .whose = CONCERN_NETWORK, .kind = MESSAGE_NETWORK,
+     .says = {"the chain has stopped for everyone"}, .allows_more = true},
+    {"one other is lost", .begins = silence_one_validator, .kind = NOTHING},
+    {"another is jailed", .begins = remove_other_validator_from_set, .kind = NOTHING},
+    {"fewer validators than the network needs", .begins = raise_min_validators_above_set,
+     .ends = lower_min_validators, .whose = CONCERN_NETWORK, .kind = MESSAGE_NETWORK,
      .level = MESSAGE_WARNING, .says = {"10 validators and needs 11"}},
-    {"a neighbour is on a turn", .begins = a_neighbour_is_on_a_turn, .kind = NOTHING},
-    {"a neighbour is overdue", .begins = a_neighbour_is_overdue, .ends = turns_end,
+    {"a neighbour is on a turn", .begins = start_turn_of_one_other, .kind = NOTHING},
+    {"a neighbour is overdue", .begins = make_one_turn_overdue, .ends = unpause_other_validators,
      .whose = CONCERN_NETWORK, .kind = MESSAGE_NETWORK, .level = MESSAGE_INFO,
      .says = {"v3 is overdue from its turn"}},
-    {"three are overdue", .begins = three_are_overdue, .ends = turns_end, .whose = CONCERN_NETWORK,
-     .kind = MESSAGE_FROZEN, .level = MESSAGE_WARNING, .says = {"overdue"},
-     .type = "stagger unfreeze"},
+    {"three are overdue", .begins = make_three_turns_overdue, .ends = unpause_other_validators,
+     .whose = CONCERN_NETWORK, .kind = MESSAGE_FROZEN, .level = MESSAGE_WARNING,
+     .says = {"overdue"}, .remedy = "stagger unfreeze"},
     {.name = NULL},
 };

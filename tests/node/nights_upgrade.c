@@ -1,4 +1,4 @@
-/* Upgrades: what is missing days before, the halt, and how it ends. */
+/* The incidents around an upgrade: what is missing days before, the halt, and how it ends. */
 #include "tests/node/nights.h"
 
 #include <stdlib.h>
@@ -8,7 +8,8 @@
 
 static struct chain_ballot ballot;
 
-static void a_vote_is_open(void)
+/* Opens a vote, which we have not cast, on an upgrade that is due in three days. */
+static void open_upgrade_vote(void)
 {
     ballot.plan = (struct query_plan){.present = true, .name = "v2", .proposal = 7};
     ballot.plan.upgrade_time_s = (night.chain.now.ms + 3 * DAY_MS) / 1000;
@@ -18,97 +19,105 @@ static void a_vote_is_open(void)
     night.facts->ballot_count = 1;
 }
 
-/* The upgrade has been voted for, and somebody proposes to call it off. */
-static void it_may_be_called_off(void)
+/* Opens a vote on a proposal to cancel an upgrade that has been accepted. */
+static void open_cancellation_vote(void)
 {
-    a_vote_is_open();
+    open_upgrade_vote();
     night.facts->ballot_count = 0;
     night.facts->cancel_count = 1;
 }
 
-static void we_vote(void)
+/* Removes the open votes, as if our validator had voted. */
+static void clear_open_votes(void)
 {
     free(night.facts->ballots);
     night.facts->ballots = NULL;
     night.facts->ballot_count = night.facts->cancel_count = 0;
 }
 
-static void ready_says(enum ready_state state, const char *text)
+/* Sets what the fake check of the upgrade's binary reports. */
+static void set_binary_readiness(enum ready_state state, const char *text)
 {
     night.ready = state;
     night.ready_text = text;
 }
 
-static void no_room_for_the_backup(void)
+static void plan_upgrade_without_backup_space(void)
 {
-    ready_says(READY_UNFIT, "there is no room for the backup in /backup: 12 GB are free, and 40 "
-                            "GB are needed");
-    night_plan(LADDER_PREPARING, 3 * DAY_MS);
+    set_binary_readiness(READY_UNFIT,
+                         "there is no room for the backup in /backup: 12 GB are free, and 40 "
+                         "GB are needed");
+    night_set_upgrade(LADDER_PREPARING, 3 * DAY_MS);
 }
 
-static void everybody_says(enum roll_word word)
+/* Sets the upgrade state that every validator announces. */
+static void set_all_announcements(enum roll_word word)
 {
     struct halt_voices *voices = &night.agent->upgrade->halt.voices;
     for (uint32_t i = 0; i < voices->roll.count; i++)
         voices->voices[i].record.word = word;
 }
 
-static void everybody_is_ready(void)
+static void make_all_announce_ready(void)
 {
-    everybody_says(ROLL_READY);
+    set_all_announcements(ROLL_READY);
 }
 
-static void the_program_is_missing_an_hour_before(void)
+static void plan_near_upgrade_without_binary(void)
 {
-    everybody_is_ready();
-    ready_says(READY_ABSENT, "no program is there for it: `stagger upgrade prepare --file PATH`");
-    night_plan(LADDER_PREPARING, 50 * MINUTE_MS);
+    make_all_announce_ready();
+    set_binary_readiness(READY_ABSENT,
+                         "no program is there for it: `stagger upgrade prepare --file PATH`");
+    night_set_upgrade(LADDER_PREPARING, 50 * MINUTE_MS);
 }
 
-static void the_halt_finds_no_program(void)
+static void halt_without_binary(void)
 {
-    everybody_says(ROLL_HALTED);
-    chain_stands();
-    ready_says(READY_ABSENT, "no program is there for it: `stagger upgrade prepare --file PATH`");
-    night_plan(LADDER_HALTED, 0);
+    set_all_announcements(ROLL_HALTED);
+    stop_chain_for_all();
+    set_binary_readiness(READY_ABSENT,
+                         "no program is there for it: `stagger upgrade prepare --file PATH`");
+    night_set_upgrade(LADDER_HALTED, 0);
 }
 
-static void the_program_comes(void)
+static void provide_binary(void)
 {
-    ready_says(READY_THERE, "");
+    set_binary_readiness(READY_THERE, "");
 }
 
-static void somebody_makes_room(void)
+static void make_upgrade_ready(void)
 {
-    ready_says(READY_THERE, "");
-    night_plan(LADDER_READY, 0);
+    set_binary_readiness(READY_THERE, "");
+    night_set_upgrade(LADDER_READY, 0);
 }
 
-static void an_upgrade_is_near(void)
+/* Plans an upgrade for which all are ready, and lets the time pass until it is due. */
+static void advance_to_planned_upgrade(void)
 {
-    everybody_is_ready();
-    night_plan(LADDER_READY, 6 * MINUTE_MS);
-    night_pass(6 * MINUTE_MS);
+    make_all_announce_ready();
+    night_set_upgrade(LADDER_READY, 6 * MINUTE_MS);
+    night_advance(6 * MINUTE_MS);
 }
 
-static void only_we_are_ready(void)
+static void plan_upgrade_with_others_unready(void)
 {
-    night_plan(LADDER_READY, 3 * 60 * MINUTE_MS);
+    night_set_upgrade(LADDER_READY, 3 * 60 * MINUTE_MS);
 }
 
-static void it_waits_for_our_word(void)
+static void plan_upgrade_needing_confirmation(void)
 {
-    everybody_is_ready();
+    make_all_announce_ready();
     night.agent->upgrade->halt.asks = true;
-    night_plan(LADDER_READY, 3 * DAY_MS);
+    night_set_upgrade(LADDER_READY, 3 * DAY_MS);
 }
 
-static void we_say_go(void)
+static void confirm_upgrade(void)
 {
     night.agent->upgrade->halt.asks = false;
 }
 
-static void name_genesis(uint32_t from, uint8_t theirs)
+/* Lets the validators from `from` announce a genesis hash whose bytes are all `theirs`. */
+static void announce_genesis_of_others(uint32_t from, uint8_t theirs)
 {
     struct halt *halt = &night.agent->upgrade->halt;
     struct roll_record record = {.word = ROLL_WAITING, .attempt = halt->core.memory.attempt};
@@ -117,193 +126,201 @@ static void name_genesis(uint32_t from, uint8_t theirs)
         halt->voices.voices[i].record = record;
 }
 
-static void others_have_another_genesis(void)
+/* Halts the chain for the upgrade, with all others announcing a different genesis from ours. */
+static void halt_with_different_genesis(void)
 {
-    chain_stands();
-    night_plan(LADDER_AGREEING, 0);
+    stop_chain_for_all();
+    night_set_upgrade(LADDER_AGREEING, 0);
     memset(night.agent->upgrade->halt.core.memory.genesis, 1, HASH_SIZE);
-    name_genesis(1, 2);
+    announce_genesis_of_others(1, 2);
 }
 
-static void they_have_ours(void)
+static void make_others_announce_our_genesis(void)
 {
-    name_genesis(1, 1);
+    announce_genesis_of_others(1, 1);
 }
 
-/* At a height, as on DCL: the node stands at it, and the program that would go on is not there. */
-static void our_program_is_missing(void)
+/* Halts our node at an upgrade's height, as on DCL, while the new binary is missing. */
+static void halt_node_at_height_without_binary(void)
 {
     struct upgrade_alone *alone = &night.agent->upgrade->alone;
-    ready_says(READY_ABSENT, "noded: there is no such file; put the binary there");
+    set_binary_readiness(READY_ABSENT, "noded: there is no such file; put the binary there");
     alone->manages = true;
     alone->plan.height = night.chain.height;
     snprintf(alone->plan.name, sizeof alone->plan.name, "%s", "v2");
     alone->machine.stands = night.chain.now;
-    node_hangs();
+    hang_our_node();
 }
 
-static void it_is_put_there(void)
+/* Ends the upgrade at a height, and lets our node continue. */
+static void finish_upgrade_at_height(void)
 {
     night.agent->upgrade->alone.machine.stands.ms = 0;
     night.agent->upgrade->alone.plan.height = 0;
-    node_goes_on();
+    unhang_our_node();
 }
 
-static void the_halt_finds_few_ready(void)
+/* Halts the chain for the upgrade, while no other agent announces anything. */
+static void halt_with_others_silent(void)
 {
-    everybody_says(ROLL_SILENT);
-    chain_stands();
-    night_plan(LADDER_HALTED, 0);
+    set_all_announcements(ROLL_SILENT);
+    stop_chain_for_all();
+    night_set_upgrade(LADDER_HALTED, 0);
 }
 
-static void the_halt(void)
+/* Halts the chain for the upgrade, with all agents announcing the halt. */
+static void halt_for_upgrade(void)
 {
-    the_halt_finds_few_ready();
-    everybody_says(ROLL_HALTED);
+    halt_with_others_silent();
+    set_all_announcements(ROLL_HALTED);
 }
 
-static void few_go_for_minutes(void)
+static void halt_with_others_silent_for_minutes(void)
 {
-    the_halt_finds_few_ready();
-    night_pass(6 * MINUTE_MS);
+    halt_with_others_silent();
+    night_advance(6 * MINUTE_MS);
 }
 
-static void the_new_version_makes_no_blocks(void)
+static void launch_version_without_blocks(void)
 {
-    the_halt();
-    everybody_says(ROLL_LAUNCHED);
-    night_plan(LADDER_LAUNCHED, 0);
-    night_pass(MINUTE_MS);
+    halt_for_upgrade();
+    set_all_announcements(ROLL_LAUNCHED);
+    night_set_upgrade(LADDER_LAUNCHED, 0);
+    night_advance(MINUTE_MS);
 }
 
-static void the_halt_takes_an_hour(void)
+static void halt_for_an_hour(void)
 {
-    the_halt();
-    night_pass(60 * MINUTE_MS);
+    halt_for_upgrade();
+    night_advance(60 * MINUTE_MS);
 }
 
-static void the_new_chain_is_proven(void)
+/* Resumes the chain on the new version, and makes the upgrade final. */
+static void complete_upgrade(void)
 {
     night.installed = "v2";
-    chain_goes_on();
-    night_plan(LADDER_ENROLLED, 0);
-    night_pass(WORLD_BLOCK_MS);
-    night_plan(LADDER_PROVEN, 0);
+    resume_chain_for_all();
+    night_set_upgrade(LADDER_ENROLLED, 0);
+    night_advance(WORLD_BLOCK_MS);
+    night_set_upgrade(LADDER_PROVEN, 0);
 }
 
-/* Back to the old version, which attempt 1 stands for. */
-static void it_is_given_up(void)
+/* Halts the chain and moves to attempt 1, which is the rollback to the old version. */
+static void start_rollback(void)
 {
     struct ladder_memory *m = &night.agent->upgrade->halt.core.memory;
-    the_halt();
+    halt_for_upgrade();
     m->attempt = 1;
-    night_plan(LADDER_BUILDING, 0);
+    night_set_upgrade(LADDER_BUILDING, 0);
 }
 
-static void it_is_called_off(void)
+static void cancel_upgrade(void)
 {
-    night_plan(LADDER_NONE, 0);
+    night_set_upgrade(LADDER_NONE, 0);
 }
 
-/* At a height, with all that it needs. */
-static void our_node_is_switched(void)
+/* Halts the chain at an upgrade's height, with all that our node needs in place. */
+static void halt_chain_at_height_with_binary(void)
 {
     struct upgrade_alone *alone = &night.agent->upgrade->alone;
     alone->manages = true;
     alone->plan.height = night.chain.height;
     snprintf(alone->plan.name, sizeof alone->plan.name, "%s", "v2");
     alone->machine.stands = night.chain.now;
-    chain_stands();
+    stop_chain_for_all();
 }
 
-static void it_is_switched(void)
+static void finish_upgrade_at_height_and_resume(void)
 {
-    it_is_put_there();
-    chain_goes_on();
+    finish_upgrade_at_height();
+    resume_chain_for_all();
 }
 
-static void our_node_ends_at_the_halt(void)
+static void halt_and_stop_our_node(void)
 {
-    the_halt();
-    node_ends();
+    halt_for_upgrade();
+    stop_our_node();
 }
 
-static void it_is_proven_with_our_node(void)
+static void start_our_node_and_complete_upgrade(void)
 {
-    node_returns();
-    the_new_chain_is_proven();
+    start_our_node();
+    complete_upgrade();
 }
 
 /* --- the table --- */
 
 const struct night nights_of_upgrade[] = {
-    {"a vote is missing", .begins = a_vote_is_open, .ends = we_vote, .whose = CONCERN_UPGRADE,
-     .kind = MESSAGE_VOTE, .level = MESSAGE_WARNING, .says = {"has not voted YES"},
-     .type = "stagger tx vote --proposal 7 --option yes"},
-    {"no room for the backup, three days before", .begins = no_room_for_the_backup,
-     .ends = somebody_makes_room, .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY,
+    {"a vote is missing", .begins = open_upgrade_vote, .ends = clear_open_votes,
+     .whose = CONCERN_UPGRADE, .kind = MESSAGE_VOTE, .level = MESSAGE_WARNING,
+     .says = {"has not voted YES"}, .remedy = "stagger tx vote --proposal 7 --option yes"},
+    {"no room for the backup, three days before", .begins = plan_upgrade_without_backup_space,
+     .ends = make_upgrade_ready, .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY,
      .level = MESSAGE_WARNING, .says = {"no room for the backup", "40 GB are needed"}},
-    {"an upgrade waits for our word", .begins = it_waits_for_our_word, .ends = we_say_go,
-     .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY, .level = MESSAGE_WARNING,
+    {"an upgrade waits for our word", .begins = plan_upgrade_needing_confirmation,
+     .ends = confirm_upgrade, .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY,
+     .level = MESSAGE_WARNING,
      .says = {"upgrade v2 comes in 3d", "will not start here until you confirm it"},
-     .type = "stagger upgrade go"},
-    {"few others are ready", .begins = only_we_are_ready, .ends = everybody_is_ready,
-     .whose = CONCERN_UPGRADE, .kind = MESSAGE_FEW_READY, .level = MESSAGE_WARNING,
+     .remedy = "stagger upgrade go"},
+    {"few others are ready", .begins = plan_upgrade_with_others_unready,
+     .ends = make_all_announce_ready, .whose = CONCERN_UPGRADE, .kind = MESSAGE_FEW_READY,
+     .level = MESSAGE_WARNING,
      .says = {"only 1 of 10 voting power", "with less than 7 the chain will not restart"},
-     .type = "stagger upgrade status"},
-    {"our program is missing, and the others go on", .begins = our_program_is_missing,
-     .ends = it_is_put_there, .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY,
+     .remedy = "stagger upgrade status"},
+    {"our program is missing, and the others go on", .begins = halt_node_at_height_without_binary,
+     .ends = finish_upgrade_at_height, .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY,
      .level = MESSAGE_CRITICAL,
      .says = {"its node is stuck in upgrade v2", "there is no such file"},
-     .type = "stagger upgrade prepare --name v2 --file", .never = "the chain stands"},
-    {"others have a different genesis", .before = an_upgrade_is_near,
-     .begins = others_have_another_genesis, .ends = they_have_ours, .whose = CONCERN_UPGRADE,
-     .kind = MESSAGE_DIGEST, .level = MESSAGE_CRITICAL,
-     .says = {"has a different genesis for upgrade v2"}, .type = "stagger upgrade retry",
+     .remedy = "stagger upgrade prepare --name v2 --file", .never = "the chain stands"},
+    {"others have a different genesis", .before = advance_to_planned_upgrade,
+     .begins = halt_with_different_genesis, .ends = make_others_announce_our_genesis,
+     .whose = CONCERN_UPGRADE, .kind = MESSAGE_DIGEST, .level = MESSAGE_CRITICAL,
+     .says = {"has a different genesis for upgrade v2"}, .remedy = "stagger upgrade retry",
      .then = "upgrade v2 goes as planned"},
-    {"too few go over the halt", .before = an_upgrade_is_near, .begins = few_go_for_minutes,
-     .ends = the_new_chain_is_proven, .whose = CONCERN_UPGRADE, .kind = MESSAGE_FEW_READY,
-     .level = MESSAGE_CRITICAL,
+    {"too few go over the halt", .before = advance_to_planned_upgrade,
+     .begins = halt_with_others_silent_for_minutes, .ends = complete_upgrade,
+     .whose = CONCERN_UPGRADE, .kind = MESSAGE_FEW_READY, .level = MESSAGE_CRITICAL,
      .says = {"the chain has halted for upgrade v2 as planned, but only 1 of 10", "call "},
-     .type = "stagger upgrade status", .never = "goes as planned",
+     .remedy = "stagger upgrade status", .never = "goes as planned",
      .then = "You need to do nothing"},
-    {"a halt that goes well", .before = an_upgrade_is_near, .begins = the_halt,
-     .ends = the_new_chain_is_proven, .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED,
+    {"a halt that goes well", .before = advance_to_planned_upgrade, .begins = halt_for_upgrade,
+     .ends = complete_upgrade, .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED,
      .level = MESSAGE_INFO, .says = {"upgrade v2 goes as planned"},
      .then = "You need to do nothing"},
-    {"the new version makes no blocks", .before = an_upgrade_is_near,
-     .begins = the_new_version_makes_no_blocks, .ends = the_new_chain_is_proven,
-     .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
-     .says = {"upgrade v2 is stuck", "makes no blocks", "call "}, .type = "stagger upgrade give-up",
-     .then = "You need to do nothing", .also = true},
-    {"a halt that takes an hour", .before = an_upgrade_is_near, .begins = the_halt_takes_an_hour,
-     .ends = the_new_chain_is_proven, .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED,
+    {"the new version makes no blocks", .before = advance_to_planned_upgrade,
+     .begins = launch_version_without_blocks, .ends = complete_upgrade, .whose = CONCERN_UPGRADE,
+     .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
+     .says = {"upgrade v2 is stuck", "makes no blocks", "call "},
+     .remedy = "stagger upgrade give-up", .then = "You need to do nothing", .allows_more = true},
+    {"a halt that takes an hour", .before = advance_to_planned_upgrade, .begins = halt_for_an_hour,
+     .ends = complete_upgrade, .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED,
      .level = MESSAGE_WARNING, .says = {"upgrade v2"}, .then = "You need to do nothing",
-     .also = true},
-    {"the node is stopped for the halt", .before = an_upgrade_is_near,
-     .begins = our_node_ends_at_the_halt, .ends = it_is_proven_with_our_node,
+     .allows_more = true},
+    {"the node is stopped for the halt", .before = advance_to_planned_upgrade,
+     .begins = halt_and_stop_our_node, .ends = start_our_node_and_complete_upgrade,
      .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED, .level = MESSAGE_INFO,
      .says = {"upgrade v2"}, .never = "does not answer", .then = "You need to do nothing"},
-    {"a vote would call the upgrade off", .begins = it_may_be_called_off, .ends = we_vote,
-     .whose = CONCERN_UPGRADE, .kind = MESSAGE_VOTE, .level = MESSAGE_WARNING,
-     .says = {"would cancel the upgrade v2"}, .type = "stagger tx vote --proposal 7 --option yes"},
-    {"the program is missing an hour before", .begins = the_program_is_missing_an_hour_before,
-     .ends = somebody_makes_room, .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY,
+    {"a vote would call the upgrade off", .begins = open_cancellation_vote,
+     .ends = clear_open_votes, .whose = CONCERN_UPGRADE, .kind = MESSAGE_VOTE,
+     .level = MESSAGE_WARNING, .says = {"would cancel the upgrade v2"},
+     .remedy = "stagger tx vote --proposal 7 --option yes"},
+    {"the program is missing an hour before", .begins = plan_near_upgrade_without_binary,
+     .ends = make_upgrade_ready, .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY,
      .level = MESSAGE_CRITICAL, .says = {"not ready for upgrade v2", "no program"},
-     .type = "stagger upgrade prepare --name v2 --file"},
-    {"the chain stands for it, and our program is missing", .before = an_upgrade_is_near,
-     .begins = the_halt_finds_no_program, .ends = the_program_comes, .whose = CONCERN_UPGRADE,
+     .remedy = "stagger upgrade prepare --name v2 --file"},
+    {"the chain stands for it, and our program is missing", .before = advance_to_planned_upgrade,
+     .begins = halt_without_binary, .ends = provide_binary, .whose = CONCERN_UPGRADE,
      .kind = MESSAGE_UNREADY, .level = MESSAGE_CRITICAL,
      .says = {"its node is stuck in upgrade v2", "no program"},
-     .type = "stagger upgrade prepare --name v2 --file", .then = "upgrade v2 goes as planned"},
-    {"the new version fails, and the old one is tried", .before = an_upgrade_is_near,
-     .begins = it_is_given_up, .whose = CONCERN_UPGRADE, .kind = MESSAGE_VERDICT,
+     .remedy = "stagger upgrade prepare --name v2 --file", .then = "upgrade v2 goes as planned"},
+    {"the new version fails, and the old one is tried", .before = advance_to_planned_upgrade,
+     .begins = start_rollback, .whose = CONCERN_UPGRADE, .kind = MESSAGE_VERDICT,
      .level = MESSAGE_ERROR, .says = {"upgrade v2 has failed", "returns to the old version"},
      .never = "as planned"},
-    {"an upgrade is called off", .before = everybody_is_ready, .begins = it_is_called_off,
+    {"an upgrade is called off", .before = make_all_announce_ready, .begins = cancel_upgrade,
      .kind = NOTHING},
-    {"our node is switched at a height", .begins = our_node_is_switched, .ends = it_is_switched,
-     .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED, .level = MESSAGE_INFO,
-     .says = {"upgrade v2 goes as planned"}},
+    {"our node is switched at a height", .begins = halt_chain_at_height_with_binary,
+     .ends = finish_upgrade_at_height_and_resume, .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED,
+     .level = MESSAGE_INFO, .says = {"upgrade v2 goes as planned"}},
     {.name = NULL},
 };

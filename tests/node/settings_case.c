@@ -1,3 +1,4 @@
+/* Implements the helpers for the tests of settings. */
 #include "tests/node/settings_case.h"
 
 #include <setjmp.h>

@@ -1,4 +1,5 @@
-/* The agent's desk on a chain that can pause nobody: what is told before there is a draw, in line, and while the node is stopped. */
+/* Tests the agent's answers to commands on a chain that cannot pause a validator: before the first
+ * draw, in the queue, and while the node is stopped. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +14,9 @@
 
 #define FIRST_DRAW 512
 
-static void expect_stop(bool yes, const char *code, const char *part)
+/* Asks `ok-to-stop`, and asserts the answer `yes`, the reason `code` unless that is NULL, and a
+ * text that contains `part`. */
+static void expect_ok_to_stop_answer(bool yes, const char *code, const char *part)
 {
     json_t *object = desk_ask("{\"command\":\"ok-to-stop\"}\n");
     assert_int_equal(json_is_true(json_object_get(object, "ok_to_stop")), yes);
@@ -27,7 +30,7 @@ static void a_young_chain_has_no_turns_yet(void **state)
 {
     (void)state;
     desk_blocks(4);
-    expect_stop(true, NULL, "the others continue without this node");
+    expect_ok_to_stop_answer(true, NULL, "the others continue without this node");
     json_t *object = desk_ask("{\"command\":\"turns\"}\n");
     assert_string_equal(desk_text_in(object, "reason"), "no-draw");
     assert_non_null(strstr(desk_text_in(object, "sentence"), "512"));
@@ -36,7 +39,7 @@ static void a_young_chain_has_no_turns_yet(void **state)
     for (uint32_t v = 1; v < 4; v++)
         desk_world.silent[v] = true;
     desk_blocks(4);
-    expect_stop(false, "no-draw", "the first turns are drawn at block 512");
+    expect_ok_to_stop_answer(false, "no-draw", "the first turns are drawn at block 512");
     object = desk_ask("{\"command\":\"pause\",\"reason\":\"a disk\"}\n");
     assert_string_equal(desk_text_in(object, "state"), "WAITING");
     assert_string_equal(desk_text_in(desk_at(object, "why", NULL), "code"), "no-draw");
@@ -47,7 +50,7 @@ static void a_pause_is_over_when_the_node_is_started(void **state)
 {
     (void)state;
     desk_blocks(FIRST_DRAW + 4);
-    expect_stop(true, NULL, "a turn would come soon");
+    expect_ok_to_stop_answer(true, NULL, "a turn would come soon");
     struct probe probe = desk_probe();
     probe_say(&probe, "{\"command\":\"pause\",\"reason\":\"a disk\",\"wait\":true}\n");
     desk_expect_waiting(&probe);
@@ -57,7 +60,7 @@ static void a_pause_is_over_when_the_node_is_started(void **state)
     }
     desk_changed();
     desk_expect_answer(&probe, true, "out");
-    expect_stop(true, NULL, "the node is stopped");
+    expect_ok_to_stop_answer(true, NULL, "the node is stopped");
     json_t *object = desk_ask("{\"command\":\"unpause\"}\n");
     assert_true(json_is_true(json_object_get(object, "ok")));
     json_decref(object);
@@ -66,19 +69,20 @@ static void a_pause_is_over_when_the_node_is_started(void **state)
     assert_int_equal(desk_world.send_count, 0);
 }
 
-/* One of ten is as much as may be away, also where the line is for others this time. */
-static void nobody_leaves_beside_who_is_away(void **state)
+/* Only one of ten validators can be down, even at boundaries where the queue has others first. */
+static void no_stop_while_another_is_down(void **state)
 {
     (void)state;
     desk_world.silent[7] = true;
     desk_blocks(FIRST_DRAW + 4);
     for (int boundary = 0; boundary < 4; boundary++) {
-        expect_stop(false, "others-away", "is down");
+        expect_ok_to_stop_answer(false, "others-away", "is down");
         desk_blocks(4);
     }
 }
 
-/* The chain waits for it: a node that has come to an upgrade's height is stopped without a permit. */
+/* A node that has reached an upgrade's height is stopped without a permit, because the chain waits
+ * for it. */
 static void an_upgrade_needs_no_turn(void **state)
 {
     (void)state;
@@ -88,7 +92,7 @@ static void an_upgrade_needs_no_turn(void **state)
     assert_int_equal(agent_permit_stays_ms(desk_agent), 0);
 }
 
-static void who_never_gets_a_turn_is_told_so(void **state)
+static void too_heavy_validator_is_refused_a_turn(void **state)
 {
     (void)state;
     for (uint32_t v = 4; v < 10; v++)
@@ -98,7 +102,7 @@ static void who_never_gets_a_turn_is_told_so(void **state)
                         "too-heavy", "--force");
 }
 
-static void the_line_names_powers(void **state)
+static void turns_reports_power_and_queue(void **state)
 {
     (void)state;
     desk_blocks(FIRST_DRAW + 4);
@@ -112,7 +116,7 @@ static void the_line_names_powers(void **state)
     json_decref(object);
 }
 
-static void the_page_has_the_line_of_the_latest_boundary(void **state)
+static void page_shows_queue_of_latest_boundary(void **state)
 {
     (void)state;
     desk_blocks(1);
@@ -136,7 +140,7 @@ static void the_page_has_the_line_of_the_latest_boundary(void **state)
     json_decref(page);
 }
 
-static void a_place_is_one_of_the_open_draw(void **state)
+static void status_shows_position_in_open_draw(void **state)
 {
     char *text = NULL;
     size_t size;
@@ -154,8 +158,8 @@ static void a_place_is_one_of_the_open_draw(void **state)
     json_decref(status);
 }
 
-/* Programs that know the other draw find it beside this one. */
-static void the_other_draw_is_told_as_well(void **state)
+/* Programs that know only the draw of chains with pauses still find it next to the open draw. */
+static void answers_include_both_draws(void **state)
 {
     (void)state;
     desk_blocks(FIRST_DRAW + 4);
@@ -188,7 +192,7 @@ static void metrics_have_the_open_draw(void **state)
     free(text);
 }
 
-/* More than others would wait for. */
+/* A pause is refused if it would last longer than the other validators wait for a turn. */
 static void work_that_takes_too_long_is_refused(void **state)
 {
     (void)state;
@@ -202,14 +206,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_young_chain_has_no_turns_yet),
         TEST(a_pause_is_over_when_the_node_is_started),
-        TEST(nobody_leaves_beside_who_is_away),
+        TEST(no_stop_while_another_is_down),
         TEST(an_upgrade_needs_no_turn),
-        TEST(who_never_gets_a_turn_is_told_so),
-        TEST(the_line_names_powers),
-        TEST(the_page_has_the_line_of_the_latest_boundary),
-        TEST(the_other_draw_is_told_as_well),
+        TEST(too_heavy_validator_is_refused_a_turn),
+        TEST(turns_reports_power_and_queue),
+        TEST(page_shows_queue_of_latest_boundary),
+        TEST(answers_include_both_draws),
         TEST(metrics_have_the_open_draw),
-        TEST(a_place_is_one_of_the_open_draw),
+        TEST(status_shows_position_in_open_draw),
         TEST(work_that_takes_too_long_is_refused),
     };
 #undef TEST

@@ -1,10 +1,11 @@
-/* The agent's shell over a journal that cannot be written for a while, at each write of a whole turn: the turn goes on by itself
- * as soon as there is room, no step counts as failed, and nothing is done that the journal does not know. And over hosts on which steps
- * fail, hang, lie and come late, by chance: whatever stands still says why.
+/* Tests the agent with a journal that cannot be written for a while, at each write of a whole turn.
+ * The turn must continue by itself once there is room, no step counts as failed, and nothing is
+ * done that the journal does not record. Also tests steps that fail, hang, lie and end late at
+ * random: a turn that is stuck must give a reason.
  *
- *     member_world.h --- coord_step(), wrapped by the linker ---> the agent: voice.c, step.c, runtime.c
- *           ^                                                          |
- *           +-------- what the stand-ins below were asked for ---------+
+ *     member_world.h --- coord_step(), wrapped by the linker ---> the agent
+ *           ^                                                         |
+ *           +-------- what the stand-ins below were asked for --------+
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -26,7 +27,7 @@
 #include "node/guard/guard.h"
 
 #define BLOCKS_MAX 150
-#define WRITES 34 /* of a turn, at least */
+#define WRITES 34 /* a turn makes at least so many */
 #define EPOCH_BLOCKS 3
 #define FULL_BLOCKS 7
 #define OWNER "story-1 0101010101010101010101010101010101010101"
@@ -34,21 +35,23 @@
 static struct member_world world;
 static struct sim sim;
 static struct agent *agent;
-static int64_t writes_left; /* of the disk, until it is full; negative: there is room */
+static int64_t writes_left; /* until the disk is full; negative: no limit */
 static bool is_full;
 
-/* What the agent has asked for since the world heard of it last. */
-static struct coord_effects asked;
-static bool within;                 /* the agent's own step */
-static enum coord_step_kind unkept; /* a step that could not be noted */
+/* The effects that the agent has requested and the world has not received yet. */
+static struct coord_effects pending_effects;
+static bool in_agent_step;                   /* the agent itself is stepping the core */
+static enum coord_step_kind unrecorded_step; /* a step that the journal could not record */
 static struct runtime_config runtime;
 
 /* --- the disk --- */
 
 static int64_t (*disk_write)(const struct journal_disk *, int, const void *, size_t, uint64_t);
 
-static int64_t scarce_write(const struct journal_disk *disk, int file, const void *bytes,
-                            size_t size, uint64_t offset)
+/* Writes to the simulated disk, but fails with ENOSPC once writes_left is used up or the disk is
+ * full. */
+static int64_t write_until_full(const struct journal_disk *disk, int file, const void *bytes,
+                                size_t size, uint64_t offset)
 {
     is_full |= writes_left == 0;
     writes_left -= writes_left > 0;
@@ -63,10 +66,11 @@ static void free_disk(void)
 
 /* --- stand-ins --- */
 
-static void ask(struct coord_effect effect)
+/* Queues an effect for the simulated world. */
+static void queue_effect(struct coord_effect effect)
 {
-    assert_true(asked.count + 1 < COORD_EFFECTS_MAX);
-    asked.list[asked.count++] = effect;
+    assert_true(pending_effects.count + 1 < COORD_EFFECTS_MAX);
+    pending_effects.list[pending_effects.count++] = effect;
 }
 
 int64_t __wrap_zclock_mono(void);
@@ -97,7 +101,7 @@ void __wrap_feed_look(struct feed *feed)
 void agent_send(struct agent *a, const struct coord_effect *effect)
 {
     assert_null(journal_trouble(a->journal));
-    ask(*effect);
+    queue_effect(*effect);
 }
 
 void agent_send_resume(struct agent *a)
@@ -108,13 +112,13 @@ void agent_send_resume(struct agent *a)
 void agent_ask_self(struct agent *a)
 {
     (void)a;
-    ask((struct coord_effect){.kind = EFFECT_ASK_SELF});
+    queue_effect((struct coord_effect){.kind = EFFECT_ASK_SELF});
 }
 
 void agent_ask_node(struct agent *a)
 {
     (void)a;
-    ask((struct coord_effect){.kind = EFFECT_ASK_NODE});
+    queue_effect((struct coord_effect){.kind = EFFECT_ASK_NODE});
 }
 
 void agent_node_restarted(struct agent *a)
@@ -127,13 +131,13 @@ void agent_peers_announce(struct agent *a)
     (void)a;
 }
 
-static bool accept_all(const struct agent *a, const struct shell_line *command)
+static bool accept_every_command(const struct agent *a, const struct shell_line *command)
 {
     (void)a, (void)command;
     return true;
 }
 
-/* The guard has tests of its own, and no part in these. */
+/* The guard has separate tests, and does nothing in these. */
 enum coord_step_kind guard_begin_step(struct agent *a, enum coord_step_kind step)
 {
     (void)a;
@@ -195,7 +199,7 @@ bool target_is_early(const struct agent *a, const char *target, char *text, size
     return false;
 }
 
-/* Each step notes first what it is about to do, as the drivers do, and fails if it cannot. */
+/* Remembers the runtime's configuration, so that the stand-ins can call the agent back. */
 struct runtime *runtime_create(const struct runtime_config *config, struct fault *fault)
 {
     (void)fault;
@@ -203,15 +207,17 @@ struct runtime *runtime_create(const struct runtime_config *config, struct fault
     return (struct runtime *)&runtime;
 }
 
+/* Records the step in the journal first, as the drivers do, and passes it to the world. The step
+ * fails if it cannot be recorded. */
 void runtime_step(struct runtime *r, enum coord_step_kind step)
 {
     char line[20];
     (void)r;
     snprintf(line, sizeof line, "step %d", (int)step);
     if (runtime.keep(runtime.owner, line))
-        ask((struct coord_effect){.kind = EFFECT_RUNTIME, .step = step});
+        queue_effect((struct coord_effect){.kind = EFFECT_RUNTIME, .step = step});
     else
-        unkept = step;
+        unrecorded_step = step;
 }
 
 void runtime_upgrade(struct runtime *r, enum coord_step_kind step, const char *version, bool back)
@@ -289,7 +295,7 @@ uint64_t runtime_falls(const struct runtime *r)
     return 0;
 }
 
-/* What `status` asks beside the core. */
+/* What `status` needs in addition to the core. */
 const struct feed_own *__wrap_feed_own(const struct feed *feed);
 const struct feed_own *__wrap_feed_own(const struct feed *feed)
 {
@@ -320,58 +326,65 @@ bool runtime_sees_node(const struct runtime *r)
     return false;
 }
 
-/* --- the world's steps are the agent's --- */
+/* --- routing the world's events through the agent --- */
 
 void __real_coord_step(struct coord *core, const struct coord_event *event,
                        struct coord_effects *effects);
 void __wrap_coord_step(struct coord *core, const struct coord_event *event,
                        struct coord_effects *effects);
 
-static void give(const struct coord_event *event)
+/* Passes an event of the world to the agent. Then fails any step that the agent began and could not
+ * record. */
+static void deliver_event_to_agent(const struct coord_event *event)
 {
     struct coord_event copy = *event;
     if (event->kind == EVENT_RUNTIME)
         runtime.ended(runtime.owner, event->runtime.step, event->runtime.ok, "it has ended");
     else
         agent_event(agent, &copy);
-    if (unkept == STEP_NONE)
+    if (unrecorded_step == STEP_NONE)
         return;
-    enum coord_step_kind step = unkept;
-    unkept = STEP_NONE;
+    enum coord_step_kind step = unrecorded_step;
+    unrecorded_step = STEP_NONE;
     runtime.ended(runtime.owner, step, false, "nothing was done: it cannot be noted");
 }
 
+/* Routes the world's calls of coord_step() through the real agent, and returns the effects that it
+ * has requested. The agent's own calls go to the real core. */
 void __wrap_coord_step(struct coord *core, const struct coord_event *event,
                        struct coord_effects *effects)
 {
-    if (within || !agent) {
+    if (in_agent_step || !agent) {
         __real_coord_step(core, event, effects);
         return;
     }
-    within = true;
-    give(event);
-    within = false;
+    in_agent_step = true;
+    deliver_event_to_agent(event);
+    in_agent_step = false;
     *core = agent->core;
     effects->count = 1;
     effects->list[0] = (struct coord_effect){.kind = EFFECT_PERSIST};
-    for (uint32_t i = 0; i < asked.count; i++)
-        effects->list[effects->count++] = asked.list[i];
-    asked.count = 0;
+    for (uint32_t i = 0; i < pending_effects.count; i++)
+        effects->list[effects->count++] = pending_effects.list[i];
+    pending_effects.count = 0;
 }
 
-static void beat(void)
+/* Runs the agent's periodic work, such as retrying the journal, and passes its effects to the
+ * world. */
+static void run_agent_tick(void)
 {
-    within = true;
+    in_agent_step = true;
     agent_sync_beat(agent);
     agent_runtime_block(agent);
-    within = false;
+    in_agent_step = false;
     world_event(&world, (struct coord_event){.kind = EVENT_TIME});
 }
 
-/* --- beginning and end --- */
+/* --- setup and teardown --- */
 
-/* A step that fails once is given up. */
-static void begin(void)
+/* Creates the simulated world, and an agent with a journal on a disk that can fill up. A step that
+ * fails is not retried. */
+static void set_up_agent(void)
 {
     struct fault fault;
     struct world_setup setup = world_usual();
@@ -381,16 +394,16 @@ static void begin(void)
     free_disk();
     struct journal_disk disk = sim_disk(&sim);
     disk_write = disk.write;
-    disk.write = scarce_write;
+    disk.write = write_until_full;
     agent = calloc(1, sizeof *agent);
     assert_non_null(agent);
     agent->settings = settings_create();
     agent->loop = zloop_new();
     agent->turn.wake = wake_create(agent->loop, agent_time, agent);
     agent->ways.step = agent_step;
-    agent->ways.accepts = accept_all;
-    agent->ways.changed =
-        agent_runtime_block; /* nobody watches; a STOP that is held back is looked at */
+    agent->ways.accepts = accept_every_command;
+    /* There are no observers, so a change only rechecks a STOP that is held back. */
+    agent->ways.changed = agent_runtime_block;
     agent->feed = (struct feed *)&world;
     agent->core = world.core;
     agent->turn.started = true;
@@ -398,7 +411,7 @@ static void begin(void)
     assert_true(agent_runtime_start(agent, &fault));
 }
 
-static void end(void)
+static void tear_down_agent(void)
 {
     struct settings *settings = (struct settings *)agent->settings;
     wake_destroy(&agent->turn.wake);
@@ -415,50 +428,54 @@ static void end(void)
 
 /* --- tests --- */
 
-static bool is_over(void)
+/* Returns whether the turn is done, the validator is back and the disk has room. */
+static bool is_turn_complete(void)
 {
     return world_state(&world) == COORD_DONE && world.node.up && world_in_set(&world, US) &&
            !is_full;
 }
 
-/* The disk is full after so many writes, for so many blocks. Returns how many the turn took. */
-static uint32_t turn(int64_t after, uint32_t full_blocks)
+/* Runs a restart in which the disk fills after `after` writes and stays full for full_blocks.
+ * Asserts that it succeeds without a rollback, and returns how many blocks it took. */
+static uint32_t run_turn_with_full_disk(int64_t after, uint32_t full_blocks)
 {
     uint32_t blocks = 0, full = 0;
-    begin();
+    set_up_agent();
     writes_left = after;
     world_command(&world, COMMAND_REBOOT, WORLD_WORK_MS);
-    for (; blocks < BLOCKS_MAX && !is_over(); blocks++) {
+    for (; blocks < BLOCKS_MAX && !is_turn_complete(); blocks++) {
         world_block(&world);
         world_wait(&world, 0);
         full += is_full;
         if (full == full_blocks)
             free_disk();
-        beat();
+        run_agent_tick();
     }
-    if (!is_over() || world.reinits != 1 || world.restores > 0)
+    if (!is_turn_complete() || world.reinits != 1 || world.restores > 0)
         fail_msg("full after write %lld for %u blocks: %s after %u blocks, %u reinits\n%s",
                  (long long)after, full_blocks, coord_state_name(world_state(&world)), blocks,
                  world.reinits, world.story);
     assert_null(journal_trouble(agent->journal));
-    end();
+    tear_down_agent();
     return blocks;
 }
 
 static void a_turn_goes_on_when_there_is_room(void **state)
 {
     (void)state;
-    uint32_t usual = turn(-1, 0);
+    uint32_t usual = run_turn_with_full_disk(-1, 0);
     for (uint32_t full = 1; full <= FULL_BLOCKS; full += 3)
         for (int64_t after = 0; after < WRITES; after++)
-            assert_in_range(turn(after, full), usual, usual + full + EPOCH_BLOCKS);
+            assert_in_range(run_turn_with_full_disk(after, full), usual,
+                            usual + full + EPOCH_BLOCKS);
 }
 
-/* Somebody has brought the validator back by hand while the STOP of its turn waited. */
+/* The validator is unpaused by hand while the STOP of its turn waits for the disk. The STOP must
+ * not run afterwards. */
 static void no_node_is_stopped_that_signs_again(void **state)
 {
     (void)state;
-    begin();
+    set_up_agent();
     world_command(&world, COMMAND_REBOOT, WORLD_WORK_MS);
     while (world_state(&world) != COORD_PAUSED)
         world_block(&world);
@@ -469,70 +486,73 @@ static void no_node_is_stopped_that_signs_again(void **state)
     world_blocks(&world, 5);
     assert_true(world_in_set(&world, US));
     free_disk();
-    beat();
+    run_agent_tick();
     assert_false(agent->core.store_broken);
     assert_false(world_told(&world, "run stop"));
-    end();
+    tear_down_agent();
 }
 
-/* The journal syncs by itself when much has been appended, and nothing may have to be kept for days behind that. */
-static void what_the_journal_could_not_write_by_itself_is_tried_again(void **state)
+/* The journal syncs by itself after many appends. If that fails the agent must retry, because the
+ * next required sync might be days away. */
+static void failed_automatic_sync_is_retried(void **state)
 {
     (void)state;
-    begin();
+    set_up_agent();
     is_full = true;
     while (!journal_trouble(agent->journal))
         journal_append_core(agent->journal, &agent->core);
-    beat();
+    run_agent_tick();
     assert_true(agent->core.store_broken);
     assert_non_null(journal_trouble(agent->journal));
     free_disk();
-    beat();
+    run_agent_tick();
     assert_false(agent->core.store_broken);
     assert_null(journal_trouble(agent->journal));
-    end();
+    tear_down_agent();
 }
 
-static int leave(zloop_t *loop, int timer, void *owner)
+/* Ends the event loop. */
+static int on_timer_expired(zloop_t *loop, int timer, void *owner)
 {
     (void)loop, (void)timer, (void)owner;
     return -1;
 }
 
-/* A unit has left its node behind: nothing is installed beneath it, and no second one is started beside it. */
-static void who_still_answers_was_not_stopped(void **state)
+/* A systemd unit has stopped but left its node running. Nothing must be installed under it, and no
+ * second node started. */
+static void stop_fails_if_node_still_answers(void **state)
 {
     (void)state;
-    begin();
+    set_up_agent();
     world_command(&world, COMMAND_REBOOT, WORLD_WORK_MS);
     while (world_state(&world) != COORD_PAUSED)
         world_block(&world);
     world.manual = true;
     world_block(&world);
-    beat();
+    run_agent_tick();
     while (world.ended != STEP_STOP)
         world_block(&world);
     world.node.up = true;
     world_answer(&world);
     assert_false(agent->core.memory.failed);
     world.now.ms += MINUTE_MS;
-    within = true;
-    zloop_timer(agent->loop, 100, 1, leave, NULL);
+    in_agent_step = true;
+    zloop_timer(agent->loop, 100, 1, on_timer_expired, NULL);
     (void)zloop_start(agent->loop);
-    within = false;
+    in_agent_step = false;
     assert_true(agent->core.memory.failed);
     assert_int_equal(world.reinits, 0);
     assert_non_null(strstr(agent->node.failure, "still answers"));
-    end();
+    tear_down_agent();
 }
 
-/* --- whatever fails, hangs, lies or comes late --- */
+/* --- random faults --- */
 
 #define SEEDS 100
 #define EVENTS 500
-#define PATIENCE_BLOCKS 12 /* a transaction of ours that stands in none by then is sent again */
+#define PATIENCE_BLOCKS 12 /* by then a transaction that is in no block is sent again */
 
-/* What changes when the turn goes on. */
+/* The values that change when a turn makes progress. */
 struct progress {
     enum coord_state state;
     enum coord_step_kind step;
@@ -541,39 +561,40 @@ struct progress {
     uint64_t timeout;
 };
 
-static struct progress progress_now(void)
+static struct progress snapshot_progress(void)
 {
     const struct coord_memory *m = &agent->core.memory;
     return (struct progress){m->state, m->step, m->attempts, m->flight.kind, m->flight.timeout.n};
 }
 
-static uint64_t chance(uint64_t *seed, uint64_t below)
+/* Advances the seed, and returns a pseudo-random number from 0 to below - 1. */
+static uint64_t draw_below(uint64_t *seed, uint64_t below)
 {
     *seed = *seed * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
     return (*seed >> 33) % below;
 }
 
-/* One thing that may go wrong, or right again. */
-static void strike(uint64_t *seed)
+/* Causes or ends one random fault of a step, a transaction, the node or the disk. */
+static void apply_random_fault(uint64_t *seed)
 {
     static const enum coord_step_kind steps[] = {STEP_STOP, STEP_REINIT, STEP_START, STEP_RESTORE};
     static const enum tx_kind txs[] = {TX_JOIN, TX_PAUSE, TX_UNPAUSE};
-    switch (chance(seed, 9)) {
+    switch (draw_below(seed, 9)) {
     case 0:
-        world_fail_step(&world, steps[chance(seed, 4)], (uint32_t)chance(seed, 6));
+        world_fail_step(&world, steps[draw_below(seed, 4)], (uint32_t)draw_below(seed, 6));
         return;
     case 1:
-        world_fate(&world, txs[chance(seed, 3)], (enum world_fate)chance(seed, 4), 2);
+        world_fate(&world, txs[draw_below(seed, 3)], (enum world_fate)draw_below(seed, 4), 2);
         return;
-    case 2: /* it hangs, */
+    case 2: /* a step hangs */
         world.manual = true;
         return;
-    case 3: /* and ends late */
+    case 3: /* a step ends late */
     case 4:
         world.manual = false;
         world_answer(&world);
         return;
-    case 5: /* whoever started it has lied, or it has ended since */
+    case 5: /* the start was falsely reported, or the node has exited since */
         world.node.up = false;
         world_tell_node(&world);
         return;
@@ -590,8 +611,9 @@ static void strike(uint64_t *seed)
     }
 }
 
-/* Under way with an end of its own, or tried again at a time, or there is a reason. */
-static void check_reason(uint64_t seed, int event, uint32_t blocks)
+/* Asserts that a turn without progress for `blocks` blocks is within a step's timeout or shows a
+ * reason, and that a failed step shows when it is retried. */
+static void assert_stuck_turn_has_reason(uint64_t seed, int event, uint32_t blocks)
 {
     const struct agent_stand stand = agent_stand(agent);
     const struct coord_memory *m = &agent->core.memory;
@@ -615,23 +637,23 @@ static void no_turn_stands_still_without_a_reason(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         uint64_t dice = seed;
         uint32_t blocks = 0;
-        begin();
-        struct progress before = progress_now();
+        set_up_agent();
+        struct progress before = snapshot_progress();
         for (int event = 0; event < EVENTS; event++) {
-            if (agent->core.memory.errand == ERRAND_NONE && chance(&dice, 20) == 0)
+            if (agent->core.memory.errand == ERRAND_NONE && draw_below(&dice, 20) == 0)
                 world_command(&world, COMMAND_REBOOT, WORLD_WORK_MS);
-            if (chance(&dice, 6) == 0)
-                strike(&dice);
+            if (draw_below(&dice, 6) == 0)
+                apply_random_fault(&dice);
             world_block(&world);
             world_wait(&world, 0);
-            beat();
+            run_agent_tick();
             agent_down_beat(agent);
-            struct progress now = progress_now();
+            struct progress now = snapshot_progress();
             blocks = memcmp(&now, &before, sizeof now) == 0 ? blocks + 1 : 0;
             before = now;
-            check_reason(seed, event, blocks);
+            assert_stuck_turn_has_reason(seed, event, blocks);
         }
-        end();
+        tear_down_agent();
     }
 }
 
@@ -640,8 +662,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_turn_goes_on_when_there_is_room),
         cmocka_unit_test(no_node_is_stopped_that_signs_again),
-        cmocka_unit_test(what_the_journal_could_not_write_by_itself_is_tried_again),
-        cmocka_unit_test(who_still_answers_was_not_stopped),
+        cmocka_unit_test(failed_automatic_sync_is_retried),
+        cmocka_unit_test(stop_fails_if_node_still_answers),
         cmocka_unit_test(no_turn_stands_still_without_a_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* What pages are told: patches add up to the state, and the last day keeps its worst moments however long it gets. */
+/* Tests what the web page receives: patches add up to the state, and the last day's history keeps
+ * its worst moments however long it gets. Also tests the formats of the metrics. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,15 +14,15 @@
 
 /* --- the board --- */
 
-static json_t *state_of(const char *text)
+static json_t *parse_json_state(const char *text)
 {
     json_t *state = json_loads(text, 0, NULL);
     assert_non_null(state);
     return state;
 }
 
-/* RFC 7396, as a page does it. */
-static void merge(json_t *into, json_t *patch)
+/* Applies a JSON merge patch (RFC 7396), as the page does. */
+static void apply_merge_patch(json_t *into, json_t *patch)
 {
     const char *key;
     json_t *value;
@@ -31,15 +32,16 @@ static void merge(json_t *into, json_t *patch)
         if (json_is_null(value)) {
             json_object_del(into, key);
         } else if (json_is_object(value) && json_is_object(old)) {
-            merge(old, value);
+            apply_merge_patch(old, value);
         } else {
             json_object_set_new(into, key, json_deep_copy(value));
         }
     }
 }
 
-/* One event taken by a page; false: there is none. */
-static bool take(struct board *board, uint64_t *mark, json_t **page)
+/* Takes the next server-sent event after *mark and applies it to a client's copy of the state.
+ * Returns false if there is none. */
+static bool receive_board_event(struct board *board, uint64_t *mark, json_t **page)
 {
     char *event = board_source(board, mark);
     if (!event)
@@ -52,7 +54,7 @@ static bool take(struct board *board, uint64_t *mark, json_t **page)
         json_decref(*page);
         *page = json_incref(data);
     } else {
-        merge(*page, data);
+        apply_merge_patch(*page, data);
     }
     json_decref(data);
     free(event);
@@ -74,14 +76,14 @@ static void test_patches_add_up(void **unused)
     uint64_t quick_mark = 0, slow_mark = 0;
     (void)unused;
     for (int round = 0; round < 3 * BOARD_PATCHES_KEPT; round++) {
-        json_t *state = state_of(states[(size_t)round % (sizeof states / sizeof *states)]);
+        json_t *state = parse_json_state(states[(size_t)round % (sizeof states / sizeof *states)]);
         assert_true(board_show(board, json_incref(state), NULL));
         assert_false(board_show(board, json_deep_copy(state), NULL));
-        while (take(board, &quick_mark, &quick))
+        while (receive_board_event(board, &quick_mark, &quick))
             ;
         assert_true(json_equal(quick, state));
         if (round % 7 == 0 || round == 2 * BOARD_PATCHES_KEPT + 3) {
-            while (take(board, &slow_mark, &slow))
+            while (receive_board_event(board, &slow_mark, &slow))
                 ;
             assert_true(json_equal(slow, state));
         }
@@ -94,6 +96,8 @@ static void test_patches_add_up(void **unused)
 
 /* --- the last day --- */
 
+/* The history of 10,000 blocks is thinned out, but keeps the lowest number of live validators and
+ * the time without blocks. */
 static void test_day_keeps_the_worst(void **unused)
 {
     struct day day;
@@ -121,7 +125,8 @@ static void test_day_keeps_the_worst(void **unused)
 
 /* --- metrics --- */
 
-static void assert_type(const char *accept, const char *type)
+/* Asserts that this Accept header gets metrics whose content type starts with `type`. */
+static void assert_content_type(const char *accept, const char *type)
 {
     struct metrics *metrics = metrics_begin(accept);
     assert_non_null(metrics);
@@ -129,15 +134,15 @@ static void assert_type(const char *accept, const char *type)
     free(metrics_end(&metrics));
 }
 
-static void test_metrics(void **unused)
+static void test_metrics_format_and_escaping(void **unused)
 {
     (void)unused;
-    assert_type(NULL, "text/plain");
-    assert_type("*/*", "text/plain");
-    assert_type("Application/OpenMetrics-Text; version=1.0.0, text/plain;q=0.5",
-                "application/open");
-    assert_type("text/plain, application/openmetrics-text;q=0.2", "text/plain");
-    assert_type("application/openmetrics-text;q=0", "text/plain");
+    assert_content_type(NULL, "text/plain");
+    assert_content_type("*/*", "text/plain");
+    assert_content_type("Application/OpenMetrics-Text; version=1.0.0, text/plain;q=0.5",
+                        "application/open");
+    assert_content_type("text/plain, application/openmetrics-text;q=0.2", "text/plain");
+    assert_content_type("application/openmetrics-text;q=0", "text/plain");
     struct metrics *metrics = metrics_begin(NULL);
     metrics_family(metrics, "a", METRIC_INFO, "b");
     metrics_number(metrics, "c", "\"\\\n\xff", 1);
@@ -152,7 +157,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_patches_add_up),
         cmocka_unit_test(test_day_keeps_the_worst),
-        cmocka_unit_test(test_metrics),
+        cmocka_unit_test(test_metrics_format_and_escaping),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

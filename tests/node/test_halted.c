@@ -1,4 +1,5 @@
-/* A node that its own settings have stopped: by file or flag, and only where its key has signed so far. */
+/* Tests recognizing a node that its own halt-height or halt-time has stopped, whether a file, a
+ * flag or a variable sets it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +15,8 @@
 
 static char home[] = "halted-XXXXXX";
 
-static void file_put(const char *name, const char *text)
+/* Writes the text to the file `name` in the node's home. */
+static void write_home_file(const char *name, const char *text)
 {
     char path[100];
     snprintf(path, sizeof path, "%s/%s", home, name);
@@ -23,7 +25,7 @@ static void file_put(const char *name, const char *text)
     assert_true(fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
-static int begin(void **state)
+static int create_home(void **state)
 {
     char path[100];
     (void)state;
@@ -35,7 +37,7 @@ static int begin(void **state)
     return mkdir(path, 0700);
 }
 
-static int end(void **state)
+static int remove_home(void **state)
 {
     char command[100];
     (void)state;
@@ -43,8 +45,10 @@ static int end(void **state)
     return system(command); /* NOLINT(cert-env33-c): a folder of our own */
 }
 
-static uint64_t shown;
+static uint64_t shown_height;
 
+/* Returns settings for the driver `process` with the test's home and these arguments for the
+ * node. */
 static struct settings *create_settings(const char *args)
 {
     struct settings *settings = settings_create();
@@ -56,71 +60,76 @@ static struct settings *create_settings(const char *args)
     return settings;
 }
 
-static bool halted(const char *app, const char *height, const char *args)
+/* Returns whether a node counts as halted with this app.toml, last signed height and command line.
+ * Asserts that there is a reason exactly if it does. */
+static bool is_halted_with(const char *app, const char *height, const char *args)
 {
     char signed_last[100];
     struct fault why = {""};
     snprintf(signed_last, sizeof signed_last, "{\"height\":\"%s\",\"round\":0,\"step\":3}", height);
-    file_put("config/app.toml", app);
-    file_put("data/priv_validator_state.json", signed_last);
+    write_home_file("config/app.toml", app);
+    write_home_file("data/priv_validator_state.json", signed_last);
     struct settings *settings = create_settings(args);
-    bool is = halted_at_start(settings, shown, &why);
+    bool is = halted_at_start(settings, shown_height, &why);
     settings_destroy(&settings);
     assert_int_equal(is, *why.text != '\0');
     return is;
 }
 
-static void where_it_was_told_to(void **state)
+static void halt_is_detected_at_configured_point(void **state)
 {
     (void)state;
     const char *plain = "start", *flagged = "start --halt-height=30",
                *off = "start --halt-height 0";
-    assert_false(halted("", "40", plain));
-    assert_false(halted("halt-height = 0\nhalt-time = 0\n", "40", plain));
-    assert_false(halted("halt-height = 30\n", "29", plain));
-    assert_true(halted("halt-height = 30\n", "30", plain));
-    assert_true(halted("\"halt-height\" = \"30\" # agreed\r\n", "31", plain));
-    assert_false(halted("halt-height = 30\n", "31", off));
-    assert_true(halted("", "30", flagged));
-    assert_true(halted("halt-time = 1700000000\n", "1", plain));
-    assert_false(halted("halt-time = 99999999999\n", "1", plain));
-    assert_false(halted("halt-height = soon\n", "31", plain));
-    shown = 30; /* out of the set, or where another program signs */
-    assert_true(halted("halt-height = 30\n", "0", plain));
-    assert_false(halted("halt-height = 31\n", "0", plain));
-    shown = 0;
+    assert_false(is_halted_with("", "40", plain));
+    assert_false(is_halted_with("halt-height = 0\nhalt-time = 0\n", "40", plain));
+    assert_false(is_halted_with("halt-height = 30\n", "29", plain));
+    assert_true(is_halted_with("halt-height = 30\n", "30", plain));
+    assert_true(is_halted_with("\"halt-height\" = \"30\" # agreed\r\n", "31", plain));
+    assert_false(is_halted_with("halt-height = 30\n", "31", off));
+    assert_true(is_halted_with("", "30", flagged));
+    assert_true(is_halted_with("halt-time = 1700000000\n", "1", plain));
+    assert_false(is_halted_with("halt-time = 99999999999\n", "1", plain));
+    assert_false(is_halted_with("halt-height = soon\n", "31", plain));
+    shown_height = 30; /* as for a validator out of the set, or with a remote signer */
+    assert_true(is_halted_with("halt-height = 30\n", "0", plain));
+    assert_false(is_halted_with("halt-height = 31\n", "0", plain));
+    shown_height = 0;
     assert_int_equal(setenv("MY_NODED_HALT_HEIGHT", "30", 1), 0);
-    assert_true(halted("halt-height = 50\n", "30", plain));
-    assert_false(halted("", "30", off));
+    assert_true(is_halted_with("halt-height = 50\n", "30", plain));
+    assert_false(is_halted_with("", "30", off));
     assert_int_equal(unsetenv("MY_NODED_HALT_HEIGHT"), 0);
 }
 
-static void add_name(void *names, const char *name)
+/* Appends the version's name to the buffer `names`. */
+static void on_version_listed(void *names, const char *name)
 {
     snprintf((char *)names + strlen(names), 20, "%s", name);
 }
 
-static void expect_unused(const char *command, const char *expected)
+/* Runs a shell command in cosmovisor's folder, and asserts which versions are then candidates for a
+ * halt at height 30. */
+static void expect_unused_versions(const char *command, const char *expected)
 {
     char line[400], names[100] = "";
     struct settings *settings = create_settings("start");
     snprintf(line, sizeof line, "cd %s && mkdir -p cosmovisor && cd cosmovisor && %s", home,
              command);
     assert_int_equal(system(line), 0); /* NOLINT(cert-env33-c): a folder of our own */
-    halted_list_unused(settings, 30, add_name, names);
+    halted_list_unused(settings, 30, on_version_listed, names);
     assert_string_equal(names, expected);
     settings_destroy(&settings);
 }
 
-static void its_new_program(void **state)
+static void unused_versions_are_listed(void **state)
 {
     (void)state;
-    expect_unused(
+    expect_unused_versions(
         "mkdir -p genesis/bin upgrades/v1/bin upgrades/v2/bin && ln -s genesis current && touch "
         "genesis/bin/my-noded upgrades/v1/upgrade-info.json upgrades/v1/bin/my-noded",
         "");
-    expect_unused("touch upgrades/v2/bin/my-noded", "v2");
-    expect_unused(
+    expect_unused_versions("touch upgrades/v2/bin/my-noded", "v2");
+    expect_unused_versions(
         "ln -sfn upgrades/v1 current && echo '{\"name\":\"v1\",\"height\":30}' >current/upgrade-info.json",
         "");
 }
@@ -128,8 +137,8 @@ static void its_new_program(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(where_it_was_told_to, begin, NULL),
-        cmocka_unit_test_setup_teardown(its_new_program, NULL, end),
+        cmocka_unit_test_setup_teardown(halt_is_detected_at_configured_point, create_home, NULL),
+        cmocka_unit_test_setup_teardown(unused_versions_are_listed, NULL, remove_home),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

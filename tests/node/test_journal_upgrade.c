@@ -1,4 +1,4 @@
-/* What the journal keeps of an upgrade, over starts and rotations. */
+/* Tests that the journal keeps an upgrade's state across restarts and rotations. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +16,8 @@
 
 static char folder[] = "journal-upgrade-XXXXXX";
 
-static struct journal *open_it(struct journal_found *found)
+/* Opens the journal in the test's folder, or fails the test. */
+static struct journal *open_test_journal(struct journal_found *found)
 {
     struct journal *journal;
     struct fault fault = {""};
@@ -25,8 +26,8 @@ static struct journal *open_it(struct journal_found *found)
     return journal;
 }
 
-/* Every member has a value of its own. */
-static struct journal_upgrade whole(void)
+/* Returns an upgrade record whose fields have distinct values. */
+static struct journal_upgrade make_sample_upgrade(void)
 {
     struct journal_upgrade u = {
         .name = "v0.4.14",
@@ -54,7 +55,9 @@ static struct journal_upgrade whole(void)
     return u;
 }
 
-static void check_finals(const struct journal *journal, uint32_t expected)
+/* Asserts that the journal holds `expected` final statements, with the contents that the test
+ * wrote. */
+static void assert_final_statements(const struct journal *journal, uint32_t expected)
 {
     uint32_t standing, count = 0;
     const uint8_t *bytes;
@@ -67,9 +70,12 @@ static void check_finals(const struct journal *journal, uint32_t expected)
     assert_int_equal(count, expected);
 }
 
-static void check(const struct journal *journal, const struct journal_found *found, uint32_t finals)
+/* Asserts that the reopened journal has the sample upgrade, its two voters and so many final
+ * statements. */
+static void assert_upgrade_recovered(const struct journal *journal,
+                                     const struct journal_found *found, uint32_t finals)
 {
-    const struct journal_upgrade wanted = whole();
+    const struct journal_upgrade wanted = make_sample_upgrade();
     uint32_t count;
     struct journal_voter *voters = journal_voters(journal, &count);
     assert_true(found->upgraded);
@@ -80,19 +86,19 @@ static void check(const struct journal *journal, const struct journal_found *fou
     assert_int_equal(voters[1].validator[0], 9);
     assert_int_equal(voters[1].account[19], 8);
     free(voters);
-    check_finals(journal, finals);
+    assert_final_statements(journal, finals);
 }
 
-static void test_kept(void **state)
+static void test_upgrade_survives_reopening_and_rotation(void **state)
 {
     const struct journal_voter voters[2] = {{.power = 10},
                                             {.validator = {9}, .account = {[19] = 8}, .power = 20}};
-    const struct journal_upgrade upgrade = whole();
+    const struct journal_upgrade upgrade = make_sample_upgrade();
     struct journal_found found;
     struct fault fault;
     uint8_t bytes[400];
     (void)state;
-    struct journal *journal = open_it(&found);
+    struct journal *journal = open_test_journal(&found);
     assert_false(found.upgraded);
     journal_append_voters(journal, voters, 2);
     journal_append_upgrade(journal, &upgrade);
@@ -102,21 +108,22 @@ static void test_kept(void **state)
     }
     assert_true(journal_sync(journal, &fault));
     journal_close(&journal);
-    journal = open_it(&found);
-    check(journal, &found, 3);
+    journal = open_test_journal(&found);
+    assert_upgrade_recovered(journal, &found, 3);
     assert_true(journal_rotate(journal, NULL, NULL, NOW, &fault));
     journal_close(&journal);
-    journal = open_it(&found);
-    check(journal, &found, 3);
+    journal = open_test_journal(&found);
+    assert_upgrade_recovered(journal, &found, 3);
     journal_append_voters(journal, voters, 2);
     journal_close(&journal);
-    journal = open_it(&found);
-    check(journal, &found, 0);
+    journal = open_test_journal(&found);
+    assert_upgrade_recovered(journal, &found, 0);
     journal_close(&journal);
 }
 
-/* An upgrade has given the chain another id. */
-static void test_left(void **state)
+/* After an upgrade changes the chain id, the old owner must leave the journal before the new one
+ * can open it. */
+static void test_new_chain_id_starts_new_journal(void **state)
 {
     struct journal_found found;
     struct journal *journal;
@@ -151,6 +158,8 @@ static int remove_folder(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_kept), cmocka_unit_test(test_left)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_upgrade_survives_reopening_and_rotation),
+        cmocka_unit_test(test_new_chain_id_starts_new_journal)};
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

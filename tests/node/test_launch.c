@@ -1,4 +1,4 @@
-/* Which command line is a node at work: node/base/launch.h. */
+/* Tests recognizing the command line of a running node (node/base/launch.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 
 #include "node/base/launch.h"
 
-static void command_lines(void **state)
+static void node_command_lines_are_recognized(void **state)
 {
     static const struct {
         const char *line;
@@ -29,7 +29,7 @@ static void command_lines(void **state)
         {"/scaller wait", false, false},
         {"/bin/sleep infinity", false, false},
         {"sh -c dcld start", false, false},
-        {"dcld --home start", true, true}, /* which of both it is nobody can tell */
+        {"dcld --home start", true, true}, /* ambiguous: a folder or the command */
         {"dcld --home /x status", false, false},
         {"dcld --home", false, false},
         {"sekaid started", false, false},
@@ -44,8 +44,8 @@ static void command_lines(void **state)
     }
 }
 
-/* A command line may have any length; a program's path that is too long for one is none. */
-static void long_lines(void **state)
+/* A command line can have any length, even with a first word that is too long for a path. */
+static void very_long_command_lines_are_handled(void **state)
 {
     static char line[5000];
     (void)state;
@@ -59,8 +59,8 @@ static void long_lines(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(command_lines),
-        cmocka_unit_test(long_lines),
+        cmocka_unit_test(node_command_lines_are_recognized),
+        cmocka_unit_test(very_long_command_lines_are_handled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* The size of a node's mempool in its config.toml: 0 and back, with all else as people have written it. */
+/* Tests setting the mempool's size in a node's config.toml to 0 and back, with everything else left
+ * as the operator wrote it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,14 +18,15 @@
 
 static char home[] = "mempool-XXXXXX", config[120];
 
-static void put(const char *text)
+static void write_config(const char *text)
 {
     FILE *file = fopen(config, "w");
     assert_non_null(file);
     assert_true(fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
-static const char *get(void)
+/* Returns the content of config.toml in a static buffer. */
+static const char *read_config(void)
 {
     static char text[TEXT_MAX];
     FILE *file = fopen(config, "r");
@@ -34,7 +36,7 @@ static const char *get(void)
     return text;
 }
 
-static int begin(void **state)
+static int create_home(void **state)
 {
     char folder[100];
     (void)state;
@@ -45,7 +47,7 @@ static int begin(void **state)
     return mkdir(folder, 0700);
 }
 
-static int end(void **state)
+static int remove_home(void **state)
 {
     char command[100];
     (void)state;
@@ -53,7 +55,7 @@ static int end(void **state)
     return system(command); /* NOLINT(cert-env33-c): a folder of our own */
 }
 
-static void there_and_back(void **state)
+static void closing_and_opening_restores_the_file(void **state)
 {
     (void)state;
     static const struct {
@@ -72,22 +74,22 @@ static void there_and_back(void **state)
     };
     struct fault fault = {""};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        put(cases[i].before);
+        write_config(cases[i].before);
         assert_int_equal(mempool_closed(home).n, 0);
         assert_true(mempool_close(home, height_at(61), &fault));
-        assert_string_equal(get(), cases[i].closed);
+        assert_string_equal(read_config(), cases[i].closed);
         assert_int_equal(mempool_closed(home).n, 61);
         assert_true(mempool_close(home, height_at(99), &fault)); /* the next upgrade */
         assert_int_equal(mempool_closed(home).n, 99);
         for (int again = 0; again < 2; again++) {
             assert_true(mempool_open(home, &fault));
-            assert_string_equal(get(), cases[i].before);
+            assert_string_equal(read_config(), cases[i].before);
         }
     }
 }
 
-/* Whatever stands there then, it is his. */
-static void the_operator_wins(void **state)
+/* A size that the operator has edited in the meantime is left alone. */
+static void operator_edits_are_kept(void **state)
 {
     (void)state;
     static const char *const edited[] = {
@@ -96,21 +98,21 @@ static void the_operator_wins(void **state)
         "[mempool]\nsize = 0 # stagger: no transactions until block soon, then size = 5000\n"};
     struct fault fault = {""};
     for (size_t i = 0; i < sizeof edited / sizeof *edited; i++) {
-        put(edited[i]);
+        write_config(edited[i]);
         assert_int_equal(mempool_closed(home).n, 0);
         assert_true(mempool_open(home, &fault));
-        assert_string_equal(get(), edited[i]);
+        assert_string_equal(read_config(), edited[i]);
     }
 }
 
-static void the_file_stays_what_it_is(void **state)
+static void symlink_and_mode_are_kept(void **state)
 {
     (void)state;
     char place[100];
     struct stat about;
     struct fault fault = {""};
     snprintf(place, sizeof place, "%s/elsewhere.toml", home);
-    put("[mempool]\nsize = 5000\n");
+    write_config("[mempool]\nsize = 5000\n");
     assert_int_equal(chmod(config, 0640), 0);
     assert_int_equal(rename(config, place), 0);
     assert_int_equal(symlink("../elsewhere.toml", config), 0);
@@ -123,7 +125,7 @@ static void the_file_stays_what_it_is(void **state)
     assert_int_equal(unlink(config), 0);
 }
 
-static void where_it_cannot_be(void **state)
+static void closing_fails_without_file_or_size(void **state)
 {
     (void)state;
     struct fault fault = {""};
@@ -131,19 +133,19 @@ static void where_it_cannot_be(void **state)
     assert_false(mempool_close(home, height_at(61), &fault));
     assert_non_null(strstr(fault.text, "config.toml: No such file"));
     assert_true(mempool_open(home, &fault));
-    put("[rpc]\nsize = 5000\n");
+    write_config("[rpc]\nsize = 5000\n");
     assert_false(mempool_close(home, height_at(61), &fault));
     assert_non_null(strstr(fault.text, "has no size in [mempool]"));
-    assert_string_equal(get(), "[rpc]\nsize = 5000\n");
+    assert_string_equal(read_config(), "[rpc]\nsize = 5000\n");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(there_and_back),
-        cmocka_unit_test(the_operator_wins),
-        cmocka_unit_test(the_file_stays_what_it_is),
-        cmocka_unit_test(where_it_cannot_be),
+        cmocka_unit_test(closing_and_opening_restores_the_file),
+        cmocka_unit_test(operator_edits_are_kept),
+        cmocka_unit_test(symlink_and_mode_are_kept),
+        cmocka_unit_test(closing_fails_without_file_or_size),
     };
-    return cmocka_run_group_tests(tests, begin, end);
+    return cmocka_run_group_tests(tests, create_home, remove_home);
 }

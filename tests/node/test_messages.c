@@ -1,4 +1,5 @@
-/* What is told to operators: text that stays text, the quiet time, and the file that knows what was told. */
+/* Tests the messages to operators: escaping for each receiver, the quiet hours, and the file that
+ * records what was sent. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +14,8 @@
 #define MINUTE INT64_C(60000)
 #define LISTED(array) (sizeof(array) / sizeof *(array))
 
-static struct message message_of(const char *who, const char *text)
+/* Returns a sanitized message about a failed turn, with this sender and text. */
+static struct message make_message(const char *who, const char *text)
 {
     struct message message = {.kind = MESSAGE_FAILED, .level = MESSAGE_ERROR, .time_ms = 1};
     snprintf(message.id, sizeof message.id, "a-1");
@@ -24,9 +26,10 @@ static struct message message_of(const char *who, const char *text)
     return message;
 }
 
-/* The text at `key` of the body. */
-static void assert_body(const struct message *message, enum message_shape shape, const char *key,
-                        const char *expected)
+/* Formats the message for this kind of receiver, and asserts the string at `key` of the JSON
+ * body. */
+static void assert_body_field(const struct message *message, enum message_shape shape,
+                              const char *key, const char *expected)
 {
     char *body = message_body(message, shape, "to");
     json_t *object = json_loads(body, 0, NULL);
@@ -36,32 +39,34 @@ static void assert_body(const struct message *message, enum message_shape shape,
     free(body);
 }
 
-static void text_stays_text(void **state)
+static void markup_and_control_characters_are_neutralized(void **state)
 {
     (void)state;
     const struct message message =
-        message_of("a\x1b[2J\xff<b>", "x\ny & `z` \xe2\x80\xae \xd0\x96 <!channel>");
-    assert_body(&message, SHAPE_MATRIX, "body",
-                "a?[2J?<b>: its turn has failed: x?y & `z` ? \xd0\x96 <!channel>");
-    assert_body(&message, SHAPE_SLACK, "text",
-                "a?[2J?&lt;b&gt;: its turn has failed: x?y &amp; `z` ? \xd0\x96 &lt;!channel&gt;");
-    assert_body(&message, SHAPE_DISCORD, "content",
-                "```\na?[2J?<b>: its turn has failed: x?y & 'z' ? \xd0\x96 <!channel>\n```");
+        make_message("a\x1b[2J\xff<b>", "x\ny & `z` \xe2\x80\xae \xd0\x96 <!channel>");
+    assert_body_field(&message, SHAPE_MATRIX, "body",
+                      "a?[2J?<b>: its turn has failed: x?y & `z` ? \xd0\x96 <!channel>");
+    assert_body_field(
+        &message, SHAPE_SLACK, "text",
+        "a?[2J?&lt;b&gt;: its turn has failed: x?y &amp; `z` ? \xd0\x96 &lt;!channel&gt;");
+    assert_body_field(&message, SHAPE_DISCORD, "content",
+                      "```\na?[2J?<b>: its turn has failed: x?y & 'z' ? \xd0\x96 <!channel>\n```");
 }
 
-/* Telegram looks for names by itself; what an image or a mailbox is called is none, and stays as it can be typed. */
+/* Telegram finds @names in any text, so they are broken up. An image or an email address is not a
+ * mention, and stays as it can be typed. */
 static void nobody_is_mentioned(void **state)
 {
     (void)state;
-    const struct message message = message_of("@all", "(@bob) a/b@sha256:ab x@y.org");
-    assert_body(&message, SHAPE_TELEGRAM, "text",
-                "@\xe2\x81\xa0"
-                "all: its turn has failed: (@\xe2\x81\xa0"
-                "bob) a/b@sha256:ab x@y.org");
+    const struct message message = make_message("@all", "(@bob) a/b@sha256:ab x@y.org");
+    assert_body_field(&message, SHAPE_TELEGRAM, "text",
+                      "@\xe2\x81\xa0"
+                      "all: its turn has failed: (@\xe2\x81\xa0"
+                      "bob) a/b@sha256:ab x@y.org");
 }
 
-/* Twice as long each time, or what it asks for. */
-static void pauses(void **state)
+/* The delay doubles with each retry, unless the receiver asks for a longer one. */
+static void retry_delay_doubles_up_to_limit(void **state)
 {
     int64_t pause_ms = 0;
     (void)state;
@@ -73,14 +78,15 @@ static void pauses(void **state)
     assert_int_equal(messages_wait_ms(&pause_ms, 0), MESSAGES_RETRY_MAX_MS);
 }
 
-/* As long as it may be, and cut within a character. */
+/* A text of the maximum length, cut inside a character, still gives valid JSON within each
+ * receiver's limit. */
 static void long_text_fits(void **state)
 {
     char text[2 * MESSAGE_TEXT_MAX + 2] = "x";
     (void)state;
     for (size_t i = 1; i + 2 < sizeof text; i += 2)
         memcpy(text + i, "\xd0\x96", 3);
-    const struct message message = message_of(text, text);
+    const struct message message = make_message(text, text);
     for (enum message_shape shape = 0; shape < SHAPE_COMMAND; shape++) {
         char *body = message_body(&message, shape, "to");
         json_t *object = json_loads(body, 0, NULL);
@@ -95,7 +101,7 @@ static void long_text_fits(void **state)
     }
 }
 
-static void quiet_time(void **state)
+static void quiet_hours_delay_only_non_urgent_messages(void **state)
 {
     static const struct {
         int32_t from, to;
@@ -126,7 +132,7 @@ static void quiet_time(void **state)
 
 static char folder[] = "/tmp/stagger-messages-XXXXXX";
 
-static void put(const char *text)
+static void write_messages_file(const char *text)
 {
     char path[sizeof folder + 16];
     snprintf(path, sizeof path, "%s/messages", folder);
@@ -138,7 +144,7 @@ static void put(const char *text)
     assert_int_equal(fclose(file), 0);
 }
 
-static void file_comes_back(void **state)
+static void file_survives_write_and_read(void **state)
 {
     struct messages_file file, again;
     struct fault fault;
@@ -148,7 +154,7 @@ static void file_comes_back(void **state)
     file.reported[file.reported_count++] =
         (struct reported_concern){.kind = MESSAGE_FROZEN, .id = "a-3", .about = "x \"y\""};
     file.queue[file.count++] = malloc(sizeof **file.queue);
-    *file.queue[0] = (struct queued_message){.message = message_of("<m>", "text"),
+    *file.queue[0] = (struct queued_message){.message = make_message("<m>", "text"),
                                              .due = 1u << SHAPE_SLACK | 1u << SHAPE_MATRIX,
                                              .begun = 1u << SHAPE_SLACK};
     assert_true(messages_file_write(&file, folder, &fault));
@@ -162,13 +168,14 @@ static void file_comes_back(void **state)
     messages_file_clear(&again);
 }
 
-/* Of version 1, as it was released and with what a later release may add. */
-static void file_of_others(void **state)
+/* A file of version 1 is read as it was released, and with what a later release might add. */
+static void file_with_unknown_fields_is_read(void **state)
 {
     struct messages_file file;
     struct fault fault;
     (void)state;
-    put("{\"version\":1,\"name\":\"n\",\"next\":5,\"new\":{},\"told\":[{\"kind\":\"halted\",\"id\":\"n-2\",\"about\":\"v2\","
+    write_messages_file(
+        "{\"version\":1,\"name\":\"n\",\"next\":5,\"new\":{},\"told\":[{\"kind\":\"halted\",\"id\":\"n-2\",\"about\":\"v2\","
         "\"once\":false},{\"kind\":\"flood\"}],\"queue\":[{\"kind\":\"halted\",\"id\":\"n-2\",\"began\":\"n-2\",\"level\":"
         "\"warning\",\"over\":false,\"time_ms\":5,\"who\":\"a\",\"chain_id\":\"c\",\"text\":\"t\",\"due\":[\"pigeon\",\"slack\"],"
         "\"begun\":[]},{\"kind\":\"halted\",\"due\":[\"pigeon\"]},7]}");
@@ -182,7 +189,7 @@ static void file_of_others(void **state)
     messages_file_clear(&file);
 }
 
-static void damaged_files(void **state)
+static void damaged_file_is_replaced_by_empty_state(void **state)
 {
     static const char *const texts[] = {
         "",
@@ -197,7 +204,7 @@ static void damaged_files(void **state)
     for (size_t i = 0; i < LISTED(texts); i++) {
         struct messages_file file;
         struct fault fault;
-        put(texts[i]);
+        write_messages_file(texts[i]);
         assert_false(messages_file_read(&file, folder, &fault));
         assert_int_equal(file.next, 1); /* a new one */
         assert_int_equal(file.count, 0);
@@ -223,10 +230,14 @@ static int remove_folder(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(text_stays_text),     cmocka_unit_test(long_text_fits),
-        cmocka_unit_test(nobody_is_mentioned), cmocka_unit_test(pauses),
-        cmocka_unit_test(quiet_time),          cmocka_unit_test(file_comes_back),
-        cmocka_unit_test(file_of_others),      cmocka_unit_test(damaged_files),
+        cmocka_unit_test(markup_and_control_characters_are_neutralized),
+        cmocka_unit_test(long_text_fits),
+        cmocka_unit_test(nobody_is_mentioned),
+        cmocka_unit_test(retry_delay_doubles_up_to_limit),
+        cmocka_unit_test(quiet_hours_delay_only_non_urgent_messages),
+        cmocka_unit_test(file_survives_write_and_read),
+        cmocka_unit_test(file_with_unknown_fields_is_read),
+        cmocka_unit_test(damaged_file_is_replaced_by_empty_state),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

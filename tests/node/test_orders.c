@@ -1,4 +1,5 @@
-/* node/runtime/orders.h: what cannot be begun is known before a turn. */
+/* Tests that hooks and commands that cannot run are found before a turn begins
+ * (node/runtime/orders.h). */
 #include "node/runtime/orders.h"
 
 #include <setjmp.h>
@@ -13,7 +14,9 @@
 
 #include <cmocka.h>
 
-static bool is_good(const char *conf, char text[FAULT_MAX])
+/* Returns whether the hooks and commands of this configuration pass the check, and copies the error
+ * to `text`. */
+static bool are_commands_runnable(const char *conf, char text[FAULT_MAX])
 {
     struct settings *settings = settings_create();
     struct fault fault = {""};
@@ -24,19 +27,23 @@ static bool is_good(const char *conf, char text[FAULT_MAX])
     return good;
 }
 
-static void programs_are_there(void **state)
+static void missing_programs_are_refused(void **state)
 {
     char text[FAULT_MAX];
     (void)state;
-    assert_true(is_good("[hooks]\npre_stop = sh -c 'sudo true'\n", text)); /* somebody may */
-    assert_true(is_good("[command]\nstop = /no/such\n", text));            /* another driver's */
-    assert_false(is_good("[hooks]\npre_stop = /no/such\n", text));
+    assert_true(are_commands_runnable("[hooks]\npre_stop = sh -c 'sudo true'\n",
+                                      text)); /* this user might be allowed to */
+    assert_true(are_commands_runnable("[command]\nstop = /no/such\n",
+                                      text)); /* not this driver's setting */
+    assert_false(are_commands_runnable("[hooks]\npre_stop = /no/such\n", text));
     assert_non_null(strstr(text, "hooks.pre_stop: \"/no/such\" is not an executable"));
-    assert_false(is_good("[runtime]\ndriver = command\n[command]\nreinit = /no/such\n", text));
+    assert_false(
+        are_commands_runnable("[runtime]\ndriver = command\n[command]\nreinit = /no/such\n", text));
     assert_non_null(strstr(text, "command.reinit"));
 }
 
-static void script_write(const char *path, const char *text)
+/* Writes the text to an executable file. */
+static void write_script(const char *path, const char *text)
 {
     FILE *file = fopen(path, "we");
     assert_non_null(file);
@@ -45,7 +52,8 @@ static void script_write(const char *path, const char *text)
     assert_int_equal(fclose(file), 0);
 }
 
-/* As a service has it: a user, who gains nothing. */
+/* Commands that need sudo or doas are refused for a user who cannot gain privileges, as in a
+ * service. */
 static void sudo_is_refused(void **state)
 {
     static const char *const refused[] = {"env sudo true", "sh -c 'true && sudo true'",
@@ -55,7 +63,7 @@ static void sudo_is_refused(void **state)
     char conf[200], text[FAULT_MAX];
     int status;
     (void)state;
-    script_write("/tmp/stagger-test-orders", "#!/bin/sh\n# as root\nset -e\n  sudo true\n");
+    write_script("/tmp/stagger-test-orders", "#!/bin/sh\n# as root\nset -e\n  sudo true\n");
     pid_t child = fork();
     assert_true(child >= 0);
     if (child == 0) {
@@ -63,11 +71,11 @@ static void sudo_is_refused(void **state)
             (geteuid() != 0 || setuid(65534) == 0) && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
         for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
             snprintf(conf, sizeof conf, "[hooks]\npost_start = %s\n", refused[i]);
-            good = good && !is_good(conf, text) && strstr(text, "cannot work here");
+            good = good && !are_commands_runnable(conf, text) && strstr(text, "cannot work here");
         }
         for (size_t i = 0; i < sizeof taken / sizeof *taken; i++) {
             snprintf(conf, sizeof conf, "[hooks]\npost_start = %s\n", taken[i]);
-            good = good && is_good(conf, text);
+            good = good && are_commands_runnable(conf, text);
         }
         _exit(good ? 0 : 1);
     }
@@ -78,7 +86,7 @@ static void sudo_is_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(programs_are_there),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(missing_programs_are_refused),
                                        cmocka_unit_test(sudo_is_refused)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* node/base/packages.h: a lock is seen while somebody holds it. */
+/* Tests that the package manager's lock is detected while it is held (node/base/packages.h). */
 #include "node/base/packages.h"
 
 #include <fcntl.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-static void a_lock_is_seen(void **state)
+static void lock_is_reported_only_while_held(void **state)
 {
     char path[] = "/tmp/stagger-lock-XXXXXX";
     int fd = mkstemp(path);
@@ -31,6 +31,6 @@ static void a_lock_is_seen(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_lock_is_seen)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(lock_is_reported_only_while_held)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

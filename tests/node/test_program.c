@@ -1,4 +1,4 @@
-/* What is known of a program without running it. */
+/* Tests what can be found out about a binary without running it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +13,8 @@
 
 #define COBRA "unknown command %q for %q"
 
-static bool lacks(const char *text)
+/* Returns whether a binary with this content is judged to have no command `pre-upgrade`. */
+static bool file_lacks_pre_upgrade(const char *text)
 {
     char path[] = "/tmp/test_program.XXXXXX";
     FILE *file = fdopen(mkstemp(path), "w");
@@ -25,15 +26,16 @@ static bool lacks(const char *text)
     return answer;
 }
 
-/* A wrapper, a packed program and one of another make may have any command. */
+/* A command only counts as missing in a cobra binary without its name. A wrapper, a packed binary
+ * or one without cobra might have any command. */
 static void test_a_command_is_lacking_for_certain(void **state)
 {
     (void)state;
-    assert_true(lacks("..." COBRA "start version..."));
-    assert_false(lacks("..." COBRA "start pre-upgrade version"));
-    assert_false(lacks("pre-upgrade" COBRA));
-    assert_false(lacks("#!/bin/sh\nexec node \"$@\"\n"));
-    assert_false(lacks(""));
+    assert_true(file_lacks_pre_upgrade("..." COBRA "start version..."));
+    assert_false(file_lacks_pre_upgrade("..." COBRA "start pre-upgrade version"));
+    assert_false(file_lacks_pre_upgrade("pre-upgrade" COBRA));
+    assert_false(file_lacks_pre_upgrade("#!/bin/sh\nexec node \"$@\"\n"));
+    assert_false(file_lacks_pre_upgrade(""));
     assert_false(program_lacks("/nowhere/at/all", "pre-upgrade"));
     assert_false(program_lacks("/", "pre-upgrade"));
 }

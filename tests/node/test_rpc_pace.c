@@ -1,4 +1,5 @@
-/* Nodes that limit their callers, in simulated time: what they allow is used, and little is refused. */
+/* Tests the pacing of RPC calls against nodes with rate limits, in simulated time: the allowed rate
+ * is used, and few calls are refused. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,21 +15,22 @@
 
 enum { BLOCK = 0x10001, COMMIT = 0x20001, QUERY = 0x30000 }; /* kinds of calls */
 
-/* How public nodes and the proxies before them count. */
+/* The ways in which public nodes and their proxies limit calls. */
 enum kind {
     ANY_SECOND,   /* so many within any second */
     EACH_SECOND,  /* so many from one full second to the next */
-    TOKEN_BUCKET, /* so many a second, and a store of `burst` */
+    TOKEN_BUCKET, /* so many a second, and up to `burst` saved up */
 };
 
 struct node {
     enum kind kind;
     int64_t rate, burst, after_s;
-    int64_t log[LOG_MAX]; /* instants of ANY_SECOND */
+    int64_t log[LOG_MAX]; /* for ANY_SECOND: the times of recent calls */
     int64_t count, tokens, last_us;
 };
 
-static bool any_second(struct node *n, int64_t now_us)
+/* Counts and admits a call if fewer than `rate` were admitted in the last second. */
+static bool admit_by_sliding_window(struct node *n, int64_t now_us)
 {
     int64_t kept = 0;
     for (int64_t i = 0; i < n->count; i++)
@@ -41,7 +43,8 @@ static bool any_second(struct node *n, int64_t now_us)
     return true;
 }
 
-static bool each_second(struct node *n, int64_t now_us)
+/* Counts a call, and admits it if it is among the first `rate` of this clock second. */
+static bool admit_by_fixed_window(struct node *n, int64_t now_us)
 {
     if (now_us / SECOND_US != n->last_us / SECOND_US)
         n->count = 0;
@@ -49,7 +52,8 @@ static bool each_second(struct node *n, int64_t now_us)
     return n->count++ < n->rate;
 }
 
-static bool token_bucket(struct node *n, int64_t now_us)
+/* Refills the bucket for the time that has passed, and admits the call if a token is left. */
+static bool admit_by_token_bucket(struct node *n, int64_t now_us)
 {
     int64_t most = n->burst * SECOND_US; /* a token is SECOND_US */
     n->tokens += (now_us - n->last_us) * n->rate;
@@ -62,11 +66,14 @@ static bool token_bucket(struct node *n, int64_t now_us)
     return true;
 }
 
-static bool allows(struct node *n, int64_t now_us)
+/* Returns whether the node's rate limit admits a call at this time. */
+static bool admit_call(struct node *n, int64_t now_us)
 {
-    return n->kind == ANY_SECOND    ? any_second(n, now_us)
-           : n->kind == EACH_SECOND ? each_second(n, now_us)
-                                    : token_bucket(n, now_us);
+    if (n->kind == ANY_SECOND)
+        return admit_by_sliding_window(n, now_us);
+    if (n->kind == EACH_SECOND)
+        return admit_by_fixed_window(n, now_us);
+    return admit_by_token_bucket(n, now_us);
 }
 
 struct caller {
@@ -76,18 +83,20 @@ struct caller {
     uint32_t flying, wanted, refused;
 };
 
-static void send_some(struct caller *c, struct node *node)
+/* Sends as many wanted calls as the pace and the limit of calls in flight allow now. */
+static void send_due_calls(struct caller *c, struct node *node)
 {
     while (c->flying < IN_FLIGHT && c->wanted > 0 && c->now_us >= c->pace.next_us) {
         c->sent_us[c->flying] = c->now_us;
         c->done_us[c->flying] = c->now_us + 4000;
-        c->good[c->flying++] = allows(node, c->now_us + 1000);
+        c->good[c->flying++] = admit_call(node, c->now_us + 1000);
         c->wanted--;
         pace_sent(&c->pace, c->now_us);
     }
 }
 
-static void hear_some(struct caller *c, const struct node *node)
+/* Reports each answer that has arrived to the pace. A refused call is wanted again. */
+static void receive_due_answers(struct caller *c, const struct node *node)
 {
     uint32_t left = 0;
     for (uint32_t i = 0; i < c->flying; i++) {
@@ -106,13 +115,14 @@ static void hear_some(struct caller *c, const struct node *node)
     c->flying = left;
 }
 
-/* Milliseconds until so many calls have been answered. */
-static int64_t call(struct caller *c, struct node *node, uint32_t count)
+/* Makes `count` calls, with retries, and returns the simulated milliseconds until all are
+ * answered. */
+static int64_t run_calls(struct caller *c, struct node *node, uint32_t count)
 {
     int64_t begin_us = c->now_us;
     for (c->wanted = count; c->wanted > 0 || c->flying > 0; c->now_us += 1000) {
-        send_some(c, node);
-        hear_some(c, node);
+        send_due_calls(c, node);
+        receive_due_answers(c, node);
     }
     return (c->now_us - begin_us) / 1000;
 }
@@ -125,34 +135,35 @@ static const struct node nodes[] = {
     {TOKEN_BUCKET, .rate = 10, .burst = 100},
 };
 
-static void what_is_allowed_is_used(void **state)
+static void allowed_rate_is_used_with_few_refusals(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof nodes / sizeof *nodes; i++) {
         struct node node = nodes[i];
         struct caller caller = {.now_us = 1000 * SECOND_US};
         uint32_t count = (uint32_t)node.rate * 100;
-        int64_t took_ms = call(&caller, &node, count);
+        int64_t took_ms = run_calls(&caller, &node, count);
         if (took_ms > 115000 || caller.refused > count / 25 + 15)
             fail_msg("node %zu: %u calls in %lld ms instead of 100 s, %u refused", i, count,
                      (long long)took_ms, caller.refused);
     }
 }
 
-/* A limit that is lifted, or that was another caller's doing, does not slow us down for long. */
-static void a_limit_that_is_gone(void **state)
+/* A limit that is lifted, or that a different caller has caused, does not slow the calls for
+ * long. */
+static void pace_recovers_when_limit_is_lifted(void **state)
 {
     (void)state;
     struct node node = {ANY_SECOND, .rate = 20, .after_s = 1};
     struct caller caller = {.now_us = 1000 * SECOND_US};
-    (void)call(&caller, &node, 400);
+    (void)run_calls(&caller, &node, 400);
     node.rate = 400;
-    (void)call(&caller, &node, 4000);
-    assert_in_range(call(&caller, &node, 4000), 10000, 13000);
+    (void)run_calls(&caller, &node, 4000);
+    assert_in_range(run_calls(&caller, &node, 4000), 10000, 13000);
 }
 
-/* Who refuses everything is asked less and less often. */
-static void a_node_that_refuses(void **state)
+/* A node that refuses everything is asked less and less often. */
+static void constant_refusals_back_off_to_limit(void **state)
 {
     (void)state;
     struct pace pace = {.gap_us = 0};
@@ -166,8 +177,8 @@ static void a_node_that_refuses(void **state)
     assert_int_equal(waits_us, PACE_HOLD_MAX_US);
 }
 
-/* A gateway that never serves one kind of call does not slow the others down. */
-static void a_kind_that_is_never_served(void **state)
+/* A gateway that never serves one kind of call does not slow the other kinds. */
+static void refused_kind_does_not_slow_others(void **state)
 {
     (void)state;
     struct pace pace = {.gap_us = 0};
@@ -183,8 +194,8 @@ static void a_kind_that_is_never_served(void **state)
     assert_true(pace_refused(&pace, COMMIT, now_us + 1, 0, now_us + 2));
 }
 
-/* Nor one that refuses a method, whatever it is asked for. */
-static void a_method_that_is_never_served(void **state)
+/* A gateway that refuses one method, with whatever parameters, does not slow the other methods. */
+static void refused_method_does_not_slow_others(void **state)
 {
     (void)state;
     struct pace pace = {.gap_us = 0};
@@ -200,11 +211,11 @@ static void a_method_that_is_never_served(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_allowed_is_used),
-        cmocka_unit_test(a_limit_that_is_gone),
-        cmocka_unit_test(a_node_that_refuses),
-        cmocka_unit_test(a_kind_that_is_never_served),
-        cmocka_unit_test(a_method_that_is_never_served),
+        cmocka_unit_test(allowed_rate_is_used_with_few_refusals),
+        cmocka_unit_test(pace_recovers_when_limit_is_lifted),
+        cmocka_unit_test(constant_refusals_back_off_to_limit),
+        cmocka_unit_test(refused_kind_does_not_slow_others),
+        cmocka_unit_test(refused_method_does_not_slow_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

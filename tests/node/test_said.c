@@ -1,5 +1,6 @@
-/* What a node was told: flag, variable and file, with hyphens and underscores; and by a node that runs, which this program is when its
- * first word is `start`. */
+/* Tests finding the options that a node was given: by flag, variable or file, with hyphens or
+ * underscores, and from a running node. This program plays that node if its first argument is
+ * `start`. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -17,9 +18,10 @@
 #include "node/base/said.h"
 
 static char home[200];
-static int begin(void **state), end(void **state);
+static int create_home(void **state), remove_home(void **state);
 
-static void file_put(const char *name, const char *text)
+/* Writes the text to the file `name` in the node's home. */
+static void write_home_file(const char *name, const char *text)
 {
     char path[300];
     snprintf(path, sizeof path, "%s/%s", home, name);
@@ -28,39 +30,42 @@ static void file_put(const char *name, const char *text)
     assert_true(fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
-static void says(const char *key, const char *expected)
+/* Asserts the value that is found for the node's option `key`. "" means that none is found. */
+static void assert_node_option(const char *key, const char *expected)
 {
     char value[NODE_CONFIG_VALUE_MAX] = "";
     assert_int_equal(said_value(home, key, value), *expected != '\0');
     assert_string_equal(value, expected);
 }
 
-static void in_their_order(void **state)
+static void flag_overrides_variable_overrides_file(void **state)
 {
     char start[] = "start", flag[] = "--db-dir=/flag", word[] = "--db_dir", path[] = "/word";
     char *const whole[] = {start, flag, NULL}, *const apart[] = {start, word, path, NULL};
     (void)state;
-    says("db_dir", "");
-    file_put("config/config.toml", "db-dir = \"/file\"\n[priv-validator]\nstate-file = \"x/y\"\n"
-                                   "[consensus]\nwal-file = 'w'\ndouble-sign-check-height = 10\n");
-    says("db_dir", "/file");
-    says("wal_file", "w");
-    says("priv_validator_state_file", "x/y");
+    assert_node_option("db_dir", "");
+    write_home_file("config/config.toml",
+                    "db-dir = \"/file\"\n[priv-validator]\nstate-file = \"x/y\"\n"
+                    "[consensus]\nwal-file = 'w'\ndouble-sign-check-height = 10\n");
+    assert_node_option("db_dir", "/file");
+    assert_node_option("wal_file", "w");
+    assert_node_option("priv_validator_state_file", "x/y");
     assert_int_equal(said_unsigned_blocks(home), 10);
     assert_int_equal(setenv("SEI_D_DB_DIR", "/variable", 1), 0);
     assert_int_equal(setenv("SEI_D_CONSENSUS_DOUBLE_SIGN_CHECK_HEIGHT", "7", 1), 0);
     said_start("sei-d", NULL);
-    says("db_dir", "/variable");
+    assert_node_option("db_dir", "/variable");
     assert_int_equal(said_unsigned_blocks(home), 7);
     said_start("sei-d", whole);
-    says("db_dir", "/flag");
+    assert_node_option("db_dir", "/flag");
     said_start("sei-d", apart);
-    says("db_dir", "/word");
+    assert_node_option("db_dir", "/word");
     said_start(NULL, NULL);
-    says("db_dir", "/file");
+    assert_node_option("db_dir", "/file");
 }
 
-static void unit_tell(const char *unit, said_take *take)
+/* Hands over the binary, arguments and environment of a made-up systemd unit "sei". */
+static void read_fake_unit(const char *unit, said_take *take)
 {
     char start[] = "start", flag[] = "--db_dir=/unit", variable[] = "SEID_HALT_HEIGHT=9";
     char *const args[] = {start, flag, NULL}, *const environment[] = {variable, NULL};
@@ -68,25 +73,26 @@ static void unit_tell(const char *unit, said_take *take)
     take("seid", args, environment);
 }
 
-/* What starts it later, where nobody has seen it run. */
-static void of_a_unit(void **state)
+/* If the node has never been seen running, its options come from the unit that will start it. */
+static void options_come_from_systemd_unit(void **state)
 {
     char start[] = "start", flag[] = "--db-dir=/flag";
     char *const args[] = {start, flag, NULL};
     (void)state;
-    file_put("config/config.toml", "db_dir = \"/file\"\n");
-    said_units_by(unit_tell);
+    write_home_file("config/config.toml", "db_dir = \"/file\"\n");
+    said_units_by(read_fake_unit);
     said_unit("sei");
-    says("db_dir", "/unit");
-    says("halt-height", "9");
+    assert_node_option("db_dir", "/unit");
+    assert_node_option("halt-height", "9");
     said_start(NULL, args);
-    says("db_dir", "/flag");
+    assert_node_option("db_dir", "/flag");
     said_start(NULL, NULL);
     said_unit("");
 }
 
-/* Its databases are open elsewhere than the file says by now; and that is known after its end. */
-static void of_one_that_runs(void **state)
+/* A running node's open databases show its data folder, whatever the file specifies by now. That is
+ * remembered after it exits. */
+static void options_come_from_running_node(void **state)
 {
     char store[300], other[300], byte;
     int ready[2] = {-1, -1};
@@ -102,15 +108,16 @@ static void of_one_that_runs(void **state)
         _exit(1);
     }
     assert_int_equal(read(ready[0], &byte, 1), 1);
-    says("db_dir", other);
-    says("priv_validator_laddr", "tcp://a");
+    assert_node_option("db_dir", other);
+    assert_node_option("priv_validator_laddr", "tcp://a");
     (void)kill(node, SIGKILL);
     assert_int_equal(waitpid(node, NULL, 0), node);
-    says("db_dir", other);
+    assert_node_option("db_dir", other);
 }
 
-/* Its data lie on another disk; or nothing of it can be seen but its words, as of another user's process. */
-static void of_one_whose_home_is_told(void **state)
+/* A node is found by its open databases if they are on a different disk. It is found by --home if
+ * only its command line is visible, as for a different user's process. */
+static void running_node_is_matched_to_its_home(void **state)
 {
     char disk[300], data[300], store[320], byte, flag[300];
     int ready[2] = {-1, -1};
@@ -130,17 +137,19 @@ static void of_one_whose_home_is_told(void **state)
             _exit(1);
         }
         assert_int_equal(read(ready[0], &byte, 1), 1);
-        says("priv_validator_laddr", told ? "tcp://b" : "tcp://a");
+        assert_node_option("priv_validator_laddr", told ? "tcp://b" : "tcp://a");
         (void)kill(node, SIGKILL);
         assert_int_equal(waitpid(node, NULL, 0), node);
-        (void)end(state);
-        assert_int_equal(begin(state), 0); /* what is remembered is of another home */
+        (void)remove_home(state);
+        assert_int_equal(create_home(state), 0); /* a new home, for which nothing is remembered */
     }
     (void)rmdir(store);
     (void)rmdir(disk);
 }
 
-static int node_run(const char *store)
+/* Plays a node: keeps the folder `store` open, reports that on standard output, and waits to be
+ * killed. */
+static int run_as_fake_node(const char *store)
 {
     int fd = open(store, O_RDONLY | O_DIRECTORY);
     if (fd < 0 || write(STDOUT_FILENO, "r", 1) != 1)
@@ -149,7 +158,7 @@ static int node_run(const char *store)
     return pause();
 }
 
-static int begin(void **state)
+static int create_home(void **state)
 {
     char path[300];
     (void)state;
@@ -160,7 +169,7 @@ static int begin(void **state)
     return mkdir(path, 0700);
 }
 
-static int end(void **state)
+static int remove_home(void **state)
 {
     char command[300];
     (void)state;
@@ -171,10 +180,12 @@ static int end(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(in_their_order, begin, end),
-        cmocka_unit_test_setup_teardown(of_a_unit, begin, end),
-        cmocka_unit_test_setup_teardown(of_one_whose_home_is_told, begin, end),
-        cmocka_unit_test_setup_teardown(of_one_that_runs, begin, end)};
-    return argc > 4 && strcmp(argv[1], "start") == 0 ? node_run(argv[4])
+        cmocka_unit_test_setup_teardown(flag_overrides_variable_overrides_file, create_home,
+                                        remove_home),
+        cmocka_unit_test_setup_teardown(options_come_from_systemd_unit, create_home, remove_home),
+        cmocka_unit_test_setup_teardown(running_node_is_matched_to_its_home, create_home,
+                                        remove_home),
+        cmocka_unit_test_setup_teardown(options_come_from_running_node, create_home, remove_home)};
+    return argc > 4 && strcmp(argv[1], "start") == 0 ? run_as_fake_node(argv[4])
                                                      : cmocka_run_group_tests(tests, NULL, NULL);
 }

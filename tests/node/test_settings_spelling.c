@@ -1,4 +1,4 @@
-/* Settings as people type them, and as earlier releases understood them. */
+/* Tests settings as people type them, and as earlier releases understood them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,8 +10,9 @@
 
 #include "tests/node/settings_case.h"
 
-/* What people type around a value, or in another case, is the same value. */
-static void spellings_of_one_value(void **state)
+/* Case, quotes, blanks and comments around a value do not change it. Shell syntax and broken values
+ * are refused. */
+static void spellings_of_a_value_are_equivalent(void **state)
 {
     static const char *const kinds[] = {
         "DCL", "\"dcl\"", "'Dcl'", "dcl   ", "dcl # x", "dcl\t; y", "\302\240dcl \302\240"};
@@ -57,8 +58,9 @@ static void spellings_of_one_value(void **state)
     refused("[chain]\nid = caf\xe9\n", "a.conf:2: chain.id: ", "not in UTF-8");
 }
 
-/* A folder may be called as its owner likes; what a web page made of the quotation marks is no part of the command. */
-static void letters_beyond_ascii(void **state)
+/* A path can contain any letters. Typographic quotes and dashes, as copied from a web page, are
+ * refused. */
+static void non_ascii_is_accepted_except_lookalikes(void **state)
 {
     static const char command[] =
         "/srv/j\xc3\xb6rg/stop.sh \"\xe2\x80\x9cnow\xe2\x80\x9d\" \xc3\xa9";
@@ -81,7 +83,7 @@ static void letters_beyond_ascii(void **state)
             "character 4 of it is U+00E9, which is not ASCII; expected 1 to 50");
 }
 
-static void comments_and_quotation_marks(void **state)
+static void comments_are_stripped_outside_quotes(void **state)
 {
     (void)state;
     struct settings *settings = fresh();
@@ -101,8 +103,9 @@ static void comments_and_quotation_marks(void **state)
     settings_destroy(&settings);
 }
 
-/* What earlier releases handed on as it stood, and what did its work so. */
-static void words_that_mean_themselves(void **state)
+/* Values that earlier releases passed on literally, and that worked that way, are still accepted
+ * unchanged. */
+static void literal_shell_characters_still_work(void **state)
 {
     static const char *const commands[] = {
         "post --channel #ops <b>down</b> costs $5 if >=2 are out",
@@ -125,8 +128,9 @@ static void words_that_mean_themselves(void **state)
     settings_destroy(&settings);
 }
 
-/* Earlier releases took '#' and '~' in a path literally: what they have made is found again. */
-static void paths_that_are_there(void **state)
+/* Earlier releases took '#' and '~' in a path literally, so a folder that they have created is
+ * found again. */
+static void existing_literal_path_is_kept(void **state)
 {
     char folder[] = "settings-XXXXXX", path[96], text[200];
     (void)state;
@@ -147,11 +151,11 @@ static void paths_that_are_there(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(spellings_of_one_value),
-        cmocka_unit_test(letters_beyond_ascii),
-        cmocka_unit_test(comments_and_quotation_marks),
-        cmocka_unit_test(words_that_mean_themselves),
-        cmocka_unit_test(paths_that_are_there),
+        cmocka_unit_test(spellings_of_a_value_are_equivalent),
+        cmocka_unit_test(non_ascii_is_accepted_except_lookalikes),
+        cmocka_unit_test(comments_are_stripped_outside_quotes),
+        cmocka_unit_test(literal_shell_characters_still_work),
+        cmocka_unit_test(existing_literal_path_is_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

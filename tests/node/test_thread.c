@@ -1,4 +1,4 @@
-/* node/base/thread.h: a thread starts however small the stack is that was asked for. */
+/* Tests that a thread starts however small its requested stack is (node/base/thread.h). */
 #include "node/base/thread.h"
 
 #include <setjmp.h>
@@ -7,19 +7,20 @@
 
 #include <cmocka.h>
 
-static void *answer(void *context)
+/* Sets the int at `context` to 1, to show that the thread has run. */
+static void *set_flag_in_thread(void *context)
 {
     *(int *)context = 1;
     return NULL;
 }
 
-static void any_stack_will_do(void **state)
+static void thread_starts_with_any_stack_size(void **state)
 {
     (void)state;
     for (size_t stack = 0; stack <= 65536; stack += 32768) {
         pthread_t thread;
         int answered = 0;
-        assert_true(thread_start(&thread, stack, answer, &answered));
+        assert_true(thread_start(&thread, stack, set_flag_in_thread, &answered));
         assert_int_equal(pthread_join(thread, NULL), 0);
         assert_int_equal(answered, 1);
     }
@@ -27,6 +28,6 @@ static void any_stack_will_do(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(any_stack_will_do)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(thread_starts_with_any_stack_size)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
-/* The machine of the upgrade by height in a small world: a chain that comes to a plan's height, a node, its tree, and an agent
- * that dies after any of its effects, or two of them. */
+/* Tests the state machine for an upgrade at a height in a small simulated world: a chain that
+ * reaches the plan's height, a node, its cosmovisor folders, and an agent that crashes after any
+ * one or two of its effects. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,52 +19,56 @@
 #define POINTS_MAX 24
 
 struct world {
-    /* the node */
-    bool up, new_runs, ends; /* ends: it ended by itself */
+    /* The node. */
+    bool up, new_runs, exited; /* new_runs: with the new binary; exited: by itself */
     uint64_t stored, applied;
-    /* on disk */
-    bool file, current_new, backup, program;
-    bool mute; /* the node may not write the file */
-    /* nor does it write it here, and its chain goes on without it and forgets the plan */
+    /* The disk. */
+    bool has_info_file, current_new, has_backup, has_binary;
+    bool writes_no_info; /* the node cannot write upgrade-info.json */
+    /* It writes no such file here, and its chain continues without it and forgets the plan. */
     bool elsewhere;
-    bool skips;      /* it is told to pass by the height */
-    uint32_t killed; /* ticks for which it is down before the height, while the chain goes on */
+    bool skips;      /* it is configured to skip the upgrade */
+    uint32_t killed; /* ticks for which it is down before the height, while the chain continues */
     int64_t answered_ms;
-    uint32_t late;     /* tick at which the program is put there */
-    uint32_t refusals; /* steps that fail first */
-    /* the agent */
+    uint32_t binary_tick; /* the tick at which the new binary appears */
+    uint32_t refusals;    /* how many installations fail first */
+    /* The agent. */
     struct height_machine machine;
     int64_t now_ms;
-    uint32_t points, dies[2]; /* after that many of them; 0: never */
-    uint32_t deaths, switches;
+    uint32_t points, crash_at[2]; /* the crash points passed; those at which it crashes, 0: none */
+    uint32_t crashes, switches;
 };
 
-/* Everything that is on disk stays; the next agent starts the node if it is down. */
-static bool dies(struct world *w)
+/* Counts a point at which the agent can crash, and returns whether it crashes here. A crash resets
+ * its machine; the disk stays, and the next agent starts the node if it is down. */
+static bool pass_crash_point(struct world *w)
 {
     w->points++;
-    if (w->points != w->dies[0] && w->points != w->dies[1])
+    if (w->points != w->crash_at[0] && w->points != w->crash_at[1])
         return false;
     w->machine = (struct height_machine){.pause_ms = 0};
-    w->deaths++;
+    w->crashes++;
     return true;
 }
 
 /* --- the node and the chain --- */
 
-static void node_start(struct world *w)
+/* Starts the current binary. The old one panics at once if the upgrade's block is waiting. */
+static void start_node(struct world *w)
 {
     w->up = true;
     w->new_runs = w->current_new;
-    w->ends = false;
+    w->exited = false;
     if (!w->new_runs && w->stored == PLAN && w->applied == PLAN - 1) {
         w->up = false; /* panic: UPGRADE NEEDED */
-        w->ends = true;
-        w->file = w->file || !w->mute;
+        w->exited = true;
+        w->has_info_file = w->has_info_file || !w->writes_no_info;
     }
 }
 
-static void node_block(struct world *w)
+/* Lets a running node store or execute one block. The old binary halts at the upgrade, and writes
+ * upgrade-info.json if it can. */
+static void advance_node(struct world *w)
 {
     if (!w->up || (!w->new_runs && w->stored == PLAN && w->applied == PLAN - 1))
         return;
@@ -76,12 +81,14 @@ static void node_block(struct world *w)
     if (w->stored != PLAN || w->new_runs || w->skips)
         w->applied++;
     else
-        w->file = w->file || !w->mute;
+        w->has_info_file = w->has_info_file || !w->writes_no_info;
 }
 
-/* --- the agent's effects, each with a death behind each of its parts --- */
+/* --- the agent's effects, with a crash point after each part --- */
 
-static bool step(struct world *w, enum height_effect effect)
+/* Carries out the machine's current step (stop, install or start) in the world. Returns whether it
+ * succeeds. */
+static bool perform_step(struct world *w, enum height_effect effect)
 {
     enum coord_step_kind kind = w->machine.change.step;
     assert_int_equal(effect, HEIGHT_STEP);
@@ -89,53 +96,58 @@ static bool step(struct world *w, enum height_effect effect)
         return w->refusals--, false;
     switch (kind) {
     case STEP_STOP:
-        w->up = w->ends = false;
+        w->up = w->exited = false;
         return true;
     case STEP_REINIT:
         assert_false(w->up);
-        assert_true(w->program && w->applied == PLAN - 1 && !w->current_new);
-        w->backup = true;
-        if (dies(w))
+        assert_true(w->has_binary && w->applied == PLAN - 1 && !w->current_new);
+        w->has_backup = true;
+        if (pass_crash_point(w))
             return true;
         w->current_new = true;
         w->switches++;
         return true;
     default:
         assert_int_equal(kind, STEP_START);
-        assert_true(w->current_new && w->backup);
-        node_start(w);
+        assert_true(w->current_new && w->has_backup);
+        start_node(w);
         return true;
     }
 }
 
-static void perform(struct world *w, enum height_effect effect)
+/* Carries out an effect and those that follow from it, until none is left or the agent crashes. */
+static void perform_effects(struct world *w, enum height_effect effect)
 {
     while (effect != HEIGHT_NOTHING) {
-        uint32_t deaths = w->deaths;
+        uint32_t crashes = w->crashes;
         if (effect == HEIGHT_WRITE || effect == HEIGHT_PASS) {
-            w->file = effect == HEIGHT_WRITE;
-            (void)dies(w);
+            w->has_info_file = effect == HEIGHT_WRITE;
+            (void)pass_crash_point(w);
             return;
         }
-        if (dies(w))
+        if (pass_crash_point(w))
             return;
-        bool good = step(w, effect);
-        if (w->deaths != deaths || dies(w))
+        bool good = perform_step(w, effect);
+        if (w->crashes != crashes || pass_crash_point(w))
             return;
         effect = height_ended(&w->machine, (struct instant){w->now_ms}, good);
     }
 }
 
-static struct height_facts facts_of(const struct world *w)
+/* Returns what the agent would observe of the world now, as input for the machine. */
+static struct height_facts observe_world(const struct world *w)
 {
     const struct height_plan plan = {"v2", PLAN};
     struct height_facts facts = {.now = {w->now_ms}, .stored = w->stored, .applied = w->applied};
-    facts.node = w->up ? HEIGHT_NODE_ANSWERS : w->ends ? HEIGHT_NODE_ENDS : HEIGHT_NODE_UNKNOWN;
+    if (w->up)
+        facts.node = HEIGHT_NODE_ANSWERS;
+    else
+        facts.node = w->exited ? HEIGHT_NODE_ENDS : HEIGHT_NODE_UNKNOWN;
     facts.head = w->killed ? PLAN : w->stored;
     facts.silent_ms = w->now_ms - w->answered_ms;
-    facts.there = w->program;
+    facts.there = w->has_binary;
     facts.skipped = w->skips;
-    if (w->file && !w->current_new)
+    if (w->has_info_file && !w->current_new)
         facts.asked = plan;
     facts.elsewhere = w->elsewhere;
     if (!w->current_new && (w->elsewhere ? w->stored : w->applied) < PLAN)
@@ -143,95 +155,98 @@ static struct height_facts facts_of(const struct world *w)
     return facts;
 }
 
-static void run(struct world *w)
+/* Runs the node and the agent until five blocks after the upgrade's height, or for TICKS_MAX
+ * ticks. */
+static void run_past_upgrade(struct world *w)
 {
-    node_start(w);
+    start_node(w);
     for (uint32_t tick = 0; tick < TICKS_MAX && w->applied < PLAN + 5; tick++) {
         w->now_ms += TICK_MS;
-        w->program = tick >= w->late;
+        w->has_binary = tick >= w->binary_tick;
         if (w->killed > 0 && w->stored == PLAN - 2) {
             w->up = --w->killed == 0;
-            w->ends = !w->up;
+            w->exited = !w->up;
         }
         if (w->up)
             w->answered_ms = w->now_ms;
-        node_block(w);
-        struct height_facts facts = facts_of(w);
-        perform(w, height_look(&w->machine, &facts));
+        advance_node(w);
+        struct height_facts facts = observe_world(w);
+        perform_effects(w, height_look(&w->machine, &facts));
         if (!w->up && !w->killed && !height_works(&w->machine))
-            node_start(w); /* the runtime keeps it running */
+            start_node(w); /* the runtime keeps it running */
     }
 }
 
-static struct world world_at(uint64_t height)
+static struct world make_world_at_height(uint64_t height)
 {
     return (struct world){.stored = height, .applied = height, .now_ms = 1};
 }
 
 /* --- tests --- */
 
-static void test_dies_anywhere(void **state)
+static void test_upgrade_survives_any_two_crashes(void **state)
 {
     (void)state;
     for (uint32_t variant = 0; variant < 8; variant++)
         for (uint32_t first = 0; first < POINTS_MAX; first++)
             for (uint32_t second = first; second < POINTS_MAX; second++) {
-                struct world w = world_at(PLAN - 3);
-                w.dies[0] = first;
-                w.dies[1] = second;
-                w.late = variant & 1 ? 40 : 0;
-                w.mute = variant & 6;
+                struct world w = make_world_at_height(PLAN - 3);
+                w.crash_at[0] = first;
+                w.crash_at[1] = second;
+                w.binary_tick = variant & 1 ? 40 : 0;
+                w.writes_no_info = variant & 6;
                 w.elsewhere = variant & 4;
-                run(&w);
+                run_past_upgrade(&w);
                 if (!w.current_new || w.applied < PLAN + 5)
                     fail_msg("variant %u, deaths at %u and %u: height %u", variant, first, second,
                              (unsigned)w.applied);
-                assert_true(w.backup);
+                assert_true(w.has_backup);
                 assert_int_equal(w.switches, 1);
             }
 }
 
-/* Its plan was noted long before, and the others are at the height already. */
+/* The upgrade still happens if upgrade-info.json was written long before, and the others reach the
+ * height while the node is down. */
 static void test_a_node_that_is_killed_before_the_height(void **state)
 {
-    struct world w = world_at(PLAN - 3);
+    struct world w = make_world_at_height(PLAN - 3);
     (void)state;
-    w.file = w.elsewhere = true;
+    w.has_info_file = w.elsewhere = true;
     w.killed = 5;
-    run(&w);
-    assert_true(w.current_new && w.backup && w.applied == PLAN + 5);
+    run_past_upgrade(&w);
+    assert_true(w.current_new && w.has_backup && w.applied == PLAN + 5);
 }
 
 static void test_failed_steps_are_tried_again(void **state)
 {
-    struct world w = world_at(PLAN - 3);
+    struct world w = make_world_at_height(PLAN - 3);
     (void)state;
     w.refusals = 4;
-    run(&w);
+    run_past_upgrade(&w);
     assert_true(w.current_new && w.applied == PLAN + 5);
     assert_int_equal(w.machine.pause_ms, 0);
 }
 
 static void test_a_host_that_was_down_over_the_height(void **state)
 {
-    struct world w = world_at(PLAN - 1);
+    struct world w = make_world_at_height(PLAN - 1);
     (void)state;
-    w.stored = PLAN; /* the old program panics at each start, and answers nobody */
-    run(&w);
+    w.stored = PLAN; /* the old binary panics at each start, and never answers */
+    run_past_upgrade(&w);
     assert_true(w.current_new && w.applied == PLAN + 5);
 }
 
 static void test_a_height_that_is_skipped(void **state)
 {
-    struct world w = world_at(PLAN - 3);
+    struct world w = make_world_at_height(PLAN - 3);
     (void)state;
-    w.skips = w.file = true; /* as an earlier halt has left it */
-    run(&w);
+    w.skips = w.has_info_file = true; /* as an earlier halt has left it */
+    run_past_upgrade(&w);
     assert_true(!w.current_new && w.applied == PLAN + 5);
-    assert_false(w.file); /* passed by: whoever ends later is no reason for a switch */
+    assert_false(w.has_info_file); /* removed, so that a later exit causes no switch */
 }
 
-static void test_nothing_is_due(void **state)
+static void test_info_file_alone_makes_nothing_due(void **state)
 {
     const struct height_plan plan = {"v2", PLAN};
     const struct height_facts
@@ -246,8 +261,9 @@ static void test_nothing_is_due(void **state)
     assert_int_equal(height_due(&beyond).height, 0);
 }
 
-/* `cosmovisor add-upgrade --upgrade-height`: no vote stops the old program there. */
-static void test_what_somebody_asks_for_is_due_with_its_height(void **state)
+/* After `cosmovisor add-upgrade --upgrade-height` no vote halts the old binary, so the agent must
+ * switch once the height is reached. */
+static void test_manual_upgrade_is_due_at_its_height(void **state)
 {
     (void)state;
     struct height_machine machine = {.tells = true};
@@ -258,13 +274,14 @@ static void test_what_somebody_asks_for_is_due_with_its_height(void **state)
     assert_int_equal(height_look(&machine, &facts), HEIGHT_NOTHING);
     facts.stored = facts.applied = PLAN + 3;
     assert_int_equal(height_look(&machine, &facts), HEIGHT_STEP);
-    facts.there = false; /* and is not taken for passed by while its program is missing */
+    facts.there = false; /* it does not count as skipped while its binary is missing */
     machine = (struct height_machine){.pause_ms = 0};
     assert_int_equal(height_look(&machine, &facts), HEIGHT_NOTHING);
 }
 
-/* Celestia's nodes write the file one block before, and have the next version in them. */
-static void test_who_goes_on_by_itself(void **state)
+/* Celestia's nodes write upgrade-info.json one block early, and already contain the next
+ * version. */
+static void test_node_that_upgrades_itself_is_left_alone(void **state)
 {
     (void)state;
     struct height_machine machine = {.tells = true};
@@ -280,8 +297,9 @@ static void test_who_goes_on_by_itself(void **state)
     assert_true(height_is_by_hand(&facts));
 }
 
-/* The file outlives the plan. Only a node that cannot execute the block needs it all the same. */
-static void test_what_the_chain_has_cancelled(void **state)
+/* upgrade-info.json outlives a cancelled plan. Only a node that cannot execute the block still
+ * needs the upgrade. */
+static void test_cancelled_plan_is_due_only_if_node_is_stuck(void **state)
 {
     struct height_facts facts = {.asked = {"v2", PLAN}, .off = true, .node = HEIGHT_NODE_ANSWERS};
     (void)state;
@@ -305,7 +323,8 @@ static void test_what_the_chain_has_cancelled(void **state)
     assert_int_equal(height_due(&facts).height, PLAN);
 }
 
-/* halt-height: whoever has exited there, and whoever still answers, takes the new program at once; but not one of a later height. */
+/* A node that halt-height has stopped gets the new binary at once, whether it has exited or still
+ * answers, but not the binary for a later height. */
 static void test_a_node_that_its_settings_have_stopped(void **state)
 {
     struct height_facts facts = {.asked = {"v2", PLAN}, .halted = true, .signed_to = PLAN};
@@ -321,8 +340,9 @@ static void test_a_node_that_its_settings_have_stopped(void **state)
     assert_int_equal(height_due(&facts).height, 0);
 }
 
-/* The same steps as for the upgrade itself, whatever the node does. */
-static void test_what_is_current_is_started_again(void **state)
+/* Starting the current version afresh takes the same steps as the upgrade itself, whatever the node
+ * does. */
+static void test_current_version_can_be_reinstalled(void **state)
 {
     const struct height_plan trial = {"v2", PLAN};
     struct height_facts facts = {.now = {1000}, .anew = &trial, .node = HEIGHT_NODE_ENDS};
@@ -336,8 +356,9 @@ static void test_what_is_current_is_started_again(void **state)
     assert_int_equal(machine.change.step, STEP_START);
 }
 
-/* A patch that was linked by hand ends once, long behind the chain's latest upgrade. */
-static void test_who_has_signed_later_blocks_ends_for_another_reason(void **state)
+/* A patch that was linked by hand exits once, long after the chain's latest upgrade. That does not
+ * make the upgrade due again. */
+static void test_exit_after_signing_later_blocks_is_no_upgrade(void **state)
 {
     (void)state;
     struct height_facts facts = {.asked = {"v2", PLAN}, .node = HEIGHT_NODE_ENDS, .head = PLAN + 9};
@@ -348,8 +369,9 @@ static void test_who_has_signed_later_blocks_ends_for_another_reason(void **stat
     assert_int_equal(height_due(&facts).height, 0);
 }
 
-/* The agent died some blocks before, and its node has ended before it could tell the next agent of them. */
-static void test_who_has_signed_the_block_before_has_come_as_far(void **state)
+/* The agent crashed some blocks earlier, and the node exited before the next agent could ask it.
+ * Its signing state shows how far it came. */
+static void test_signing_previous_block_proves_height_reached(void **state)
 {
     (void)state;
     struct height_facts facts = {.asked = {"v2", PLAN}, .node = HEIGHT_NODE_ENDS, .head = PLAN - 9};
@@ -360,8 +382,9 @@ static void test_who_has_signed_the_block_before_has_come_as_far(void **state)
     assert_int_equal(height_due(&facts).height, PLAN);
 }
 
-/* The others may need what it knows of the last block; nobody waits for one that is alone, or that has ended. */
-static void test_it_tells_the_others_first(void **state)
+/* Peers might need the node's data about the last block, so the stop waits 200 ms. It does not wait
+ * for a node that is alone or has exited. */
+static void test_stop_waits_briefly_for_peers(void **state)
 {
     const struct height_plan plan = {"v2", PLAN};
     struct height_facts facts = {.now = {1000},
@@ -387,15 +410,16 @@ static void test_it_tells_the_others_first(void **state)
     assert_int_equal(height_look(&machine, &facts), HEIGHT_STEP);
 }
 
-/* Those that `cosmovisor add-batch-upgrade` has listed come one after another, each once the one before it is done. */
-static void a_list_of_plans(void **state)
+/* The plans of `cosmovisor add-batch-upgrade` come one after another, each when the previous one is
+ * done. */
+static void test_batch_of_plans_is_taken_in_order(void **state)
 {
     static const char list[] = "[{\"name\":\"v4\",\"height\":90},{\"name\":\"v2\",\"height\":50},"
                                "{\"name\":\"v3\",\"height\":70,\"info\":\"x\"}]";
     static const struct {
         uint64_t stored, asked;
         const char *current;
-        int left; /* in the list: cosmovisor waits for ever behind one that is past */
+        int left; /* in the list; a past one would block cosmovisor for ever */
     } steps[] = {{1, 50, "v1", 2},
                  {49, 50, "v1", 2},
                  {50, 0, "v2", 2},
@@ -428,8 +452,9 @@ static void a_list_of_plans(void **state)
     assert_int_equal(system(path), 0);
 }
 
-/* v1 and its patch v1.1, the upgrade v2 at block 50, and v2.1 by a turn; v2.2 was never current. */
-static void versions_of_before(void **state)
+/* The history is v1, its patch v1.1, the upgrade v2 at block 50, and v2.1 by a turn; v2.2 was never
+ * current. Only those before v2 count as past. */
+static void test_versions_before_last_upgrade_are_past(void **state)
 {
     static const char make[] =
         "cd %s && mkdir -p data cosmovisor/genesis/bin && for v in v1 v1.1 v2 v2.1 v2.2; do mkdir -p "
@@ -454,7 +479,7 @@ static void versions_of_before(void **state)
         if (asked_is_past(&tree, rows[i].version, &since) != rows[i].past)
             fail_msg("%s", rows[i].version);
     snprintf(line, sizeof line, "rm %s/cosmovisor/upgrades/v2/upgrade-info.json", folder);
-    assert_int_equal(system(line), 0); /* the node has passed it by */
+    assert_int_equal(system(line), 0); /* as if the node had skipped it */
     assert_false(asked_is_past(&tree, "v1", &since));
     snprintf(line, sizeof line, "rm -r %s", folder);
     assert_int_equal(system(line), 0);
@@ -463,22 +488,22 @@ static void versions_of_before(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_dies_anywhere),
+        cmocka_unit_test(test_upgrade_survives_any_two_crashes),
         cmocka_unit_test(test_a_node_that_is_killed_before_the_height),
         cmocka_unit_test(test_failed_steps_are_tried_again),
         cmocka_unit_test(test_a_host_that_was_down_over_the_height),
         cmocka_unit_test(test_a_height_that_is_skipped),
-        cmocka_unit_test(test_nothing_is_due),
-        cmocka_unit_test(test_what_somebody_asks_for_is_due_with_its_height),
-        cmocka_unit_test(test_who_goes_on_by_itself),
-        cmocka_unit_test(test_what_the_chain_has_cancelled),
+        cmocka_unit_test(test_info_file_alone_makes_nothing_due),
+        cmocka_unit_test(test_manual_upgrade_is_due_at_its_height),
+        cmocka_unit_test(test_node_that_upgrades_itself_is_left_alone),
+        cmocka_unit_test(test_cancelled_plan_is_due_only_if_node_is_stuck),
         cmocka_unit_test(test_a_node_that_its_settings_have_stopped),
-        cmocka_unit_test(test_what_is_current_is_started_again),
-        cmocka_unit_test(test_who_has_signed_later_blocks_ends_for_another_reason),
-        cmocka_unit_test(test_who_has_signed_the_block_before_has_come_as_far),
-        cmocka_unit_test(test_it_tells_the_others_first),
-        cmocka_unit_test(a_list_of_plans),
-        cmocka_unit_test(versions_of_before),
+        cmocka_unit_test(test_current_version_can_be_reinstalled),
+        cmocka_unit_test(test_exit_after_signing_later_blocks_is_no_upgrade),
+        cmocka_unit_test(test_signing_previous_block_proves_height_reached),
+        cmocka_unit_test(test_stop_waits_briefly_for_peers),
+        cmocka_unit_test(test_batch_of_plans_is_taken_in_order),
+        cmocka_unit_test(test_versions_before_last_upgrade_are_past),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

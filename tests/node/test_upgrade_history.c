@@ -1,4 +1,5 @@
-/* The history of upgrades: one entry for each, whoever writes it again, and nothing that is there is lost. */
+/* Tests the history of upgrades: each has one entry however often it is written, and nothing in the
+ * file is lost. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,185 +13,189 @@
 
 #include "node/upgrade/history.h"
 
-struct place {
+struct history_paths {
     char dir[40], file[80], aside[100];
 };
 
-static int begin(void **state)
+static int create_folder(void **state)
 {
-    struct place *place = calloc(1, sizeof *place);
-    snprintf(place->dir, sizeof place->dir, "/tmp/stagger-history-XXXXXX");
-    assert_non_null(mkdtemp(place->dir));
-    snprintf(place->file, sizeof place->file, "%s/" HISTORY_NAME, place->dir);
-    snprintf(place->aside, sizeof place->aside, "%s.damaged", place->file);
-    *state = place;
+    struct history_paths *paths = calloc(1, sizeof *paths);
+    snprintf(paths->dir, sizeof paths->dir, "/tmp/stagger-history-XXXXXX");
+    assert_non_null(mkdtemp(paths->dir));
+    snprintf(paths->file, sizeof paths->file, "%s/" HISTORY_NAME, paths->dir);
+    snprintf(paths->aside, sizeof paths->aside, "%s.damaged", paths->file);
+    *state = paths;
     return 0;
 }
 
-static int end(void **state)
+static int remove_folder(void **state)
 {
-    struct place *place = *state;
-    (void)unlink(place->file);
-    (void)unlink(place->aside);
-    assert_int_equal(rmdir(place->dir), 0);
-    free(place);
+    struct history_paths *paths = *state;
+    (void)unlink(paths->file);
+    (void)unlink(paths->aside);
+    assert_int_equal(rmdir(paths->dir), 0);
+    free(paths);
     return 0;
 }
 
-static void put(const struct place *place, const char *name, const char *time, int height,
-                const char *verdict)
+/* Writes an upgrade's entry to the history. `time` and `verdict` can be NULL. */
+static void record_upgrade(const struct history_paths *paths, const char *name, const char *time,
+                           int height, const char *verdict)
 {
     struct fault fault;
     json_t *entry = json_pack("{s:s, s:s?, s:i, s:s?}", "name", name, "time", time, "height",
                               height, "verdict", verdict);
     assert_non_null(entry);
-    assert_true(history_put(place->dir, entry, &fault));
+    assert_true(history_put(paths->dir, entry, &fault));
 }
 
-static json_t *read_all(const struct place *place)
+/* Returns the history's entries as a JSON array, which the caller releases. */
+static json_t *read_history(const struct history_paths *paths)
 {
     struct fault fault;
-    json_t *list = history_read(place->dir, &fault);
+    json_t *list = history_read(paths->dir, &fault);
     assert_non_null(list);
     return list;
 }
 
-static void write_file(const struct place *place, const char *text)
+static void write_history_file(const struct history_paths *paths, const char *text)
 {
-    FILE *file = fopen(place->file, "we");
+    FILE *file = fopen(paths->file, "we");
     assert_non_null(file);
     assert_true(fputs(text, file) >= 0 && fclose(file) == 0);
-    assert_int_equal(chmod(place->file, 0600), 0);
+    assert_int_equal(chmod(paths->file, 0600), 0);
 }
 
-static const char *verdict(const json_t *list, size_t i)
+/* Returns the verdict of entry i, or NULL if it has none. */
+static const char *get_verdict(const json_t *list, size_t i)
 {
     return json_string_value(json_object_get(json_array_get(list, i), "verdict"));
 }
 
-static void test_a_verdict_finds_its_plan(void **state)
+static void test_verdict_updates_entry_of_same_plan(void **state)
 {
-    put(*state, "v2", "2026-12-24T18:00:00Z", 0, NULL);
-    put(*state, "v2", "2026-12-31T18:00:00Z", 0, NULL); /* the name is used again */
-    put(*state, "v3", NULL, 51, NULL);
-    put(*state, "v3", NULL, 60, NULL);
-    put(*state, "v2", "2026-12-24T18:00:00Z", 500, "fail");
+    record_upgrade(*state, "v2", "2026-12-24T18:00:00Z", 0, NULL);
+    record_upgrade(*state, "v2", "2026-12-31T18:00:00Z", 0, NULL); /* the name is used again */
+    record_upgrade(*state, "v3", NULL, 51, NULL);
+    record_upgrade(*state, "v3", NULL, 60, NULL);
+    record_upgrade(*state, "v2", "2026-12-24T18:00:00Z", 500, "fail");
     for (int i = 0; i < 2; i++) /* as after a crash */
-        put(*state, "v3", NULL, 51, "pass");
-    json_t *list = read_all(*state);
+        record_upgrade(*state, "v3", NULL, 51, "pass");
+    json_t *list = read_history(*state);
     assert_int_equal(json_array_size(list), 4);
-    assert_string_equal(verdict(list, 0), "fail");
-    assert_null(verdict(list, 1));
-    assert_string_equal(verdict(list, 2), "pass");
-    assert_null(verdict(list, 3));
+    assert_string_equal(get_verdict(list, 0), "fail");
+    assert_null(get_verdict(list, 1));
+    assert_string_equal(get_verdict(list, 2), "pass");
+    assert_null(get_verdict(list, 3));
     json_decref(list);
 }
 
-static void test_what_the_chain_has_cancelled(void **state)
+static void test_cancellation_applies_to_name_and_height(void **state)
 {
-    const struct place *place = *state;
-    assert_false(history_is_off(place->dir, "v3", 51));
-    put(place, "v3", NULL, 51, NULL);
-    assert_false(history_is_off(place->dir, "v3", 51));
-    put(place, "v3", NULL, 51, "off");
-    put(place, "v3", NULL, 60, NULL); /* postponed */
-    assert_true(history_is_off(place->dir, "v3", 51));
-    assert_false(history_is_off(place->dir, "v3", 60));
-    assert_false(history_is_off(place->dir, "v4", 51));
-    put(place, "v3", NULL, 51, NULL); /* and scheduled again */
-    assert_false(history_is_off(place->dir, "v3", 51));
+    const struct history_paths *paths = *state;
+    assert_false(history_is_off(paths->dir, "v3", 51));
+    record_upgrade(paths, "v3", NULL, 51, NULL);
+    assert_false(history_is_off(paths->dir, "v3", 51));
+    record_upgrade(paths, "v3", NULL, 51, "off");
+    record_upgrade(paths, "v3", NULL, 60, NULL); /* postponed */
+    assert_true(history_is_off(paths->dir, "v3", 51));
+    assert_false(history_is_off(paths->dir, "v3", 60));
+    assert_false(history_is_off(paths->dir, "v4", 51));
+    record_upgrade(paths, "v3", NULL, 51, NULL); /* and scheduled again */
+    assert_false(history_is_off(paths->dir, "v3", 51));
 }
 
-static void add(const struct place *place, const char *name, int height, const char *from,
-                const char *kind)
+/* Writes an entry for a successful upgrade of this kind, from the version `from` to `name`. */
+static void record_passed_upgrade(const struct history_paths *paths, const char *name, int height,
+                                  const char *from, const char *kind)
 {
     struct fault fault;
     assert_true(
-        history_put(place->dir,
+        history_put(paths->dir,
                     json_pack("{s:s, s:n, s:i, s:s, s:s, s:s}", "name", name, "time", "height",
                               height, "from", from, "kind", kind, "verdict", "pass"),
                     &fault));
 }
 
-static void test_what_the_chain_has_left_behind(void **state)
+static void test_versions_replaced_at_a_height_are_past(void **state)
 {
-    const struct place *place = *state;
+    const struct history_paths *paths = *state;
     char since[40] = "";
-    add(place, "v2", 51, "v1", "height");
-    add(place, "v3", 70, "v2", "height");
-    add(place, "v3.1", 80, "v3", "rolling");
-    assert_true(history_is_past(place->dir, "v1", since, sizeof since));
+    record_passed_upgrade(paths, "v2", 51, "v1", "height");
+    record_passed_upgrade(paths, "v3", 70, "v2", "height");
+    record_passed_upgrade(paths, "v3.1", 80, "v3", "rolling");
+    assert_true(history_is_past(paths->dir, "v1", since, sizeof since));
     assert_string_equal(since, "v2");
-    assert_true(history_is_past(place->dir, "v2", since, sizeof since));
+    assert_true(history_is_past(paths->dir, "v2", since, sizeof since));
     assert_string_equal(since, "v3");
-    assert_false(history_is_past(place->dir, "v3", since, sizeof since));
-    assert_false(history_is_past(place->dir, "v2.0.1", since, sizeof since));
-    add(place, "v1", 90, "v3", "height"); /* and back by a plan */
-    assert_false(history_is_past(place->dir, "v1", since, sizeof since));
+    assert_false(history_is_past(paths->dir, "v3", since, sizeof since));
+    assert_false(history_is_past(paths->dir, "v2.0.1", since, sizeof since));
+    record_passed_upgrade(paths, "v1", 90, "v3", "height"); /* and back by a plan */
+    assert_false(history_is_past(paths->dir, "v1", since, sizeof since));
 }
 
-static void test_what_a_newer_one_has_added(void **state)
+static void test_unknown_fields_are_kept(void **state)
 {
-    write_file(
+    write_history_file(
         *state,
         "{\"version\":1,\"more\":1,\"upgrades\":[{\"name\":\"v2\",\"time\":\"t\",\"new\":7}]}");
-    put(*state, "v2", "t", 5, "pass");
-    json_t *list = read_all(*state);
+    record_upgrade(*state, "v2", "t", 5, "pass");
+    json_t *list = read_history(*state);
     assert_int_equal(json_integer_value(json_object_get(json_array_get(list, 0), "new")), 7);
-    assert_string_equal(verdict(list, 0), "pass");
+    assert_string_equal(get_verdict(list, 0), "pass");
     json_decref(list);
 }
 
-static void test_files_that_cannot_be_read(void **state)
+static void test_damaged_file_is_moved_aside(void **state)
 {
     static const char *const texts[] = {"", "{", "[]", "{\"version\":1}",
                                         "{\"version\":1,\"upgrades\":[7]}"};
-    const struct place *place = *state;
+    const struct history_paths *paths = *state;
     struct fault fault;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        write_file(place, texts[i]);
-        assert_null(history_read(place->dir, &fault));
+        write_history_file(paths, texts[i]);
+        assert_null(history_read(paths->dir, &fault));
         assert_non_null(strstr(fault.text, HISTORY_NAME));
-        put(place, "v2", "t", 5, NULL);
-        json_t *list = read_all(place);
+        record_upgrade(paths, "v2", "t", 5, NULL);
+        json_t *list = read_history(paths);
         assert_int_equal(json_array_size(list), 1);
-        assert_int_equal(access(place->aside, F_OK), 0);
+        assert_int_equal(access(paths->aside, F_OK), 0);
         json_decref(list);
     }
 }
 
-static void test_a_folder_that_is_open_to_others(void **state)
+static void test_folder_open_to_others_is_refused(void **state)
 {
-    const struct place *place = *state;
+    const struct history_paths *paths = *state;
     struct fault fault;
-    put(place, "v2", "t", 5, NULL);
-    assert_int_equal(chmod(place->dir, 0755), 0);
-    assert_null(history_read(place->dir, &fault));
-    const char *named = strstr(fault.text, place->dir);
+    record_upgrade(paths, "v2", "t", 5, NULL);
+    assert_int_equal(chmod(paths->dir, 0755), 0);
+    assert_null(history_read(paths->dir, &fault));
+    const char *named = strstr(fault.text, paths->dir);
     assert_ptr_equal(named, fault.text);
-    assert_null(strstr(named + 1, place->dir));
+    assert_null(strstr(named + 1, paths->dir));
 }
 
-static void test_one_of_a_newer_version_stays(void **state)
+static void test_file_of_newer_version_is_not_overwritten(void **state)
 {
-    const struct place *place = *state;
+    const struct history_paths *paths = *state;
     struct fault fault;
-    write_file(place, "{\"version\":2,\"upgrades\":{}}");
-    assert_false(history_put(place->dir, json_pack("{s:s}", "name", "v2"), &fault));
+    write_history_file(paths, "{\"version\":2,\"upgrades\":{}}");
+    assert_false(history_put(paths->dir, json_pack("{s:s}", "name", "v2"), &fault));
     assert_non_null(strstr(fault.text, "newer"));
-    assert_int_not_equal(access(place->aside, F_OK), 0);
+    assert_int_not_equal(access(paths->aside, F_OK), 0);
 }
 
-static void test_it_has_an_end(void **state)
+static void test_oldest_entry_is_dropped_at_limit(void **state)
 {
     json_t *file = json_pack("{s:i, s:[]}", "version", 1, "upgrades");
     for (int i = 0; i < HISTORY_MAX; i++)
         (void)json_array_append_new(json_object_get(file, "upgrades"),
                                     json_pack("{s:s, s:i}", "name", "v", "height", i));
     char *text = json_dumps(file, 0);
-    write_file(*state, text);
-    put(*state, "v", NULL, HISTORY_MAX, "pass");
-    json_t *list = read_all(*state);
+    write_history_file(*state, text);
+    record_upgrade(*state, "v", NULL, HISTORY_MAX, "pass");
+    json_t *list = read_history(*state);
     assert_int_equal(json_array_size(list), HISTORY_MAX);
     assert_int_equal(json_integer_value(json_object_get(json_array_get(list, 0), "height")), 1);
     json_decref(list);
@@ -201,14 +206,21 @@ static void test_it_has_an_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_verdict_finds_its_plan, begin, end),
-        cmocka_unit_test_setup_teardown(test_what_the_chain_has_cancelled, begin, end),
-        cmocka_unit_test_setup_teardown(test_what_the_chain_has_left_behind, begin, end),
-        cmocka_unit_test_setup_teardown(test_what_a_newer_one_has_added, begin, end),
-        cmocka_unit_test_setup_teardown(test_files_that_cannot_be_read, begin, end),
-        cmocka_unit_test_setup_teardown(test_a_folder_that_is_open_to_others, begin, end),
-        cmocka_unit_test_setup_teardown(test_one_of_a_newer_version_stays, begin, end),
-        cmocka_unit_test_setup_teardown(test_it_has_an_end, begin, end),
+        cmocka_unit_test_setup_teardown(test_verdict_updates_entry_of_same_plan, create_folder,
+                                        remove_folder),
+        cmocka_unit_test_setup_teardown(test_cancellation_applies_to_name_and_height, create_folder,
+                                        remove_folder),
+        cmocka_unit_test_setup_teardown(test_versions_replaced_at_a_height_are_past, create_folder,
+                                        remove_folder),
+        cmocka_unit_test_setup_teardown(test_unknown_fields_are_kept, create_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(test_damaged_file_is_moved_aside, create_folder,
+                                        remove_folder),
+        cmocka_unit_test_setup_teardown(test_folder_open_to_others_is_refused, create_folder,
+                                        remove_folder),
+        cmocka_unit_test_setup_teardown(test_file_of_newer_version_is_not_overwritten,
+                                        create_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(test_oldest_entry_is_dropped_at_limit, create_folder,
+                                        remove_folder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* Plans' `info` as chains really had it: where the program is, or one line that says what is wrong. */
+/* Tests parsing an upgrade plan's `info`, in the forms that real chains have used: it gives the
+ * binary's URL, or one line about what is wrong. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -45,22 +46,22 @@ static const struct row rows[] = {
     {"{\"binaries\":{\"any\":\"" BIN "?checksum=\"}}", INFO_WRONG, "", "", "expected sha256:"},
     {"{\"binaries\":{\"any\":\"" BIN "?checksum=sha256:%zz\"}}", INFO_WRONG, "", "",
      "cannot be read"},
-    /* what is the server's stays, what is go-getter's goes */
+    /* the server's parameters stay, and go-getter's are removed */
     {"{\"binaries\":{\"any\":\"" BIN "?token=a&archive=false&checksum=" SUM "&part=2#top\"}}",
      INFO_PROGRAM, BIN "?token=a&part=2", "sha256:" SUM, ""},
     {"{\"binaries\":{\"any\":\"https://a.org/x.tar.gz//bin/sub?checksum=" SUM "\"}}", INFO_PROGRAM,
      "https://a.org/x.tar.gz", "sha256:" SUM, ""},
-    /* the object lies elsewhere */
+    /* a URL of the JSON object */
     {" https://example.org/plan.json?checksum=sha256:" SUM "\n", INFO_ELSEWHERE,
      "https://example.org/plan.json", "sha256:" SUM, ""},
-    /* words for people */
+    /* plain text for people */
     {"", INFO_NOTHING, "", "", ""},
     {" \n", INFO_NOTHING, "", "", ""},
     {"Upgrade to v1.6.0", INFO_NOTHING, "", "", ""},
     {"https://example.org/notes has what is new", INFO_NOTHING, "", "", ""},
     {"{}", INFO_NOTHING, "", "", "binaries"},
     {"{\"binaries\":{}}", INFO_NOTHING, "", "", "binaries"},
-    /* what was meant to name one */
+    /* failed attempts to specify a binary */
     {"{\"binaries\":{\"linux/arm64\":\"https://a.org/arm\"}}", INFO_WRONG, "", "",
      "neither linux/amd64 nor any"},
     {"{\"binaries\":{\"any\":7}}", INFO_WRONG, "", "", "neither"},
@@ -72,6 +73,7 @@ static const struct row rows[] = {
     {"{\"binaries\":{\"any\":\"https://a.org/a b\"}}", INFO_WRONG, "", "", "no such characters"},
 };
 
+/* Each `info` in the table gives the expected kind, URL and checksum, or the expected error. */
 static void test_forms(void **state)
 {
     (void)state;
@@ -95,7 +97,7 @@ static void test_forms(void **state)
     }
 }
 
-static void test_words_of_an_address(void **state)
+static void test_url_options_are_parsed(void **state)
 {
     struct info_source source;
     struct fault fault;
@@ -111,7 +113,7 @@ static void test_words_of_an_address(void **state)
     assert_false(info_source("https://a.org/x?checksum=file:/a/list", &source, &fault));
 }
 
-static void test_every_length(void **state)
+static void test_url_length_limit_is_exact(void **state)
 {
     static char text[3 * INFO_URL_MAX];
     struct info_source source;
@@ -126,8 +128,8 @@ static void test_every_length(void **state)
     }
 }
 
-/* Files for every platform make a long text: read up to a limit that is said. */
-static void test_long_texts(void **state)
+/* URLs for every platform make a long text. It is read up to a limit, which the error states. */
+static void test_long_info_is_read_up_to_limit(void **state)
 {
     static char text[QUERY_INFO_MAX];
     struct info_source source;
@@ -147,9 +149,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_forms),
-        cmocka_unit_test(test_words_of_an_address),
-        cmocka_unit_test(test_every_length),
-        cmocka_unit_test(test_long_texts),
+        cmocka_unit_test(test_url_options_are_parsed),
+        cmocka_unit_test(test_url_length_limit_is_exact),
+        cmocka_unit_test(test_long_info_is_read_up_to_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* Plans' `resources` as KIRA's public networks really had them: what is taken, and what the operator is told instead. */
+/* Tests an upgrade plan's `resources`, in the forms that KIRA's public networks have used: which
+ * one is taken, or what the operator is told instead. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,8 +20,8 @@
 struct row {
     struct query_resource named[4];
     const char *driver, *resources, *checksum, *build; /* settings; NULL: unset */
-    const char *url, *vouched;                         /* NULL: it is refused, and */
-    const char *says;                                  /* a part of the fault */
+    const char *url, *vouched; /* the expected URL and checksum; NULL: refused */
+    const char *says;          /* if refused, a part of the error */
 };
 
 static const struct row rows[] = {
@@ -30,9 +31,9 @@ static const struct row rows[] = {
       {"interx", SOURCES, "testnet-9", ""}},
      .says = "sekai (" SOURCES ") has sources: set upgrade.build, or build them, and `stagger "
              "upgrade prepare --name v2 --file FILE`"},
-    /* whose checksum was of something else */
+    /* its checksum was that of something else */
     {{{"sekai", SOURCES, "master", OWN}}, .says = "has sources"},
-    /* of 2022: the manager and its image, no program of the node */
+    /* from 2022: the manager and its image, but no binary for the node */
     {{{"kira", "https://ipfs.kira.network/ipfs/bafy/kira.zip", "", ""},
       {"kira-base", "ghcr.io/kiracore/docker/kira-base:v0.11.4", "", ""}},
      .says = "has no binary for the node"},
@@ -106,7 +107,8 @@ static const struct row rows[] = {
      .says = "prepare --name v2 --image IMAGE`"},
 };
 
-static struct settings *settings_of(const struct row *row)
+/* Returns settings with the row's driver and upgrade options. The caller destroys them. */
+static struct settings *make_row_settings(const struct row *row)
 {
     const struct {
         enum setting setting;
@@ -124,12 +126,12 @@ static struct settings *settings_of(const struct row *row)
     return settings;
 }
 
-static void each_plan(void **state)
+static void each_plan_gives_its_binary_or_error(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         const struct row *row = &rows[i];
-        struct settings *settings = settings_of(row);
+        struct settings *settings = make_row_settings(row);
         struct query_plan plan = {.present = true, .name = "v2"};
         struct resource found;
         struct fault fault = {""};
@@ -148,11 +150,11 @@ static void each_plan(void **state)
     }
 }
 
-static void what_is_the_operators(void **state)
+static void other_resources_are_listed_by_role(void **state)
 {
     (void)state;
     const struct row row = {.resources = "frontend: ignored"};
-    struct settings *settings = settings_of(&row);
+    struct settings *settings = make_row_settings(&row);
     const struct query_plan plan = {.resources = {{"sekai", "", "", ""},
                                                   {"interx", "", "", ""},
                                                   {"frontend", "", "", ""},
@@ -166,7 +168,9 @@ static void what_is_the_operators(void **state)
     settings_destroy(&settings);
 }
 
-static void what_is_beside(void **state)
+/* Resources that upgrade.resources maps to a container or a command become services to install,
+ * with their images pinned by checksum. */
+static void configured_services_are_planned(void **state)
 {
     struct fault fault;
     struct services_plan found;
@@ -200,7 +204,8 @@ static void what_is_beside(void **state)
     settings_destroy(&settings);
 }
 
-/* As KIP_65's example has it: an id, `git` and `checkout`. */
+/* KIP_65's example has an id, `git` and `checkout`. Such a service is built only with `docker
+ * build`, and only from a pinned commit unless checksums are turned off. */
 static void infra_from_sources(void **state)
 {
     (void)state;
@@ -220,7 +225,7 @@ static void infra_from_sources(void **state)
         const struct row row = {.resources = "infra: container infra-1",
                                 .checksum = cases[i].own,
                                 .build = cases[i].build};
-        struct settings *settings = settings_of(&row);
+        struct settings *settings = make_row_settings(&row);
         struct query_plan plan = {.resources = {{"infra", SOURCES, "", ""}}, .resource_count = 1};
         snprintf(plan.resources[0].version, sizeof plan.resources[0].version, "%s",
                  cases[i].version);
@@ -234,7 +239,7 @@ static void infra_from_sources(void **state)
     }
 }
 
-static void wrong_settings(void **state)
+static void invalid_upgrade_settings_are_refused(void **state)
 {
     (void)state;
     static const struct {
@@ -261,9 +266,11 @@ static void wrong_settings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_plan),      cmocka_unit_test(what_is_the_operators),
-        cmocka_unit_test(what_is_beside), cmocka_unit_test(infra_from_sources),
-        cmocka_unit_test(wrong_settings),
+        cmocka_unit_test(each_plan_gives_its_binary_or_error),
+        cmocka_unit_test(other_resources_are_listed_by_role),
+        cmocka_unit_test(configured_services_are_planned),
+        cmocka_unit_test(infra_from_sources),
+        cmocka_unit_test(invalid_upgrade_settings_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

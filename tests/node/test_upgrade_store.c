@@ -1,6 +1,7 @@
-/* What the operator is told of an upgrade that nothing can be said of, and while the journal cannot be written. `stagger upgrade go`
- * is refused then, and stays so when the disk has room again: nothing begins after the next start that the operator was told would
- * not. What became of an upgrade is told then. */
+/* Tests the answers to `stagger upgrade` commands in each state of an upgrade, and while the
+ * journal cannot be written. `stagger upgrade go` is refused then, and stays refused when the disk
+ * has room again: what the operator was told would not begin must not begin after a restart. The
+ * outcome of an upgrade is recorded once there is room. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,8 +25,9 @@
 static struct sim sim;
 static struct agent *agent;
 static struct settings *settings;
-static struct rpc *rpc; /* nobody is asked by it */
+static struct rpc *rpc; /* it makes no calls */
 
+/* Opens the agent's journal on the simulated disk, or fails the test. */
 static void open_journal(void)
 {
     const struct journal_disk disk = sim_disk(&sim);
@@ -34,12 +36,14 @@ static void open_journal(void)
         fail_msg("%s", fault.text);
 }
 
-static void no_change(struct agent *a)
+static void ignore_agent_event(struct agent *a)
 {
     (void)a;
 }
 
-static int begin(void **state)
+/* Creates an agent with the driver `command`, its upgrade state, and a journal on a simulated
+ * disk. */
+static int set_up_agent(void **state)
 {
     struct fault fault;
     (void)state;
@@ -49,8 +53,10 @@ static int begin(void **state)
     assert_non_null(agent);
     agent->settings = settings;
     agent->loop = zloop_new();
-    agent->ways = (struct agent_ways){
-        .step = agent_step, .changed = no_change, .block = no_change, .announce = no_change};
+    agent->ways = (struct agent_ways){.step = agent_step,
+                                      .changed = ignore_agent_event,
+                                      .block = ignore_agent_event,
+                                      .announce = ignore_agent_event};
     assert_true(settings_read_flag(settings, SETTING_RUNTIME_DRIVER, "command", &fault));
     if (!upgrade_create(agent, &fault))
         fail_msg("%s", fault.text);
@@ -58,7 +64,7 @@ static int begin(void **state)
     return 0;
 }
 
-static int end(void **state)
+static int tear_down_agent(void **state)
 {
     (void)state;
     upgrade_destroy(agent);
@@ -72,7 +78,9 @@ static int end(void **state)
     return 0;
 }
 
-static void expect_refusal(json_t *answer)
+/* Asserts that the command failed because of the journal. Then frees the disk and reopens the
+ * journal, as a restart would. Takes ownership of `answer`. */
+static void expect_store_refusal_and_reopen(json_t *answer)
 {
     struct fault fault;
     assert_string_equal(json_string_value(json_object_get(answer, "code")), "store");
@@ -84,17 +92,17 @@ static void expect_refusal(json_t *answer)
     open_journal();
 }
 
-static void in_turns(void **state)
+static void go_for_rolling_upgrade_needs_journal(void **state)
 {
     (void)state;
     snprintf(agent->found.notes[NOTE_PLAN], JOURNAL_NOTE_MAX, "seen 1700000000 v2");
     rolling_found(agent);
     sim.room = 0;
-    expect_refusal(upgrade_command(agent, "go"));
+    expect_store_refusal_and_reopen(upgrade_command(agent, "go"));
     assert_string_equal(agent->found.notes[NOTE_PLAN], "seen 1700000000 v2");
 }
 
-static void for_a_chain_that_stops(void **state)
+static void go_for_halting_upgrade_needs_journal(void **state)
 {
     (void)state;
     struct halt *halt = &agent->upgrade->halt;
@@ -103,12 +111,13 @@ static void for_a_chain_that_stops(void **state)
     halt->core.memory.state = LADDER_READY;
     halt->core.memory.plan.time = NOW;
     sim.room = 0;
-    expect_refusal(upgrade_command(agent, "go"));
+    expect_store_refusal_and_reopen(upgrade_command(agent, "go"));
     assert_true(agent->found.upgraded);
     assert_false(agent->found.upgrade.go);
 }
 
-static json_t *verdict(const char *dir)
+/* Returns a new reference to the verdict of the first upgrade in the history in `dir`. */
+static json_t *read_first_verdict(const char *dir)
 {
     struct fault fault;
     json_t *list = history_read(dir, &fault);
@@ -117,8 +126,9 @@ static json_t *verdict(const char *dir)
     return verdict;
 }
 
-/* Its end comes while neither journal nor history can be written: the folder is not there. */
-static void how_it_ended(void **state)
+/* The upgrade becomes final while neither the journal nor the history can be written. The verdict
+ * is written when they can. */
+static void outcome_is_recorded_once_disk_works(void **state)
 {
     (void)state;
     struct fault fault;
@@ -149,7 +159,7 @@ static void how_it_ended(void **state)
     agent_sync_beat(agent);
     halt_look(&agent->upgrade->halt);
     assert_false(halt->broken || agent->follow.halted);
-    json_t *said = verdict(dir);
+    json_t *said = read_first_verdict(dir);
     assert_string_equal(json_string_value(said), "pass");
     json_decref(said);
     snprintf(file, sizeof file, "%s/%s", dir, HISTORY_NAME);
@@ -157,23 +167,26 @@ static void how_it_ended(void **state)
     assert_int_equal(rmdir(dir), 0);
 }
 
-/* Where another driver runs the node, its operator changes the program; long before the chain's silence would tell. */
-static void at_a_height(void **state)
+/* If the agent does not switch the binary, its operator must. So the halt is reported at the plan's
+ * height, long before the lack of blocks would show it. */
+static void halt_is_reported_at_plan_height(void **state)
 {
     (void)state;
     struct upgrade_alone *alone = &agent->upgrade->alone;
     alone->plan = (struct height_plan){"v2", 60};
-    for (uint64_t head = 59; head <= 61;
-         head++) { /* behind it the plan is not yet known to be over */
+    /* At 61 the plan is not yet known to be over. */
+    for (uint64_t head = 59; head <= 61; head++) {
         alone->facts.head = head;
         upgrade_tell_halt(agent);
         assert_int_equal(agent->follow.halted, head == 60);
     }
 }
 
-/* --- a word at any moment --- */
+/* --- the operator's commands in each state --- */
 
-static struct chain_facts *know_chain(void)
+/* Gives the agent a KIRA chain client that makes no calls, and returns its facts for the test to
+ * set. */
+static struct chain_facts *attach_chain(void)
 {
     const char *url = "http://127.0.0.1:1";
     const struct rpc_config config = {.urls = &url, .url_count = 1};
@@ -186,7 +199,8 @@ static struct chain_facts *know_chain(void)
     return (struct chain_facts *)chain_facts(agent->chain);
 }
 
-static void expect(const char *word, int status, const char *part)
+/* Runs `stagger upgrade WORD`, and asserts its exit status and a part of its text. */
+static void expect_command_answer(const char *word, int status, const char *part)
 {
     json_t *answer = upgrade_command(agent, word);
     const char *text = json_string_value(json_object_get(answer, "text"));
@@ -195,33 +209,35 @@ static void expect(const char *word, int status, const char *part)
     json_decref(answer);
 }
 
-static void expect_all(const char *part)
+/* Asserts that give-up, retry and trust are each refused with a text that contains `part`. */
+static void expect_all_commands_refused(const char *part)
 {
-    expect("give-up", COMMAND_REFUSED, part);
-    expect("retry", COMMAND_REFUSED, part);
-    expect("trust", COMMAND_REFUSED, part);
+    expect_command_answer("give-up", COMMAND_REFUSED, part);
+    expect_command_answer("retry", COMMAND_REFUSED, part);
+    expect_command_answer("trust", COMMAND_REFUSED, part);
 }
 
-static void without_an_upgrade(void **state)
+static void commands_are_refused_without_upgrade(void **state)
 {
     (void)state;
     struct upgrade *upgrade = agent->upgrade;
     struct fault fault;
-    expect_all("try again in a few seconds");
+    expect_all_commands_refused("try again in a few seconds");
     upgrade->halt.begun = true;
-    struct chain_facts *facts = know_chain();
-    expect_all("try again in a few seconds");
+    struct chain_facts *facts = attach_chain();
+    expect_all_commands_refused("try again in a few seconds");
     facts->plan_at.known = true;
-    expect_all("no upgrade that halts the chain");
+    expect_all_commands_refused("no upgrade that halts the chain");
     upgrade->halt.on = false;
-    expect_all("runtime.driver is none");
+    expect_all_commands_refused("runtime.driver is none");
     assert_true(settings_read_flag(settings, SETTING_UPGRADE_MODE, "off", &fault));
-    expect_all("upgrade.mode is off");
+    expect_all_commands_refused("upgrade.mode is off");
     upgrade->timed = false;
-    expect_all("have a height");
+    expect_all_commands_refused("have a height");
     upgrade->halt.on = true; /* as it was opened */
 }
 
+/* Gives the upgrade so many validators, each with the power 1. */
 static void set_voters(uint8_t count)
 {
     struct journal_voter *voters = calloc(count, sizeof *voters);
@@ -231,8 +247,9 @@ static void set_voters(uint8_t count)
     assert_true(voices_set(&agent->upgrade->halt, voters, count));
 }
 
-/* One of three validators with as much power: the others say nothing. */
-static struct ladder_memory *in_attempt(enum ladder_state state, uint64_t seen)
+/* Puts the agent in this state of a launched attempt whose latest block is `seen`, and returns the
+ * core's memory. It is one of three equal validators, and the others announce nothing. */
+static struct ladder_memory *enter_upgrade_state(enum ladder_state state, uint64_t seen)
 {
     struct halt *halt = &agent->upgrade->halt;
     set_voters(3);
@@ -248,25 +265,26 @@ static struct ladder_memory *in_attempt(enum ladder_state state, uint64_t seen)
     return &halt->core.memory;
 }
 
-static void around_a_halt(void **state)
+static void commands_are_refused_before_launch(void **state)
 {
     (void)state;
-    struct ladder_memory *m = in_attempt(LADDER_READY, 0);
+    struct ladder_memory *m = enter_upgrade_state(LADDER_READY, 0);
     agent->node.holder = HELD_BY_TURN;
     agent->life.rests = false;
     m->begun = m->launched = m->answered = false;
-    expect("give-up", COMMAND_REFUSED, "`stagger upgrade go`");
-    expect("retry", COMMAND_REFUSED, "`stagger upgrade go`");
+    expect_command_answer("give-up", COMMAND_REFUSED, "`stagger upgrade go`");
+    expect_command_answer("retry", COMMAND_REFUSED, "`stagger upgrade go`");
     agent->upgrade->halt.core.behind = height_at(100); /* mode = ask, and no `go` */
-    expect("give-up", COMMAND_REFUSED, "`stagger upgrade go`");
+    expect_command_answer("give-up", COMMAND_REFUSED, "`stagger upgrade go`");
     m->state = LADDER_STOPPING;
-    expect("give-up", COMMAND_REFUSED, "the chain has halted");
-    expect("trust", COMMAND_REFUSED, "being compared");
+    expect_command_answer("give-up", COMMAND_REFUSED, "the chain has halted");
+    expect_command_answer("trust", COMMAND_REFUSED, "being compared");
     assert_false(m->given_up);
 }
 
-/* How long blocks are waited for; 0: nobody can give up any more, or we have done so. */
-static int64_t waits_ms(void)
+/* Returns how long the upgrade's status says that it still waits for blocks. 0 if it is too late to
+ * give up, or this agent has done so. */
+static int64_t read_block_wait_ms(void)
 {
     json_t *told = upgrade_json(agent);
     const json_t *ms = json_object_get(told, "waits_ms");
@@ -277,58 +295,59 @@ static int64_t waits_ms(void)
     return value;
 }
 
-static void on_trial(void **state)
+static void give_up_works_in_first_half_of_trial(void **state)
 {
     (void)state;
-    struct ladder_memory *m = in_attempt(LADDER_ENROLLED, 110);
-    (void)know_chain();
+    struct ladder_memory *m = enter_upgrade_state(LADDER_ENROLLED, 110);
+    (void)attach_chain();
     m->plan.enrolment_ms = 600000;
-    assert_in_range(waits_ms(), 590000, 600000);
+    assert_in_range(read_block_wait_ms(), 590000, 600000);
     m->plan.enrolment_ms = 60000;
-    assert_in_range(waits_ms(), 290000, 300000); /* five minutes at least */
-    expect("give-up", 0, "everywhere when 2 more of 3");
+    assert_in_range(read_block_wait_ms(), 290000, 300000); /* five minutes at least */
+    expect_command_answer("give-up", 0, "everywhere when 2 more of 3");
     assert_true(m->given_up && m->stalled);
-    assert_int_equal(waits_ms(), 0);
-    expect("retry", 0, "nothing is final before block 161: a rollback loses it");
+    assert_int_equal(read_block_wait_ms(), 0);
+    expect_command_answer("retry", 0, "nothing is final before block 161: a rollback loses it");
     assert_false(m->given_up || m->stalled);
-    expect("give-up", 0, "abandoned here, and everywhere when");
+    expect_command_answer("give-up", 0, "abandoned here, and everywhere when");
     const struct ladder_event block = {.kind = LADDER_BLOCK,
                                        .block.height = height_at(101 + LADDER_TRIAL / 2)};
     agent->upgrade->halt.event(&agent->upgrade->halt, block);
-    assert_int_equal(waits_ms(), 0);
-    expect("give-up", COMMAND_REFUSED, "first half");
-    expect("trust", COMMAND_REFUSED, "being compared");
+    assert_int_equal(read_block_wait_ms(), 0);
+    expect_command_answer("give-up", COMMAND_REFUSED, "first half");
+    expect_command_answer("trust", COMMAND_REFUSED, "being compared");
 }
 
-/* Our word is the last that was missing: the attempt ends within the same step. */
-static void the_last_word(void **state)
+/* If our give-up is the last one that was missing, the attempt ends within the same step. */
+static void last_missing_give_up_stops_node_at_once(void **state)
 {
     (void)state;
-    const struct ladder_memory *m = in_attempt(LADDER_LAUNCHED, 0);
+    const struct ladder_memory *m = enter_upgrade_state(LADDER_LAUNCHED, 0);
     struct roll_voice *voices = agent->upgrade->halt.voices.voices;
     for (int i = 1; i < 3; i++)
         voices[i].record = (struct roll_record){.word = ROLL_STALLED};
     uint32_t urgent = agent->voice.urgent;
-    expect("give-up", 0, "being stopped");
+    expect_command_answer("give-up", 0, "being stopped");
     assert_int_equal(m->state, LADDER_STOPPING);
-    assert_true(agent->follow.halted); /* as all who ask see it at once */
+    assert_true(agent->follow.halted); /* visible to every reader at once */
     assert_int_equal(agent->voice.urgent, urgent + 1);
-    expect("give-up", COMMAND_REFUSED, "being abandoned already");
+    expect_command_answer("give-up", COMMAND_REFUSED, "being abandoned already");
 }
 
-static void behind_it(void **state)
+static void commands_are_refused_after_attempt_ends(void **state)
 {
     (void)state;
-    (void)in_attempt(LADDER_FAILED, 0);
-    expect("give-up", COMMAND_REFUSED, "abandoned already");
-    (void)in_attempt(LADDER_PROVEN, 161);
-    expect("give-up", COMMAND_REFUSED, "submit-upgrade --back");
-    expect("retry", COMMAND_REFUSED, "the upgrade is over");
+    (void)enter_upgrade_state(LADDER_FAILED, 0);
+    expect_command_answer("give-up", COMMAND_REFUSED, "abandoned already");
+    (void)enter_upgrade_state(LADDER_PROVEN, 161);
+    expect_command_answer("give-up", COMMAND_REFUSED, "submit-upgrade --back");
+    expect_command_answer("retry", COMMAND_REFUSED, "the upgrade is over");
 }
 
-/* --- transactions, while it is on trial --- */
+/* --- transactions during the trial --- */
 
-static void write_config(const char *home, const char *size)
+/* Writes a config.toml with this [mempool] size into the home. */
+static void write_mempool_size(const char *home, const char *size)
 {
     char path[120];
     snprintf(path, sizeof path, "%s/config/config.toml", home);
@@ -337,9 +356,10 @@ static void write_config(const char *home, const char *size)
     assert_true(fprintf(file, "[mempool]\nsize = %s\n", size) > 0 && fclose(file) == 0);
 }
 
-/* What the node has to begin with, and what its operator is told then. */
-static void expect_transactions(const char *home, uint32_t attempt, uint64_t until,
-                                const char *told)
+/* Prepares the node for this attempt. Asserts that its mempool is closed until that block (0:
+ * open), and that the operator is told `told`. */
+static void expect_mempool_closed_until(const char *home, uint32_t attempt, uint64_t until,
+                                        const char *told)
 {
     const struct ladder_rung rung = ladder_rung(agent->upgrade->halt.core.memory.plan.kind,
                                                 height_at(100), LADDER_TRIAL, attempt);
@@ -350,32 +370,33 @@ static void expect_transactions(const char *home, uint32_t attempt, uint64_t unt
     assert_string_equal(text, told);
 }
 
-static void transactions(void **state)
+static void mempool_is_closed_during_trial(void **state)
 {
     (void)state;
     char home[] = "upgrade-home-XXXXXX", folder[80], command[80];
     struct fault fault;
-    struct ladder_memory *m = in_attempt(LADDER_ENROLLED, 1);
+    struct ladder_memory *m = enter_upgrade_state(LADDER_ENROLLED, 1);
     assert_non_null(mkdtemp(home));
     snprintf(folder, sizeof folder, "%s/config", home);
     assert_int_equal(mkdir(folder, 0700), 0);
     snprintf(agent->upgrade->halt.home, sizeof agent->upgrade->halt.home, "%s", home);
-    write_config(home, "5000");
-    expect_transactions(home, 0, 0, "taken by this node"); /* two of three make no blocks */
+    write_mempool_size(home, "5000");
+    expect_mempool_closed_until(home, 0, 0, "taken by this node"); /* two of three make no blocks */
     set_voters(4);
-    expect_transactions(home, 0, 161,
-                        "refused until block 161, but perhaps not by validators without an agent, "
-                        "with 3 of 4 voting power");
-    write_config(home, "200"); /* by somebody who has not seen why */
+    expect_mempool_closed_until(
+        home, 0, 161,
+        "refused until block 161, but perhaps not by validators without an agent, "
+        "with 3 of 4 voting power");
+    write_mempool_size(home, "200"); /* by an operator who has not seen why it was 0 */
     reopen_pass(&agent->upgrade->halt);
     assert_int_equal(mempool_closed(home).n, 161);
     assert_true(mempool_open(home, &fault));
-    m->attempt = 1; /* the chain of before */
-    expect_transactions(home, 1, 0, "");
+    m->attempt = 1; /* the rollback */
+    expect_mempool_closed_until(home, 1, 0, "");
     m->attempt = 0;
-    write_config(home, "many\n[p2p]");
+    write_mempool_size(home, "many\n[p2p]");
     assert_true(settings_read_flag(settings, SETTING_UPGRADE_QUIET, "no", &fault));
-    expect_transactions(home, 0, 0, "taken by this node");
+    expect_mempool_closed_until(home, 0, 0, "taken by this node");
     snprintf(command, sizeof command, "rm -r %s", home);
     assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): a folder of our own */
 }
@@ -383,16 +404,26 @@ static void transactions(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(in_turns, begin, end),
-        cmocka_unit_test_setup_teardown(for_a_chain_that_stops, begin, end),
-        cmocka_unit_test_setup_teardown(how_it_ended, begin, end),
-        cmocka_unit_test_setup_teardown(at_a_height, begin, end),
-        cmocka_unit_test_setup_teardown(without_an_upgrade, begin, end),
-        cmocka_unit_test_setup_teardown(around_a_halt, begin, end),
-        cmocka_unit_test_setup_teardown(on_trial, begin, end),
-        cmocka_unit_test_setup_teardown(the_last_word, begin, end),
-        cmocka_unit_test_setup_teardown(behind_it, begin, end),
-        cmocka_unit_test_setup_teardown(transactions, begin, end),
+        cmocka_unit_test_setup_teardown(go_for_rolling_upgrade_needs_journal, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(go_for_halting_upgrade_needs_journal, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(outcome_is_recorded_once_disk_works, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(halt_is_reported_at_plan_height, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(commands_are_refused_without_upgrade, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(commands_are_refused_before_launch, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(give_up_works_in_first_half_of_trial, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(last_missing_give_up_stops_node_at_once, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(commands_are_refused_after_attempt_ends, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(mempool_is_closed_during_trial, set_up_agent,
+                                        tear_down_agent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* A node that answers nobody is left alone while its databases change (node/runtime/works.h). */
+/* Tests that a node which does not answer counts as working while its databases change
+ * (node/runtime/works.h). */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,46 +21,49 @@ int64_t __wrap_zclock_mono(void)
     return now_ms;
 }
 
-/* Sets when a file or folder has changed, whatever the clock of the disk can tell apart. */
-static void change(const char *path, time_t second)
+/* Sets the modification time of a file or folder, so that the test does not depend on the
+ * resolution of the disk's clock. */
+static void set_modification_time(const char *path, time_t second)
 {
     const struct timespec times[2] = {{second, 0}, {second, 0}};
     assert_int_equal(utimensat(AT_FDCWD, path, times, 0), 0);
 }
 
-static void put(const char *path)
+static void create_empty_file(const char *path)
 {
     FILE *file = fopen(path, "w");
     assert_non_null(file);
     assert_int_equal(fclose(file), 0);
 }
 
-static bool works_later(struct works *works)
+/* Advances the clock past the interval between checks, and returns whether the node counts as
+ * working. */
+static bool is_working_after_interval(struct works *works)
 {
     now_ms += 6000;
     return works_look(works, 0, ".");
 }
 
-static void databases_tell(void **state)
+static void only_database_changes_count_as_work(void **state)
 {
     (void)state;
     struct works works = {0};
     assert_true(works_look(&works, 0, "."));
-    assert_false(works_later(&works));
-    change("data/application.db/000001.log", 2000); /* it writes to its log */
-    assert_true(works_later(&works));
-    assert_false(works_later(&works));
-    change("data/blockstore.db", 3000); /* it makes a file */
-    assert_true(works_later(&works));
-    change("data/application.db/LOCK", 4000);
-    change("data/cs.wal", 4000); /* consensus writes there even if it hangs */
-    assert_false(works_later(&works));
-    now_ms += 100; /* between two looks the answer stays */
-    change("data/blockstore.db", 5000);
+    assert_false(is_working_after_interval(&works));
+    set_modification_time("data/application.db/000001.log", 2000); /* it writes to its log */
+    assert_true(is_working_after_interval(&works));
+    assert_false(is_working_after_interval(&works));
+    set_modification_time("data/blockstore.db", 3000); /* it makes a file */
+    assert_true(is_working_after_interval(&works));
+    set_modification_time("data/application.db/LOCK", 4000);
+    set_modification_time("data/cs.wal", 4000); /* consensus writes there even if it hangs */
+    assert_false(is_working_after_interval(&works));
+    now_ms += 100; /* between two checks the answer stays */
+    set_modification_time("data/blockstore.db", 5000);
     assert_false(works_look(&works, 0, "."));
 }
 
-static void without_a_home(void **state)
+static void node_without_home_shows_no_work(void **state)
 {
     (void)state;
     struct works works = {0};
@@ -68,6 +72,8 @@ static void without_a_home(void **state)
     assert_false(works_look(&works, 0, NULL));
 }
 
+/* Creates a node's home with databases that were last changed long ago, and makes it the working
+ * directory. */
 static int make_home(void **state)
 {
     static char folder[] = "/tmp/stagger-works-XXXXXX";
@@ -78,11 +84,11 @@ static int make_home(void **state)
         return -1;
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
         assert_int_equal(mkdir(folders[i], 0700), 0);
-    put("data/application.db/000001.log");
-    put("data/application.db/LOCK");
+    create_empty_file("data/application.db/000001.log");
+    create_empty_file("data/application.db/LOCK");
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
-        change(folders[i], 1000);
-    change("data/application.db/000001.log", 1000);
+        set_modification_time(folders[i], 1000);
+    set_modification_time("data/application.db/000001.log", 1000);
     return 0;
 }
 
@@ -103,8 +109,8 @@ static int remove_home(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(databases_tell),
-        cmocka_unit_test(without_a_home),
+        cmocka_unit_test(only_database_changes_count_as_work),
+        cmocka_unit_test(node_without_home_shows_no_work),
     };
     return cmocka_run_group_tests_name("works", tests, make_home, remove_home);
 }
