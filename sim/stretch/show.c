@@ -162,10 +162,12 @@ void stretch_print_absences(FILE *out, const struct stretch *stretch,
     if (analysis->absence_count > 0)
         memcpy(list, analysis->absences, analysis->absence_count * sizeof *list);
     qsort(list, analysis->absence_count, sizeof *list, compare_absences_longest_first);
-    fputs(analysis->absence_count ? "\nDown or out of the set, the longest first:\n"
-          : analysis->halt        ? "\nNo validator was down for longer.\n"
-                                  : "\nNo validator was down.\n",
-          out);
+    if (analysis->absence_count)
+        fputs("\nDown or out of the set, the longest first:\n", out);
+    else if (analysis->halt)
+        fputs("\nNo validator was down for longer.\n", out);
+    else
+        fputs("\nNo validator was down.\n", out);
     for (uint32_t i = 0; i < analysis->absence_count && i < LISTED_MAX; i++)
         print_absence(out, stretch, &list[i]);
     if (analysis->absence_count > LISTED_MAX)

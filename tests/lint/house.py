@@ -27,7 +27,7 @@ WAY = re.compile(r"^enum change_next \w+\(struct change \*")
 # Rows of coord/README.md, and what a file has to have in it that they send people to.
 DOORS = {"Where do I add a driver?": r"struct runtime_driver|SETTINGS_RUNTIMES|\bDOCKER_CONTAINER\b",
          "Where do I add a chain?": r"X\(kira\)|kira__",
-         "How long does a simulated message take?": r"\bdelay_ms\(|\bNEWS_MS\b"}
+         "How long does a simulated message take?": r"\bdelay_ms\(|\bGOSSIP_DELAY_MS\b"}
 
 OTHERS = re.compile(r"node/(?:agent|parts|stand)/")
 # Others ask the agent what is so (node/upgrade/halt.h).
