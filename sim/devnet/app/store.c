@@ -196,7 +196,8 @@ bool store_append(struct store *store, const struct stored_block *block, struct 
     free(payload);
     if (!written) {
         file_fault(store, "a block cannot be written", fault);
-        (void)ftruncate(store->file, (off_t)store->end);
+        if (ftruncate(store->file, (off_t)store->end) != 0)
+            file_fault(store, "a block cannot be written, and its start cannot be removed", fault);
         return false;
     }
     if (store->count == 0)
