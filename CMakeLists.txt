@@ -23,7 +23,7 @@ option(STAGGER_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSaniti
 option(STAGGER_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(STAGGER_COVERAGE "Build with gcc's coverage counters" OFF)
 option(STAGGER_LTO "Optimise at link time where the compiler can" OFF)
-option(STAGGER_HARDEN "Build with the protections of compiler and linker, unless sanitizers or counters are in" OFF)
+option(STAGGER_HARDEN "Build with the protections of compiler and linker, unless sanitizers or counters are in" ON)
 option(STAGGER_PORTABLE "Link everything into the program, for the packages" OFF)
 option(STAGGER_TESTS "Build the tests and benchmarks" ON)
 option(STAGGER_LINTS "Run the lints among the tests" ON)

@@ -790,7 +790,7 @@ endforeach()
 
 # --- what is installed: manual, prefixes, the core as a library, the Debian package ---
 
-foreach(name IN ITEMS manual install debian inside)
+foreach(name IN ITEMS manual install debian inside notices hardened signing)
     stagger_script(package_${name} package 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/package/${name}.py")
 endforeach()
 if(STAGGER_SANITIZE) # whoever links the core has to as well

@@ -1,5 +1,5 @@
 # Tests each change, and makes a draft of the release for each tag. The secret SIGNING_KEY holds the maintainers' key, by `gpg --armor
-# --export-secret-keys`.
+# --export-secret-keys`, and SIGNING_PASSPHRASE its passphrase if it has one. release.sh tries the key before it builds.
 name: build
 on:
   push:
@@ -37,6 +37,8 @@ jobs:
         env:
           SIGNING_KEY: ${{ secrets.SIGNING_KEY }}
       - run: sh node/package/release.sh
+        env:
+          SIGNING_PASSPHRASE: ${{ secrets.SIGNING_PASSPHRASE }}
       - run: |
           cd "build/release/${GITHUB_REF_NAME#v}"
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file NOTES.md stagger_* SHA256SUMS*

@@ -3,6 +3,7 @@
 #
 #     APT=DIR ARCH=amd64 SNAPSHOT=20261223T000000Z sh fetch.sh binary|source NAME=VERSION...
 #     APT=DIR ARCH=amd64 sh fetch.sh newest binary|source NAME...         prints NAME VERSION instead
+#     APT=DIR ARCH=amd64 SNAPSHOT=... sh fetch.sh packed NAME=VERSION...  leaves sources packed, and never takes another version
 #
 # They come from the mirror, and from snapshot.debian.org, which keeps all versions, when the mirror has a later one. Where neither
 # has it, the mirror's newest is taken and named in DIR/differs: that program is not the same to the byte as others build it.
@@ -75,5 +76,11 @@ binary)
 source)
     shift
     for package; do one source "$package"; done
+    ;;
+packed)
+    shift
+    for package; do
+        get mirror source --only-source --download-only "$package" || get snapshot source --only-source --download-only "$package"
+    done
     ;;
 esac

@@ -10,8 +10,8 @@
 # Three of them read JSON, none for another: yajl a genesis of gigabytes as a stream, jansson what is small (both together 80 kB), and jq is
 # the language of the rules in node/genesis/rules, and of an operator's own.
 #
-# OUT then holds usr/include and usr/lib, as a cross compiler wants them, usr/share/ca-certificates.crt, and libraries: a line for each
-# archive with the Debian source and version that it is from.
+# OUT then holds usr/include and usr/lib, as a cross compiler wants them, usr/share/ca-certificates.crt, and two lists that name the Debian
+# source and version of things: `libraries` has a line for each archive, and `notices` for each folder of usr/share/doc.
 SHELL := /bin/bash -o pipefail
 MAKEFLAGS += --no-builtin-rules
 .DELETE_ON_ERROR:
@@ -42,6 +42,7 @@ all: $(ROOT)/libraries
 
 $(ROOT)/libraries: $(foreach source,$(COMPILED),$(WORK)/$(firstword $(subst =, ,$(source))).made)
 	sort $(WORK)/*.from > $@.part
+	sort $(WORK)/*.notice > $(ROOT)/notices
 	if [ -e $(WORK)/apt/differs ]; then mv $(WORK)/apt/differs $(ROOT)/differs; fi
 	rm -rf $(WORK)
 	mv $@.part $@
@@ -52,6 +53,7 @@ newest:
 	for kind in binary headers source tool; do \
 	    $(FETCH) newest $$([ $$kind = source ] && echo source || echo binary) $$(sed -n "s/^$$kind *\([^ ]*\).*/\1/p" $(LOCK)) | sed "s/^/$$kind /" >> $(LOCK).new; \
 	done
+	sed -n '/^licence /p' $(LOCK) >> $(LOCK).new
 	mv $(LOCK).new $(LOCK)
 
 # Archives, headers and pkg-config's files, all in one folder. What a static library needs of others is known to whoever links.
@@ -62,6 +64,9 @@ $(WORK)/packaged: libraries.mk $(LOCK)
 	    from=$$(dpkg-deb --show --showformat='$${source:Package} $${source:Version}' $$package); \
 	    dpkg-deb --fsys-tarfile $$package | tar t | sed -n "s,.*/\(lib.*\.a\)$$,\1 $$from,p"; \
 	done | sed 's/^libyajl_s/libyajl/;/^libcrypt\.a/d' > $(WORK)/packaged.from
+	for package in $(WORK)/packages/*.deb; do \
+	    dpkg-deb --show --showformat='$${Package} $${source:Package} $${source:Version}\n' $$package; \
+	done > $(WORK)/packaged.notice
 	rm $(LIB)/$(HOST)/libcrypt.a
 	mv $(LIB)/$(HOST)/*.a $(LIB)
 	mv $(LIB)/libyajl_s.a $(LIB)/libyajl.a
@@ -83,7 +88,11 @@ export CCACHE_NOHASHDIR := 1
 export DESTDIR := $(ROOT)
 LAUNCHER := $(shell command -v ccache)
 CC := $(LAUNCHER) $(HOST)-gcc
-FLAGS := -O2 -ffile-prefix-map=$(ROOT)= -fPIE -fstack-protector-strong -D_FORTIFY_SOURCE=2 -ffunction-sections -fdata-sections -I$(ROOT)/usr/include
+# These are the protections that harden.cmake gives the program's own code.
+BRANCHES_amd64 := -fcf-protection=full
+BRANCHES_arm64 := -mbranch-protection=standard
+HARDENING := -fPIE -fstack-protector-strong -D_FORTIFY_SOURCE=2 -fstack-clash-protection $(BRANCHES_$(ARCH))
+FLAGS := -O2 -ffile-prefix-map=$(ROOT)= $(HARDENING) -ffunction-sections -fdata-sections -I$(ROOT)/usr/include
 CMAKE := cmake -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=$(CPU) -DCMAKE_FIND_ROOT_PATH=$(ROOT) \
     -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_LIBRARY=ONLY \
     -DCMAKE_C_COMPILER=$(HOST)-gcc -DCMAKE_CXX_COMPILER=$(HOST)-g++ -DCMAKE_C_COMPILER_LAUNCHER=$(LAUNCHER) \
@@ -97,6 +106,8 @@ FOUND := PKG_CONFIG_LIBDIR=$(LIB)/pkgconfig PKG_CONFIG_SYSROOT_DIR=$(ROOT)
 
 define from # archive
 echo "$1 $* $$(dpkg-parsechangelog -l $(WORK)/source/$*/debian/changelog -S Version)" > $(WORK)/$*.from
+install -D -m 0644 $(WORK)/source/$*/debian/copyright $(ROOT)/usr/share/doc/$*/copyright
+sed 's/^[^ ]*/$*/' $(WORK)/$*.from > $(WORK)/$*.notice
 touch $@
 endef
 define with_cmake # options

@@ -117,14 +117,17 @@ if(NOT STAGGER_PORTABLE)
 endif()
 set(bill "${PROJECT_BINARY_DIR}/sbom.json")
 add_custom_command(
-    OUTPUT "${bill}"
-    COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} "$<TARGET_FILE:stagger>" --version --json > "${bill}.part"
-    COMMAND "${Python3_EXECUTABLE}" -B "${here}/sbom.py" "${architecture}" < "${bill}.part" > "${bill}"
-    DEPENDS stagger "${here}/sbom.py"
+    OUTPUT "${bill}" "${PROJECT_BINARY_DIR}/sources.txt"
+    COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} "$<TARGET_FILE:stagger>" --version --json > program.json
+    COMMAND "${Python3_EXECUTABLE}" -B "${here}/notices.py" program.json "${libraries}" compiler.notices licences sources.txt
+    COMMAND "${Python3_EXECUTABLE}" -B "${here}/sbom.py" "${architecture}" < program.json > "${bill}"
+    DEPENDS stagger "${here}/libraries.lock" "${here}/licences.py" "${here}/notices.py" "${here}/sbom.py"
+    COMMENT "Collecting the libraries' notices, and writing the SBOM"
     VERBATIM
 )
 add_custom_target(stagger_bill ALL DEPENDS "${bill}")
 install(FILES "${bill}" DESTINATION "${CMAKE_INSTALL_DOCDIR}")
+install(DIRECTORY "${PROJECT_BINARY_DIR}/licences" DESTINATION "${CMAKE_INSTALL_DOCDIR}")
 set(CPACK_GENERATOR DEB TGZ)
 set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE "${architecture}")
 set(CPACK_STAGGER_CERTIFICATES "${libraries}/usr/share/ca-certificates.crt")

@@ -49,6 +49,8 @@ def main() -> None:
         sys.exit(2)
     needed = False
     for library in bill["components"]:
+        if library.get("type") == "operating-system":
+            continue
         fixed, still_open = look(tracker, library["name"], library["version"])
         needed = needed or bool(fixed)
         if fixed or still_open:

@@ -9,6 +9,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from notices import CERTIFICATES, find_gaps, read_linked
 from scratch import SOURCE, packages
 
 sys.path[:0] = [str(SOURCE / "tests"), str(SOURCE / "tests/devnet")]
@@ -48,6 +49,12 @@ class Image(unittest.TestCase):
 
     def stagger(self, *words):
         return self.compose("exec", "-T", "stagger", "/usr/bin/stagger", *words)
+
+    def test_it_has_the_notices(self):
+        self.compose("build")
+        docker = f"docker -H unix://{self.engine.path}"
+        subprocess.run(["sh", "-ec", f'{docker} export "$({docker} create stagger)" | tar -x usr/share/doc'], cwd=self.archive, check=True)
+        self.assertEqual(find_gaps(self.archive / "usr/share/doc/stagger/licences", read_linked() | CERTIFICATES), [])
 
     def test_a_reboot(self):
         self.compose("build")

@@ -34,7 +34,8 @@ class Inside(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             subprocess.run(["dpkg-deb", "-x", self.deb, folder], check=True)
             bill = json.loads((Path(folder) / "usr/share/doc/stagger/sbom.json").read_text())
-        self.assertEqual([{"name": one["name"], "version": one["version"]} for one in bill["components"]], self.told["libraries"])
+        libraries = [one for one in bill["components"] if one["type"] == "library"]
+        self.assertEqual([{"name": one["name"], "version": one["version"]} for one in libraries], self.told["libraries"])
         self.assertEqual((bill["bomFormat"], bill["metadata"]["component"]["version"]), ("CycloneDX", self.told["version"]))
         about = subprocess.run(["dpkg-deb", "-f", self.deb, "Description"], stdout=subprocess.PIPE, text=True, check=True).stdout
         for chain in ("KIRA", "DCL", "Cosmos Hub", "CometBFT"):

@@ -7,8 +7,10 @@
 
 Network, processes and /tmp are the machine's own. It takes root, and a kernel that lets it mount; without them the test is skipped.
 """
+import atexit
 import fcntl
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -44,9 +46,13 @@ def packages(architecture="amd64"):
         fcntl.flock(lock, fcntl.LOCK_EX)
         done = subprocess.run(["cmake", "--workflow", "--preset", preset], cwd=SOURCE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               text=True, check=False)
-    if done.returncode:
-        raise AssertionError(done.stdout[-3000:])
-    return [next((SOURCE / "build").glob(f"stagger_*_{architecture}{ending}")) for ending in (".deb", ".tar.gz")]
+        if done.returncode:
+            raise AssertionError(done.stdout[-3000:])
+        # The caller gets copies, since the next test packs them again while it reads them.
+        folder = tempfile.mkdtemp(prefix="stagger-packages-")
+        atexit.register(shutil.rmtree, folder)
+        made = [next((SOURCE / "build").glob(f"stagger_*_{architecture}{ending}")) for ending in (".deb", ".tar.gz")]
+        return [Path(shutil.copy(path, folder)) for path in made]
 
 
 class Scratch:
