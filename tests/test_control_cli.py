@@ -357,7 +357,9 @@ class Commands(unittest.TestCase):
         self.assertIn("restoring", done.out)
         self.assertEqual(self.place.status()["gave_up"], True)
         self.assertEqual(self.place.on_chain()["in_set"], True)
-        self.assertRegex(self.good("status").out, "its last turn failed, and the node is back in its previous state.* `stagger reboot --to v3`")
+        status = self.good("status").out
+        self.assertIn("its last turn failed, and the node is back in its previous state: command.reinit: ended with status 3", status)
+        self.assertNotIn("--to v3", status, "a version that has failed is not advised")
         os.unlink(self.place.file("fail"))
         self.good("reboot", "--wait", "--timeout", "90s")
         self.assertEqual(self.place.status()["gave_up"], False)
