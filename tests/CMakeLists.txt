@@ -783,7 +783,7 @@ endif()
 stagger_script(test_released command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_released.py")
 stagger_script(released_goes_on long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_released.py"
     GoingOn Consumer)
-foreach(release IN ITEMS 3651e96 f5dacce)
+foreach(release IN ITEMS 3651e96 f5dacce 71fa521)
     stagger_script(released_compared_${release} long 3600 "${Python3_EXECUTABLE}" -B
         "${CMAKE_CURRENT_SOURCE_DIR}/package/compared.py" ${release})
 endforeach()

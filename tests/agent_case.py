@@ -184,7 +184,7 @@ class Agent:
 
 METHODS = ("status", "block", "block_results", "validators", "commit", "header", "blockchain", "abci_query", "abci_info",
            "health", "broadcast_tx_sync", "tx", "unconfirmed_txs", "num_unconfirmed_txs", "consensus_params", "net_info",
-           "block_by_hash", "header_by_hash", "tx_search", "check_tx", "genesis")
+           "block_by_hash", "header_by_hash", "tx_search", "check_tx", "genesis", "dump_consensus_state")
 
 
 class Proxy:

@@ -2,18 +2,22 @@
 """How long a node is down for another binary, and what its supervisor takes in memory: stagger beside cosmovisor 1.5.0,
 with a backup of the data before each switch.
 
-    STAGGER=build/release/stagger python3 tests/bench/cosmovisor.py [--rounds 5] [--gb 2] [--validators 4]
+    STAGGER=build/release/stagger python3 tests/bench/cosmovisor.py [--rounds 5] [--gb 2] [--contracts-gb 0] [--validators 4]
 
 Both have a tree of cosmovisor's and data of the same make. stagger is the agent (`stagger run`) of a validator on a
 devnet, which has a whole turn each time: pause, stop, backup, switch, start, unpause. cosmovisor has a program that ends
 once upgrade-info.json is written, as nodes do when their chain halts for an upgrade. Both times are from the end of the old
 binary, seen through a pidfd, to the first thing that the new one does. They take turns, after a sync of the disk.
 
+With --contracts-gb, that much of the data is contracts and state-sync snapshots, half each. The contracts are in the home's
+folder wasm, which only stagger backs up.
+
 Memory: the median while nothing happens, and the most in any moment of a switch, looked at every 50 ms.
 
 Status 1 when stagger takes more than a tenth of the time or a quarter of the memory.
 """
 import argparse
+import hashlib
 import json
 import os
 import select
@@ -37,6 +41,7 @@ MB = 1 << 20
 TABLE = 2 * MB  # of goleveldb
 DATABASES = {"application.db": 0.55, "blockstore.db": 0.25, "tx_index.db": 0.12, "state.db": 0.08}
 WAL_FILES, WAL = 10, 10 * MB  # as CometBFT puts its log of consensus away
+CONTRACT, MODULE, CHUNK = 400_000, 2_400_000, 10_000_000  # a contract, its compiled form, and a part of a snapshot
 IDLE_S, LOOK_S = 65, 0.05  # within a minute an agent gives back what it does not need
 
 
@@ -57,6 +62,26 @@ def fill(data, size):
         (data / "cs.wal" / f"wal.{number:03}").write_bytes(noise)
     (data / "cs.wal" / "wal").write_bytes(noise[:WAL // 2])
     (data / "priv_validator_state.json").write_text('{"height":"0"}')
+
+
+def add_contracts_and_snapshots(home: Path, size: int) -> None:
+    """Writes them under the names that CosmWasm and the Cosmos SDK use."""
+    noise = os.urandom(CHUNK)
+    files = {}
+    for number in range(size // 2 // (CONTRACT + MODULE)):
+        checksum = hashlib.sha256(str(number).encode()).hexdigest()
+        files[f"wasm/wasm/state/wasm/{checksum}.wasm"] = CONTRACT
+        files[f"wasm/wasm/cache/modules/v9-wasmer5/x86_64-linux/{checksum}.module"] = MODULE
+    for number in range(size // 2 // CHUNK):
+        files[f"data/snapshots/{1000 * (1 + number % 2)}/3/{number // 2}"] = CHUNK
+    for name, length in files.items():
+        (home / name).parent.mkdir(parents=True, exist_ok=True)
+        (home / name).write_bytes(noise[:length])
+
+
+def fill_home(home: Path, options: argparse.Namespace) -> None:
+    fill(home / "data", int((options.gb - options.contracts_gb) * 1e9))
+    add_contracts_and_snapshots(home, int(options.contracts_gb * 1e9))
 
 
 def began(home):
@@ -125,10 +150,10 @@ class BenchFleet(Fleet):
 
 
 class Stagger:
-    def __init__(self, fleet, size):
+    def __init__(self, fleet, options):
         self.host = fleet.hosts[0]
         self.home = self.host.tree
-        fill(self.home / "data", size)
+        fill_home(self.home, options)
 
     def pid(self):
         return self.host.process.pid
@@ -144,9 +169,9 @@ class Stagger:
 # --- cosmovisor ---
 
 class Cosmovisor:
-    def __init__(self, folder, versions, size):
+    def __init__(self, folder, versions, options):
         self.home, self.height = folder / "cosmovisor-home", 1
-        fill(self.home / "data", size)
+        fill_home(self.home, options)
         program = folder / "node"
         program.write_text('#!/bin/sh\ntest "$1" = start || exit 1\n'
                            f'echo $$ >"{self.home}/pid"\ndate +%s%N >>"{self.home}/began"\nexec sleep 100000\n')
@@ -194,10 +219,9 @@ def measure(one, versions):
 
 
 def compare(fleet, options, versions):
-    size = int(options.gb * 1e9)
-    other = Cosmovisor(fleet.net.home, versions, size)
+    other = Cosmovisor(fleet.net.home, versions, options)
     try:
-        ours, sides = Stagger(fleet, size), {}
+        ours, sides = Stagger(fleet, options), {}
         fleet.wait_all_sign()
         for version in versions:
             for name, side in (("cosmovisor", other), ("stagger", ours)):
@@ -223,7 +247,8 @@ def tell(sides, options):
         for column, kind in enumerate(KINDS):
             limit = MEMORY_LIMIT if column < 3 else None
             rows.append((f"{when}: {kind}, MB", limit, lambda side, part=part, column=column: side[part][column]))
-    print(f"\n{options.gb:g} GB of data, a backup before each of {options.rounds} switches\n\n"
+    print(f"\n{options.gb:g} GB of data, {options.contracts_gb:g} GB of it contracts and snapshots, "
+          f"a backup before each of {options.rounds} switches\n\n"
           "| | stagger | cosmovisor | |\n|---|---|---|---|")
     for name, limit, value in rows:
         ours, theirs = value(sides["stagger"]), value(sides["cosmovisor"])
@@ -238,6 +263,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--gb", type=float, default=2)
+    parser.add_argument("--contracts-gb", type=float, default=0)
     parser.add_argument("--validators", type=int, default=4)
     parser.add_argument("--block-time", default="500ms")
     options = parser.parse_args()

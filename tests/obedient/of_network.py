@@ -3,22 +3,38 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from agent_case import Proxy
 from net import Devnet
 from of_care import eleven_minutes, gossiping
 from world import QUICK, Acts, World, scene
 
 
+def hide_peers(world: World) -> str:
+    """Returns a URL at which node 0 answers as one that has no peers."""
+    node = Proxy(world.net.urls[0], {"dump_consensus_state": lambda _, dump: {**dump, "peers": []}})
+    return str(world.stack.enter_context(node).here)
+
+
 @scene("tell_still", "only this node has stopped")
 def cut_off(world: World) -> Acts:
-    """Its node gets no more blocks, and a second agent reports later ones."""
+    """Its node has lost its peers and gets no more blocks, and a second agent reports later ones."""
     world.devnet()
     second = gossiping(world, 1, [])
     world.ready(1)
     gossiping(world, 0, [second])
-    world.agents[0].write(chain__others=None)
+    world.agents[0].write(chain__node=hide_peers(world), chain__others=None)
     world.ready(0)
     world.by_hand(0, "v0.4.13-stops-after-20")
     return {"check its peers and its disk|restart it": lambda: world.take_back(0)}
+
+
+@scene("tell_lag", "is not catching up")
+def behind_its_peers(world: World) -> Acts:
+    """Its node takes in no more blocks, and only its peers report later ones."""
+    world.devnet()
+    world.ready(0, {"chain.others": None})
+    world.by_hand(0, "v0.4.13-stops-after-20")
+    return {"restart it": lambda: world.take_back(0)}
 
 
 def halted(net: Devnet) -> Acts:
@@ -35,11 +51,19 @@ def chain_halted(world: World) -> Acts:
     return halted(net)
 
 
-@scene("tell_still", "and no other node answers")
-def no_other_node(world: World) -> Acts:
-    """The same, without any other node to ask."""
+@scene("tell_still", "the chain has stopped for everyone")
+def peers_halted(world: World) -> Acts:
+    """The same, and only the node's peers show it."""
     net = world.devnet()
     world.ready(0, {"chain.others": None})
+    return halted(net)
+
+
+@scene("tell_still", "and no other node answers")
+def no_other_node(world: World) -> Acts:
+    """The same, without any other node to ask and without peers."""
+    net = world.devnet()
+    world.ready(0, {"chain.node": hide_peers(world), "chain.others": None})
     return halted(net)
 
 
