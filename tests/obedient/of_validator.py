@@ -462,14 +462,16 @@ def long_migration(world: World) -> Acts:
 
 @scene("tell_tries", "has failed", "the return to its previous version", limit_s=200)
 def nothing_starts(world: World) -> Acts:
-    """The new version does not start, and neither does the old one any more."""
-    world.devnet()
-    agent = world.ready(0, world.in_its_hands(0, "v0.4.14-no-start"))
-    old = world.program_of(0)
-    text = old.read_text()
-    old.write_text('#!/bin/sh\n[ "$1" = version ] && echo v0.4.13 && exit\necho "panic: config.toml: made-up reason" >&2\nexit 2\n')
+    """The new version does not start, and neither does the old one any more, for a reason that no restore removes."""
+    net = world.devnet()
+    hands = world.in_its_hands(0, "v0.4.14-no-start")
+    old, obstacle = world.program_of(0), net.home / "obstacle"
+    panic = f'[ "$1" != start ] || [ ! -e {obstacle} ] || {{ echo "panic: made-up reason" >&2; exit 2; }}'
+    old.write_text(old.read_text().replace("exec ", f"{panic}\nexec ", 1))
+    agent = world.ready(0, hands)
+    obstacle.touch()
     agent.command("reboot", "--to", "v0.4.14-no-start")
-    return {"the return to its previous version": lambda: old.write_text(text)}
+    return {"the return to its previous version": obstacle.unlink}
 
 
 # --- the agent itself ---
