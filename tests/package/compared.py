@@ -29,6 +29,7 @@ ACCEPTED = {
     r"ORDER struct ladder": "a field of the release between them, which nobody initialises by position",
     r"\w+ +(json|status|streams) (cancel|pause|reboot|unpause) (while|again|--wait)": "a command within a turn takes effect, or names one that does",
     r"DIFFER hook .*STAGGER_TURN_TARGET: \['v2'\] -> \['empty', 'v2'\]": "it does: that reboot aims at no version",
+    r"DIFFER hook .*STAGGER_TURN_TARGET: \['empty', 'v2'\] -> \['v2'\]": "it names one: in a maintenance, a reboot needs --end-maintenance",
     r"DIFFER streams run --check-config": "there are more notes",
     r"DIFFER submit-upgrade without chain ids": "they are this chain's",
     r"DIFFER --check-config where state lies beside": "backups hold it",
