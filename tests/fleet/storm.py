@@ -196,7 +196,8 @@ def settle(fleet: StormFleet) -> tuple[str, int]:
     """The chain on which all of them go on. Who hears from a liar that it is behind waits five minutes for it."""
     for host in fleet.hosts:
         poll(lambda host=host: is_over(host), f"agent {host.number} is through the upgrade", fleet.patience_s + 300, 0.5)
-    chains = {f"node {host.number}": host.seen()[0] for host in fleet.hosts}
+    # A node that is restarted once more after the trial names no chain for a moment.
+    chains = {f"node {host.number}": poll(lambda host=host: host.seen()[0], f"node {host.number} answers") for host in fleet.hosts}
     assert len(set(chains.values())) == 1, f"they are on different chains: {chains}"
     head = max(host.seen()[1] for host in fleet.hosts)
     fleet.wait_on(chain := chains["node 0"], head + 2)
