@@ -271,7 +271,7 @@ class Fleet:
                       f"{status.get('waiting_for')}; node {host.version()}; {len(host.endings)} endings")
             except (OSError, ValueError) as trouble:
                 print(f"  agent {host.number}: {trouble}; {host.log_tail(5)}")
-            if re.search(rf"(agent|node) {host.number}\b", str(error)):
+            if re.search(rf"(agent|node) {host.number}\b", str(error)) or not host.node_pid():
                 print(host.log_tail())
 
     # --- all of them ---
