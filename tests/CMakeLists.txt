@@ -473,13 +473,15 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the tool is made to die at every ca
     set(runtime_script "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_runtime")
     stagger_script(test_runtime_restore run 600 ${runtime_script}_restore.py)
     stagger_script(test_runtime_sweep run 600 ${runtime_script}_sweep.py --sample --jobs 1)
-    stagger_script(test_runtime_sweep_all long 5400 ${runtime_script}_sweep.py)
+    stagger_script(test_runtime_sweep_all long 5400 ${runtime_script}_sweep.py */*/kill */*/refuse */*/fill)
+    stagger_script(test_runtime_sweep_twice long 5400 ${runtime_script}_sweep.py */*/kill-twice)
     stagger_script(test_runtime_output run 120 ${runtime_script}_output.py Bursts)
     stagger_script(test_runtime_output_flood long 120 ${runtime_script}_output.py Flood)
-    foreach(name IN ITEMS restore sweep sweep_all output output_flood)
+    foreach(name IN ITEMS restore sweep sweep_all sweep_twice output output_flood)
         set_property(TEST test_runtime_${name} APPEND PROPERTY ENVIRONMENT
             "RUNTIME_TOOL=$<TARGET_FILE:runtime_tool>" "FAULT_INJECTOR=$<TARGET_FILE:fault_injector>")
     endforeach()
+    include(node/lean_tool.cmake)
 endif()
 
 # --- what the pages tell people to copy ---

@@ -12,6 +12,7 @@ stagger records a change.
 Every file holds its own name and "old" or "new", so a file can be recognised wherever it is.
 """
 import ctypes
+import functools
 import json
 import os
 import shutil
@@ -78,6 +79,11 @@ def read_file(path: str | Path) -> tuple[int, bytes]:
         return os.fstat(file).st_size, os.read(file, HEAD_BYTES)
     finally:
         os.close(file)
+
+
+@functools.cache
+def parse_settings(text: str) -> dict:
+    return tomllib.loads(text)
 
 
 Files = dict[str, tuple[int, bytes]]
@@ -268,7 +274,7 @@ class Host:
     # --- what the node reads ---
 
     def read_settings(self) -> dict[str, dict]:
-        return {path.name: tomllib.loads(path.read_text("utf-8-sig")) for path in self.config.glob("*.toml")}
+        return {path.name: parse_settings(path.read_text("utf-8-sig")) for path in self.config.glob("*.toml")}
 
     def read_view(self) -> View:
         settings = self.read_settings()

@@ -19,7 +19,8 @@ Then the files are judged, the node is started, and the operation is repeated:
     at each start       the node gets all old or all new: data in every place, settings, the version's folder and `current`
     at the end          the operation has had its effect, and after `backup tidy` nothing is left of the interrupted one
 
-Many faults leave the same files as an earlier case. Those are judged at once, and the rest is not repeated for them.
+Many faults leave the same files as an earlier case. Those are judged at once, and the rest is not repeated for them. Where no call follows
+a refused one, `fill` would be the same run, and is not repeated either.
 """
 import argparse
 import collections
@@ -426,6 +427,7 @@ class Sweep:
     def __init__(self, operation, label, wishes):
         self.operation, self.label, self.wishes = operation, label, wishes
         self.counts, self.failures, self.seen = collections.Counter(), [], set()
+        self.last_calls = set()  # those that no other call follows once they are refused
 
     def choose_calls(self, fault, calls):
         """A sample prefers the later renames, at which a change takes effect."""
@@ -462,8 +464,12 @@ class Sweep:
             self.operation.finish()
 
     def try_once(self, fault, call):
-        files = self.run_with_fault(fault, call)
         self.counts[fault] += 1
+        if fault == "fill" and call in self.last_calls:
+            return
+        files = self.run_with_fault(fault, call)
+        if fault == "refuse" and len(self.operation.list_calls()) == call:
+            self.last_calls.add(call)
         self.finish_unless_seen(files)
 
     def try_twice(self, _, call):
@@ -557,7 +563,7 @@ def main():
         sys.exit(SKIP)
     total, failed = collections.Counter(), 0
     with multiprocessing.Pool(wishes.jobs) as pool:
-        for label, counts, failures in pool.imap(sweep, list_tasks(wishes)):
+        for label, counts, failures in pool.imap_unordered(sweep, list_tasks(wishes)):
             print(f"{label:36}", *(f"{fault} {counts[fault]:<5}" for fault in FAULTS if counts[fault]), flush=True)
             for case, text in failures:
                 print(f"    FAILED {text}\n    RUNTIME_TOOL={TOOL} FAULT_INJECTOR={INJECTOR} python3 {Path(__file__).resolve()} {case}", flush=True)
