@@ -7,6 +7,7 @@ from __future__ import annotations
 import os
 import shlex
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -102,6 +103,33 @@ class OnTrial(unittest.TestCase):
                     "the previous version signs")
         self.assertFalse((home / "data/new").exists())
         self.assertEqual(agent.command("cancel")[0], 2, "nothing is left to cancel")
+        agent.stop()
+
+    def test_a_patch_for_a_crashing_node_becomes_the_previous_version(self) -> None:
+        """It is still on trial when a further version fails. The version before it would only crash again."""
+        net = self.enterContext(Devnet("cosmos", 4, *BLOCKS, "--signed-blocks-window", "10000", "--base-port", str(PORT + 500)))
+        home, bad = net.home_of(0), "v0.4.14-no-start"
+        for folder, words in (("genesis", ()), ("upgrades/patch", ()), (f"upgrades/{bad}", ("--software", bad))):
+            program = home / "cosmovisor" / folder / "bin" / "node"
+            program.parent.mkdir(parents=True)
+            net.hand("program", str(program), *words)
+        program = home / "cosmovisor/genesis/bin/node"
+        program.write_text(program.read_text().replace("\nexec ", f'\n[ "$1" != start ] || [ ! -e {home}/panics ] || exit 2\nexec ', 1))
+        net.node("stop", 0)
+        agent = self.enterContext(Agent(net, 0, {
+            "charter.block_time": None, "account.key_file": None, "runtime.driver": "process", "runtime.signs_on": "yes", "process.home": home,
+            "process.name": "node", "process.args": f"start --home {home}", "process.restart": "200ms", "process.on_stop": "stop"}))
+        agent.start().until(lambda status: status.get("signing"), "it signs")
+        (home / "panics").touch()
+        os.kill(poll(lambda: net.pid(0), "the node runs"), signal.SIGKILL)
+        poll(lambda: agent.log().count("ended with status 2") >= 3, "the node crashes at each start")
+        self.assertEqual(agent.command("reboot", "--to", "patch", "--wait")[0], 0)
+        self.assertEqual(agent.status()["trial"]["previous"], "genesis")
+        agent.command("reboot", "--to", bad)
+        agent.says("restoring the previous version")
+        status = agent.until(lambda status: status["runtime"]["installed"] != bad, "a version has returned")
+        self.assertEqual(status["runtime"]["installed"], "patch")
+        agent.until(lambda status: status.get("signing") and status["state"] == "DONE", "the patch signs")
         agent.stop()
 
     def test_it_signs_nothing_and_blocks_are_fast(self) -> None:

@@ -59,6 +59,14 @@ static uint64_t find_budget(const struct agent *agent)
                           agent->guard.trial.record.health != BACKUP_STUCK);
 }
 
+bool guard_has_mended_node(const struct agent *agent)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    enum backup_health health = judge_health(agent, count_signatures(agent));
+    return record->stage == TRIAL_INSTALLED && record->health == BACKUP_STUCK &&
+           record->has_signed_last && (health == BACKUP_SIGNING || health == BACKUP_IN_SYNC);
+}
+
 void guard_open_account(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;

@@ -94,6 +94,9 @@ bool guard_free_reserve(const struct agent *agent);
 
 /* Fixes the budget and the share of signatures, for a change that begins now. */
 void guard_open_account(struct agent *agent);
+
+/* Returns whether the validator signs with the version on trial, which has replaced one that was stuck. */
+bool guard_has_mended_node(const struct agent *agent);
 void guard_count_block(struct agent *agent, const struct view *view, struct height height);
 
 /* Keeps maintenances, halts and jail out of the account. */

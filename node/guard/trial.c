@@ -106,11 +106,27 @@ void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
 
 /* --- steps --- */
 
+static bool aims_at_previous(const struct agent *agent)
+{
+    const char *target = runtime_target(agent->runtime);
+    return *target && strcmp(target, runtime_previous(agent->runtime)) == 0;
+}
+
+static bool aims_at_further_version(const struct agent *agent)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    const char *target = runtime_target(agent->runtime);
+    return *target && !record->wants_return && !aims_at_previous(agent) &&
+           strcmp(target, record->version) != 0;
+}
+
+/* A version that has mended the node becomes the previous one even before it has passed, as a return to the stuck one would not help. */
 static void begin_change(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     uint64_t halt_height = halted_height(agent->settings);
-    if (record->stage == TRIAL_NONE) {
+    if (record->stage == TRIAL_NONE ||
+        (aims_at_further_version(agent) && guard_has_mended_node(agent))) {
         guard_open_account(agent);
         record->stage = TRIAL_BEGUN;
     }
@@ -132,12 +148,6 @@ static void begin_return(struct agent *agent)
         snprintf(record->version, sizeof record->version, "%s", runtime_installed(agent->runtime));
     note_verdict(record, record->stage == TRIAL_INSTALLED && has_other_version(agent));
     move_to(agent, TRIAL_RETURNING);
-}
-
-static bool aims_at_previous(const struct agent *agent)
-{
-    const char *target = runtime_target(agent->runtime);
-    return *target && strcmp(target, runtime_previous(agent->runtime)) == 0;
 }
 
 static enum coord_step_kind begin_install(struct agent *agent)
