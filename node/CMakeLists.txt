@@ -116,6 +116,7 @@ add_library(stagger_node STATIC
     base/readers.c
     base/reason.c
     base/said.c
+    base/sandbox.c
     base/secret.c
     base/stderr.c
     base/signals.c
@@ -402,6 +403,7 @@ add_library(stagger_node STATIC
     upgrade/reopen.c
     upgrade/rolling.c
     upgrade/halt.c
+    upgrade/confirmed.c
     upgrade/fresh.c
     upgrade/target.c
     upgrade/told.c

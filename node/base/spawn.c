@@ -95,7 +95,8 @@ __attribute__((noreturn)) static void child(const struct spawn *spawn, const cha
     if (own != OWN_MASK)
         (void)umask(own);
     errno = EPERM;
-    if (sealed && (!spawn->dir || chdir(spawn->dir) == 0))
+    if (sealed && (!spawn->dir || chdir(spawn->dir) == 0) &&
+        (!spawn->sandbox || sandbox_enter(spawn->sandbox)))
         (void)execve(path, spawn->argv, spawn->environment);
     wrong = errno;
     (void)!write(WAY_FD, &wrong, sizeof wrong);

@@ -14,18 +14,20 @@
 #include <limits.h>
 
 #include "node/base/identity.h"
+#include "node/base/sandbox.h"
 #include "proto/base/fault.h"
 
 struct spawn {
-    char *const *argv;        /* argv[0] is looked for in PATH unless it has a '/' */
-    char *const *environment; /* all of it: spawn_environment() */
-    const char *dir;          /* working directory; NULL: ours */
-    const char *input;        /* what it reads; NULL: nothing */
-    int output;               /* stdout and stderr */
-    bool own_errors;          /* its stderr is ours instead */
-    int held;                 /* -1: none */
-    bool session;             /* leader of a session; otherwise of a process group */
-    bool tied;                /* it gets SIGTERM when the thread that has started it is gone */
+    char *const *argv;             /* argv[0] is looked for in PATH unless it has a '/' */
+    char *const *environment;      /* all of it: spawn_environment() */
+    const char *dir;               /* working directory; NULL: ours */
+    const char *input;             /* what it reads; NULL: nothing */
+    int output;                    /* stdout and stderr */
+    bool own_errors;               /* its stderr is ours instead */
+    int held;                      /* -1: none */
+    bool session;                  /* leader of a session; otherwise of a process group */
+    bool tied;                     /* it gets SIGTERM when the thread that has started it is gone */
+    const struct sandbox *sandbox; /* NULL: none. With one, that signal is SIGKILL */
     /* Written down before it is executed; false: errno says why, and it is not executed. May be NULL. */
     bool (*named)(void *owner, const struct identity *identity);
     void *owner;

@@ -13,6 +13,7 @@ enum { CHECK = 1, REHEARSE = 2 };
 
 struct wishes {
     const char *program, *rules;
+    bool sandbox;
     uint64_t validators; /* 0: not given */
     struct update_wishes update;
 };
@@ -91,6 +92,8 @@ static int run(struct command_call *call)
 {
     struct wishes *wishes = call->wishes;
     wishes->update.chain_id = REHEARSAL_ID;
+    if (wishes->sandbox && wishes->program)
+        program_confine_binary(wishes->program);
     return wishes->program ? command_scratch(call, work, COMMAND_FAILED)
                            : command_fail(call, COMMAND_FAILED,
                                           "name the node's binary with --program PROGRAM");
@@ -99,6 +102,8 @@ static int run(struct command_call *call)
 static const struct command_option options[] = {
     {"program", "PROGRAM", "the node's binary that will run it",
      .at = offsetof(struct wishes, program)},
+    {"sandbox", NULL, "run the binary where it cannot read keys", offsetof(struct wishes, sandbox),
+     .only = CHECK},
     {"validators", "N",
      "how many local nodes, 1 to 4; default one for each active validator, at most 4",
      offsetof(struct wishes, validators), .only = REHEARSE,

@@ -13,6 +13,7 @@
 struct wishes {
     const char *program, *example, *plan_path, *rules, *out, *report_path;
     bool json;
+    bool sandbox;
     struct update_wishes update;
     struct genesis_plan_file plan;
 };
@@ -25,6 +26,8 @@ static struct state *example_open(const struct wishes *wishes, const char *chain
     char program[PROGRAM_PATH_MAX], path[PROGRAM_PATH_MAX], *words[] = {program, NULL};
     if (wishes->example)
         return genesis_open_named(wishes->example, fault);
+    if (wishes->sandbox)
+        program_confine_binary(wishes->program);
     return program_find(wishes->program, program, fault) &&
                    program_example(words, chain_id, scratch, path, fault)
                ? state_open(path, fault)
@@ -140,6 +143,8 @@ bool genesis_take_drop(void *at, const char *value, struct fault *fault)
 static const struct command_option options[] = {
     {"program", "PROGRAM", "the new version's binary; its default genesis is the model",
      .at = offsetof(struct wishes, program)},
+    {"sandbox", NULL, "run the binary where it cannot read keys",
+     .at = offsetof(struct wishes, sandbox)},
     {"example", "FILE", "that default genesis, if the binary cannot run here",
      .at = offsetof(struct wishes, example)},
     {"plan", "FILE", "the plan of the upgrade, as a query prints it",

@@ -1,10 +1,12 @@
 /* `stagger upgrade prepare`: the program of a plan, or one that the operator brings, verified and put into its place before it is
  * needed. A container's image gets the name under which an upgrade looks for it. */
 #include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <sys/stat.h>
 
@@ -20,6 +22,7 @@
 #include "node/runtime/asked.h"
 #include "node/runtime/beside.h"
 #include "node/runtime/program.h"
+#include "node/upgrade/upgrade.h"
 #include "proto/base/encoding.h"
 #include "node/base/shell.h"
 #include "node/base/rights.h"
@@ -37,6 +40,8 @@ struct wishes {
     char latest[128]; /* upgrade that the chain has carried out */
     struct resource resource;
     char path[COSMOVISOR_PATH_MAX];
+    char home[2048];  /* of the node */
+    bool is_confined; /* the operator has not accepted the binary */
     const char *from; /* the image that the plan names, or the operator */
     char docker[PROGRAM_PATH_MAX], host[PROGRAM_PATH_MAX], tag[IMAGE_MAX];
     struct fetch sources; /* that it is built from; url NULL: it is not */
@@ -145,6 +150,19 @@ static bool source_take(struct wishes *wishes, const struct settings *settings, 
 
 /* --- what came of it --- */
 
+/* Returns whether a failure in the sandbox would be one outside too: the binary is for another processor, or needs a newer C library. */
+static bool is_failure_certain(int status, const char *words)
+{
+    return (status > 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGILL) ||
+           (strstr(words, "version `GLIBC_") && strstr(words, "not found"));
+}
+
+static int say_untried(const char *how, const char *why)
+{
+    printf(READY_NOT_TRIED "%s%s\n", how, why);
+    return COMMAND_DONE;
+}
+
 static int try_out(struct command_call *call, const char *folder)
 {
     const struct wishes *wishes = call->wishes;
@@ -152,12 +170,20 @@ static int try_out(struct command_call *call, const char *folder)
     char log[SCRATCH_MAX + 16], line[200];
     struct fault fault;
     snprintf(log, sizeof log, "%s/said", folder);
-    if (!program_run_to(argv, folder, log, VERSION_MS, &fault))
+    if (wishes->is_confined && !program_can_be_confined(wishes->path, wishes->home, false, &fault))
+        return say_untried("", fault.text);
+    if (wishes->is_confined)
+        program_confine_binary(wishes->path);
+    int status;
+    bool runs = program_run_for_status(argv, folder, log, VERSION_MS, &status, &fault);
+    if (!runs && wishes->is_confined && !is_failure_certain(status, fault.text))
+        return say_untried("in the sandbox, ", fault.text);
+    if (!runs)
         return command_fail(call, COMMAND_FAILED, "it is in place, but does not run here: %s",
                             fault.text);
     disk_line(log, line, sizeof line);
     (void)fault_set(&fault, "%s", line); /* without what a terminal should not get */
-    printf("it runs here%s%s\n", *line ? ": " : "", fault.text);
+    printf(READY_RUNS "%s%s\n", *line ? ": " : "", fault.text);
     return COMMAND_DONE;
 }
 
@@ -301,8 +327,13 @@ static int prepare(struct command_call *call)
     fetch.name = name_find(call, &tree, &status);
     if (!fetch.name)
         return status;
-    if (source_take(wishes, settings, &fetch, fault) && fetch_program(&fetch, wishes->path, fault))
+    memcpy(wishes->home, tree.home, sizeof wishes->home);
+    if (source_take(wishes, settings, &fetch, fault) &&
+        fetch_program(&fetch, wishes->path, fault)) {
+        wishes->is_confined = settings_choice(settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
+                              fetch_is_from_plan(&tree, fetch.name);
         return tell(call);
+    }
     if (!wishes->file && !strchr(fault->text, '`')) {
         const struct fault why = *fault;
         char name[SHELL_TEXT_MAX];
@@ -331,11 +362,14 @@ static const struct command_option options[] = {
     {0}};
 
 static const enum setting settings_used[] = {
-    SETTING_PROCESS_HOME,     SETTING_PROCESS_NAME,      SETTING_CHAIN_KIND,
-    SETTING_CHAIN_ID,         SETTING_CHAIN_NODE,        SETTING_CHAIN_OTHERS,
-    SETTING_CHAIN_CA_FILE,    SETTING_CHAIN_TIMEOUT,     SETTING_RUNTIME_DRIVER,
-    SETTING_UPGRADE_CHECKSUM, SETTING_UPGRADE_RESOURCES, SETTING_UPGRADE_BUILD,
-    SETTING_DOCKER_SOCKET,    SETTING_DOCKER_UPGRADES,   SETTING_COUNT,
+    SETTING_PROCESS_HOME,      SETTING_PROCESS_NAME,
+    SETTING_CHAIN_KIND,        SETTING_CHAIN_ID,
+    SETTING_CHAIN_NODE,        SETTING_CHAIN_OTHERS,
+    SETTING_CHAIN_CA_FILE,     SETTING_CHAIN_TIMEOUT,
+    SETTING_RUNTIME_DRIVER,    SETTING_UPGRADE_CHECKSUM,
+    SETTING_UPGRADE_RESOURCES, SETTING_UPGRADE_BUILD,
+    SETTING_DOCKER_SOCKET,     SETTING_DOCKER_UPGRADES,
+    SETTING_UPGRADE_MODE,      SETTING_COUNT,
 };
 static struct command_needs list_needs(const struct command_call *call)
 {
@@ -354,5 +388,5 @@ const struct command upgrade_prepare = {
     "Puts the binary of the scheduled upgrade in the place where the node will be started from, "
     "and\ntries it once. It comes from the address in the plan, or from you, and its checksum is "
     "verified.\nA binary that is there already is kept, unless you pass --file. The agent does the "
-    "same by\nitself if process.download allows it.",
+    "same by\nitself if process.download allows it. The plan's binary is tried in a sandbox, unless\nupgrade.mode is auto.",
     prepare, .input = &input};

@@ -14,9 +14,11 @@
 #include "node/genesis/program.h"
 #include "node/genesis/scratch.h"
 #include "node/base/disk.h"
+#include "node/program/fetch.h"
 #include "node/runtime/cosmovisor.h"
 #include "node/runtime/places.h"
 #include "node/runtime/tree.h"
+#include "node/upgrade/upgrade.h"
 #include "node/base/marked.h"
 
 #define STEP_MS (6 * 3600 * 1000)
@@ -29,6 +31,7 @@ struct rehearsal {
     const char *name; /* borrowed from the command line */
     struct cosmovisor tree;
     char before[COSMOVISOR_PATH_MAX], after[COSMOVISOR_PATH_MAX]; /* the programs */
+    bool is_confined; /* the operator has not accepted the new one */
 };
 
 /* The node comes first: to the processor, and to the memory when that is short. */
@@ -112,25 +115,40 @@ static bool ours(const char *const *argv, const char *folder, const char *name, 
     return false;
 }
 
+/* A failure in the sandbox can be the sandbox's. */
+static int fail_with_new_version(struct command_call *call)
+{
+    const struct rehearsal *rehearsal = call->wishes;
+    const struct fault why = call->fault;
+    if (!rehearsal->is_confined)
+        return COMMAND_FAILED;
+    return command_fail(call, COMMAND_FAILED,
+                        "the binary is not accepted yet, so the agent repeats this after `stagger "
+                        "upgrade go`; in the sandbox: %s",
+                        why.text);
+}
+
 static int rehearse(struct command_call *call, const char *folder)
 {
     const struct rehearsal *rehearsal = call->wishes;
     char export[SCRATCH_MAX + 16], genesis[SCRATCH_MAX + 16];
     const char self[] = "/proc/self/exe", *after = rehearsal->after;
+    const char *sandbox = rehearsal->is_confined ? "--sandbox" : NULL;
     snprintf(export, sizeof export, "%s/export.json", folder);
     snprintf(genesis, sizeof genesis, "%s/genesis.json", folder);
-    const char *const update[] = {self,  "genesis", "update", export, "--program",
-                                  after, "--out",   genesis,  NULL};
-    const char *const check[] = {self, "genesis", "check", genesis, "--program", after, NULL};
+    const char *const update[] = {self,  "genesis", "update", export,  "--program",
+                                  after, "--out",   genesis,  sandbox, NULL};
+    const char *const check[] = {self,        "genesis", "check", genesis,
+                                 "--program", after,     sandbox, NULL};
     int64_t began_ms = zclock_mono();
     if (!state_export(rehearsal, folder, export, &call->fault))
         return COMMAND_FAILED;
     int64_t exported_ms = zclock_mono();
     if (!ours(update, folder, "update", &call->fault))
-        return COMMAND_FAILED;
+        return fail_with_new_version(call);
     int64_t made_ms = zclock_mono();
     if (!ours(check, folder, "check", &call->fault))
-        return COMMAND_FAILED;
+        return fail_with_new_version(call);
     printf("the new version makes blocks with today's state: exported in %.1f s, turned into a "
            "genesis in %.1f s, started in %.1f s; it needed %" PRId64 " MB of disk\n",
            (double)(exported_ms - began_ms) / 1000, (double)(made_ms - exported_ms) / 1000,
@@ -199,11 +217,21 @@ static int run(struct command_call *call)
         return command_fail(
             call, COMMAND_FAILED,
             "--name is missing: the upgrade's name, as in `stagger upgrade status`");
-    return cosmovisor_find(tree, call->settings, &call->fault) &&
-                   cosmovisor_executable(tree, NULL, rehearsal->before, &call->fault) &&
-                   cosmovisor_executable(tree, rehearsal->name, rehearsal->after, &call->fault)
-               ? work_beside(call, tree->home)
-               : COMMAND_FAILED;
+    if (!cosmovisor_find(tree, call->settings, &call->fault) ||
+        !cosmovisor_executable(tree, NULL, rehearsal->before, &call->fault) ||
+        !cosmovisor_executable(tree, rehearsal->name, rehearsal->after, &call->fault))
+        return COMMAND_FAILED;
+    struct fault why;
+    rehearsal->is_confined =
+        settings_choice(call->settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
+        fetch_is_from_plan(tree, rehearsal->name);
+    if (rehearsal->is_confined &&
+        !program_can_be_confined(rehearsal->after, tree->home, true, &why))
+        return command_fail(call, COMMAND_FAILED,
+                            "the binary is not accepted yet, and %s: the agent rehearses after "
+                            "`stagger upgrade go`",
+                            why.text);
+    return work_beside(call, tree->home);
 }
 
 static struct command_needs list_needs(const struct command_call *call)
@@ -219,7 +247,7 @@ static const struct command_input input = {
                                          "status`",
                                          offsetof(struct rehearsal, name), .take = take_filled},
                                         {0}},
-    .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME, SETTING_COUNT},
+    .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME, SETTING_UPGRADE_MODE, SETTING_COUNT},
     .wishes = sizeof(struct rehearsal),
     .rights = COMMAND_AS_HOME_OWNER,
     .list_needs = list_needs};
@@ -229,5 +257,5 @@ const struct command upgrade_rehearse = {
     "Makes the genesis of a scheduled upgrade from the state that the node has now, starts the "
     "new\nversion with it once, alone and offline, and prints how long that took and how much disk "
     "it\nneeded. The node keeps running: its state is copied first, and the rehearsal runs at "
-    "low\npriority. It leaves nothing on the disk.",
+    "low\npriority. It leaves nothing on the disk. A downloaded binary runs in a sandbox, unless\nupgrade.mode is auto.",
     run, .input = &input};

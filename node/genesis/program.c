@@ -7,7 +7,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,6 +44,52 @@ bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *f
                      text_brief(name).text, strerror(errno));
 }
 
+/* --- a binary that the operator has not accepted --- */
+
+static char confined[PROGRAM_PATH_MAX];
+
+void program_confine_binary(const char *path)
+{
+    if (!spawn_find(path, confined))
+        snprintf(confined, sizeof confined, "%s", path);
+}
+
+static bool is_confined(const char *path)
+{
+    return *confined && (strcmp(path, confined) == 0 || disk_same(path, confined));
+}
+
+/* Writes what it can read of its own: upgrades/NAME for upgrades/NAME/bin/PROGRAM, which has its libraries, or else only itself. */
+static const char *find_own_files(const char *path, char own[PROGRAM_PATH_MAX])
+{
+    char above[PROGRAM_PATH_MAX];
+    snprintf(above, sizeof above, "%s", path);
+    snprintf(own, PROGRAM_PATH_MAX, "%s", dirname(dirname(above)));
+    snprintf(above, sizeof above, "%s", own);
+    if (strcmp(basename(dirname(above)), "upgrades") != 0)
+        snprintf(own, PROGRAM_PATH_MAX, "%s", path);
+    return own;
+}
+
+bool program_can_be_confined(const char *path, const char *node_home, bool listens,
+                             struct fault *fault)
+{
+    static const char *const secrets[] = {"", "config", "config/priv_validator_key.json",
+                                          "config/node_key.json"};
+    char own[PROGRAM_PATH_MAX], secret[PROGRAM_PATH_MAX];
+    int landlock = sandbox_find_landlock();
+    if (landlock < (listens ? SANDBOX_LANDLOCK_PORTS : SANDBOX_LANDLOCK_FILES))
+        return fault_set(fault, "this host has no sandbox for it (Landlock of Linux %s)",
+                         listens ? "6.7" : "5.13");
+    find_own_files(path, own);
+    for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {
+        snprintf(secret, sizeof secret, "%s/%s", node_home, secrets[i]);
+        if (!sandbox_hides_path(own, secret))
+            return fault_set(fault, "a sandbox cannot hide %s from it", text_brief(secret).text);
+    }
+    return true;
+}
+
 /* --- running the binary --- */
 
 static bool keeps_root;
@@ -65,13 +113,20 @@ static int spawn_with_shell_fallback(struct spawn spawn, struct identity *starte
     return spawn_run(&spawn, started);
 }
 
-pid_t program_start(const char *const *argv, const char *home, const char *log, struct fault *fault)
+pid_t program_start_node(const char *const *argv, const char *home, const char *log,
+                         const uint16_t ports[SANDBOX_PORTS], struct fault *fault)
 {
     static const char *const kept[] = {"PATH", "LANG", "LC_ALL", "TZ", "LD_LIBRARY_PATH", "TMPDIR"};
     char home_text[PROGRAM_PATH_MAX], *environment[8], values[6][PROGRAM_PATH_MAX];
+    char own[PROGRAM_PATH_MAX];
+    bool confines = is_confined(argv[0]);
+    const struct sandbox sandbox = {.landlock = confines ? sandbox_find_landlock() : 0,
+                                    .readable = find_own_files(argv[0], own),
+                                    .scratch = home,
+                                    .ports = {ports[0], ports[1]}};
     size_t count = 0;
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
-        const char *value = getenv(kept[i]);
+        const char *value = confines && strcmp(kept[i], "TMPDIR") == 0 ? home : getenv(kept[i]);
         if (value &&
             snprintf(values[i], PROGRAM_PATH_MAX, "%s=%s", kept[i], value) < PROGRAM_PATH_MAX)
             environment[count++] = values[i];
@@ -90,11 +145,14 @@ pid_t program_start(const char *const *argv, const char *home, const char *log, 
                                 .dir = home,
                                 .output = output,
                                 .held = -1,
-                                .tied = true};
+                                .tied = true,
+                                .sandbox = confines ? &sandbox : NULL};
     int OPENED process = output >= 0 ? spawn_with_shell_fallback(spawn, &started) : -1;
     if (process >= 0)
         return started.pid;
-    (void)fault_set(fault, "%.250s cannot be run: %s", argv[0], strerror(errno));
+    int why = errno;
+    (void)fault_set(fault, "%.250s cannot be run: %s", argv[0], strerror(why));
+    errno = why;
     return -1;
 }
 
@@ -129,13 +187,23 @@ bool program_run(const char *const *argv, const char *home, int ms, struct fault
 bool program_run_to(const char *const *argv, const char *home, const char *log, int ms,
                     struct fault *fault)
 {
+    int status;
+    return program_run_for_status(argv, home, log, ms, &status, fault);
+}
+
+bool program_run_for_status(const char *const *argv, const char *home, const char *log, int ms,
+                            int *status, struct fault *fault)
+{
+    static const uint16_t no_ports[SANDBOX_PORTS] = {0};
     char message[200];
-    int status = 0;
-    pid_t pid = program_start(argv, home, log, fault);
+    pid_t pid = program_start_node(argv, home, log, no_ports, fault);
+    *status = pid < 0 ? -errno : PROGRAM_LATE;
     if (pid < 0)
         return false;
-    bool ended = program_wait_for_exit(pid, ms, &status);
-    if (ended && status == 0)
+    bool ended = program_wait_for_exit(pid, ms, status);
+    if (is_confined(argv[0]))
+        (void)kill(-pid, SIGKILL); /* nothing leaves its group */
+    if (ended && *status == 0)
         return true;
     read_error_line(log, message);
     return fault_set(fault, "%.150s %s %s: %.150s", argv[0], argv[1],

@@ -6,8 +6,10 @@
 #ifndef STAGGER_NODE_GENESIS_PROGRAM_H
 #define STAGGER_NODE_GENESIS_PROGRAM_H
 
+#include <limits.h>
 #include <sys/types.h>
 
+#include "node/base/sandbox.h"
 #include "proto/base/fault.h"
 
 #define PROGRAM_PATH_MAX 4096
@@ -15,10 +17,18 @@
 /* Resolves a command name or a path to the absolute path of an executable file. */
 MUST_CHECK bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *fault);
 
+/* From now on, this process runs the binary with this path only in a sandbox (node/base/sandbox.h), with `home` as its scratch folder. */
+void program_confine_binary(const char *path);
+
+/* Returns whether this host has a sandbox that keeps the binary from the keys in `node_home`; the fault says why not. `listens`: it is to be
+ * started as a node. */
+MUST_CHECK bool program_can_be_confined(const char *path, const char *node_home, bool listens,
+                                        struct fault *fault);
+
 /* Starts `argv`, which ends with NULL, in the folder `home`, and appends its output to the file
- * `log`. Returns its pid, or -1 with a fault. */
-pid_t program_start(const char *const *argv, const char *home, const char *log,
-                    struct fault *fault);
+ * `log`. In a sandbox it can listen on `ports`. Returns its pid, or -1 with a fault and errno. */
+pid_t program_start_node(const char *const *argv, const char *home, const char *log,
+                         const uint16_t ports[SANDBOX_PORTS], struct fault *fault);
 
 /* Waits at most `ms` for the child to exit. Returns true if it has, with *status as from
  * wait(2). */
@@ -31,6 +41,11 @@ MUST_CHECK bool program_run(const char *const *argv, const char *home, int ms, s
 /* Does what program_run() does, with the output appended to the file `log`. */
 MUST_CHECK bool program_run_to(const char *const *argv, const char *home, const char *log, int ms,
                                struct fault *fault);
+
+/* The same. *status is as wait(2) has it, PROGRAM_LATE, or minus errno if the binary was not executed. */
+#define PROGRAM_LATE INT_MIN
+MUST_CHECK bool program_run_for_status(const char *const *argv, const char *home, const char *log,
+                                       int ms, int *status, struct fault *fault);
 
 /* Does what program_run_to() does for the command `program` followed by the arguments `words`. Both
  * lists end with NULL. */

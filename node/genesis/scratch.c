@@ -37,6 +37,8 @@ static void kill_all_children(void)
         FILE *STREAMED file = fopen(path, "r");
         int pid;
         for (count = 0; file && fscanf(file, "%d", &pid) == 1; count++) {
+            if (getpgid(pid) == pid) /* its group ends at once, however fast it starts others */
+                (void)kill(-pid, SIGKILL);
             (void)kill(pid, SIGKILL);
             (void)waitpid(pid, NULL, 0);
         }

@@ -24,8 +24,9 @@ static bool start_node(struct trial *trial, unsigned number, struct fault *fault
 {
     struct trial_node *node = &trial->nodes[number];
     const char *const argv[] = {trial->program, "start", "--home", node->home, NULL};
+    const uint16_t ports[SANDBOX_PORTS] = {node->rpc, node->p2p};
     node->pid = trial_home_configure(trial, number, fault)
-                    ? program_start(argv, trial->scratch, node->log, fault)
+                    ? program_start_node(argv, trial->scratch, node->log, ports, fault)
                     : -1;
     return node->pid > 0;
 }

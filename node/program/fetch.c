@@ -90,17 +90,29 @@ static const char *key_of(const struct fetch_source *from, char key[KEY_MAX])
     return key;
 }
 
-bool fetch_outdated(const struct fetch *fetch)
+/* Reads for which plan a binary was downloaded. Returns false if the operator has brought it: without a note, by hand. */
+static bool read_note(const struct cosmovisor *tree, const char *name, char known[KEY_MAX])
 {
-    char path[COSMOVISOR_PATH_MAX], wanted[KEY_MAX], known[KEY_MAX];
-    if (!cosmovisor_binary(fetch->tree, fetch->name, path, NULL))
+    char path[COSMOVISOR_PATH_MAX];
+    if (!cosmovisor_binary(tree, name, path, NULL))
         return false;
     char *file = strrchr(path, '/') + 1;
     snprintf(file, sizeof path - (size_t)(file - path), NOTE);
-    disk_line(path, known, sizeof known);
-    /* Without a note somebody has put it there without us. */
-    return disk_allows(path, R_OK) && strcmp(known, BROUGHT) != 0 &&
-           *key_of(&fetch->source, wanted) && strcmp(known, wanted) != 0;
+    disk_line(path, known, KEY_MAX);
+    return disk_allows(path, F_OK) && strcmp(known, BROUGHT) != 0;
+}
+
+bool fetch_outdated(const struct fetch *fetch)
+{
+    char wanted[KEY_MAX], known[KEY_MAX];
+    return read_note(fetch->tree, fetch->name, known) && *key_of(&fetch->source, wanted) &&
+           strcmp(known, wanted) != 0;
+}
+
+bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
+{
+    char known[KEY_MAX];
+    return read_note(tree, name, known) && !cosmovisor_is_current(tree, name);
 }
 
 static bool note_write(const struct work *work, struct fault *fault)
@@ -216,6 +228,9 @@ bool fetch_program(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX], st
         return true;
     if (!named || (access(path, F_OK) == 0 && !work.replace))
         return *fault = missing, false;
+    if (!fetch->anew && strcmp(work.folder, COSMOVISOR_GENESIS) == 0) /* it runs without a link */
+        return fault_set(fault, "the plan has the name of the first version, " COSMOVISOR_GENESIS
+                                ": propose it again with a different name");
     if (!fetch->anew && work.replace && cosmovisor_is_current(fetch->tree, fetch->name))
         return fault_set(fault,
                          "the plan %.60s has the name of the version that is running, but a "

@@ -44,6 +44,10 @@ struct fetch {
 /* Whether the program that is there was fetched for a plan of the same name that meant another one. */
 bool fetch_outdated(const struct fetch *fetch);
 
+/* Returns whether the binary that is there came from a plan, not from the operator, and is not the one that runs. Until the operator confirms
+ * the upgrade, it runs only in a sandbox. */
+bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name);
+
 /* What the source's version means, into FOLDER/sources, if that is the commit that vouches. folder: a new and empty one, as an absolute
  * path. */
 MUST_CHECK bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault);

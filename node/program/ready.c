@@ -34,7 +34,9 @@ struct ready {
     char path[COSMOVISOR_PATH_MAX];
     struct stat looked; /* the file that the state is of */
     bool plain;
-    bool wanted; /* what is no file does not run */
+    bool is_confirmed, is_confined; /* the plan; the latest try */
+    char doubt[ERRAND_LINE_MAX];    /* why that proves nothing, or "" */
+    bool wanted;                    /* what is no file does not run */
     int64_t fetch_at_ms, pause_ms;
 };
 
@@ -52,7 +54,7 @@ __attribute__((format(printf, 3, 4))) static void say(struct ready *ready, enum 
     ready->state = state;
     memcpy(ready->text, text, sizeof text);
     if (!same && *text)
-        ready->config.changed(ready->config.owner, state != READY_ABSENT && state != READY_UNFIT,
+        ready->config.changed(ready->config.owner, state == READY_FETCHING || state == READY_THERE,
                               text);
 }
 
@@ -60,7 +62,12 @@ static void on_line(void *owner, const char *text)
 {
     struct ready *ready = owner;
     ready->plain |= strcmp(text, READY_PLAIN) == 0;
-    if (!strstr(ready->line, "Error")) /* behind it comes where to find help */
+    if (ready->is_confined && strncmp(text, READY_RUNS ": ", sizeof READY_RUNS + 1) == 0)
+        snprintf(ready->version, sizeof ready->version, "%.99s", text + sizeof READY_RUNS + 1);
+    else if (strncmp(text, READY_NOT_TRIED, strlen(READY_NOT_TRIED)) == 0)
+        snprintf(ready->doubt, sizeof ready->doubt, "%s", text + strlen(READY_NOT_TRIED));
+    else if (strcmp(text, READY_PLAIN) != 0 &&
+             !strstr(ready->line, "Error")) /* behind it comes where to find help */
         text_fit(ready->line, sizeof ready->line, "%s", text);
 }
 
@@ -77,7 +84,7 @@ static bool begin(struct ready *ready, char *const *argv, bool as_agent, int64_t
         .owner = ready,
         .line = on_line,
         .done = done};
-    ready->line[0] = '\0';
+    ready->line[0] = ready->doubt[0] = '\0';
     ready->errand = errand_run(&config, fault);
     return ready->errand != NULL;
 }
@@ -105,6 +112,7 @@ static bool prepare(struct ready *ready, const struct fetch_source *source, ende
         {from->url ? "url" : "info", from->url ? from->url : from->info},
         {"checksum", *from->checksum ? from->checksum : NULL},
         {"version", from->version},
+        {"upgrade-mode", ready->is_confirmed ? "auto" : "ask"},
         {"upgrade-build", from->version ? build : NULL}};
     struct argv words = {.count = 0};
     argv_begin(&words, "upgrade", "prepare");
@@ -120,14 +128,31 @@ static void say_there(struct ready *ready)
         *ready->version ? ": " : "", ready->version);
 }
 
+static void say_untried(struct ready *ready, const char *why)
+{
+    char line[SHELL_TEXT_MAX];
+    const struct shell_line accept = ready->config.asks
+                                         ? SHELL_LINE("stagger", "upgrade", "go")
+                                         : SHELL_LINE("stagger", "upgrade", "prepare", "--name",
+                                                      ready->name, "--file", ready->path);
+    say(ready, READY_UNTRIED,
+        "%.150s is in place, and is tried when you accept it with `%s`: %.250s", ready->path,
+        shell_write_line(&accept, line), why);
+}
+
 static void on_digest(void *owner, bool ok, const char *text)
 {
     struct ready *ready = owner;
     const char *digits = ready->line + strlen("sha256 ");
     ready->errand = NULL;
-    if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
-        hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
+    if (ok && *ready->doubt)
+        say_untried(ready, ready->doubt);
+    else if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
+             hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
         say_there(ready);
+    else if (strstr(ready->line, "does not run here"))
+        say(ready, READY_UNFIT, "%.150s %.300s", ready->path,
+            strstr(ready->line, "does not run here"));
     else
         say(ready, READY_UNFIT, "%.150s cannot be read: %.150s", ready->path,
             *ready->line ? ready->line : text);
@@ -138,9 +163,15 @@ static void on_version(void *owner, bool ok, const char *text)
     struct ready *ready = owner;
     struct fault fault;
     ready->errand = NULL;
-    ready->wanted = !ok;
+    /* The Engine's own status says that the image is missing; any other can come from the missing mounts. */
+    bool proves_nothing = !ok && ready->is_confined && strcmp(text, "ended with status 125") != 0;
+    ready->wanted = !ok && !proves_nothing;
     snprintf(ready->version, sizeof ready->version, "%.99s", ready->line);
-    if (!ok)
+    (void)fault_set(&fault, "without the node's mounts, its command version %s%s%s", text,
+                    *ready->version ? "; it says: " : "", ready->version);
+    if (proves_nothing)
+        say_untried(ready, fault.text);
+    else if (!ok)
         say(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s", ready->path,
             text, *ready->version ? "; it says: " : "", ready->version);
     else if (ready->config.beside)
@@ -165,9 +196,13 @@ static void look_at_file(struct ready *ready)
         return;
     ready->looked = now;
     ready->plain = false;
+    ready->version[0] = '\0';
+    ready->is_confined =
+        !ready->is_confirmed && fetch_is_from_plan(ready->config.tree, ready->name);
     if (program_fits(ready->path, &fault) && cosmovisor_is_ours(ready->config.tree, &fault) &&
         cosmovisor_executable(ready->config.tree, ready->name, ready->path, &fault) &&
-        begin(ready, argv, false, VERSION_MS, on_version, &fault))
+        (ready->is_confined ? prepare(ready, NULL, on_digest, &fault)
+                            : begin(ready, argv, false, VERSION_MS, on_version, &fault)))
         ready->state = READY_LOOKING;
     else
         say(ready, READY_UNFIT,
@@ -291,6 +326,17 @@ static void look_beside(struct ready *ready, const struct fetch_source *source)
         return;
     }
     bool good = ready->config.beside(ready->config.owner, ready->name, &beside, &fault);
+    bool is_image = runtime_driver(ready->config.settings)->takes_image;
+    ready->is_confined =
+        !ready->is_confirmed &&
+        (is_image || (ready->config.tree && fetch_is_from_plan(ready->config.tree, ready->name)));
+    if (good && ready->is_confined && !*beside.confined) {
+        snprintf(ready->path, sizeof ready->path, "%s", beside.name);
+        say_untried(ready, "it was downloaded, and your command would run it next to the keys");
+        return;
+    }
+    if (good && ready->is_confined)
+        memcpy(beside.command, beside.confined, sizeof beside.command);
     if (good) {
         beside_text(&beside, "version");
         good = run_beside(ready, &beside, BESIDE_MS, on_version, &fault);
@@ -299,11 +345,26 @@ static void look_beside(struct ready *ready, const struct fetch_source *source)
         say(ready, READY_ABSENT, "%s", fault.text);
 }
 
-void ready_look(struct ready *ready, const char *name, const struct fetch_source *source)
+/* A try in the sandbox gets SIGTERM, so that it ends whatever the binary has started. */
+static void end_errand(struct ready *ready)
+{
+    if (ready->errand && ready->is_confined) {
+        errand_end(ready->errand);
+        errand_leave(&ready->errand);
+    }
+    errand_cancel(&ready->errand);
+}
+
+void ready_look(struct ready *ready, const char *name, const struct fetch_source *source,
+                bool is_confirmed)
 {
     struct fault missing;
-    if (strcmp(name, ready->name) != 0) {
-        errand_cancel(&ready->errand);
+    bool tries_again =
+        is_confirmed && ready->is_confined && !ready->errand && ready->state != READY_THERE;
+    ready->is_confirmed = is_confirmed;
+    if (strcmp(name, ready->name) != 0 || tries_again) {
+        end_errand(ready);
+        ready->is_confined = false;
         snprintf(ready->name, sizeof ready->name, "%s", name);
         ready->state = READY_NOTHING;
         ready->text[0] = '\0';
@@ -353,7 +414,7 @@ void ready_destroy(struct ready **ready)
 {
     if (!*ready)
         return;
-    errand_cancel(&(*ready)->errand);
+    end_errand(*ready);
     free(*ready);
     *ready = NULL;
 }
@@ -367,7 +428,8 @@ const char *ready_state_name(enum ready_state state)
 {
     static const char *const names[] = {
         [READY_NOTHING] = "unknown", [READY_ABSENT] = "absent", [READY_FETCHING] = "fetching",
-        [READY_LOOKING] = "looking", [READY_UNFIT] = "unfit",   [READY_THERE] = "ready"};
+        [READY_LOOKING] = "looking", [READY_UNFIT] = "unfit",   [READY_UNTRIED] = "untried",
+        [READY_THERE] = "ready"};
     return names[state];
 }
 

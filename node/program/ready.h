@@ -4,6 +4,8 @@
  *        ^                                                                                 v
  *        +------- the file is gone ------- READY or UNFIT <-- `NAME version` -- LOOKING <--+-- a file is there
  *
+ * A binary that the operator has not accepted is tried in a sandbox. If that proves nothing, it is UNTRIED until it is accepted.
+ *
  * A file that changes is looked at anew. What is no file of a tree, such as an image, is run once in a while instead. Nothing here stops
  * or starts a node.
  */
@@ -14,7 +16,10 @@
 
 #include "node/program/fetch.h"
 
-#define READY_PLAIN "it has no command pre-upgrade" /* a line of `stagger upgrade prepare` */
+/* Lines of `stagger upgrade prepare` begin with these. */
+#define READY_PLAIN "it has no command pre-upgrade"
+#define READY_RUNS "it runs here"
+#define READY_NOT_TRIED "it is not tried yet: "
 
 #define READY_TEXT_MAX (2 * FAULT_MAX) /* what is missing, and why the plan does not help */
 
@@ -23,7 +28,8 @@ enum ready_state {
     READY_ABSENT,
     READY_FETCHING,
     READY_LOOKING,
-    READY_UNFIT, /* it is there and does not run */
+    READY_UNFIT,   /* it is there and does not run */
+    READY_UNTRIED, /* it is there, and only a run outside the sandbox can show more */
     READY_THERE,
 };
 
@@ -31,12 +37,13 @@ struct ready_config {
     /* Borrowed, all three. What the children print goes into agent.dir. */
     zloop_t *loop;
     const struct settings *settings;
-    const struct cosmovisor *tree;
+    const struct cosmovisor *tree; /* NULL with `beside`, if the node has none */
     /* NULL: the program is the tree's. Else how it is run, as runtime_beside() tells. */
     bool (*beside)(void *owner, const char *name, struct runtime_beside *beside,
                    struct fault *fault);
     void *owner;
     void (*changed)(void *owner, bool well, const char *text); /* the new text, said once */
+    bool asks;     /* `stagger upgrade go` confirms this chain's plans */
     bool download; /* what is done where the operator says nothing */
 };
 
@@ -50,8 +57,9 @@ MUST_CHECK bool ready_may_fetch(const struct settings *settings, bool *download,
 struct ready *ready_create(const struct ready_config *config, struct fault *fault);
 void ready_destroy(struct ready **ready);
 
-/* To be called each second or so. name: of the upgrade, "" for none. */
-void ready_look(struct ready *ready, const char *name, const struct fetch_source *source);
+/* To be called each second or so. name: of the upgrade, "" for none. is_confirmed: the operator accepts whatever binary the plan has. */
+void ready_look(struct ready *ready, const char *name, const struct fetch_source *source,
+                bool is_confirmed);
 
 /* The chain stands: a download that has failed is not put off for long. */
 void ready_hurry(struct ready *ready);

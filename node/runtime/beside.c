@@ -79,6 +79,22 @@ const char *beside_engine(void)
     return !spawn_find("docker", path) && spawn_find("podman", path) ? "podman" : "docker";
 }
 
+/* It gets no mount, no network and no right, so it can be an image that the operator has not accepted. */
+static void write_confined_image(struct runtime_beside *beside, const struct beside_image *about)
+{
+    struct runtime_beside alone = {.bad = false};
+    beside_word(&alone, "%s", beside_engine());
+    beside_word(&alone, "--host=unix://%s", about->socket);
+    beside_text(&alone, "run --rm --pull=never --network=none --log-driver=none --cap-drop=ALL "
+                        "--security-opt=no-new-privileges");
+    if (*about->user)
+        beside_word(&alone, "--user=%s", about->user);
+    beside_word(&alone, "--entrypoint=%s", about->program);
+    beside_word(&alone, "%s", about->image);
+    memcpy(beside->confined, alone.command, sizeof beside->confined);
+    beside->bad |= alone.bad;
+}
+
 /* The home, and the folder that the data lie in when a link leads to them. The image is here, or is none: what somebody else has
  * published by its name is nothing that the council has voted for. */
 bool beside_image(struct runtime_beside *beside, const struct beside_image *about,
@@ -111,6 +127,7 @@ bool beside_image(struct runtime_beside *beside, const struct beside_image *abou
         mount_add(beside, data);
     beside_word(beside, "--entrypoint=%s", about->program);
     beside_word(beside, "%s", about->image);
+    write_confined_image(beside, about);
     return beside_good(beside, fault);
 }
 

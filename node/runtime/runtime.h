@@ -200,6 +200,8 @@ const char *runtime_version(const struct runtime *runtime);
  * words. It sees the node's home by its path on this host. */
 struct runtime_beside {
     char command[RUNTIME_COMMAND_MAX];
+    /* The same without the node's files; "" if the driver has no such way. */
+    char confined[RUNTIME_COMMAND_MAX];
     char name[300]; /* what people call it: its path, its image */
     bool bad;       /* the command did not fit */
     bool

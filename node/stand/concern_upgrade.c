@@ -101,7 +101,10 @@ static const char *needs_in(const json_t *plan)
 static struct shell_line find_plan_remedy(const struct agent *agent, const json_t *plan)
 {
     const struct runtime_driver *driver = runtime_driver(agent->settings);
-    if (in_bool(plan, "lacks_binary") && driver->starts)
+    bool is_untried = strcmp(in_text(plan, "program"), "untried") == 0;
+    if (is_untried && in_bool(plan, "asks"))
+        return SHELL_LINE("stagger", "upgrade", "go");
+    if ((is_untried || in_bool(plan, "lacks_binary")) && driver->starts)
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", in_text(plan, "name"),
                           driver->takes_image ? "--image" : "--file",
                           driver->takes_image ? "IMAGE" : "FILE");

@@ -170,7 +170,9 @@ static void look_snapshot(struct agent *agent)
         facts->asked.height >= plan.height)
         return;
     snprintf(plan.name, sizeof plan.name, "%.*s", (int)(end - at), at);
-    if (!*plan.name || cosmovisor_is_current(tree, plan.name))
+    /* Strangers can write into a node's log, and such a line must not replace `stagger upgrade go`. */
+    if (!*plan.name || cosmovisor_is_current(tree, plan.name) ||
+        (agent->upgrade->timed && fetch_is_from_plan(tree, plan.name)))
         return;
     if (asked_write(tree, &plan, "", &fault))
         agent_say(agent, LEVEL_INFO,

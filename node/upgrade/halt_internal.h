@@ -51,6 +51,7 @@ struct halt_voices {
 struct halt_rehearsal {
     struct errand *errand;
     bool interrupted;
+    bool awaits_go;             /* it has not passed in the sandbox, and is repeated outside */
     uint8_t program[HASH_SIZE]; /* that it was tried with */
     char text[ERRAND_LINE_MAX]; /* what came of it, "" before */
 };

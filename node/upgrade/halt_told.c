@@ -234,9 +234,9 @@ static struct statement statement_now(const struct halt *halt)
     struct statement statement = statement_of(&halt->core);
     enum ready_state state = ready_state(halt->program->ready);
     const uint8_t *digest = ready_digest(halt->program->ready);
-    unsigned missing = state == READY_THERE   ? 0
-                       : state == READY_UNFIT ? STATEMENT_UNFIT
-                                              : STATEMENT_NO_PROGRAM;
+    unsigned missing = state == READY_UNFIT ? STATEMENT_UNFIT : STATEMENT_NO_PROGRAM;
+    if (state == READY_THERE || state == READY_UNTRIED)
+        missing = 0;
     missing |= (*program->source.checksum ? 0U : STATEMENT_UNVERIFIED) |
                (program->undecided ? STATEMENT_UNDECIDED : 0U);
     if (statement.words.word == ROLL_PREPARING || statement.words.word == ROLL_READY)

@@ -2,6 +2,7 @@
  *
  *     upgrade.c    life; each file's turn; the operator's words
  *     told.c       what is so, in a sentence and as JSON
+ *     confirmed.c  which plan the operator has confirmed
  *     alone.c      at a height, as cosmovisor does it: height.h decides, runtime/asked.h reads what the node asks for
  *     fresh.c      its program, until the validator signs with it
  *     rolling.c    while the chain goes on
@@ -194,6 +195,14 @@ bool rolling_ready(const struct agent *agent, const char **needs);
 bool rolling_allowed(const struct agent *agent);
 const char *rolling_target(const struct agent *agent); /* of its turn */
 MUST_CHECK bool rolling_go(struct agent *agent, struct fault *fault);
+void rolling_withdraw_go(struct agent *agent);
+
+/* --- confirmed.c --- */
+
+/* Writes down the resources of the plan that the operator confirms now. */
+MUST_CHECK bool confirmed_save_plan(const struct agent *agent, struct fault *fault);
+/* Ends the confirmation if the plan of that name has other resources by now. */
+void confirmed_check_plan(struct agent *agent);
 
 /* --- beside.c --- */
 

@@ -36,7 +36,8 @@ bool next_open(struct agent *agent, struct fault *fault)
     bool in_tree = found && driver->uses_tree;
     const struct ready_config config = {.loop = agent->loop,
                                         .settings = settings,
-                                        .tree = &program->tree,
+                                        .tree = found ? &program->tree : NULL,
+                                        .asks = timed,
                                         .beside = in_tree ? NULL : on_beside,
                                         .download = agent->upgrade->timed,
                                         .owner = agent,
@@ -58,6 +59,15 @@ void next_read(struct agent *agent, const struct query_plan *plan)
     program->unneeded = plan_spares_node(agent, plan);
 }
 
+/* A plan with a height is never confirmed: its binary is accepted when it is due. */
+static bool is_confirmed(const struct agent *agent, const char *name, const char *info)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    bool halts = halt_is_open(&upgrade->halt) && strcmp(upgrade->halt.kept.name, name) == 0;
+    return upgrade_mode(agent) == UPGRADE_AUTO ||
+           (!info && (halts ? upgrade->halt.kept.go : upgrade->rolling.stage == ROLLING_GO));
+}
+
 /* No binary is tried while a turn has the node down: a wrapper may start a node whatever it is told, and would hold the data. */
 void next_look(struct agent *agent, const char *name, const char *info)
 {
@@ -69,5 +79,5 @@ void next_look(struct agent *agent, const char *name, const char *info)
     const struct fetch_source source =
         info ? (struct fetch_source){.info = info, .checksum = "", .trouble = ""}
              : resource_source(&program->source, program->trouble);
-    ready_look(program->ready, name, &source);
+    ready_look(program->ready, name, &source, is_confirmed(agent, name, info));
 }

@@ -35,6 +35,7 @@ static void on_done(void *owner, bool ok, const char *text)
     rehearsal->errand = NULL;
     if (rehearsal->interrupted)
         return;
+    rehearsal->awaits_go &= !ok;
     if (!*rehearsal->text)
         snprintf(rehearsal->text, sizeof rehearsal->text, "the rehearsal %s", text);
     agent_say(halt->agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %.60s: %.280s",
@@ -51,6 +52,8 @@ static void begin(struct halt *halt)
     argv_add(&words, "--process-home=%s", tree->home);
     argv_add(&words, "--process-name=%s", tree->name);
     argv_add(&words, "--name=%s", halt->kept.name);
+    argv_add(&words, "--upgrade-mode=%s", halt->asks ? "ask" : "auto");
+    rehearsal->awaits_go = halt->asks && fetch_is_from_plan(tree, halt->kept.name);
     run(halt, &rehearsal->errand, words.list, REHEARSE_MS, rehearsal->text, on_done);
 }
 
@@ -68,7 +71,8 @@ void rehearse_look(struct halt *halt)
         return;
     }
     if (rehearsal->errand || !forks || !program ||
-        memcmp(program, rehearsal->program, HASH_SIZE) == 0 ||
+        (memcmp(program, rehearsal->program, HASH_SIZE) == 0 &&
+         !(rehearsal->awaits_go && !halt->asks)) ||
         m->plan.time.ms - upgrade_now(halt->agent).ms < LAST_MS)
         return;
     memcpy(rehearsal->program, program, HASH_SIZE);

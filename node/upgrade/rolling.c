@@ -100,6 +100,7 @@ static void look_plan(struct agent *agent)
         snprintf(rolling->name, sizeof rolling->name, "%s", plan->name);
         rolling->time_s = plan->upgrade_time_s;
         rolling->stage = *agent->node.missed && rolling->go ? ROLLING_GO : ROLLING_SEEN;
+        rolling->go = false; /* it was said for this plan alone */
         agent_say(agent, *agent->node.missed ? LEVEL_UNUSUAL : LEVEL_INFO,
                   *agent->node.missed
                       ? "the others continued after the halt for upgrade %.60s without this node"
@@ -247,4 +248,14 @@ bool rolling_go(struct agent *agent, struct fault *fault)
     rolling->stage = before; /* nor is it to begin once the disk has room */
     keep(agent);
     return false;
+}
+
+void rolling_withdraw_go(struct agent *agent)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    rolling->go = false;
+    if (rolling->stage != ROLLING_GO)
+        return;
+    rolling->stage = ROLLING_SEEN;
+    keep(agent);
 }

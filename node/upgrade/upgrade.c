@@ -32,8 +32,10 @@ static void look_program(struct agent *agent)
 void upgrade_look(struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    if (!agent->life.rests)
+    if (!agent->life.rests) {
+        confirmed_check_plan(agent);
         alone_look(agent);
+    }
     if (agent->turn.started && !agent->follow.halted && upgrade->alone.fresh.plan.height == 0)
         verdict_look(agent);
     reopen_look(&agent->upgrade->halt);
@@ -74,8 +76,11 @@ static bool let_begin(struct agent *agent, struct fault *fault)
 {
     const struct upgrade *upgrade = agent->upgrade;
     bool rolls = rolling_open(agent);
-    if (!(rolls ? rolling_go(agent, fault) : halt_go(&agent->upgrade->halt, fault)))
+    if (!confirmed_save_plan(agent, fault) ||
+        !(rolls ? rolling_go(agent, fault) : halt_go(&agent->upgrade->halt, fault)))
         return false;
+    if (ready_state(upgrade->program.ready) == READY_UNTRIED)
+        look_program(agent);
     agent_say(agent, LEVEL_INFO, "upgrade %.60s: the operator confirms it",
               rolls ? upgrade->rolling.name : upgrade->halt.kept.name);
     if (!rolls)

@@ -1,0 +1,86 @@
+/* What `stagger upgrade go` was said for. Governance can replace a plan by one with the same name and time and another binary, and all agents
+ * take that for the same upgrade. The operator has not accepted that binary, so the confirmation ends. */
+#include <string.h>
+
+#include "coord/digest.h"
+#include "node/base/file.h"
+#include "node/upgrade/internal.h"
+#include "proto/base/encoding.h"
+
+#define FILE_NAME "upgrade.confirmed" /* the digest of the plan's resources, and then its name */
+#define DIGITS (2 * HASH_SIZE)
+#define TEXT_MAX (DIGITS + sizeof((struct query_plan *)NULL)->name)
+#define FIELDS 4
+
+static void describe_plan(const struct query_plan *plan, char text[TEXT_MAX])
+{
+    struct digest_piece pieces[QUERY_RESOURCES_MAX * FIELDS];
+    uint8_t hash[HASH_SIZE] = {0};
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->resource_count; i++) {
+        const struct query_resource *one = &plan->resources[i];
+        const char *const fields[FIELDS] = {one->id, one->url, one->version, one->checksum};
+        for (size_t j = 0; j < FIELDS; j++)
+            pieces[count++] = (struct digest_piece){fields[j], strlen(fields[j]) + 1};
+    }
+    struct digest *digest = digest_create();
+    if (digest)
+        digest_sha256(digest, pieces, count, hash);
+    digest_destroy(&digest);
+    hex_encode(hash, HASH_SIZE, text);
+    snprintf(text + DIGITS, TEXT_MAX - DIGITS, "%s", plan->name);
+}
+
+/* Returns NULL if the chain has not told its plans. */
+static const struct query_plan *find_latest_plan(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct query_plan *plan = facts->next.present ? &facts->next : &facts->current;
+    return facts->plan_at.known && plan->present ? plan : NULL;
+}
+
+bool confirmed_save_plan(const struct agent *agent, struct fault *fault)
+{
+    const struct query_plan *plan = find_latest_plan(agent);
+    char text[TEXT_MAX];
+    if (!plan || upgrade_mode(agent) != UPGRADE_ASK)
+        return true;
+    describe_plan(plan, text);
+    return file_save(agent_dir(agent), FILE_NAME, text, strlen(text), fault);
+}
+
+static bool is_plan_replaced(const struct agent *agent, const struct query_plan *plan)
+{
+    char now[TEXT_MAX], then[TEXT_MAX] = "";
+    struct fault unused;
+    size_t size;
+    bool missing;
+    if (!file_load(agent_dir(agent), FILE_NAME, then, sizeof then - 1, &size, &missing, &unused) ||
+        strcmp(then + DIGITS, plan->name) != 0)
+        return false;
+    describe_plan(plan, now);
+    return strcmp(now, then) != 0;
+}
+
+/* The file stays, so an agent that has died before its journal had this does it again. */
+void confirmed_check_plan(struct agent *agent)
+{
+    struct upgrade *upgrade = agent->upgrade;
+    struct halt *halt = &upgrade->halt;
+    const struct query_plan *plan = find_latest_plan(agent);
+    bool halts = halt->kept.go && halt->kept.memory.state <= LADDER_HALTED;
+    bool rolls = *upgrade->rolling.name && upgrade->rolling.stage == ROLLING_GO;
+    if (!(halts || rolls) || !plan || upgrade_mode(agent) != UPGRADE_ASK ||
+        !is_plan_replaced(agent, plan))
+        return;
+    if (halts) {
+        halt->kept.go = false;
+        halt->asks = halt->policy.asks = true;
+        journal_append_upgrade(agent->journal, &halt->kept);
+    }
+    rolling_withdraw_go(agent);
+    agent_say(agent, LEVEL_UNUSUAL,
+              "upgrade %.60s was replaced by a plan with other resources, and needs your "
+              "confirmation again: `stagger upgrade go`",
+              plan->name);
+}
