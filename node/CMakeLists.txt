@@ -110,6 +110,7 @@ add_library(stagger_node STATIC
     base/json_value.c
     base/launch.c
     base/lean.c
+    base/lock.c
     base/marked.c
     base/packages.c
     base/prompt.c

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 #include <inttypes.h>
 
@@ -101,29 +100,6 @@ bool disk_text(const char *path, char *text, size_t room)
     ssize_t size = fd < 0 ? -1 : read(fd, text, room - 1);
     text[size > 0 ? size : 0] = '\0';
     return size > 0;
-}
-
-/* btrfs and overlays show another device to stat() than to the kernel; both have no major number then. */
-static bool is_same(dev_t device, unsigned major_number, unsigned minor_number)
-{
-    return major(device) == major_number && (major_number == 0 || minor(device) == minor_number);
-}
-
-pid_t disk_locked_by(const struct stat *about, bool alone)
-{
-    char line[200], kind[8];
-    FILE *STREAMED locks = fopen("/proc/locks", "re");
-    unsigned major_number, minor_number;
-    unsigned long long inode;
-    int pid, found = 0;
-    /* 1: POSIX  ADVISORY  WRITE 1234 08:01:131 0 EOF */
-    while (locks && found == 0 && fgets(line, sizeof line, locks))
-        if (sscanf(line, "%*d: %*s %*s %7s %d %x:%x:%llu", kind, &pid, &major_number, &minor_number,
-                   &inode) == 5 &&
-            (!alone || strcmp(kind, "WRITE") == 0) && inode == about->st_ino &&
-            is_same(about->st_dev, major_number, minor_number))
-            found = pid;
-    return found;
 }
 
 void disk_line(const char *path, char *line, size_t room)

@@ -61,8 +61,4 @@ uint64_t disk_spare_bytes(const struct statvfs *disk);
 /* Checks that `bytes` more can be written to the disk of an open file, and leave the node its spare room. */
 MUST_CHECK bool disk_has_room(int fd, uint64_t bytes, struct fault *fault);
 
-/* The process that has locked a file, as /proc/locks shows it to every user; 0: none that can be seen. alone: only exclusive locks
- * count. */
-pid_t disk_locked_by(const struct stat *about, bool alone);
-
 #endif

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "node/base/disk.h"
+#include "node/base/lock.h"
 
 static const char *locked(pid_t *pid)
 {
@@ -13,7 +13,7 @@ static const char *locked(pid_t *pid)
     struct stat about;
     for (size_t i = 0; i < (given ? 1 : sizeof usual / sizeof *usual); i++) {
         const char *path = given ? given : usual[i];
-        if (stat(path, &about) == 0 && (*pid = disk_locked_by(&about, true)) != 0)
+        if (stat(path, &about) == 0 && (*pid = lock_find_holder(&about, true)) != 0)
             return path;
     }
     return NULL;

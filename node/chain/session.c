@@ -97,7 +97,8 @@ const char *session_chain_id(const struct settings *settings, char id[CHAIN_ID_M
 {
     const char *given = settings_text(settings, SETTING_CHAIN_ID), *now = NULL;
     char path[AGENT_PATH_MAX], error[INPUT_ERROR_MAX];
-    if (!given || settings_source(settings, SETTING_CHAIN_ID) == SETTING_FROM_FLAG)
+    if (!given || settings_source(settings, SETTING_CHAIN_ID) == SETTING_FROM_FLAG ||
+        !settings_find_agent_dir(settings))
         return given;
     snprintf(path, sizeof path, "%s/agent.json", settings_text(settings, SETTING_AGENT_DIR));
     RIGHTS_OF_AGENT(settings_text(settings, SETTING_AGENT_DIR));

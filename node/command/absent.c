@@ -208,6 +208,9 @@ bool absent_may_run(const struct settings *settings, const char *command, struct
     bool unnamed;
     const char *file = settings_file(settings, &unnamed);
     char owner[WORD_MAX], run[FAULT_MAX];
+    if (!settings_find_agent_dir(settings))
+        return fault_set(
+            fault, "./stagger belongs to a different user: set agent.dir to a folder of your own");
     owner_find(settings, owner);
     if (!unnamed || rights_find_caller() != 0 || !*owner)
         return true;

@@ -40,15 +40,26 @@ static bool on_progress(void *owner, uint64_t done, uint64_t all)
     return true;
 }
 
+static struct hold hold; /* until the command ends */
+static pid_t holder;     /* and not a child of its */
+
+static void end_hold(void)
+{
+    if (getpid() == holder)
+        hold_end(&hold);
+}
+
 /* The node's backups; what changes its data waits for nobody who works on them. */
 static bool begin(struct command_call *call, struct backup *backup)
 {
     if (!backup_open(backup, call->settings, &call->fault))
         return false;
-    struct hold hold = {backup->tree.home, -1, ""};
+    hold = hold_prepare(backup->tree.home, settings_find_agent_dir(call->settings));
     bool within = getenv("STAGGER_TURN_STEP") != NULL; /* a hook of its agent */
     if (call->command->operand && !within && !hold_share(&hold))
         return fault_set(&call->fault, "%s: try again when that is done", hold.text);
+    holder = getpid();
+    (void)atexit(end_hold);
     struct wishes *wishes = call->wishes;
     wishes->told = time(NULL);
     backup->progress = on_progress;

@@ -112,7 +112,7 @@ static int agent_open(const struct settings *settings, const char *command, json
         json_decref(request);
         return -1;
     }
-    int descriptor = control_ask(path, request, fault);
+    int descriptor = control_ask_agent(settings, path, request, fault);
     if (descriptor < 0) {
         int why = errno;
         absent_explain(settings, command, why, fault);

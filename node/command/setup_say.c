@@ -171,9 +171,10 @@ static bool agent_runs(const struct setup *setup)
 {
     char path[CONTROL_PATH_MAX];
     struct fault fault;
-    int agent = control_path(setup->after, path, &fault)
-                    ? control_ask(path, json_pack("{s:s}", "command", "status"), &fault)
-                    : -1;
+    int agent =
+        control_path(setup->after, path, &fault)
+            ? control_ask_agent(setup->after, path, json_pack("{s:s}", "command", "status"), &fault)
+            : -1;
     return agent >= 0 && close(agent) == 0;
 }
 

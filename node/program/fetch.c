@@ -17,6 +17,7 @@
 #include "node/program/internal.h"
 #include "node/runtime/program.h"
 #include "node/runtime/tree.h"
+#include "node/base/lock.h"
 #include "node/base/marked.h"
 #include "node/base/disk.h"
 
@@ -32,6 +33,7 @@ struct work {
     int tree, draft;                    /* open folders */
     bool replace;                       /* what is there */
     char folder[COSMOVISOR_FOLDER_MAX]; /* of the version */
+    struct folder_lock lock;
 };
 
 /* --- where it is --- */
@@ -206,9 +208,10 @@ static bool make(const struct work *work, struct fault *fault)
 /* --- one at a time --- */
 
 /* Whoever holds the lock of the draft is at work; what a dead one has left is worth nothing. */
-static bool draft_open(struct work *work, struct fault *fault)
+static bool draft_open(struct work *work, const char *root, struct fault *fault)
 {
-    if (flock(work->tree, LOCK_EX | LOCK_NB) != 0)
+    pid_t holder;
+    if (!lock_take_folder(&work->lock, root, LOCK_EX, 0, &holder))
         return fault_set(fault, "another `stagger upgrade prepare` is running here");
     if (!remove_draft(work->tree, NULL, fault))
         return false;
@@ -220,7 +223,7 @@ static bool draft_open(struct work *work, struct fault *fault)
 bool fetch_program(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX], struct fault *fault)
 {
     char root[COSMOVISOR_PATH_MAX];
-    struct work work = {fetch, -1, -1, fetch->anew || fetch_outdated(fetch), ""};
+    struct work work = {fetch, -1, -1, fetch->anew || fetch_outdated(fetch), "", FOLDER_LOCK_NONE};
     struct fault missing, ignored;
     bool named = cosmovisor_folder(fetch->tree, fetch->name, work.folder);
     *path = '\0';
@@ -238,10 +241,11 @@ bool fetch_program(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX], st
                          fetch->name);
     snprintf(root, sizeof root, "%s/cosmovisor", fetch->tree->home);
     int OPENED tree = work.tree = disk_folder(root, fault);
-    bool good = tree >= 0 && draft_open(&work, fault) && make(&work, fault);
+    bool good = tree >= 0 && draft_open(&work, root, fault) && make(&work, fault);
     if (work.draft >= 0) {
         disk_close(&work.draft);
         (void)!remove_draft(tree, NULL, &ignored);
     }
+    lock_release_folder(&work.lock);
     return good;
 }

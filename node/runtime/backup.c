@@ -1,5 +1,5 @@
 #ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* F_OFD_GETLK */
+#define _GNU_SOURCE /* flock */
 #endif
 
 #include "node/runtime/backup.h"
@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/lock.h"
 #include "node/base/identity.h"
 #include "node/runtime/backup_folder.h"
 #include "node/runtime/backup_outside.h"
@@ -133,10 +134,15 @@ bool backup_count(const struct settings *settings, uint32_t *count, struct fault
 
 static bool is_locked(int folder, const char *path)
 {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     int OPENED fd = openat(folder, path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-    return fd >= 0 && ((flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
-                       (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK));
+    return fd >= 0 && lock_is_held(fd);
+}
+
+/* The node has inherited it from an agent that can be gone, and no stranger can open the file. */
+static bool is_node_lock_held(const char *path)
+{
+    int OPENED fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
+    return fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 /* goleveldb (flock), LevelDB, RocksDB and Pebble (fcntl) lock NAME/LOCK; Badger locks the folder, and bbolt its file. */
@@ -167,7 +173,7 @@ bool backup_is_in_use(const struct backup *backup)
 {
     char path[COSMOVISOR_PATH_MAX];
     snprintf(path, sizeof path, "%s/stagger.pid", backup->tree.home);
-    return has_locked_database(backup) && !(backup->adopts_node && is_locked(AT_FDCWD, path));
+    return has_locked_database(backup) && !(backup->adopts_node && is_node_lock_held(path));
 }
 
 /* Asked again when all is copied: those whom others start do not heed our lock. */

@@ -1,29 +1,24 @@
 #include "node/runtime/hold.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
-#include <unistd.h>
 
-#include "node/base/disk.h"
+struct hold hold_prepare(const char *home, const char *agent_dir)
+{
+    struct stat about;
+    bool is_known = agent_dir && stat(agent_dir, &about) == 0;
+    return (struct hold){home, is_known ? about.st_uid : 0, FOLDER_LOCK_NONE, ""};
+}
 
 /* A lock that cannot become another one is lost: who has prevented that comes first. */
 static bool lock(struct hold *hold, int kind)
 {
-    struct stat about;
-    int fd = hold->fd;
-    if (fd < 0 && hold->home)
-        fd = open(hold->home, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool taken = fd < 0 || flock(fd, kind | LOCK_NB) == 0 || errno != EWOULDBLOCK;
-    hold->fd = taken ? fd : -1;
-    if (taken)
+    pid_t pid;
+    if (!hold->home || lock_take_folder(&hold->lock, hold->home, kind, hold->agent_user, &pid))
         return true;
-    int pid = fstat(fd, &about) == 0 ? disk_locked_by(&about, false) : 0;
-    (void)close(fd);
     snprintf(hold->text, sizeof hold->text,
              "another stagger is working on this node, and has to finish first%s%.0d%s",
-             pid ? " (pid " : "", pid, pid ? ")" : "");
+             pid ? " (pid " : "", (int)pid, pid ? ")" : "");
     return false;
 }
 
@@ -39,8 +34,7 @@ bool hold_share(struct hold *hold)
 
 void hold_end(struct hold *hold)
 {
-    disk_close(&hold->fd);
-    hold->fd = -1;
+    lock_release_folder(&hold->lock);
 }
 
 bool hold_pass(struct hold *hold)
@@ -52,8 +46,8 @@ bool hold_pass(struct hold *hold)
 bool hold_is_free(const struct hold *hold)
 {
     struct hold probe = *hold;
-    bool free = hold->fd >= 0 || hold_take(&probe);
-    if (hold->fd < 0)
+    bool free = hold->lock.folder >= 0 || hold_take(&probe);
+    if (hold->lock.folder < 0)
         hold_end(&probe);
     return free;
 }

@@ -464,7 +464,7 @@ struct runtime *runtime_create(const struct runtime_config *config, struct fault
     assert(runtime);
     runtime->config = *config;
     runtime->driver = driver;
-    runtime->hold = (struct hold){place_home(config->settings), -1, ""};
+    runtime->hold = hold_prepare(place_home(config->settings), config->dir);
     runtime->dir = strdup(config->dir);
     runtime->wake = wake_create(config->loop, on_wake, runtime);
     assert(runtime->dir);

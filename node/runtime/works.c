@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/lock.h"
 #include "proto/base/process.h"
 
 #define LOOK_MS 5000
@@ -83,7 +84,7 @@ static int find_pid_by_lock(const char *home)
     for (const char *name; pid <= 0 && (name = disk_next(all)) != NULL;) {
         snprintf(path, sizeof path, "%s/LOCK", name);
         if (fstatat(dirfd(all), path, &about, 0) == 0)
-            pid = disk_locked_by(&about, false);
+            pid = lock_find_holder(&about, false);
     }
     return pid;
 }

@@ -399,7 +399,8 @@ bool settings_place_agent(struct settings *settings, const char *config, struct 
     if (length > 5 && strcmp(config + length - 5, ".conf") == 0)
         length -= 5;
     snprintf(beside, sizeof beside, "%.*s.agent", (int)length, config);
-    bool left = access(AGENT_LEFT "/agent.json", F_OK) == 0 || !has_room_beside(config);
+    bool left = (access(AGENT_LEFT "/agent.json", F_OK) == 0 && !settings_is_planted(AGENT_LEFT)) ||
+                !has_room_beside(config);
     return (access(beside, F_OK) != 0 && left) ||
            setting_take(settings, SETTING_AGENT_DIR, beside, SETTING_FROM_DEFAULT, "default",
                         fault);

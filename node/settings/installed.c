@@ -1,10 +1,12 @@
 /* Finds the configuration that belongs to this installation, for commands that are given none. */
 #include <errno.h>
 #include <glob.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -117,6 +119,26 @@ bool settings_is_example(const char *path, const char *name)
     return matches;
 }
 
+bool settings_is_planted(const char *path)
+{
+    char above[PATH_MAX];
+    struct stat about, folder;
+    snprintf(above, sizeof above, "%s", path);
+    if (lstat(path, &about) != 0 || stat(dirname(above), &folder) != 0)
+        return false;
+    return (folder.st_mode & (S_IWGRP | S_IWOTH)) && about.st_uid != 0 &&
+           about.st_uid != geteuid() && about.st_uid != folder.st_uid;
+}
+
+const char *settings_find_agent_dir(const struct settings *settings)
+{
+    const char *dir = settings_text(settings, SETTING_AGENT_DIR);
+    return settings_is_default(settings, SETTING_AGENT_DIR) && strcmp(dir, HERE) == 0 &&
+                   settings_is_planted(dir)
+               ? NULL
+               : dir;
+}
+
 /* Somebody may stand in /var/lib, where the installed agent's own folder is ./stagger. */
 static bool is_of(const char *config)
 {
@@ -132,7 +154,8 @@ static bool is_of(const char *config)
 bool settings_read_installed(struct settings *settings, struct fault *fault)
 {
     char path[SETTINGS_PATH_MAX];
-    bool agent_is_here = is_there(HERE, "/agent.json") || is_there(HERE, "/control");
+    bool agent_is_here =
+        !settings_is_planted(HERE) && (is_there(HERE, "/agent.json") || is_there(HERE, "/control"));
     if (!settings_installed(path) || (access(path, F_OK) != 0 && errno != EACCES) ||
         settings_is_example(path, path) || (agent_is_here && !is_of(path)))
         return true;

@@ -247,4 +247,10 @@ void settings_save(const struct settings *settings, bool whole, FILE *out);
 /* "limits.hours = 22:00-04:00", without secrets and without a line break. */
 void settings_show(const struct settings *settings, enum setting setting, FILE *out);
 
+/* Returns whether any user might have put this there: others can write to its folder, and it is not ours, root's or that folder's owner's. */
+bool settings_is_planted(const char *path);
+
+/* Returns agent.dir; NULL if nobody has named it and ./stagger is such a folder. */
+const char *settings_find_agent_dir(const struct settings *settings);
+
 #endif

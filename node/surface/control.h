@@ -71,6 +71,10 @@ MUST_CHECK bool control_path(const struct settings *settings, char path[CONTROL_
  * answers; errno 0: the request cannot be sent. */
 int control_ask(const char *path, json_t *request, struct fault *fault);
 
+/* The same, but only if root, our own user or that of the agent in these settings listens there. */
+int control_ask_agent(const struct settings *settings, const char *path, json_t *request,
+                      struct fault *fault);
+
 enum control_heard { CONTROL_HEARD, CONTROL_ENDED, CONTROL_TIMEOUT };
 
 /* Whether something can be read before the time is over. */

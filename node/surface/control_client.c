@@ -4,10 +4,12 @@
 /* The side of the control socket that asks and waits. */
 #include <assert.h>
 #include <errno.h>
+#include <libgen.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -88,7 +90,71 @@ static int connect_to(const char *path, struct fault *fault)
     return descriptor;
 }
 
+/* --- whose socket it is --- */
+
+static bool is_owned_by(const char *path, uid_t user)
+{
+    struct stat about;
+    return path && stat(path, &about) == 0 && about.st_uid == user;
+}
+
+/* In a folder such as /tmp, a stranger can create agent.dir first. Then its owner has to be the home's or the configuration's too. Only if
+ * the operator has named the folder and no home, nothing else tells. */
+static bool is_vouched_for(const struct settings *settings, const char *folder, uid_t user)
+{
+    bool unnamed;
+    const char *home = settings_text(settings, SETTING_PROCESS_HOME);
+    bool is_named = !settings_is_default(settings, SETTING_AGENT_DIR) ||
+                    settings_given(settings, SETTING_AGENT_CONTROL);
+    return !settings_is_planted(folder) || is_owned_by(home, user) ||
+           is_owned_by(settings_file(settings, &unnamed), user) || (is_named && !home);
+}
+
+static bool is_agents_user(const struct settings *settings, const char *path, uid_t user)
+{
+    char copy[CONTROL_PATH_MAX];
+    const char *dir = settings_find_agent_dir(settings);
+    struct stat about;
+    if (user == 0 || user == geteuid())
+        return true;
+    if (is_owned_by(dir, user))
+        return is_vouched_for(settings, dir, user);
+    snprintf(copy, sizeof copy, "%s", path);
+    const char *folder = dirname(copy);
+    if (stat(folder, &about) != 0 || (!dir && !settings_given(settings, SETTING_AGENT_CONTROL)))
+        return false;
+    bool is_of_group = (about.st_mode & (S_IWGRP | S_IWOTH)) == S_IWGRP;
+    return (about.st_uid == user || is_of_group) && is_vouched_for(settings, folder, user);
+}
+
+/* Nothing is sent to a stranger either. */
+static int connect_to_agent(const struct settings *settings, const char *path, struct fault *fault)
+{
+    struct ucred who = {.uid = (uid_t)-1};
+    socklen_t size = sizeof who;
+    int descriptor = connect_to(path, fault);
+    if (descriptor < 0 || !settings ||
+        (getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &who, &size) == 0 &&
+         is_agents_user(settings, path, who.uid)))
+        return descriptor;
+    close(descriptor);
+    fault_set(fault,
+              "%s: the user %u listens there, and is not known as the agent's user; pass --config "
+              "or --dir to say which agent you mean",
+              path, (unsigned)who.uid);
+    errno = EPROTO;
+    return -1;
+}
+
+/* --- asking --- */
+
 int control_ask(const char *path, json_t *request, struct fault *fault)
+{
+    return control_ask_agent(NULL, path, request, fault);
+}
+
+int control_ask_agent(const struct settings *settings, const char *path, json_t *request,
+                      struct fault *fault)
 {
     char *line = json_dumps(request, JSON_COMPACT);
     size_t size = line ? strlen(line) : 0;
@@ -99,7 +165,7 @@ int control_ask(const char *path, json_t *request, struct fault *fault)
         fault_set(fault, "the request cannot be sent: %s",
                   line ? "it is too long" : "out of memory");
     else
-        descriptor = connect_to(path, fault);
+        descriptor = connect_to_agent(settings, path, fault);
     if (descriptor >= 0) {
         line[size] = '\n'; /* in place of its terminator */
         if (!send_all(descriptor, line, size + 1)) {

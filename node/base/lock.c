@@ -1,0 +1,243 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* F_OFD_GETLK */
+#endif
+
+#include "node/base/lock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/sysmacros.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+
+#define TRIES 5 /* of a file that its last holder removes while we open it */
+#define STATUS_MAX 8192
+
+/* --- who holds it --- */
+
+/* The later one counts more. */
+enum standing { NOT_SEEN, STRANGER, UNKNOWN, INSIDER };
+
+struct holder {
+    enum standing standing;
+    pid_t pid;
+};
+
+struct question {
+    struct stat about;
+    uid_t friend;
+    bool alone;
+};
+
+/* Returns whether a line of /proc/PID/status has this number among its first `count`. */
+static bool has_number(const char *status, const char *label, unsigned long number, size_t count)
+{
+    const char *at = strstr(status, label);
+    at = at ? at + strlen(label) : "";
+    for (char *end; count > 0 && *(at += strspn(at, " \t")) >= '0' && *at <= '9'; at = end, count--)
+        if (strtoul(at, &end, 10) == number)
+            return true;
+    return false;
+}
+
+/* The real user counts: a stranger can run a program that is setuid. */
+static bool is_insider(const char *status, const struct question *question)
+{
+    const struct stat *about = &question->about;
+    const uid_t users[] = {0, geteuid(), about->st_uid, question->friend};
+    for (size_t i = 0; i < sizeof users / sizeof *users; i++)
+        if (has_number(status, "\nUid:", users[i], 1))
+            return true;
+    return (about->st_mode & S_IWOTH) ||
+           ((about->st_mode & S_IWGRP) &&
+            (has_number(status, "\nGid:", about->st_gid, 1) ||
+             has_number(status, "\nGroups:", about->st_gid, SIZE_MAX)));
+}
+
+/* The kernel names the process that took the lock. A stranger can let that one end, and its number can be another's by now. */
+static bool is_known_not_to_hold(pid_t pid, const struct stat *about)
+{
+    char path[64];
+    struct stat one;
+    snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
+    DIR *LISTED list = opendir(path);
+    for (const char *name; (name = disk_next(list)) != NULL;)
+        if (fstatat(dirfd(list), name, &one, 0) == 0
+                ? one.st_dev == about->st_dev && one.st_ino == about->st_ino
+                : errno != ENOENT)
+            return false;
+    return list != NULL;
+}
+
+static enum standing judge_process(pid_t pid, const struct question *question)
+{
+    char path[64], status[STATUS_MAX];
+    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    if (pid <= 0)
+        return UNKNOWN;
+    if (!disk_text(path, status, sizeof status))
+        return kill(pid, 0) != 0 && errno == ESRCH ? STRANGER : UNKNOWN;
+    return is_insider(status, question) && !is_known_not_to_hold(pid, &question->about) ? INSIDER
+                                                                                        : STRANGER;
+}
+
+/* btrfs and overlays show another device to stat() than to the kernel; both have no major number then. */
+static bool is_same_device(dev_t device, unsigned major_number, unsigned minor_number)
+{
+    return major(device) == major_number && (major_number == 0 || minor(device) == minor_number);
+}
+
+/* Returns the holder who counts most. */
+static struct holder find_holder(const struct question *question)
+{
+    char line[200], family[8], kind[8];
+    FILE *STREAMED locks = fopen("/proc/locks", "re");
+    struct holder found = {NOT_SEEN, 0};
+    unsigned major_number, minor_number;
+    unsigned long long inode;
+    int pid;
+    /* 1: POSIX  ADVISORY  WRITE 1234 08:01:131 0 EOF */
+    while (locks && found.standing != INSIDER && fgets(line, sizeof line, locks)) {
+        if (sscanf(line, "%*d: %7s %*s %7s %d %x:%x:%llu", family, kind, &pid, &major_number,
+                   &minor_number, &inode) != 6 ||
+            inode != question->about.st_ino ||
+            !is_same_device(question->about.st_dev, major_number, minor_number))
+            continue;
+        bool is_exclusive = strcmp(kind, "WRITE") == 0;
+        if (question->alone && !is_exclusive)
+            continue;
+        /* Of the others, an exclusive one needs the right to write. */
+        enum standing standing =
+            is_exclusive && strcmp(family, "FLOCK") != 0 ? INSIDER : judge_process(pid, question);
+        if (pid < 0 && !is_exclusive)
+            standing = STRANGER; /* no program that we wait for takes such a lock */
+        if (standing > found.standing)
+            found = (struct holder){standing, pid};
+    }
+    return found;
+}
+
+/* With an access list, anybody might be allowed to write. */
+static struct holder find_holder_of(int fd, uid_t friend, bool alone)
+{
+    struct question question = {.friend = friend, .alone = alone};
+    if (fstat(fd, &question.about) != 0)
+        return (struct holder){NOT_SEEN, 0};
+    if ((question.about.st_mode & S_IWGRP) && fgetxattr(fd, "system.posix_acl_access", NULL, 0) > 0)
+        question.about.st_mode |= S_IWOTH;
+    return find_holder(&question);
+}
+
+pid_t lock_find_holder(const struct stat *about, bool alone)
+{
+    const struct holder found = find_holder(&(struct question){.about = *about, .alone = alone});
+    return found.standing > STRANGER ? found.pid : 0;
+}
+
+static bool is_refused(int fd, int kind)
+{
+    return flock(fd, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+/* A stranger's lock can hide a shared one that /proc/locks does not show, but no exclusive one. */
+bool lock_is_held(int fd)
+{
+    struct flock writer = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
+    struct flock anybody = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    if (fcntl(fd, F_OFD_GETLK, &writer) == 0 && writer.l_type != F_UNLCK)
+        return true;
+    if (is_refused(fd, LOCK_EX))
+        return find_holder_of(fd, 0, is_refused(fd, LOCK_SH)).standing != STRANGER;
+    (void)flock(fd, LOCK_UN);
+    return fcntl(fd, F_OFD_GETLK, &anybody) == 0 && anybody.l_type != F_UNLCK &&
+           find_holder_of(fd, 0, false).standing != STRANGER;
+}
+
+/* --- a folder's --- */
+
+/* Returns -1 if we cannot have one, or if a stranger could open the one that is there. */
+static int open_lock_file(int folder)
+{
+    const int flags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
+    struct stat about, above;
+    int fd = openat(folder, LOCK_FILE_NAME, flags | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR);
+    if (fd >= 0) {
+        (void)file_give(fd, folder);
+        return fd;
+    }
+    fd = openat(folder, LOCK_FILE_NAME, flags);
+    if (fd >= 0 && fstat(fd, &about) == 0 && fstat(folder, &above) == 0 && S_ISREG(about.st_mode) &&
+        !(about.st_mode & (S_IRWXG | S_IRWXO)) &&
+        (!(above.st_mode & S_ISVTX) || about.st_uid == above.st_uid || about.st_uid == geteuid()))
+        return fd;
+    disk_close(&fd);
+    return -1;
+}
+
+static bool is_file_in_place(const struct folder_lock *lock)
+{
+    struct stat ours, there;
+    return fstat(lock->file, &ours) == 0 &&
+           fstatat(lock->folder, LOCK_FILE_NAME, &there, AT_SYMLINK_NOFOLLOW) == 0 &&
+           ours.st_ino == there.st_ino;
+}
+
+/* Returns false if another has it. Otherwise lock->file is locked, or -1. */
+static bool take_lock_file(struct folder_lock *lock, int kind)
+{
+    for (int i = 0; i < TRIES; i++) {
+        if (lock->file < 0)
+            lock->file = open_lock_file(lock->folder);
+        if (lock->file < 0 && errno != ENOENT)
+            return true;
+        if (lock->file >= 0 && is_refused(lock->file, kind))
+            return false;
+        if (lock->file >= 0 && is_file_in_place(lock))
+            return true;
+        disk_close(&lock->file);
+        lock->file = -1;
+    }
+    return true;
+}
+
+bool lock_take_folder(struct folder_lock *lock, const char *path, int kind, uid_t friend,
+                      pid_t *holder)
+{
+    struct holder found;
+    *holder = 0;
+    if (lock->folder < 0)
+        lock->folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (lock->folder < 0)
+        return true;
+    if (take_lock_file(lock, kind)) {
+        if (!is_refused(lock->folder, kind))
+            return true;
+        found = find_holder_of(lock->folder, friend, kind == LOCK_SH);
+        if (!is_refused(lock->folder, kind) || /* it has ended meanwhile */
+            found.standing == STRANGER || (found.standing != INSIDER && lock->file >= 0))
+            return true;
+    } else {
+        found = find_holder_of(lock->file, friend, false);
+    }
+    *holder = found.pid > 0 ? found.pid : 0;
+    lock_release_folder(lock);
+    return false;
+}
+
+/* Only the last holder can make its lock exclusive. */
+void lock_release_folder(struct folder_lock *lock)
+{
+    if (lock->file >= 0 && !is_refused(lock->file, LOCK_EX) && is_file_in_place(lock))
+        (void)unlinkat(lock->folder, LOCK_FILE_NAME, 0);
+    disk_close(&lock->folder);
+    disk_close(&lock->file);
+    *lock = FOLDER_LOCK_NONE;
+}
