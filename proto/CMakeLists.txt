@@ -36,6 +36,8 @@ add_library(stagger_proto STATIC
     base/process.c
     base/option.c
     base/shown.c
+    base/stranger.c
+    base/url_secret.c
     base/text.c
     base/trust.c
     base/utc.c

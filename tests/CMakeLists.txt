@@ -210,7 +210,7 @@ set_property(TEST test_genesis_cli PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIO
 
 # --- transactions ---
 
-foreach(name IN ITEMS test_account test_bech32 test_encoding test_text)
+foreach(name IN ITEMS test_account test_bech32 test_encoding test_stranger test_text)
     stagger_test(${name} SOURCES proto/${name}.c LIBS stagger_proto)
 endforeach()
 stagger_test(test_tx SOURCES proto/test_tx.c proto/tx_text.c LIBS stagger_proto)
@@ -452,6 +452,7 @@ stagger_test(test_upgrade_resource SOURCES node/test_upgrade_resource.c LIBS sta
 stagger_test(test_upgrade_height SOURCES node/test_upgrade_height.c LIBS stagger_node)
 stagger_test(test_upgrade_history SOURCES node/test_upgrade_history.c LIBS stagger_node)
 stagger_test(test_launch SOURCES node/test_launch.c LIBS stagger_node)
+stagger_test(test_sandbox SOURCES node/test_sandbox.c LIBS stagger_node)
 stagger_test(test_errand SOURCES node/test_errand.c LIBS stagger_node)
 stagger_test(test_board SOURCES node/test_board.c LIBS stagger_node)
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the tool is made to die at every call by wrapping them
@@ -508,6 +509,9 @@ endforeach()
 stagger_fuzz(fuzz_config SOURCES node/fuzz_config.c LIBS stagger_node)
 stagger_script(test_upgrade_fetch command 300 "${Python3_EXECUTABLE}" -B
     "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_fetch.py")
+set(strangers "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_strangers.py")
+stagger_script(test_strangers command 120 ${strangers} Sandbox OtherUsers Urls)
+stagger_script(test_strangers_plan devnet 300 ${strangers} Plans)
 stagger_script(test_upgrade_status command 60 "${Python3_EXECUTABLE}" -B
     "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_status.py")
 stagger_script(test_upgrade_step command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_step.py")

@@ -9,6 +9,7 @@
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
 #include "proto/base/utc.h"
+#include "proto/base/stranger.h"
 
 #define PATH_MAX_SIZE 160
 #define SHOWN_MAX 40 /* characters of a wrong value that are repeated in the fault */
@@ -199,13 +200,10 @@ bool field_text_cut(const struct field *object, const char *name, char *text, si
         return false;
     const char *value = json_string_value(at.value);
     size_t length = whole_characters(value, json_string_length(at.value), room);
-    for (size_t i = 0; i < length; i++) {
-        bool control = is_control(value, i, length);
-        text[i] = control ? '?' : value[i];
-        if (control && (unsigned char)value[i] == 0xc2)
-            text[++i] = '?';
-    }
+    for (size_t i = 0; i < length; i++)
+        text[i] = value[i] ? value[i] : '?';
     text[length] = '\0';
+    stranger_disarm_text(text);
     return true;
 }
 

@@ -10,6 +10,7 @@
 #include "node/base/file.h"
 #include "proto/base/shown.h"
 #include "proto/base/encoding.h"
+#include "proto/base/url_secret.h"
 
 #define LOADED_MAX 49152
 
@@ -23,6 +24,17 @@ json_t *json_text(const char *text)
     assert(valid);
     json_t *value = json_string(text_utf8(text, valid, room));
     free(valid);
+    return value;
+}
+
+json_t *json_hide_secrets(const char *text)
+{
+    size_t room = 2 * strlen(text) + 8; /* *** can be longer than what it hides */
+    char *copy = malloc(room);
+    assert(copy);
+    snprintf(copy, room, "%s", text);
+    json_t *value = json_text(url_hide_secrets(copy, room));
+    free(copy);
     return value;
 }
 

@@ -11,6 +11,8 @@
 #include "proto/base/fault.h"
 
 json_t *json_text(const char *text); /* any bytes, made valid UTF-8 */
+json_t *json_hide_secrets(
+    const char *text);               /* the same, without the passwords and tokens of URLs */
 json_t *json_some(const char *text); /* null for "" and NULL */
 /* upper case, as CometBFT has it; at most 64 bytes */
 json_t *json_hex(const uint8_t *bytes, size_t size);

@@ -154,9 +154,10 @@ bool lock_is_held(int fd)
     struct flock anybody = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (fcntl(fd, F_OFD_GETLK, &writer) == 0 && writer.l_type != F_UNLCK)
         return true;
-    if (is_refused(fd, LOCK_EX))
-        return find_holder_of(fd, 0, is_refused(fd, LOCK_SH)).standing != STRANGER;
+    bool is_locked = is_refused(fd, LOCK_EX), is_alone = is_locked && is_refused(fd, LOCK_SH);
     (void)flock(fd, LOCK_UN);
+    if (is_locked)
+        return find_holder_of(fd, 0, is_alone).standing != STRANGER;
     return fcntl(fd, F_OFD_GETLK, &anybody) == 0 && anybody.l_type != F_UNLCK &&
            find_holder_of(fd, 0, false).standing != STRANGER;
 }

@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <sys/stat.h>
+#include <sys/types.h>
 
 #define LOCK_FILE_NAME ".stagger.lock"
 

@@ -51,6 +51,7 @@ struct rpc *session_rpc(const struct settings *settings, zloop_t *loop, struct f
     struct rpc_config config = {
         .urls = urls,
         .url_count = settings_urls(settings, urls),
+        .begins_with_own = true,
         .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
         .timeout_ms = settings_ms(settings, SETTING_CHAIN_TIMEOUT),
         .in_flight_max = (uint32_t)settings_whole(settings, SETTING_CHAIN_IN_FLIGHT),

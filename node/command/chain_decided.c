@@ -122,7 +122,7 @@ json_t *chain_decided_json(const struct chain_look *look, const struct chain_dec
                                         "height", (json_int_t)plan->height, "state",
                                         state_of(look, plan, applied, otherwise), "applied",
                                         applied > 0 ? json_integer(applied) : json_null(), "info",
-                                        json_text(plan->info)));
+                                        json_hide_secrets(plan->info)));
     }
     return list;
 }

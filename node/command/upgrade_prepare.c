@@ -26,6 +26,8 @@
 #include "proto/base/encoding.h"
 #include "node/base/shell.h"
 #include "node/base/rights.h"
+#include "node/program/info.h"
+#include "proto/base/stranger.h"
 
 #define COMMAND "upgrade prepare"
 #define VERSION_MS 20000
@@ -176,13 +178,17 @@ static int try_out(struct command_call *call, const char *folder)
         program_confine_binary(wishes->path);
     int status;
     bool runs = program_run_for_status(argv, folder, log, VERSION_MS, &status, &fault);
-    if (!runs && wishes->is_confined && !is_failure_certain(status, fault.text))
+    bool is_certain = !runs && is_failure_certain(status, fault.text);
+    if (!runs && wishes->is_confined)
+        stranger_disarm_text(fault.text);
+    if (!runs && wishes->is_confined && !is_certain)
         return say_untried("in the sandbox, ", fault.text);
     if (!runs)
         return command_fail(call, COMMAND_FAILED, "it is in place, but does not run here: %s",
                             fault.text);
     disk_line(log, line, sizeof line);
     (void)fault_set(&fault, "%s", line); /* without what a terminal should not get */
+    stranger_disarm_text(fault.text);
     printf(READY_RUNS "%s%s\n", *line ? ": " : "", fault.text);
     return COMMAND_DONE;
 }
@@ -247,8 +253,8 @@ static int image_build(struct command_call *call, const char *folder)
     const struct wishes *wishes = call->wishes;
     struct fault fault;
     if (!fetch_sources(&wishes->sources, folder, &fault) || !build(wishes, folder, &fault))
-        return command_fail(call, COMMAND_FAILED, "%.200s: %s", wishes->sources.source.url,
-                            fault.text);
+        return command_fail(call, COMMAND_FAILED, "%.200s: %s",
+                            info_show_url(wishes->sources.source.url).text, fault.text);
     printf("%s is in place\n", wishes->tag);
     return COMMAND_DONE;
 }
@@ -285,7 +291,7 @@ static int prepare_image(struct command_call *call)
     if (source && (!words || strncmp(words, RESOURCE_DOCKER_BUILD, BUILD_LENGTH) != 0))
         return command_fail(call, COMMAND_FAILED,
                             "%.200s: an image is built by upgrade.build = " RESOURCE_DOCKER_BUILD,
-                            source);
+                            info_show_url(source).text);
     if (!source && (*wishes->from == '-' || !strstr(wishes->from, "sha256:")))
         return command_fail(call, COMMAND_FAILED,
                             "%.200s: a tag can be moved to a different image; expected "

@@ -7,6 +7,7 @@
 
 #include "node/base/file.h"
 #include "proto/base/text.h"
+#include "proto/base/shown.h"
 
 struct instant agent_now(void)
 {
@@ -61,6 +62,7 @@ void agent_say(struct agent *agent, enum coord_level level, const char *format, 
     va_start(list, format);
     vsnprintf(said->text, sizeof said->text, format, list);
     va_end(list);
+    (void)text_shown(said->text, said->text, sizeof said->text);
     said->at = agent_now();
     said->level = level;
     said->height = agent->node.facts.height;

@@ -122,7 +122,7 @@ static bool list_take(const struct fetch *fetch, struct info_source *source, str
          line = strtok_r(NULL, "\n", &rest))
         fits = line_take(line, path, fits, source);
     if (fits == FITS_NOT)
-        (void)fault_set(fault, "%.150s: has no checksum of %.80s", from.url,
+        (void)fault_set(fault, "%.150s: has no checksum of %.80s", info_show_url(from.url).text,
                         strrchr(path, '/') + 1);
     free(text);
     free(path);
@@ -219,8 +219,13 @@ static bool is_trusted(const struct fetch *fetch, const struct info_source *sour
         return fault_set(
             fault,
             "the plan has no checksum for it, and DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM requires one");
-    return *source->kind || strncasecmp(source->url, "https://", 8) == 0 ||
-           fault_set(fault, "without a checksum only https:// is trusted");
+    if (info_is_checksum_strong(source) || strncasecmp(source->url, "https://", 8) == 0)
+        return true;
+    if (*source->kind)
+        return fault_set(fault,
+                         "with %s as its checksum only https:// is trusted; http:// needs sha256",
+                         source->kind);
+    return fault_set(fault, "without a checksum only https:// is trusted");
 }
 
 bool download_file(const struct fetch *fetch, const struct info_source *from, int64_t max_bytes,
@@ -230,19 +235,16 @@ bool download_file(const struct fetch *fetch, const struct info_source *from, in
         .fetch = fetch, .fd = fd, .max_bytes = max_bytes, .told = time(NULL)};
     struct info_source source = *from;
     bool local = !strstr(source.url, "://");
-    char shown[200];
     if (*source.list && !list_take(fetch, &source, fault))
         return false;
     bool good = (local || is_trusted(fetch, &source, fault)) &&
                 hash_begin(&transfer, source.kind, fault) &&
                 (local ? copy(&transfer, source.url, fault)
-                       : get(&transfer, source.url, *source.kind != '\0', fault)) &&
+                       : get(&transfer, source.url, info_is_checksum_strong(&source), fault)) &&
                 hash_compare(&transfer, source.checksum, fault) &&
                 (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
     EVP_MD_CTX_free(transfer.hash);
-    /* Without what may follow: signatures of a store in the cloud are long. */
-    snprintf(shown, sizeof shown, "%.*s", (int)strcspn(source.url, "?"), source.url);
-    return good || fault_within(fault, shown);
+    return good || fault_within(fault, info_show_url(source.url).text);
 }
 
 char *download_text(const struct fetch *fetch, const struct info_source *source,

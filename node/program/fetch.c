@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,7 @@
 #include "node/base/lock.h"
 #include "node/base/marked.h"
 #include "node/base/disk.h"
+#include "proto/base/encoding.h"
 
 #define DRAFT ".fetched.stagger" /* in HOME/cosmovisor, while it is being made */
 #define FILE_NAME ".download"
@@ -41,14 +43,13 @@ struct work {
 /* The object lies elsewhere. */
 static bool follow(const struct fetch *fetch, struct info_source *source, struct fault *fault)
 {
-    char where[200];
-    snprintf(where, sizeof where, "%.199s", source->url);
+    const struct url_shown where = info_show_url(source->url);
     char *text = download_text(fetch, source, fault);
     if (!text)
         return false;
     bool good = info_read(text, info_platform(), source, fault) == INFO_PROGRAM;
     free(text);
-    return good || fault_within(fault, where);
+    return good || fault_within(fault, where.text);
 }
 
 static bool find(const struct fetch *fetch, struct info_source *source, struct fault *fault)
@@ -104,11 +105,23 @@ static bool read_note(const struct cosmovisor *tree, const char *name, char know
     return disk_allows(path, F_OK) && strcmp(known, BROUGHT) != 0;
 }
 
+/* Everybody can read the note, so a URL with a secret is there as its digest. */
+static const char *hide_key(char key[KEY_MAX])
+{
+    uint8_t hash[EVP_MAX_MD_SIZE] = {0};
+    if (strcmp(url_copy_shown(key).text, key) != 0) {
+        (void)EVP_Digest(key, strlen(key), hash, NULL, EVP_sha256(), NULL);
+        hex_encode(hash, HASH_SIZE, key);
+    }
+    return key;
+}
+
 bool fetch_outdated(const struct fetch *fetch)
 {
     char wanted[KEY_MAX], known[KEY_MAX];
-    return read_note(fetch->tree, fetch->name, known) && *key_of(&fetch->source, wanted) &&
-           strcmp(known, wanted) != 0;
+    return read_note(fetch->tree, fetch->name, known) && *known &&
+           *key_of(&fetch->source, wanted) && strcmp(known, wanted) != 0 &&
+           strcmp(known, hide_key(wanted)) != 0;
 }
 
 bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
@@ -120,11 +133,10 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
 static bool note_write(const struct work *work, struct fault *fault)
 {
     char key[KEY_MAX];
+    (void)key_of(&work->fetch->source, key);
     int OPENED fd = openat(work->draft, "bin/" NOTE,
                            O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
-    return (fd >= 0 &&
-            dprintf(fd, "%s\n", work->fetch->anew ? BROUGHT : key_of(&work->fetch->source, key)) >
-                0 &&
+    return (fd >= 0 && dprintf(fd, "%s\n", work->fetch->anew ? BROUGHT : hide_key(key)) > 0 &&
             fsync(fd) == 0) ||
            disk_fault(NOTE, fault);
 }
@@ -171,7 +183,7 @@ static bool build(const struct work *work, struct fault *fault)
     char folder[COSMOVISOR_PATH_MAX], from[COSMOVISOR_PATH_MAX], to[80];
     if (!fetch->build)
         return fault_set(fault, "%.200s: sources are not built here (upgrade.build)",
-                         fetch->source.url);
+                         info_show_url(fetch->source.url).text);
     snprintf(folder, sizeof folder, "%s/cosmovisor/" DRAFT "/" BUILD, fetch->tree->home);
     snprintf(to, sizeof to, "bin/%s", fetch->tree->name);
     if (mkdirat(work->draft, BUILD, 0755) != 0 || mkdirat(work->draft, "bin", 0755) != 0)
@@ -195,7 +207,7 @@ static bool get(const struct work *work, struct fault *fault)
            download_file(work->fetch, &source, FETCH_BYTES_MAX, fd, fault) &&
            ((unpack_program(work->draft, FILE_NAME, tree->name, &source, fault) &&
              fits(tree, fault)) ||
-            fault_within(fault, source.url)) &&
+            fault_within(fault, info_show_url(source.url).text)) &&
            (unlinkat(work->draft, FILE_NAME, 0) == 0 || disk_fault(FILE_NAME, fault));
 }
 

@@ -6,7 +6,7 @@
  *
  * It waits, for hours at worst: it is a process of its own, `stagger upgrade prepare`, never a part of the agent.
  *
- *   F1 what has a checksum is looked at only when that is right; without one it must come over https, or from this machine,
+ *   F1 what has a checksum is looked at only when that is right; without sha256 or sha512 it must come over https, or from this machine,
  *      and not at all where the operator wants one (DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM).
  *   F2 size and time are bounded, also of what is unpacked; no link is made, and nothing lies outside of the new folder.
  *   F3 the version's folder holds a whole program or none, whoever dies when. One that is there is left alone, unless

@@ -10,6 +10,7 @@
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
 #include "proto/query/query.h"
+#include "proto/base/url_secret.h"
 
 #define BLANKS " \t\r\n"
 
@@ -59,7 +60,21 @@ static bool take_checksum(const char *text, struct info_source *source, struct f
         return info_checksum(text, source, fault);
     snprintf(source->list, sizeof source->list, "%s", list);
     return strncmp(list, "http://", 7) == 0 || strncmp(list, "https://", 8) == 0 ||
-           fault_set(fault, "checksum=%.80s: expected file:https://...", text);
+           fault_set(fault, "checksum=%.80s: expected file:https://...", url_copy_shown(text).text);
+}
+
+bool info_is_checksum_strong(const struct info_source *source)
+{
+    return strcmp(source->kind, "sha256") == 0 || strcmp(source->kind, "sha512") == 0;
+}
+
+struct url_shown info_show_url(const char *url)
+{
+    struct url_shown shown = url_copy_shown(url);
+    if (strstr(shown.text, "://"))
+        shown.text[strcspn(shown.text, "?")] = '\0';
+    shown.text[199] = '\0';
+    return shown;
 }
 
 /* --- an address --- */
@@ -125,12 +140,15 @@ bool info_source(const char *address, struct info_source *source, struct fault *
 {
     *source = (struct info_source){.url = ""};
     if (strlen(address) >= INFO_URL_MAX)
-        return fault_set(fault, "%.60s...: longer than %d bytes", address, INFO_URL_MAX - 1);
+        return fault_set(fault, "%.60s...: longer than %d bytes", url_copy_shown(address).text,
+                         INFO_URL_MAX - 1);
     if (strncasecmp(address, "http://", 7) != 0 && strncasecmp(address, "https://", 8) != 0)
-        return fault_set(fault, "%.150s: only http:// and https:// are fetched", address);
+        return fault_set(fault, "%.150s: only http:// and https:// are fetched",
+                         url_copy_shown(address).text);
     for (const char *at = address; *at; at++)
         if (*at <= ' ' || *at > '~')
-            return fault_set(fault, "%.150s: a URL has no such characters", address);
+            return fault_set(fault, "%.150s: a URL has no such characters",
+                             url_copy_shown(address).text);
     size_t size = strcspn(address, "?#");
     snprintf(source->url, sizeof source->url, "%.*s", (int)size, address);
     take_folder(source);

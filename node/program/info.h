@@ -16,6 +16,7 @@
 #define STAGGER_NODE_PROGRAM_INFO_H
 
 #include "proto/base/fault.h"
+#include "proto/base/url_secret.h"
 
 #define INFO_URL_MAX 2048
 #define INFO_CHECKSUM_MAX 129 /* hex digits of SHA-512 and a terminator */
@@ -51,5 +52,11 @@ const char *info_platform(void);
 
 /* Whether a kind and this many hex digits are a checksum that can be verified. */
 bool info_checksum_fits(const char *kind, const char *hex);
+
+/* Returns whether its checksum can replace https. Two files with the same md5 or sha1 can be made. */
+bool info_is_checksum_strong(const struct info_source *source);
+
+/* Returns a URL for a message: short, and without password and query, which can be a token. */
+struct url_shown info_show_url(const char *url);
 
 #endif

@@ -13,6 +13,7 @@
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
 #include "node/base/shell.h"
+#include "proto/base/stranger.h"
 
 #define VERSION_MS 20000
 #define DIGEST_MS 600000                    /* a disk may be slow */
@@ -167,6 +168,8 @@ static void on_version(void *owner, bool ok, const char *text)
     bool proves_nothing = !ok && ready->is_confined && strcmp(text, "ended with status 125") != 0;
     ready->wanted = !ok && !proves_nothing;
     snprintf(ready->version, sizeof ready->version, "%.99s", ready->line);
+    if (ready->is_confined)
+        stranger_disarm_text(ready->version);
     (void)fault_set(&fault, "without the node's mounts, its command version %s%s%s", text,
                     *ready->version ? "; it says: " : "", ready->version);
     if (proves_nothing)
@@ -267,7 +270,7 @@ static void look_for_file(struct ready *ready, const struct fetch_source *from, 
         return; /* what was said of the last try stays */
     else if (named)
         say(ready, READY_ABSENT, "%s; or let the agent fetch it (process.download = yes): %.150s",
-            missing, from->url ? from->url : source.url);
+            missing, info_show_url(from->url ? from->url : source.url).text);
     else if (*from->trouble)
         say(ready, READY_ABSENT, "%.*s; %s",
             (int)(line ? (size_t)(line - missing) : strlen(missing)), missing, from->trouble);

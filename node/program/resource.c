@@ -265,11 +265,12 @@ static bool take(const struct query_resource *from, const struct settings *setti
         [RESOURCE_SOURCES] = "sources: set upgrade.build, or build them",
         [RESOURCE_IMAGE] = "a container image and not a binary: get the binary elsewhere"};
     bool built = found->form == RESOURCE_SOURCES && contained;
-    return fault_set(
-        fault, "the plan's resource %.40s (%.120s) has %s, and %s", from->id, from->url,
-        built ? "sources: set upgrade.build = " RESOURCE_DOCKER_BUILD ", or build the image"
-              : forms[found->form],
-        bring);
+    return fault_set(fault, "the plan's resource %.40s (%.120s) has %s, and %s", from->id,
+                     info_show_url(from->url).text,
+                     built ? "sources: set upgrade.build = " RESOURCE_DOCKER_BUILD
+                             ", or build the image"
+                           : forms[found->form],
+                     bring);
 }
 
 bool resource_find(const struct query_plan *plan, const struct settings *settings,

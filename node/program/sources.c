@@ -164,5 +164,5 @@ bool sources_build(const struct fetch *fetch, const char *folder, char path[COSM
                 run((const char *const *)words, folder, fault) &&
                 find(fetch->tree->name, folder, path, fault);
     free(words);
-    return good || fault_within(fault, fetch->source.url);
+    return good || fault_within(fault, info_show_url(fetch->source.url).text);
 }

@@ -342,14 +342,16 @@ static struct rpc_transfer *take_transfer(struct rpc_http *http)
     return transfer;
 }
 
-/* What its host is: an address and a name of the site are asked directly, a name with a dot through the proxy of the environment. */
-static void set_host(const struct rpc_http *http, CURL *easy, const char *url, long *name_ms)
+/* What its host is: the own node, an address and a name of the site are asked directly, a name with a dot through the proxy of the environment. */
+static void set_host(const struct rpc_http *http, CURL *easy,
+                     const struct rpc_http_request *request, long *name_ms)
 {
+    const char *url = request->url->text;
     const char *host = strstr(url, "://");
     host = host != NULL ? host + 3 : url;
     size_t size = strcspn(host, ":/");
     bool named = *host != '[' && strspn(host, "0123456789.") < size;
-    bool outside = named && memchr(host, '.', size) != NULL;
+    bool outside = !request->is_direct && named && memchr(host, '.', size) != NULL;
     SET(easy, CURLOPT_PROXY, outside ? NULL : "");
     *name_ms = named && http->config.unix_socket == NULL ? http->name_ms : 0;
 }
@@ -359,7 +361,7 @@ static void set_timeouts(const struct rpc_http *http, CURL *easy,
                          const struct rpc_http_request *request)
 {
     long name_ms;
-    set_host(http, easy, request->url->text, &name_ms);
+    set_host(http, easy, request, &name_ms);
     long timeout_ms =
         (long)(request->timeout_ms != 0 ? request->timeout_ms : http->config.timeout_ms);
     long connect_ms = (timeout_ms < CONNECT_MS ? timeout_ms : CONNECT_MS) + name_ms;

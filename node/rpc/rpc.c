@@ -16,6 +16,7 @@
 #include "node/rpc/reply.h"
 #include "node/base/named.h"
 #include "node/base/disk.h"
+#include "proto/base/stranger.h"
 
 #define TIMEOUT_MS 10000
 #define IN_FLIGHT_MAX 16
@@ -70,6 +71,7 @@ struct call {
 struct rpc {
     zloop_t *loop;
     struct rpc_http *http;
+    bool begins_with_own;
     char *ca_file;
     struct endpoint endpoints[RPC_ENDPOINTS_MAX];
     uint32_t endpoint_count, in_flight_max;
@@ -135,7 +137,7 @@ uint32_t rpc_endpoint_count(const struct rpc *rpc)
 const char *rpc_endpoint_url(const struct rpc *rpc, uint32_t endpoint)
 {
     assert(endpoint < rpc->endpoint_count);
-    return rpc->endpoints[endpoint].url.text;
+    return rpc->endpoints[endpoint].url.shown;
 }
 
 void rpc_suspect(struct rpc *rpc, uint32_t endpoint, const char *why)
@@ -146,8 +148,8 @@ void rpc_suspect(struct rpc *rpc, uint32_t endpoint, const char *why)
     if (!why)
         return;
     fault_set(&e->suspicion, "%s", why);
-    if (strncmp(why, e->url.text, strlen(e->url.text)) != 0)
-        fault_within(&e->suspicion, e->url.text);
+    if (strncmp(why, e->url.shown, strlen(e->url.shown)) != 0)
+        fault_within(&e->suspicion, e->url.shown);
 }
 
 int64_t rpc_suspect_ms(const struct rpc *rpc, uint32_t endpoint)
@@ -183,6 +185,7 @@ static void begin_call(struct rpc *rpc, struct call *call, uint32_t endpoint)
         .method = "POST",
         .body = call->body,
         .size = call->size,
+        .is_direct = endpoint == 0 && rpc->begins_with_own,
         .timeout_ms = call->brief ? rpc->timeout_ms / BRIEF : 0,
     };
     call->sent_us = zclock_usecs();
@@ -478,6 +481,7 @@ static enum verdict read_answer(const struct call *call, const struct rpc_http_a
     const char *data = envelope->error_data;
     (void)fault_set(fault, "refused: %.150s (%" PRId64 ")%s%s", envelope->error_message,
                     envelope->error_code, data[0] == '\0' ? "" : ": ", data);
+    stranger_disarm_text(fault->text);
     if (is_later(envelope))
         return LATER;
     return is_of_node(envelope) ? ANSWERED : NO_ANSWER;
@@ -494,7 +498,7 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
     leave_running(rpc, call);
     enum verdict verdict = read_answer(call, reply, &tree, &envelope, &fault);
     if (fault.text[0] != '\0' && (call->head == 0 || call->error[0] == '\0'))
-        (void)snprintf(call->error, sizeof call->error, "%s: %s: %s", endpoint->url.text,
+        (void)snprintf(call->error, sizeof call->error, "%s: %s: %s", endpoint->url.shown,
                        call->method, fault.text);
     if (verdict != ANSWERED) {
         if (verdict == LATER)
@@ -568,7 +572,7 @@ static bool add_endpoint(struct rpc *rpc, const char *url, struct fault *fault)
     rpc->endpoint_count++;
     for (uint32_t i = 0; i + 1 < rpc->endpoint_count; i++)
         if (strcmp(rpc->endpoints[i].url.text, endpoint->url.text) == 0)
-            return fault_set(fault, "%s is given twice", endpoint->url.text);
+            return fault_set(fault, "%s is given twice", endpoint->url.shown);
     return true;
 }
 
@@ -584,6 +588,7 @@ static bool configure(struct rpc *rpc, const struct rpc_config *config, struct f
         return fault_set(fault, "%s: cannot be read: %s", config->ca_file, strerror(errno));
     rpc->ca_file = config->ca_file == NULL ? NULL : strdup(config->ca_file);
     assert(rpc->ca_file != NULL || config->ca_file == NULL);
+    rpc->begins_with_own = config->begins_with_own;
     rpc->in_flight_max = config->in_flight_max == 0 ? IN_FLIGHT_MAX : config->in_flight_max;
     rpc->timeout_ms = config->timeout_ms <= 0 ? TIMEOUT_MS : config->timeout_ms;
     struct rpc_http_config http = {

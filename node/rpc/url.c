@@ -3,9 +3,12 @@
 #include <assert.h>
 #include <curl/curl.h>
 #include <openssl/crypto.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#include "proto/base/url_secret.h"
 
 #define TCP "tcp://"
 
@@ -61,7 +64,11 @@ static char *whole_text(CURLU *url)
 
 static bool take_apart(CURLU *url, const char *text, struct rpc_url *out, struct fault *fault)
 {
-    const char *shown = strchr(text, '@') == NULL ? text : "the URL with a user";
+    char shown[101];
+    snprintf(shown, sizeof shown, "%.*s", (int)strcspn(text, "?#"), strchr(text, '@') ? "" : text);
+    if (strchr(text, '@'))
+        snprintf(shown, sizeof shown, "the URL with a user");
+    url_hide_path_keys(shown, sizeof shown);
     if (set_text(url, text) != CURLUE_OK)
         return fault_set(fault, "\"%.100s\" is not a URL such as http://localhost:26657", shown);
     if (!is_scheme(url, "http") && !is_scheme(url, "https"))
@@ -74,7 +81,12 @@ static bool take_apart(CURLU *url, const char *text, struct rpc_url *out, struct
     (void)curl_url_set(url, CURLUPART_PASSWORD, NULL, 0);
     (void)curl_url_set(url, CURLUPART_OPTIONS, NULL, 0);
     out->text = whole_text(url);
-    return out->text != NULL || fault_set(fault, "\"%.100s\" is not a URL", shown);
+    if (out->text == NULL)
+        return fault_set(fault, "\"%.100s\" is not a URL", shown);
+    out->shown = strdup(out->text);
+    assert(out->shown != NULL);
+    url_hide_path_keys(out->shown, strlen(out->shown) + 1);
+    return true;
 }
 
 bool rpc_url_parse(const char *text, struct rpc_url *out, struct fault *fault)
@@ -94,6 +106,7 @@ void rpc_url_destroy(struct rpc_url *url)
     if (url->password != NULL)
         OPENSSL_cleanse(url->password, strlen(url->password));
     free(url->text);
+    free(url->shown);
     free(url->user);
     free(url->password);
     *url = (struct rpc_url){0};

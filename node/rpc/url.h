@@ -10,7 +10,8 @@
 #include "proto/base/fault.h"
 
 struct rpc_url {
-    char *text;            /* of requests and messages: http or https, without user and password */
+    char *text;            /* of requests: http or https, without user and password */
+    char *shown;           /* of messages: also without a key in its path */
     char *user, *password; /* NULL without */
 };
 

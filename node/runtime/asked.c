@@ -12,6 +12,7 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "proto/base/input.h"
+#include "proto/base/stranger.h"
 
 #define INFO_MAX ((size_t)1 << 20)
 #define ZERO_TIME "0001-01-01T00:00:00Z" /* as Go writes none */
@@ -45,6 +46,7 @@ static struct height_plan plan_of(const struct cosmovisor *tree, const char *pla
     json_int_t height = json_integer_value(json_object_get(info, "height"));
     if (name && *name && strlen(name) < sizeof plan.name && height > 0) {
         snprintf(plan.name, sizeof plan.name, "%s", name);
+        stranger_disarm_text(plan.name); /* as the chain's plan of that name is */
         plan.height = (uint64_t)height;
     }
     json_decref(info);

@@ -67,6 +67,10 @@ static void run_variables(const struct runtime *runtime, const struct run *run,
     variables_turn(variables, runtime->config.facts,
                    back ? runtime_step_hooks[STEP_RESTORE].name : step->name, hook,
                    job ? job->target : runtime->target, runtime->previous);
+    if (job && job->upgrade) /* a plan with a height keeps its name, which is its folder's */
+        variables_escape(variables, "STAGGER_TURN_TARGET");
+    if (runtime_traits(runtime)->keeps_tree)
+        variables_escape(variables, "STAGGER_TURN_PREVIOUS");
 }
 
 static struct errand *run_begin(struct run *run, char **words, const struct runtime_job *job,

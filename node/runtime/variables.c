@@ -4,6 +4,9 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
+
+#include "proto/base/stranger.h"
 
 void variables_add(struct variables *variables, const char *format, ...)
 {
@@ -17,6 +20,14 @@ void variables_add(struct variables *variables, const char *format, ...)
     variables->list[variables->count] = NULL;
 }
 
+void variables_escape(struct variables *variables, const char *name)
+{
+    size_t length = strlen(name);
+    for (size_t i = 0; i < variables->count; i++)
+        if (strncmp(variables->text[i], name, length) == 0 && variables->text[i][length] == '=')
+            stranger_escape_name(variables->text[i] + length + 1, VARIABLE_MAX - length - 1);
+}
+
 void variables_turn(struct variables *variables, const struct runtime_facts *facts,
                     const char *step, const char *hook, const char *target, const char *previous)
 {
@@ -28,6 +39,7 @@ void variables_turn(struct variables *variables, const struct runtime_facts *fac
     variables_add(variables, "STAGGER_TURN_CHAIN=%.63s", facts->chain_id);
     variables_add(variables, "STAGGER_TURN_VALIDATOR=%.40s", facts->validator);
     variables_add(variables, "STAGGER_TURN_HEIGHT=%" PRIu64, facts->height);
+    variables_escape(variables, "STAGGER_TURN_CHAIN");
 }
 
 bool runtime_run_check(const struct settings *settings, enum setting setting, struct fault *fault)

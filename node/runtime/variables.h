@@ -20,4 +20,7 @@ __attribute__((format(printf, 2, 3))) void variables_add(struct variables *varia
 void variables_turn(struct variables *variables, const struct runtime_facts *facts,
                     const char *step, const char *hook, const char *target, const char *previous);
 
+/* Escapes the value of a variable that the chain has chosen (proto/base/stranger.h). */
+void variables_escape(struct variables *variables, const char *name);
+
 #endif

@@ -9,6 +9,7 @@
 #include "proto/base/encoding.h"
 #include "proto/base/value.h"
 #include "proto/gossip/record.h"
+#include "proto/base/url_secret.h"
 
 #define PORT_MAX 65535
 
@@ -56,6 +57,9 @@ void setting_url_shown(const char *url, char *out, size_t size)
         snprintf(out, size, "%.*s***%s", (int)(host - url), url, at);
     else
         snprintf(out, size, "%s", url);
+    char *query = strchr(url_hide_path_keys(out, size), '?');
+    if (query)
+        snprintf(query, size - (size_t)(query - out), "?***");
 }
 
 /* A list of URLs may hold a password anywhere, and what was meant for another option of [account] may be a key:

@@ -5,6 +5,7 @@
 #include "node/base/table.h"
 #include "node/stand/concern.h"
 #include "node/stand/stand.h"
+#include "proto/base/shown.h"
 
 struct concern *concern_add(struct concerns *all, enum message_kind kind, enum message_level level,
                             const char *about, int64_t since_ms, const char *format, ...)
@@ -26,6 +27,7 @@ struct concern *concern_add(struct concerns *all, enum message_kind kind, enum m
     va_start(list, format);
     vsnprintf(concern->text, sizeof concern->text, format, list);
     va_end(list);
+    (void)text_shown(concern->text, concern->text, sizeof concern->text);
     return concern;
 }
 

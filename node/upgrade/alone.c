@@ -11,6 +11,7 @@
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/input.h"
+#include "proto/base/stranger.h"
 
 #define NEAR_BLOCKS 10
 #define RESTS_MS 5000 /* without a new block: its own settings may have stopped it */
@@ -170,6 +171,7 @@ static void look_snapshot(struct agent *agent)
         facts->asked.height >= plan.height)
         return;
     snprintf(plan.name, sizeof plan.name, "%.*s", (int)(end - at), at);
+    stranger_disarm_text(plan.name);
     /* Strangers can write into a node's log, and such a line must not replace `stagger upgrade go`. */
     if (!*plan.name || cosmovisor_is_current(tree, plan.name) ||
         (agent->upgrade->timed && fetch_is_from_plan(tree, plan.name)))

@@ -346,7 +346,7 @@ json_t *told_brief(const char *name, json_t *height, enum ready_state program, b
 {
     return json_pack("{s:o, s:o, s:s, s:b, s:o}", "name", json_text(name), "height", height,
                      "program", ready_state_name(program), "stands", stands, "text",
-                     json_text(text));
+                     json_hide_secrets(text));
 }
 
 json_t *told_with(json_t *object, json_t *more)

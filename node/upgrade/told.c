@@ -5,6 +5,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/upgrade/internal.h"
+#include "node/program/info.h"
 
 json_t *told_barred(const struct agent *agent)
 {
@@ -100,8 +101,9 @@ static json_t *proposed_json(const struct agent *agent)
     bool good = resource_find(plan, agent->settings, &program, &fault);
     json_t *beside = beside_json(agent, plan);
     turns_time(chain_upgrade_time(plan), when);
-    snprintf(text, sizeof text, "upgrade %.60s is being voted on, for %s: %s%s", plan->name, when,
-             good ? "its binary will be downloaded from " : "", good ? program.url : fault.text);
+    snprintf(text, sizeof text, "upgrade %.60s is being voted on, for %s: %s%.400s", plan->name,
+             when, good ? "its binary will be downloaded from " : "",
+             good ? info_show_url(program.url).text : fault.text);
     return told_with(told_brief(plan->name, json_null(), READY_NOTHING, false, text),
                      json_pack("{s:s, s:s, s:o, s:o}", "kind", "proposed", "time", when, "needs",
                                good ? json_null() : json_text(fault.text), "beside", beside));

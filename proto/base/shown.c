@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "proto/base/text.h"
+#include "proto/base/url_secret.h"
 
 #define REPLACEMENT "\xef\xbf\xbd"
 
@@ -103,7 +104,7 @@ const char *text_shown(const char *text, char *out, size_t size)
     text_columns(text, UINT32_MAX / 2, out, size);
     if (!fits)
         text_mark_cut(out, size);
-    return out;
+    return url_hide_secrets(out, size);
 }
 
 struct text_brief text_brief(const char *path)

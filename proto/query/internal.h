@@ -48,6 +48,10 @@ void query_page_request(Cosmos__PageRequest *page, const uint8_t *key, size_t ke
 void query_say(const ProtobufCBinaryData *text, char *out, size_t room);
 #define QUERY_SAY(field, out) query_say(&(field), (out), sizeof(out))
 
+/* The same for names that the operator's commands are told. */
+void query_name(const ProtobufCBinaryData *text, char *out, size_t room);
+#define QUERY_NAME(field, out) query_name(&(field), (out), sizeof(out))
+
 bool query_is(const ProtobufCBinaryData *text, const char *word);
 
 /* 20 bytes of bech32 text whose prefix ends in `tail`. */

@@ -5,6 +5,7 @@
 #include "kira.pb-c.h"
 #include "proto/base/encoding.h"
 #include "proto/query/internal.h"
+#include "proto/base/stranger.h"
 
 #define PROPOSAL_TYPE "/kira.upgrade.ProposalSoftwareUpgrade"
 #define CANCEL_TYPE "/kira.upgrade.ProposalCancelSoftwareUpgrade"
@@ -177,10 +178,11 @@ static void copy_plan_resources(Kira__Resource *const *from, size_t count, struc
 {
     to->resource_count = count < QUERY_RESOURCES_MAX ? (uint32_t)count : QUERY_RESOURCES_MAX;
     for (uint32_t i = 0; i < to->resource_count; i++) {
-        QUERY_SAY(from[i]->id, to->resources[i].id);
+        QUERY_NAME(from[i]->id, to->resources[i].id);
         QUERY_SAY(from[i]->url, to->resources[i].url);
-        QUERY_SAY(from[i]->version, to->resources[i].version);
-        QUERY_SAY(from[i]->checksum, to->resources[i].checksum);
+        stranger_escape_url(to->resources[i].url, sizeof to->resources[i].url);
+        QUERY_NAME(from[i]->version, to->resources[i].version);
+        QUERY_NAME(from[i]->checksum, to->resources[i].checksum);
     }
 }
 
@@ -197,7 +199,7 @@ static void convert_plan_reply(const void *message, struct query_plan *to)
     to->skip_handler = from->skip_handler;
     to->proposal = from->proposal_id;
     to->processed_no_vote_validators = from->processed_no_vote_validators;
-    QUERY_SAY(from->name, to->name);
+    QUERY_NAME(from->name, to->name);
     QUERY_SAY(from->old_chain_id, to->old_chain_id);
     QUERY_SAY(from->new_chain_id, to->new_chain_id);
     QUERY_SAY(from->rollback_checksum, to->rollback_checksum);
@@ -239,7 +241,7 @@ static bool convert_upgrade_proposal(struct arena *arena, const Kira__Proposal *
     to->instate = from->instate_upgrade;
     to->reboot_required = from->reboot_required;
     to->skip_handler = from->skip_handler;
-    QUERY_SAY(from->name, to->name);
+    QUERY_NAME(from->name, to->name);
     QUERY_SAY(from->old_chain_id, to->old_chain_id);
     QUERY_SAY(from->new_chain_id, to->new_chain_id);
     QUERY_SAY(from->rollback_checksum, to->rollback_checksum);
@@ -258,7 +260,7 @@ static bool convert_cancel_proposal(struct arena *arena, const Kira__Proposal *p
     if (!from)
         return false;
     copy_proposal_fields(proposal, to);
-    QUERY_SAY(from->name, to->name);
+    QUERY_NAME(from->name, to->name);
     return true;
 }
 

@@ -6,6 +6,7 @@
 
 #include "proto/base/bech32.h"
 #include "proto/base/text.h"
+#include "proto/base/stranger.h"
 
 #define UNPACKED_MAX ((size_t)64 << 20) /* whatever the reply's size */
 
@@ -50,23 +51,12 @@ void query_page_request(Cosmos__PageRequest *page, const uint8_t *key, size_t ke
     page->key = bounded_bytes(key, key_size);
 }
 
-/* How many bytes the character has that the text begins with; 0: it is none, or none for a terminal. */
-static size_t character_size(const char *text, size_t left)
-{
-    uint32_t c = 0;
-    size_t size = text_character(text, left, &c);
-    bool control = c < 0x20 || (c >= 0x7f && c < 0xa0);
-    bool invisible = (c >= 0x200b && c <= 0x200f) || (c >= 0x2028 && c <= 0x202e) ||
-                     (c >= 0x2060 && c <= 0x206f) || c == 0xfeff;
-    return control || invisible ? 0 : size;
-}
-
 void query_say(const ProtobufCBinaryData *text, char *out, size_t room)
 {
     size_t at = 0, used = 0, fits = 0; /* fits: where "..." may stand */
     assert(room > 4);
     while (at < text->len) {
-        size_t size = character_size((const char *)text->data + at, text->len - at);
+        size_t size = stranger_measure_character((const char *)text->data + at, text->len - at);
         size_t step = size ? size : 1;
         if (used + step > room - 1)
             break;
@@ -79,6 +69,13 @@ void query_say(const ProtobufCBinaryData *text, char *out, size_t room)
     out[used] = '\0';
     if (at < text->len)
         memcpy(out + fits, "...", 4);
+    stranger_disarm_text(out);
+}
+
+void query_name(const ProtobufCBinaryData *text, char *out, size_t room)
+{
+    query_say(text, out, room);
+    stranger_escape_name(out, room);
 }
 
 bool query_is(const ProtobufCBinaryData *text, const char *word)

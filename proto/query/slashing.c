@@ -199,7 +199,7 @@ bool query_program_read(const uint8_t *bytes, size_t size, char program[QUERY_PR
     *program = '\0';
     if (reply && reply->application_version &&
         reply->application_version->app_name.len < QUERY_PROGRAM_MAX)
-        query_say(&reply->application_version->app_name, program, QUERY_PROGRAM_MAX);
+        query_name(&reply->application_version->app_name, program, QUERY_PROGRAM_MAX);
     if (program[strspn(program, usual)] != '\0' || *program == '-')
         *program = '\0';
     arena_end(&arena);

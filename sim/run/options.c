@@ -6,6 +6,7 @@
 #include "proto/base/input.h"
 #include "proto/base/option.h"
 #include "sim/report/words.h"
+#include "proto/base/url_secret.h"
 
 #define EPOCH_LATENCIES 16 /* an epoch lasts as many median latencies, ... */
 #define EPOCH_MOST 60      /* ... or this many blocks: a round has 20 epochs */
@@ -145,6 +146,7 @@ static void command_keep(struct sim_config *c)
         if (key->argument && used < sizeof c->command)
             used += words_shell(c->command + used, sizeof c->command - used, c->given[i]);
     }
+    url_hide_secrets(c->command, sizeof c->command); /* it is shown on pages */
 }
 
 /* Putting results together takes nothing that is about a run, and a real chain's past little of it. */
