@@ -273,7 +273,7 @@ class Urls(Home):
     def test_a_plan_is_shown_without_secrets_and_commands(self):
         plan = kira_plan(sekai=("https://me:marker@example.org/x?token=marker", "$(reboot) `reboot`\033[2J", "0" * 64))
         ledger = Ledger("kira", 1)
-        ledger.next_plan = plan
+        ledger.plans["next"] = plan
         for _ in range(4):
             ledger.produce()
         with Node(ledger, 0).server as node:

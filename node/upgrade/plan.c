@@ -36,8 +36,8 @@ void plan_id(const struct query_plan *plan, uint8_t id[HASH_SIZE])
     char text[500];
     struct digest *digest = digest_create();
     int size = snprintf(text, sizeof text, "stagger/plan/1\n%s\n%" PRId64 "\n%s\n%s\n%s\n",
-                        plan->name, plan->upgrade_time_s, plan->old_chain_id, plan->new_chain_id,
-                        plan->instate ? "switch" : "fork");
+                        plan->unescaped_name, plan->upgrade_time_s, plan->old_chain_id,
+                        plan->new_chain_id, plan->instate ? "switch" : "fork");
     const struct digest_piece piece = {text, (size_t)size};
     memset(id, 0, HASH_SIZE);
     if (digest)

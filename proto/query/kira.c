@@ -200,6 +200,7 @@ static void convert_plan_reply(const void *message, struct query_plan *to)
     to->proposal = from->proposal_id;
     to->processed_no_vote_validators = from->processed_no_vote_validators;
     QUERY_NAME(from->name, to->name);
+    QUERY_SAY(from->name, to->unescaped_name);
     QUERY_SAY(from->old_chain_id, to->old_chain_id);
     QUERY_SAY(from->new_chain_id, to->new_chain_id);
     QUERY_SAY(from->rollback_checksum, to->rollback_checksum);

@@ -122,6 +122,7 @@ struct query_plan {
     bool present;
     char name[128];
     /* KIRA */
+    char unescaped_name[128]; /* only for the plan's id, which all releases have to agree on */
     int64_t upgrade_time_s, max_enrolment_s;
     char old_chain_id[64], new_chain_id[64], rollback_checksum[160];
     bool instate, reboot_required, skip_handler, processed_no_vote_validators;
