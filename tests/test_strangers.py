@@ -26,8 +26,30 @@ from test_upgrade_fetch import PROGRAM, QUIET, Server, kira_plan, sha256, tar
 AGENT, OTHER = 61234, 61235
 CREATE_RULESET = 444  # Landlock's first system call, on every processor
 LIBC = ctypes.CDLL(None, use_errno=True)
-needs_landlock = unittest.skipUnless(LIBC.syscall(CREATE_RULESET, None, 0, 1) > 0, "needs Landlock")
+LANDLOCK = LIBC.syscall(CREATE_RULESET, None, 0, 1)
+needs_landlock = unittest.skipUnless(LANDLOCK > 0, "needs Landlock")
 needs_root = unittest.skipUnless(os.geteuid() == 0, "as root")
+EXPORT = json.dumps({"chain_id": "a-1", "genesis_time": "2026-01-02T03:04:05Z", "initial_height": "5", "app_state": {"bank": {}}})
+# A node that fails if it can read the key, and otherwise does what a rehearsal needs.
+NODE = """#!/usr/bin/python3 -IS
+import os, socket, sys
+try:
+    sys.exit("has read " + open("KEY_PATH").read())
+except PermissionError:
+    config = sys.argv[-1] + "/config/"
+if sys.argv[1] == "init":
+    os.makedirs(config)
+    key = '{"value": "' + "A" * 86 + '=="}'
+    for name, text in {"genesis.json": 'EXPORT', "config.toml": '[rpc]\\nladdr = ""', "app.toml": "#",
+                       "priv_validator_key.json": '{"pub_key": {"value": "' + "A" * 43 + '="}}', "node_key.json": '{"priv_key": ' + key + "}"}.items():
+        open(config + name, "w").write(text)
+if sys.argv[1] == "start":
+    door = socket.create_server(("127.0.0.1", int(open(config + "config.toml").read().split(":")[2].split('"')[0])))
+    while True:
+        with door.accept()[0] as asking:
+            asking.recv(4096)
+            asking.sendall(b'HTTP/1.0 200 OK\\r\\n\\r\\n{"latest_block_height": "9"}')
+"""
 
 
 def remove_landlock():
@@ -138,17 +160,13 @@ class Sandbox(Home):
         self.assertEqual((status, (self.place / "ran").exists()), (4, False), said)
         self.assertIn("stagger upgrade go", said)
 
+    @unittest.skipUnless(LANDLOCK >= 4, "needs Landlock's rules for ports")
     def test_a_rehearsal_runs_it_in_the_sandbox(self):
-        export = json.dumps({"chain_id": "a-1", "genesis_time": "2026-01-02T03:04:05Z", "initial_height": "5", "app_state": {}})
-        put(self.tree / "genesis/bin/noded", f"#!/bin/sh\necho '{export}'\n")
-        self.prepare(f"cat {self.key} >{self.place}/read; exit 1")
-        said = self.ask("upgrade", "rehearse", *self.words, "--name", "v2")[1]
-        self.assertIn("in the sandbox", said)
-        binary, genesis = self.tree / "upgrades/v2/bin/noded", put(self.place / "genesis.json", export)
-        self.assertIn("init failed", self.ask("genesis", "check", genesis, "--program", binary, "--sandbox")[1])
-        self.assertFalse((self.place / "read").exists())
-        self.ask("upgrade", "rehearse", *self.words, "--name", "v2", "--upgrade-mode", "auto")
-        self.assertEqual((self.place / "read").read_text(), "marker-key\n")
+        put(self.tree / "genesis/bin/noded", f"#!/bin/sh\necho '{EXPORT}'\n")
+        self.prepare(NODE.replace("KEY_PATH", str(self.key)).replace("EXPORT", EXPORT).encode())
+        status, said = self.ask("upgrade", "rehearse", *self.words, "--name", "v2")
+        self.assertEqual(status, 0, said)
+        self.assertIn("has read marker-key", self.ask("upgrade", "rehearse", *self.words, "--name", "v2", "--upgrade-mode", "auto")[1])
 
     def test_it_does_not_become_the_version_that_runs(self):
         (self.tree / "genesis/bin/noded").unlink()
