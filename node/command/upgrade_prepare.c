@@ -1,5 +1,6 @@
 /* `stagger upgrade prepare`: the program of a plan, or one that the operator brings, verified and put into its place before it is
  * needed. A container's image gets the name under which an upgrade looks for it. */
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -169,15 +170,19 @@ static int try_out(struct command_call *call, const char *folder)
 {
     const struct wishes *wishes = call->wishes;
     const char *const argv[] = {wishes->path, "version", NULL};
-    char log[SCRATCH_MAX + 16], line[200];
+    char log[SCRATCH_MAX + 16], home[SCRATCH_MAX + 16], line[200];
     struct fault fault;
     snprintf(log, sizeof log, "%s/said", folder);
     if (wishes->is_confined && !program_can_be_confined(wishes->path, wishes->home, false, &fault))
         return say_untried("", fault.text);
     if (wishes->is_confined)
         program_confine_binary(wishes->path);
+    /* It must not reach the mark by which the folder is removed. */
+    snprintf(home, sizeof home, "%s/home", folder);
+    if (mkdir(home, S_IRWXU) != 0)
+        return command_fail(call, COMMAND_FAILED, "%s: %s", home, strerror(errno));
     int status;
-    bool runs = program_run_for_status(argv, folder, log, VERSION_MS, &status, &fault);
+    bool runs = program_run_for_status(argv, home, log, VERSION_MS, &status, &fault);
     bool is_certain = !runs && is_failure_certain(status, fault.text);
     if (!runs && wishes->is_confined)
         stranger_disarm_text(fault.text);

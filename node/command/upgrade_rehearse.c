@@ -247,7 +247,8 @@ static const struct command_input input = {
                                          "status`",
                                          offsetof(struct rehearsal, name), .take = take_filled},
                                         {0}},
-    .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME, SETTING_UPGRADE_MODE, SETTING_COUNT},
+    .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME,
+                                       SETTING_UPGRADE_MODE, SETTING_COUNT},
     .wishes = sizeof(struct rehearsal),
     .rights = COMMAND_AS_HOME_OWNER,
     .list_needs = list_needs};

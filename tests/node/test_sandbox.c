@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -22,6 +23,7 @@
 #include <cmocka.h>
 
 #include "node/base/sandbox.h"
+#include "node/runtime/beside.h"
 
 #define COUNT(list) (sizeof(list) / sizeof *(list))
 
@@ -193,6 +195,19 @@ static void test_what_it_cannot_hide(void **state)
     assert_false(sandbox_hides_path("own", "/usr/bin/env"));
 }
 
+static void test_an_image_gets_no_files(void **state)
+{
+    struct runtime_beside run = {.bad = false};
+    const struct beside_image about = {"/socket", place, "node", "upgrade:v2", "noded", ""};
+    struct fault fault;
+    (void)state;
+    assert_true(beside_image(&run, &about, &fault));
+    assert_true(strstr(run.command, "--volumes-from") && strstr(run.command, "--mount"));
+    assert_false(strstr(run.confined, "--volume") || strstr(run.confined, "--mount") ||
+                 strstr(run.confined, "--cap-add"));
+    assert_true(strstr(run.confined, "--network=none") && strstr(run.confined, "'upgrade:v2'"));
+}
+
 static int make_place(void **state)
 {
     (void)state;
@@ -214,8 +229,8 @@ static int remove_place(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_version),
-                                       cmocka_unit_test(test_too_old_a_landlock),
-                                       cmocka_unit_test(test_what_it_cannot_hide)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_each_version), cmocka_unit_test(test_too_old_a_landlock),
+        cmocka_unit_test(test_what_it_cannot_hide), cmocka_unit_test(test_an_image_gets_no_files)};
     return cmocka_run_group_tests(tests, make_place, remove_place);
 }
