@@ -1,4 +1,4 @@
-"""A headless Chromium for tests, spoken to over a pipe (the DevTools protocol), with the standard library alone.
+"""Drives a headless Chromium for tests through the DevTools protocol on a pipe, with the standard library alone.
 
     with Browser() as browser:
         browser.open("http://127.0.0.1:26680/")
@@ -6,7 +6,7 @@
         browser.evaluate("document.body.scrollWidth")
         browser.picture(Path("page.png"), width=390, dark=True)
 
-`complaints` holds what the page's script threw and what its policy refused. By itself it takes the picture of one part of a page, as for the
+`complaints` collects the page's script exceptions and policy violations. Run as a script, it takes a screenshot of one part of a page, as for the
 README after sim/replay.sh:
 
     python3 tests/browser.py build/replay.html section sim/replay.png
@@ -32,14 +32,14 @@ if TYPE_CHECKING:
 PATIENCE_S = 60
 
 
-def chromium() -> str | None:
-    """Its path; None where there is none."""
+def find_chromium() -> str | None:
+    """Returns the path of an installed Chromium, or None."""
     return next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
 
 
 class Browser:
     def __init__(self) -> None:
-        program = chromium()
+        program = find_chromium()
         assert program, "there is no Chromium"
         self.home = tempfile.TemporaryDirectory(prefix="stagger-browser-", ignore_cleanup_errors=True)
         theirs_in, self.to = os.pipe()
@@ -68,13 +68,14 @@ class Browser:
         os.waitpid(self.process, 0)
         os.close(self.to)
         os.close(self.back)
-        while os.path.exists(self.home.name):  # its other processes are about to be gone, and may still write
+        while os.path.exists(self.home.name):  # its child processes might still write while they exit
             shutil.rmtree(self.home.name, ignore_errors=True)
         self.home.cleanup()
 
     # --- the protocol: JSON that ends with a zero byte ---
 
     def message(self, end: float) -> dict[str, Any]:
+        """Reads the next protocol message, and fails if none arrives by the monotonic time `end`."""
         while b"\0" not in self.rest:
             assert select.select([self.back], [], [], max(0, end - time.monotonic()))[0], "the browser says nothing"
             more = os.read(self.back, 1 << 20)
@@ -84,6 +85,7 @@ class Browser:
         return json.loads(text)
 
     def note(self, message: dict[str, Any]) -> None:
+        """Adds the event to `complaints` if it reports an exception or an error."""
         method, params = message.get("method"), message.get("params", {})
         if method == "Runtime.exceptionThrown":
             details = params["exceptionDetails"]
@@ -92,6 +94,7 @@ class Browser:
             self.complaints.append(params["entry"]["text"])
 
     def call(self, method: str, /, **params: object) -> dict[str, Any]:
+        """Calls a DevTools method and returns its result. Events that arrive in the meantime go to note()."""
         self.number += 1
         request = {"id": self.number, "method": method, "params": params, **({"sessionId": self.session} if self.session else {})}
         os.write(self.to, json.dumps(request).encode() + b"\0")
@@ -103,7 +106,7 @@ class Browser:
                 return message["result"]
             self.note(message)
 
-    # --- a page ---
+    # --- operations on the page ---
 
     def open(self, url: str) -> None:
         self.call("Page.navigate", url=url)
@@ -114,6 +117,7 @@ class Browser:
         return answer["result"].get("value")
 
     def until(self, script: str) -> Any:
+        """Polls a JavaScript expression until its value is true, and returns that value."""
         end = time.monotonic() + PATIENCE_S
         while True:
             value = self.evaluate(script)
@@ -127,11 +131,12 @@ class Browser:
             self.call("Input.dispatchKeyEvent", type=kind, key=key, code=key, windowsVirtualKeyCode={"Tab": 9, "ArrowRight": 39, "ArrowDown": 40}[key])
 
     def shape(self, width: int, height: int = 900, *, dark: bool = False) -> None:
+        """Sets the viewport's size and the colour scheme."""
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=width < 600)
         self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}])
 
     def picture(self, path: Path, width: int = 1200, *, dark: bool = False, part: str = "") -> None:
-        """All of the page, or the first part that this selector finds, twice as large."""
+        """Saves a screenshot of the page, or of the first element that matches the selector `part` at double size."""
         self.shape(width, dark=dark)
         self.evaluate("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(() => done(1))))")
         clip = {}

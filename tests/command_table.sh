@@ -1,9 +1,9 @@
 #!/bin/sh
-# The command table: help, version, and one line with status 1 for what it does not know.
+# Tests the top-level commands: help, version, and one error line with status 1 for anything unknown.
 set -u
 failed=0
 
-# expect STATUS LINES_OF_ERRORS COMMAND...: runs it and compares; the output stays in $out
+# expect STATUS LINES_OF_ERRORS COMMAND...: runs the command and checks both; leaves its output in $out
 expect() {
     status=$1 lines=$2
     shift 2
@@ -17,7 +17,7 @@ expect() {
     fi
 }
 
-# says TEXT: whether the last output contains it
+# says TEXT: checks that the last output contains TEXT
 says() {
     case $out in
     *"$1"*) ;;

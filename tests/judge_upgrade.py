@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Judges a simulated upgrade from its trace alone, and compares what the results row says of it.
+"""Checks a simulated upgrade from its trace alone, and compares the outcome with its row in the results.
 
     judge_upgrade.py TRACE RESULTS
 
@@ -16,8 +16,8 @@ from typing import Any
 Line = dict[str, Any]
 
 
-def first_height(kind: str, last: int, trial: int, attempt: int) -> int:
-    """h0 of an attempt, by the table of UPGRADE.md."""
+def compute_first_height(kind: str, last: int, trial: int, attempt: int) -> int:
+    """Returns the first height (h0) of an attempt, by the table in UPGRADE.md."""
     if kind == "fork-id" and attempt == 0:
         return 1
     spare = 1 if kind in ("fork-id", "switch-skip") and attempt > 0 else 0
@@ -25,7 +25,7 @@ def first_height(kind: str, last: int, trial: int, attempt: int) -> int:
 
 
 class Upgrade:
-    """A trace, read once."""
+    """The facts of one upgrade's trace. Each line goes to the method take_<its type>, and faults are added to `complaints`."""
 
     def __init__(self, path: str) -> None:
         self.roles: dict[int, str] = {}
@@ -58,9 +58,11 @@ class Upgrade:
 
     @staticmethod
     def place(line: Line) -> tuple[Any, ...]:
+        """Returns the key that identifies what a signature or a block is for."""
         return tuple(line[key] for key in ("attempt", "state", "new_id", "height", "round"))
 
     def take_sign(self, line: Line) -> None:
+        """Records a signature, and complains if an agent's validator signs at or before its previous height and round."""
         who, now = line["validator"], (line["height"], line["round"])
         before = self.latest.get((who, line["new_id"]))
         if before and now <= before:
@@ -71,27 +73,29 @@ class Upgrade:
         self.signed[self.place(line)].add(who)
 
     def take_block(self, line: Line) -> None:
+        """Records a block, and complains if it has no more than two thirds of the signatures."""
         signers = len(self.signed[self.place(line)] & self.members) + line["liars"]
         if 3 * signers <= 2 * len(self.members):
             self.complaints.append(f"block {line['height']} of attempt {line['attempt']} has {signers} signatures")
         self.blocks.append(line)
 
     def proven(self) -> Line | None:
-        """The block that ends the upgrade."""
-        found = [b for b in self.blocks if b["height"] == self.plan["trial"] + first_height(
+        """Returns the block that makes an attempt final, or None. Complains if several attempts have one."""
+        found = [b for b in self.blocks if b["height"] == self.plan["trial"] + compute_first_height(
             self.plan["kind"], self.plan["last"], self.plan["trial"], b["attempt"])]
         if len(found) > 1:
             self.complaints.append(f"attempts {[b['attempt'] for b in found]} are proven")
         return found[0] if found else None
 
     def standstill_ms(self, end: Line) -> int:
-        """Until the first block of the chain that stays, and what it stood beyond three block times later on."""
+        """Returns the time from the halt to the first block of the final chain, plus what later gaps exceed three block times."""
         chain = [b for b in self.blocks if b["attempt"] == end["attempt"] and b["state"] & end["state"] == b["state"]]
         times: list[int] = [b["time_ms"] for b in chain]
         gaps = [max(0, b - a - 3 * self.plan["block_ms"]) for a, b in itertools.pairwise(times)]
         return times[0] - int(self.plan["halt_ms"]) + sum(gaps)
 
     def compare(self, row: Line) -> Iterator[str]:
+        """Yields a complaint for each figure of the results row that differs from the trace."""
         end = self.proven()
         said = {"blocks": len(self.blocks), "attempt": end["attempt"] if end else -1, "signed_twice": sum(self.twice.values()),
                 "needed": 2 * len(self.members) // 3 + 1}

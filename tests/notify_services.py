@@ -1,4 +1,4 @@
-"""The services that `[notify]` knows, for tests: on loopback, and as strict as the real ones about what they are sent.
+"""Mocks of the services that `[notify]` supports. They listen on loopback, and validate requests as strictly as the real ones.
 
     with Services() as services:
         services.slack, services.pagerduty ...      # URLs to put into the settings
@@ -23,7 +23,7 @@ from typing import Self
 KEY = "0123456789abcdef0123456789abcdef"
 BOT = "123456:ABC-DEF1234ghIkl-zyx57W2v1u123ew11"
 CHAT = "-1001234567890"
-SMALL_CHAT = "-4242"  # what CHAT was before it grew
+SMALL_CHAT = "-4242"  # the id of CHAT before it became a supergroup
 ROOM = "!night:example.org"
 TOKEN = "syt_c3RhZ2dlcg_token"
 SIGNED = "a secret of both"
@@ -32,13 +32,15 @@ DISCORD_PATH = "/api/webhooks/1234567890/token-of-the-webhook"
 
 
 class Mishap(Exception):
-    """The service would have shown something else than was meant."""
+    """The service would have rendered the message as markup or as a mention."""
 
 
 Answer = tuple[int, str, dict[str, str]]
 
 
-def slack(body: dict) -> str:
+def render_slack_message(body: dict) -> str:
+    """Returns the text that Slack would show. Like all readers, raises ValueError with the service's error for an invalid
+    body."""
     text = body.get("text")
     if not isinstance(text, str) or not text:
         raise ValueError("no_text")
@@ -49,7 +51,7 @@ def slack(body: dict) -> str:
     return text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
 
 
-def discord(body: dict) -> str:
+def render_discord_message(body: dict) -> str:
     text = body.get("content")
     if not isinstance(text, str) or not 0 < len(text) <= 2000:
         raise ValueError('{"message": "Cannot send an empty message", "code": 50006}')
@@ -61,7 +63,7 @@ def discord(body: dict) -> str:
     return block.group(1)
 
 
-def telegram(body: dict) -> str:
+def render_telegram_message(body: dict) -> str:
     text = body.get("text")
     if str(body.get("chat_id")) == SMALL_CHAT:
         raise ValueError(json.dumps({"ok": False, "error_code": 400, "parameters": {"migrate_to_chat_id": int(CHAT)},
@@ -77,7 +79,7 @@ def telegram(body: dict) -> str:
     return text.replace("@\u2060", "@")
 
 
-def matrix(body: dict) -> str:
+def render_matrix_message(body: dict) -> str:
     if body.get("msgtype") != "m.text" or not isinstance(body.get("body"), str):
         raise ValueError('{"errcode":"M_BAD_JSON","error":"no body"}')
     if "formatted_body" in body or body.get("m.mentions") != {}:
@@ -85,7 +87,7 @@ def matrix(body: dict) -> str:
     return body["body"]
 
 
-def pagerduty(body: dict) -> str:
+def render_pagerduty_event(body: dict) -> str:
     payload, errors = body.get("payload") or {}, []
     if body.get("routing_key") != KEY:
         errors.append("'routing_key' is invalid")
@@ -102,16 +104,16 @@ def pagerduty(body: dict) -> str:
     return payload["summary"]
 
 
-def webhook(body: dict) -> str:
+def render_webhook_message(body: dict) -> str:
     return body["line"]
 
 
-def ntfy(body: dict) -> str:
+def render_ntfy_message(body: dict) -> str:
     return body["line"]  # as its template asks for it
 
 
-READERS = {"ntfy": ntfy, "slack": slack, "discord": discord, "telegram": telegram, "matrix": matrix, "pagerduty": pagerduty,
-           "webhook": webhook}
+READERS = {"ntfy": render_ntfy_message, "slack": render_slack_message, "discord": render_discord_message, "telegram": render_telegram_message, "matrix": render_matrix_message, "pagerduty": render_pagerduty_event,
+           "webhook": render_webhook_message}
 GOOD: dict[str, Answer] = {
     "ntfy": (200, '{"id":"x","event":"message"}', {}),
     "slack": (200, "ok", {}), "discord": (204, "", {}), "webhook": (200, "", {}),
@@ -127,7 +129,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
     def which(self) -> tuple[str, str]:
-        """The service whose address this is, and what is wrong with it."""
+        """Returns the service that the request's path addresses ("" if none), and its authentication error ("" if none)."""
         path = urllib.parse.unquote(self.path)
         if path == SLACK_PATH:
             return "slack", ""
@@ -140,6 +142,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         return {"/v2/enqueue": "pagerduty", "/hook?team=night": "webhook", "/topic?tpl=yes&m={{.line}}": "ntfy"}.get(path, ""), ""
 
     def take(self) -> None:
+        """Answers a POST or PUT, with the failure that the test has set up if there is one."""
         services = self.services
         raw = self.rfile.read(int(self.headers["Content-Length"]))
         name, wrong = self.which()
@@ -163,6 +166,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.reply(400, str(error), {})
 
     def keep(self, name: str, raw: bytes) -> Answer:
+        """Validates and stores a message, and returns the service's reply. Raises ValueError if the service would reject it."""
         services = self.services
         if self.headers["Content-Type"] != "application/json":
             raise ValueError("invalid_payload")
@@ -177,7 +181,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             services.mishaps.append(str(mishap))
             raise ValueError("mishap") from None
         with services.lock:
-            if name == "matrix" and self.path in services.transactions:  # it has this one
+            if name == "matrix" and self.path in services.transactions:  # a repeated transaction
                 return GOOD[name]
             services.transactions.add(self.path)
             services.kept[name].append((text, body))
@@ -196,15 +200,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(data)
 
 
-class Quiet(http.server.ThreadingHTTPServer):
+class QuietServer(http.server.ThreadingHTTPServer):
     daemon_threads = True
 
     def handle_error(self, request: object, client_address: object) -> None:
-        """Who asks may go in the middle of it."""
+        """Ignores the error, because a client can disconnect during a request."""
 
 
 class Services:
-    """All of them on one port."""
+    """Serves all mock services on one port."""
 
     def __init__(self, tls: tuple[str, str] | None = None) -> None:
         self.kept: dict[str, list[tuple[str, dict]]] = collections.defaultdict(list)
@@ -215,7 +219,7 @@ class Services:
         self.transactions: set[str] = set()
         self.lock, self.ended = threading.Lock(), threading.Event()
         handler = type("Bound", (Handler,), {"services": self})
-        self.server = Quiet(("127.0.0.1", 0), handler)
+        self.server = QuietServer(("127.0.0.1", 0), handler)
         if tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*tls)
@@ -232,16 +236,18 @@ class Services:
         self.server.server_close()
 
     def taken(self, name: str) -> list[str]:
+        """Returns the texts that this service has accepted, oldest first. Fails if any service has had a Mishap."""
         assert not self.mishaps, self.mishaps
         with self.lock:
             return [text for text, _ in self.kept[name]]
 
     def bodies(self, name: str) -> list[dict]:
+        """Returns the JSON bodies that this service has accepted, oldest first."""
         with self.lock:
             return [body for _, body in self.kept[name]]
 
     def settings(self) -> dict[str, str]:
-        """Of [notify], for all; secrets in the way that the environment has them."""
+        """Returns the [notify] settings for these services, with the secrets as values, as in the environment."""
         return {"webhook": self.url + "/hook?team=night", "webhook_secret": SIGNED.replace(" ", "-"),
                 "slack": self.url + SLACK_PATH, "discord": self.url + DISCORD_PATH,
                 "matrix": self.url, "matrix_room": ROOM, "matrix_token": TOKEN,

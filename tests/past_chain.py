@@ -1,4 +1,4 @@
-"""A chain that was never run: what a CometBFT node answers of its past, for tests of `stagger sim --replay`.
+"""A made-up chain history that answers like a CometBFT node, for tests of `stagger sim --replay`.
 
     chain = PastChain([60, 20, 10, 10], first=2**33, blocks=100, block_s=6)
     chain.away(3, 20, 25)                   validator 3 does not sign blocks 20 to 24, counted from the first
@@ -22,15 +22,15 @@ EPOCH = datetime.datetime(2026, 3, 1, 12)
 ABSENT, SIGNED, NIL = 1, 2, 3
 
 
-def key_of(number: int) -> bytes:
+def make_public_key(number: int) -> bytes:
     return hashlib.sha256(b"key %d" % number).digest()
 
 
-def address_of(number: int) -> str:
-    return hashlib.sha256(key_of(number)).hexdigest()[:40].upper()
+def make_address(number: int) -> str:
+    return hashlib.sha256(make_public_key(number)).hexdigest()[:40].upper()
 
 
-def digest(*words: object) -> str:
+def make_fake_hash(*words: object) -> str:
     return hashlib.sha256(repr(words).encode()).hexdigest().upper()
 
 
@@ -40,30 +40,33 @@ class PastChain:
         self.names = [f"val-{i}" for i in range(len(powers))]
         self.gap = {height: block_s for height in range(first, self.last + 1)}
         self.votes: dict[tuple[int, int], int] = {}  # (height, validator): flag
-        self.members: dict[int, set[int]] = {}  # height: validators from there on; the first set is everybody's
+        self.members: dict[int, set[int]] = {}  # height: the validator set, if it is not all validators
         self.earliest, self.program = first, "GaiaApp"
 
     def away(self, validator: int, begin: int, end: int, flag: int = ABSENT) -> None:
+        """Makes a validator miss the blocks from `begin` up to but excluding `end`, counted from the first block."""
         for height in range(self.first + begin, self.first + end):
             self.votes[height, validator] = flag
 
     def halt(self, after: int, seconds: float, late: dict[int, int] | None = None) -> None:
+        """Delays the block after number `after` by `seconds`. `late` maps validators to how many blocks they then miss."""
         self.gap[self.first + after + 1] = seconds
         for validator, blocks in (late or {}).items():
             self.away(validator, after + 1, after + 1 + blocks)
 
     def leave(self, validator: int, begin: int, end: int | None = None) -> None:
-        """Out of the set from that block on."""
+        """Takes a validator out of the set from block `begin` until block `end`, or permanently."""
         for height in range(self.first + begin, (self.last if end is None else self.first + end - 1) + 1):
             self.members.setdefault(height, set(range(len(self.powers)))).discard(validator)
 
-    # --- what follows from that ---
+    # --- blocks derived from this history ---
 
     def set_of(self, height: int) -> list[int]:
-        return sorted(self.members.get(height, range(len(self.powers))), key=lambda i: (-self.powers[i], address_of(i)))
+        """Returns the validator set at this height in CometBFT's order: by power, then by address."""
+        return sorted(self.members.get(height, range(len(self.powers))), key=lambda i: (-self.powers[i], make_address(i)))
 
     def made(self, height: int) -> datetime.datetime:
-        """When the votes for a block were cast."""
+        """Returns when the votes for this block were cast."""
         return EPOCH + datetime.timedelta(seconds=sum(self.gap[h] for h in range(self.first, height + 1)) if height >= self.first else 0)
 
     @staticmethod
@@ -71,29 +74,30 @@ class PastChain:
         return time.isoformat(timespec="microseconds") + "Z"
 
     def block_id(self, height: int) -> Answer:
-        return {"hash": digest(height), "parts": {"total": 1, "hash": digest("parts", height)}}
+        return {"hash": make_fake_hash(height), "parts": {"total": 1, "hash": make_fake_hash("parts", height)}}
 
     def header(self, height: int) -> Answer:
         return {"version": {"block": "11"}, "chain_id": self.chain_id, "height": str(height), "time": self.text(self.made(height - 1)),
-                "last_block_id": self.block_id(height - 1), "last_commit_hash": digest("commit", height), "data_hash": digest("data"),
-                "validators_hash": digest(self.set_of(height)), "next_validators_hash": digest(self.set_of(height + 1)),
-                "consensus_hash": digest("consensus"), "app_hash": digest("app", height), "last_results_hash": digest("results"),
-                "evidence_hash": digest("evidence"), "proposer_address": address_of(self.set_of(height)[0])}
+                "last_block_id": self.block_id(height - 1), "last_commit_hash": make_fake_hash("commit", height), "data_hash": make_fake_hash("data"),
+                "validators_hash": make_fake_hash(self.set_of(height)), "next_validators_hash": make_fake_hash(self.set_of(height + 1)),
+                "consensus_hash": make_fake_hash("consensus"), "app_hash": make_fake_hash("app", height), "last_results_hash": make_fake_hash("results"),
+                "evidence_hash": make_fake_hash("evidence"), "proposer_address": make_address(self.set_of(height)[0])}
 
     def signature(self, height: int, validator: int) -> Answer:
         flag = self.votes.get((height, validator), SIGNED)
         if flag == ABSENT:
             return {"block_id_flag": 1, "validator_address": "", "timestamp": "0001-01-01T00:00:00Z", "signature": None}
-        return {"block_id_flag": flag, "validator_address": address_of(validator), "timestamp": self.text(self.made(height)),
+        return {"block_id_flag": flag, "validator_address": make_address(validator), "timestamp": self.text(self.made(height)),
                 "signature": base64.b64encode(bytes(64)).decode()}
 
     def commit_of(self, height: int) -> Answer:
         return {"height": str(height), "round": 0, "block_id": self.block_id(height),
                 "signatures": [self.signature(height, i) for i in self.set_of(height)]}
 
-    # --- answers ---
+    # --- RPC methods ---
 
     def known(self, height: int) -> int:
+        """Returns the height, or raises the node's RPC error if it has no such block."""
         if height < self.earliest:
             raise RpcError(f"height {height} is not available, lowest height is {self.earliest}")
         if height > self.last:
@@ -112,26 +116,26 @@ class PastChain:
     def validators(self, params: Answer) -> Answer:
         height, page, size = self.known(whole(params, "height", self.last)), whole(params, "page", 1), whole(params, "per_page", 30)
         everybody = self.set_of(height)
-        rows = [{"address": address_of(i), "pub_key": {"type": "tendermint/PubKeyEd25519", "value": base64.b64encode(key_of(i)).decode()},
+        rows = [{"address": make_address(i), "pub_key": {"type": "tendermint/PubKeyEd25519", "value": base64.b64encode(make_public_key(i)).decode()},
                  "voting_power": str(self.powers[i]), "proposer_priority": "0"} for i in everybody[(page - 1) * size:page * size]]
         return {"block_height": str(height), "validators": rows, "count": str(len(rows)), "total": str(len(everybody))}
 
     def status(self, _: Answer) -> Answer:
         return {"node_info": {"id": "aa" * 20, "network": self.chain_id, "version": "0.37.4", "moniker": "archive", "other": {"tx_index": "on"}},
-                "sync_info": {"latest_block_hash": digest(self.last), "latest_app_hash": "", "latest_block_height": str(self.last),
-                              "latest_block_time": self.text(self.made(self.last)), "earliest_block_hash": digest(self.earliest),
+                "sync_info": {"latest_block_hash": make_fake_hash(self.last), "latest_app_hash": "", "latest_block_height": str(self.last),
+                              "latest_block_time": self.text(self.made(self.last)), "earliest_block_hash": make_fake_hash(self.earliest),
                               "earliest_app_hash": "", "earliest_block_height": str(self.earliest),
                               "earliest_block_time": self.text(self.made(self.earliest)), "catching_up": False},
-                "validator_info": {"address": address_of(0), "voting_power": "0",
-                                   "pub_key": {"type": "tendermint/PubKeyEd25519", "value": base64.b64encode(key_of(0)).decode()}}}
+                "validator_info": {"address": make_address(0), "voting_power": "0",
+                                   "pub_key": {"type": "tendermint/PubKeyEd25519", "value": base64.b64encode(make_public_key(0)).decode()}}}
 
     def staking(self, params: Answer) -> Answer:
-        """cosmos.staking.v1beta1.Query/Validators; every other path is unknown."""
+        """Answers the ABCI query cosmos.staking.v1beta1.Query/Validators; every other path is unknown."""
         response = {"code": 6, "log": "unknown query path", "info": "", "index": "0", "key": None, "value": None, "proofOps": None,
                     "height": "0", "codespace": "sdk"}
         if params.get("path") == "/cosmos.staking.v1beta1.Query/Validators":
             value = b"".join(field(1, field(1, f"cosmosvaloper1{i}") + field(2, field(1, "/cosmos.crypto.ed25519.PubKey")
-                                   + field(2, field(1, key_of(i)))) + field(7, field(1, name))) for i, name in enumerate(self.names))
+                                   + field(2, field(1, make_public_key(i)))) + field(7, field(1, name))) for i, name in enumerate(self.names))
             response |= {"code": 0, "log": "", "codespace": "", "value": base64.b64encode(value).decode(), "height": str(self.last)}
         return {"response": response}
 

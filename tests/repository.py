@@ -8,7 +8,7 @@ from pathlib import Path
 
 @contextlib.contextmanager
 def served(place: Path, files: dict[str, bytes], address: str = "127.0.0.1") -> Iterator[tuple[str, str]]:
-    """Its URL, and the commit of its branch `release`, which has these files."""
+    """Commits the files to the branch `release` and serves it with git daemon. Yields the URL and the commit."""
     work = place / "work"
     work.mkdir()
     for name, content in files.items():

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Passes the tests: installs missing packages, builds, and runs.
+# Installs missing packages, builds, and runs the tests.
 #
 #     sh tests/run.sh           all units, commands, golden traces, models of the protocol: is this build good? Six minutes on
 #                               two cores of a new machine
@@ -31,8 +31,8 @@ case "${STAGGER_SHARED-}" in
 esac
 cd -- "$(dirname -- "$0")/.."
 
-# What another clone has compiled already is taken from there. Asked before ccache is installed, which would compile anew what an
-# earlier run has built.
+# Reuse what other clones have compiled. This check comes before ccache is installed below, because turning it on would
+# recompile what an earlier run has built.
 if [ -z "${CMAKE_C_COMPILER_LAUNCHER-}" ] && command -v ccache >/dev/null; then
     export CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR="$PWD" CCACHE_NOHASHDIR=1
 fi

@@ -131,7 +131,7 @@ class Layout:
 
 
 class Agent:
-    """A runtime (tests/node/runtime_tool.c)."""
+    """A process of tests/node/runtime_tool.c, which runs an agent's runtime and takes commands on its standard input."""
 
     def __init__(self, words: Sequence[str], environment: dict[str, str]) -> None:
         self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, env=environment)
@@ -144,7 +144,7 @@ class Agent:
             self.input.write(f"{line}\n".encode())
 
     def ask(self, line: str, answer: str) -> str:
-        """Returns "" if the runtime has ended."""
+        """Sends a command, and returns the next output line that starts with `answer`, or "" if the process has exited."""
         self.say(line)
         return next((said.strip() for said in self.output if said.startswith(answer)), "")
 
@@ -198,6 +198,7 @@ class Host:
         self.disks.append(path)
 
     def place_folder(self, path: Path, how: str, elsewhere: Path) -> None:
+        """Creates `path` as a plain folder, as a mount point, or as a link to `elsewhere`."""
         if how == "mount":
             self.add_disk(path)
         elif how == "link":
@@ -225,6 +226,7 @@ class Host:
             (self.data / STATE).symlink_to(target)
 
     def leave_room(self, disk: Path, free: int, flags: int = MS_REMOUNT) -> None:
+        """Remounts a disk so that it has only `free` bytes free."""
         about = os.statvfs(disk)
         mount_disk(disk, max((about.f_blocks - about.f_bfree) * about.f_frsize + free, 1), flags)
 
@@ -239,9 +241,11 @@ class Host:
             put_file(self.config / "added.toml", f'written_by = "{age}"\n')
 
     def sign(self, height: int, at_round: int = 0) -> None:
+        """Writes a signing state, as the node does when it signs at this height and round."""
         put_file((self.home / self.state_name).resolve(), json.dumps({"height": str(height), "round": at_round, "step": 3}))
 
     def move_what_moves(self) -> None:
+        """Relocates the database folder and the signing state, if the layout says that they move."""
         if self.layout.db_dir == "moves":
             shutil.rmtree(self.db_dir / "blockstore.db")
             self.db_dir = self.second / "moved"
@@ -302,7 +306,7 @@ class Host:
         return done.returncode, done.stdout
 
     def start_agent(self, keeps: int = 2, prefix: Sequence[str] = (), words: Sequence[str] = ()) -> Agent:
-        """A version is on trial for it, until it is told `trial no`."""
+        """Starts a runtime that treats its version as on trial until it gets the command `trial no`."""
         return Agent([*prefix, TOOL, str(self.root / "agent"), *(words or ["--runtime=process"]), *self.list_flags(keeps)], self.environment)
 
     def run_until_version_is_copied(self) -> None:
@@ -313,7 +317,7 @@ class Host:
         self.end_node()
 
     def install_v2(self, keeps: int = 2) -> str:
-        """Returns the name of the backup."""
+        """Runs the reinit step to v2, and returns the name of the backup that it made."""
         with self.start_agent(keeps) as agent:
             agent.ask("aim v2", "aimed")
             said = agent.step("reinit")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A million simulated networks with random faults, in parts that go on where they stopped.
+"""Simulates a million networks with random faults, in batches, and resumes where it stopped.
 
     STAGGER=build/dev/stagger nohup nice -n 19 python3 tests/sweeps.py > sweeps.log &
 
@@ -18,21 +18,22 @@ from pathlib import Path
 DONE = Path(__file__).resolve().parent / "data" / "sweeps.txt"
 TURNS = "--faults mixed --hostile 0.05"
 UPGRADES = "--upgrade any --faults upgrade --hostile 0.25 --no-vote 0.1"
-RUNS = {4: 330_000, 7: 130_000, 13: 30_000, 25: 8_000, 100: 2_000}  # by validators; of turns, and again of upgrades
-PARTS = 25  # of each
+RUNS = {4: 330_000, 7: 130_000, 13: 30_000, 25: 8_000, 100: 2_000}  # runs by number of validators, for turns and again for upgrades
+PARTS = 25  # batches for each entry of RUNS
 
 
-def runs_done(options: str) -> int:
-    """They have the seeds from 1 on."""
+def count_finished_runs(options: str) -> int:
+    """Returns how many runs with these options are recorded. Their seeds are consecutive from 1."""
     lines = [line.split(" ", 2) for line in DONE.read_text(encoding="utf-8").splitlines() if not line.startswith("#")]
     return sum(int(runs) for runs, _, command in lines if command.startswith(f"{options} --seeds "))
 
 
-def sweep(program: Path, options: str, first: int, last: int) -> bool:
+def run_batch(program: Path, options: str, first: int, last: int) -> bool:
+    """Simulates the seeds `first` to `last`. If all pass, records the batch and returns True."""
     command = [str(program), "sim", *options.split(), "--seeds", f"{first}..{last}", "--quiet", "--json", "-"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as running:
         rows = [row for row in map(json.loads, running.stdout or ()) if "summary" not in row]
-    # a version that breaks in the second half of its trial needs a repaired one: nobody may give it up any more
+    # a version that breaks in the second half of its trial needs a fixed version, as no agent may give it up by then
     late = [row["seed"] for row in rows if row.get("too_late") and not row["violations"]]
     wrong = [row["seed"] for row in rows
              if row["violations"] or ((row["undone"] or row["chain_stopped_for_good"]) and row["seed"] not in late)]
@@ -50,12 +51,12 @@ def main(stagger: str) -> int:
     todo = {f"{world} --validators {size}": runs for size, runs in RUNS.items() for world in (TURNS, UPGRADES)}
     failed = 0
     with tempfile.TemporaryDirectory(prefix="stagger-sweeps-") as folder:
-        program = Path(shutil.copy(stagger, folder))  # whatever is built meanwhile
+        program = Path(shutil.copy(stagger, folder))  # a copy, so that a rebuild does not change it
         while todo:
             for options, runs in list(todo.items()):
-                first, begun = runs_done(options) + 1, time.monotonic()
+                first, begun = count_finished_runs(options) + 1, time.monotonic()
                 last = min(first + runs // PARTS - 1, runs)
-                if first > runs or not sweep(program, options, first, last):
+                if first > runs or not run_batch(program, options, first, last):
                     failed += first <= runs
                     del todo[options]
                     continue

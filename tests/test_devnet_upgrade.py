@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The devnet forks, returns and switches by hand: sim/devnet/fork.sh, step by step, judged from the blocks.
+"""Runs sim/devnet/fork.sh step by step (a manual fork, rollback and switch of a devnet), and checks the blocks after each step.
 
     STAGGER=build/dev/stagger python3 tests/test_devnet_upgrade.py
 """
@@ -17,11 +17,11 @@ from cli_case import STAGGER, Case, main
 from net import ask, poll
 
 SCRIPT = HERE.parent / "sim/devnet/fork.sh"
-SOON = ("+1 min", "+24 sec")  # the script's, for people who read along, and ours
+SOON = ("+1 min", "+24 sec")  # the script's delay, which suits a person who reads along, and the test's
 
 
 class Shell:
-    """One shell for all blocks, since nodes are its jobs. What it says is kept."""
+    """One shell that runs all sections of the script, since the nodes are its jobs. Its output goes to a file."""
 
     def __init__(self) -> None:
         self.said = Path("said").absolute()
@@ -30,6 +30,7 @@ class Shell:
             self.process = subprocess.Popen(["sh", "-eu"], env=env, stdin=subprocess.PIPE, stdout=said, stderr=said)
 
     def run(self, block: str, number: int) -> None:
+        """Runs one section of the script, waits for its end, and fails if the shell exits."""
         assert self.process.stdin
         self.process.stdin.write(f"{block.replace(*SOON)}\necho done {number}\n".encode())
         self.process.stdin.flush()
@@ -67,7 +68,7 @@ class ByHand(Case):  # type: ignore[misc]
         return int(self.ask(node, "status")["sync_info"]["latest_block_height"])
 
     def begins(self, chain: str, first: int) -> None:
-        """Every node makes blocks of this chain, which are signed by all."""
+        """Checks that every node produces blocks on this chain, and that `first` is its earliest block."""
         for node in range(4):
             poll(lambda node=node: self.height(node) >= first + 3, f"node {node} has block {first + 3}")
             status = self.ask(node, "status")

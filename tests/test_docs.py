@@ -1,5 +1,5 @@
-"""What the pages tell people to copy, taken out of them and tried: every `stagger ...` line against --help, settings
-against --check-config and --print-config, the service unit, scripts against a stand-in of the agent, the example of a signer.
+"""Tries the examples in the documentation: every `stagger ...` line against --help, settings against --check-config and
+--print-config, the service unit, scripts against a mock agent, and the example signer.
 
     test_docs.py                        all of this; no network, nothing that waits for time to pass
     test_docs.py FirstAgent             the README's first agent, on a devnet
@@ -24,29 +24,29 @@ BLOCK = re.compile(r"(?:^ {4}.*\n(?:\n(?= {4}))?)+|^```\w*\n(?:.*\n)*?```$", re.
 ENDS_COMMAND = re.compile(r"^[|&;()]+$")
 
 
-def read(path):
+def read_source_file(path):
     with open(os.path.join(SOURCE, path), encoding="utf-8") as file:
         return file.read()
 
 
-def blocks(text):
-    """The code blocks of a page, without their indentation or fence."""
+def find_code_blocks(text):
+    """Yields the code blocks of a page, without their indentation or fence."""
     for block in BLOCK.findall(text):
         lines = block.splitlines()
         yield "\n".join(lines[1:-1] if block.startswith("```") else [line[4:] for line in lines]) + "\n"
 
 
-def section(path, heading):
-    """The text below a heading, up to the next one of its rank or above."""
-    text = read(path)
+def read_section(path, heading):
+    """Returns the text below a heading, up to the next heading of the same or a higher level."""
+    text = read_source_file(path)
     rank = heading.split(" ")[0]
     start = text.index(f"\n{heading}\n") + len(heading) + 2
     end = re.search(rf"^#{{1,{len(rank)}}} ", text[start:], re.MULTILINE)
     return text[start:start + end.start()] if end else text[start:]
 
 
-def commands(line):
-    """Every call of stagger in a line for the shell, as its words."""
+def find_stagger_calls(line):
+    """Yields the arguments of each call of stagger in a shell line."""
     if not re.search(r"(?:^|[ /])stagger [a-z-]+(?: |$)", line) or "--+--" in line:  # a message, a drawing
         return
     lexer = shlex.shlex(line, posix=True, punctuation_chars=True)
@@ -63,25 +63,26 @@ def commands(line):
 
 
 @functools.cache
-def help_of(*words):
+def read_help(*words):
+    """Returns the --help text of a command, or "" if the command does not exist."""
     done = subprocess.run([STAGGER, *words, "--help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     return done.stdout if done.returncode == 0 else ""
 
 
-def unknown(words):
-    """What --help does not know of a call; None: nothing."""
+def find_unknown_argument(words):
+    """Returns the first command or option of a call that --help does not list, or None."""
     command, rest = words[:1], words[1:]
     if not command or command[0].startswith("-"):
         return None
-    said = help_of(*command)
+    said = read_help(*command)
     if f"`stagger {command[0]} " in said and rest and not rest[0].startswith("-"):
-        command, said = [*command, rest[0]], help_of(command[0], rest[0]) or said
+        command, said = [*command, rest[0]], read_help(command[0], rest[0]) or said
         if not re.search(rf"\b{re.escape(rest[0])}\b", said):
             return " ".join(command)
     if not said:
         return " ".join(command)
     if rest[:2] == ["--chain", "cosmos"]:  # a simulator of its own, with other options
-        said += help_of(*command, *rest[:2])
+        said += read_help(*command, *rest[:2])
     flags = [word.split("=")[0] for word in rest if re.match(r"--\w", word)]
     return next((flag for flag in flags if not re.search(rf"{re.escape(flag)}(?![\w-])", said)), None)
 
@@ -90,47 +91,47 @@ class Lines(unittest.TestCase):
     def test_commands_and_options_exist(self):
         seen = 0
         for path in PAGES:
-            for line in "".join(blocks(read(path))).replace("\\\n", " ").splitlines():
-                for words in commands(line):
+            for line in "".join(find_code_blocks(read_source_file(path))).replace("\\\n", " ").splitlines():
+                for words in find_stagger_calls(line):
                     seen += 1
                     with self.subTest(page=os.path.relpath(path, SOURCE), line=line):
-                        self.assertIsNone(unknown(words))
+                        self.assertIsNone(find_unknown_argument(words))
         self.assertGreater(seen, 50)
 
     def test_what_does_not_exist_is_noticed(self):
         for line, fault in {"stagger puase": "puase", "stagger tx unpuase --wait": "tx unpuase", "stagger status --wach": "--wach",
                             "sleep 1 && stagger tx pause --wait --now": "--now", "stagger status --watch": None}.items():
-            self.assertEqual([unknown(words) for words in commands(line)], [fault], line)
+            self.assertEqual([find_unknown_argument(words) for words in find_stagger_calls(line)], [fault], line)
 
 
-def texts():
-    """What the program says: (file, a string of its source), with X for what is filled in."""
+def find_program_strings():
+    """Yields (file, string literal) for the program's sources, with X in place of each format specifier."""
     for path in glob.glob(SOURCE + "/coord/*.[ch]") + glob.glob(SOURCE + "/node/**/*.[ch]", recursive=True):
-        text = re.sub(r'"(?:\s*PRI\w+)?\s*"', "", re.sub(r"(?<=%)\" PRI\w+", "d\"", read(path)))
+        text = re.sub(r'"(?:\s*PRI\w+)?\s*"', "", re.sub(r"(?<=%)\" PRI\w+", "d\"", read_source_file(path)))
         for literal in re.findall(r'"((?:[^"\\\n]|\\.)*)"', text):
             yield os.path.relpath(path, SOURCE), re.sub(r"%%|%[-.\d*]*(?:l|z|j)*[a-z](?!\w)|\$\w", "X", literal.replace("%sst", "st").replace("\\n", " "))
 
 
 class Texts(unittest.TestCase):
-    """Whatever the program tells people to type exists."""
+    """The commands, options and settings that the program's messages mention must exist."""
 
     def test_commands_and_options_exist(self):
         seen = 0
-        for path, text in texts():
+        for path, text in find_program_strings():
             for line in re.findall(r"`([^`]*\bstagger [^`]+)`", text):
                 if " X" in line.split("stagger", 1)[1][:2]:  # the command itself is filled in
                     continue
-                for words in commands(line):
+                for words in find_stagger_calls(line):
                     seen += 1
                     with self.subTest(file=path, line=line):
-                        self.assertIsNone(unknown(words))
+                        self.assertIsNone(find_unknown_argument(words))
         self.assertGreater(seen, 80)
 
     def test_settings_exist(self):
-        known = set(re.findall(r"\[(\w+\.\w+)\]", help_of("run")))
+        known = set(re.findall(r"\[(\w+\.\w+)\]", read_help("run")))
         sections = "|".join({name.split(".")[0] for name in known})
         seen = 0
-        for path, text in texts():
+        for path, text in find_program_strings():
             for name in re.findall(rf"(?<![\w./`-])((?:{sections})\.(?!conf|h\b|io\b)[a-z_]+)(?![\w./])", text if " " in text else ""):
                 seen += 1
                 with self.subTest(file=path, text=text):
@@ -142,7 +143,7 @@ class Settings(Case):
     def test_the_example(self):
         os.mkdir("etc")
         os.mkdir("state", 0o700)
-        text = read("node/agent.conf").replace("/etc/stagger", os.path.abspath("etc"))
+        text = read_source_file("node/agent.conf").replace("/etc/stagger", os.path.abspath("etc"))
         self.write("agent.conf", text.replace("/var/lib/stagger", os.path.abspath("state")))
         self.write("etc/passphrase", "correct horse battery staple\n")
         self.succeeds(["keys", "import", "validator", "--file", "key", "--config", "agent.conf"])
@@ -150,7 +151,7 @@ class Settings(Case):
         self.assertEqual(done.out, "ok\n")
 
     def test_the_others(self):
-        found = [block for path in PAGES for block in blocks(read(path))
+        found = [block for path in PAGES for block in find_code_blocks(read_source_file(path))
                  if re.match(r"\[(?:process|docker|systemd|command|hooks)\]\n", block)]
         self.assertGreaterEqual(len(found), 5)
         for text in found:
@@ -161,11 +162,11 @@ class Settings(Case):
 
 class Unit(Case):
     def test_systemd_takes_it(self):
-        text = read("node/stagger.service")
+        text = read_source_file("node/stagger.service")
         for line in ("Type=notify", "Restart=always", "TimeoutStartSec=infinity", "StartLimitIntervalSec=0"):
             self.assertIn(f"\n{line}\n", text)
         words = re.search(r"^ExecStart=stagger (.*)$", text, re.MULTILINE)[1]
-        self.assertIsNone(unknown(words.split()))
+        self.assertIsNone(find_unknown_argument(words.split()))
         if shutil.which("systemd-analyze"):
             self.write("stagger.service", text.replace("ExecStart=stagger ", f"ExecStart={STAGGER} "), 0o644)
             done = subprocess.run(["systemd-analyze", "verify", "--man=no", "./stagger.service"], stdout=subprocess.PIPE,
@@ -173,8 +174,8 @@ class Unit(Case):
             self.assertEqual([line for line in done.stdout.splitlines() if "stagger.service" in line], [])
 
 
-class Agent(socketserver.ThreadingUnixStreamServer):
-    """Says yes to everything, and keeps what it was asked."""
+class MockAgent(socketserver.ThreadingUnixStreamServer):
+    """A control socket that accepts every request, and appends it to `asked`."""
     daemon_threads = True
 
     def __init__(self, path, asked):
@@ -188,7 +189,7 @@ class Agent(socketserver.ThreadingUnixStreamServer):
 
 
 class Scripts(Case):
-    """Scripts with the real command, before an agent, a systemctl and a docker that only keep what they were told."""
+    """Runs the pages' scripts with the real command, against mocks of the agent, systemctl and docker that record their calls."""
 
     def setUp(self):
         super().setUp()
@@ -200,7 +201,7 @@ class Scripts(Case):
             self.write(f"bin/{name}", f'#!/bin/sh\necho "{name} $*" >> "{os.getcwd()}/told"\n', 0o700)
         self.write("told", "")
         self.write("agent.conf", f"[agent]\ndir = {os.getcwd()}/agent\n")
-        self.agent = Agent("agent/control", self.asked)
+        self.agent = MockAgent("agent/control", self.asked)
 
     def tearDown(self):
         self.agent.shutdown()
@@ -208,26 +209,27 @@ class Scripts(Case):
         super().tearDown()
 
     def play(self, script):
+        """Runs a shell script, and returns the agent's requests and the calls of systemctl and docker that it caused."""
         env = {"PATH": f"{os.getcwd()}/bin:{os.environ['PATH']}", "STAGGER_CONFIG": f"{os.getcwd()}/agent.conf"}
         done = subprocess.run(["sh", "-eu", "-c", script], env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=SECONDS_MAX, check=False)
         self.assertEqual(done.returncode, 0, f"{script}\n{done.stdout}")
-        # who answers is asked first, each time
+        # each command first asks for the status, to check who answers
         asked = [request for request in self.asked if request["command"] != "status"]
-        told = read(os.path.abspath("told")).splitlines()
+        told = read_source_file(os.path.abspath("told")).splitlines()
         self.asked.clear()
         self.write("told", "")
         return asked, told
 
     def test_maintenance(self):
-        script = next(iter(blocks(section("node/guide/OPERATOR.md", "## Maintenance"))))
+        script = next(iter(find_code_blocks(read_section("node/guide/OPERATOR.md", "## Maintenance"))))
         asked, told = self.play(script)
         self.assertEqual(asked, [{"command": "pause", "reason": "a new disk", "expected_ms": 1200000, "wait": True},
                                  {"command": "unpause", "wait": True}])
         self.assertEqual(told, ["systemctl stop node.service", "systemctl start node.service"])
 
     def test_instead_of(self):
-        rows = re.findall(r"^\| .* \| `(\w+)` \| `(.*)` \|$", section("node/guide/OPERATOR.md", "## Maintenance"), re.MULTILINE)
+        rows = re.findall(r"^\| .* \| `(\w+)` \| `(.*)` \|$", read_section("node/guide/OPERATOR.md", "## Maintenance"), re.MULTILINE)
         self.assertEqual([driver for driver, _ in rows], ["systemd", "docker", "command"])
         for driver, line in rows:
             with self.subTest(line):
@@ -239,7 +241,7 @@ class Scripts(Case):
 class Signer(Case):
     @unittest.skipUnless(shutil.which("openssl"), "openssl is not installed")
     def test_the_example_signs(self):
-        block, = (block for block in blocks(section("node/guide/KEYS.md", "## An external signer")) if block.startswith("#!"))
+        block, = (block for block in find_code_blocks(read_section("node/guide/KEYS.md", "## An external signer")) if block.startswith("#!"))
         self.write("account.pem", subprocess.run("openssl ecparam -name secp256k1 -genkey -noout", shell=True,
                                                  stdout=subprocess.PIPE, check=True).stdout)
         self.write("signer", block.replace("/etc/stagger/account.pem", os.path.abspath("account.pem")), 0o700)
@@ -250,17 +252,17 @@ class Signer(Case):
 
 
 class FirstAgent(Case):
-    """The blocks of the README, one terminal after the other."""
+    """Runs the README's two code blocks for a first agent, as if in two terminals."""
 
     def test_it_runs(self):
-        first, second = blocks(section("README.md", "## A first agent"))
+        first, second = find_code_blocks(read_section("README.md", "## A first agent"))
         os.mkdir("bin")
         os.symlink(STAGGER, "bin/stagger")
         env = {**os.environ, "PATH": f"{os.getcwd()}/bin:{os.environ['PATH']}"}
         one = subprocess.Popen(["sh", "-eu", "-c", first.replace("&& stagger run", "&& exec stagger run")], env=env,
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         try:
-            for line in one.stdout:     # it hears nobody until it listens on its socket
+            for line in one.stdout:     # wait until it listens on its socket
                 if "started without a journal" in line:
                     break
             done = subprocess.run(["sh", "-eu", "-c", second], env=env, cwd="mynet", stdout=subprocess.PIPE,
@@ -276,7 +278,7 @@ class FirstAgent(Case):
 
 
 def load_tests(loader, tests, pattern):
-    """Without a name on the command line: all but the one that needs a network."""
+    """Selects the default tests: all but FirstAgent, which needs a devnet."""
     del tests, pattern
     return unittest.TestSuite(map(loader.loadTestsFromTestCase, (Lines, Texts, Settings, Unit, Scripts, Signer)))
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`stagger genesis`: the same state in every form that people have, what an update does and refuses, broken files.
+"""Tests `stagger genesis`: one state in every common file format, what an update does and refuses, and broken files.
 
 The states are made up here; real ones are in real/genesis.py. The executable is named by the environment variable STAGGER.
 """
@@ -24,8 +24,8 @@ OPERATOR = "kiravaloper1tp7fhly84qm6q4hhzmp0nh5frtdugmyslr4cfg"
 KEY = base64.b64encode(bytes(range(32))).decode()
 
 
-def example() -> dict[str, Any]:
-    """The default genesis of a program, as `init` writes it."""
+def make_default_genesis() -> dict[str, Any]:
+    """Returns a default genesis, as a node's `init` writes it."""
     return {
         "genesis_time": "2026-01-02T03:04:05Z", "chain_id": "example", "initial_height": "1", "app_hash": "",
         "consensus_params": {"block": {"max_bytes": "22020096", "max_gas": "-1"}},
@@ -43,8 +43,8 @@ def example() -> dict[str, Any]:
             "upgrade": {"version": "v9", "current_plan": None, "next_plan": None}}}
 
 
-def export() -> dict[str, Any]:
-    """A state of an old version, in the order in which Go writes it."""
+def make_old_export() -> dict[str, Any]:
+    """Returns an exported state of an old version, with its keys in the order that Go writes."""
     return {
         "genesis_time": "2021-05-02T17:55:17.3Z", "chain_id": "old-1", "initial_height": "41", "app_hash": "",
         "consensus_params": {"block": {"max_bytes": "100000", "max_gas": "-1", "time_iota_ms": "1000"}},
@@ -66,15 +66,15 @@ def export() -> dict[str, Any]:
                                               "pub_key": {"@type": "/cosmos.crypto.ed25519.PubKey", "key": KEY}, "rank": "12"}]}}}
 
 
-def turned(value: Any) -> Any:
-    """The same with the names of every object the other way round."""
+def reverse_object_keys(value: Any) -> Any:
+    """Returns the same JSON value with the keys of every object in reverse order."""
     if isinstance(value, dict):
-        return {name: turned(value[name]) for name in reversed(list(value))}
-    return [turned(one) for one in value] if isinstance(value, list) else value
+        return {name: reverse_object_keys(value[name]) for name in reversed(list(value))}
+    return [reverse_object_keys(one) for one in value] if isinstance(value, list) else value
 
 
-def forms(state: dict[str, Any]) -> dict[str, bytes]:
-    """The files in which people have one state."""
+def encode_in_all_formats(state: dict[str, Any]) -> dict[str, bytes]:
+    """Returns the state as the contents of a file in each supported format, by name."""
     flat = json.dumps(state)
     raw = flat.encode()
     chunks = [json.dumps({"jsonrpc": "2.0", "id": -1, "result": {"chunk": str(i), "total": "2", "data": base64.b64encode(part).decode()}})
@@ -83,7 +83,7 @@ def forms(state: dict[str, Any]) -> dict[str, bytes]:
         "minified": json.dumps(state, separators=(",", ":"), ensure_ascii=False).encode(),
         "pretty": json.dumps(state, indent=4).encode(),
         "crlf": json.dumps(state, indent=1).replace("\n", "\r\n").encode(),
-        "turned": json.dumps(turned(state), ensure_ascii=False, indent=1).encode(),
+        "turned": json.dumps(reverse_object_keys(state), ensure_ascii=False, indent=1).encode(),
         "gzip": gzip.compress(raw),
         "mark": b"\xef\xbb\xbf" + raw,
         "utf16": flat.encode("utf-16"),
@@ -95,9 +95,9 @@ def forms(state: dict[str, Any]) -> dict[str, bytes]:
 
 class Digest(Case):
     def test_forms(self) -> None:
-        canon = json.dumps(export(), sort_keys=True, separators=(",", ":"), ensure_ascii=False) + "\n"
+        canon = json.dumps(make_old_export(), sort_keys=True, separators=(",", ":"), ensure_ascii=False) + "\n"
         wanted = hashlib.sha256(canon.encode()).hexdigest()
-        for name, text in forms(export()).items():
+        for name, text in encode_in_all_formats(make_old_export()).items():
             with self.subTest(name):
                 self.write(name, text)
                 done = self.succeeds(f"genesis digest {name} --json").json
@@ -105,8 +105,8 @@ class Digest(Case):
                 self.assertEqual(done["sha256"], hashlib.sha256(text).hexdigest())
 
     def test_pipe(self) -> None:
-        """Both sums are those of what the pipe gave."""
-        text = gzip.compress(json.dumps(export()).encode())
+        """Both checksums are computed from what the pipe delivered."""
+        text = gzip.compress(json.dumps(make_old_export()).encode())
         self.write("file", text)
         wanted = self.succeeds("genesis digest file --json").json["contents_sha256"]
         for name in ("-", "/dev/stdin"):
@@ -118,7 +118,7 @@ class Digest(Case):
             self.assertEqual((done["sha256"], done["contents_sha256"]), (hashlib.sha256(text).hexdigest(), wanted))
 
     def test_large(self) -> None:
-        """Records and objects that do not fit into what is read at once."""
+        """Records and objects can be larger than the read buffer."""
         state = {"chain_id": "x", "app_state": {
             "m": {"list": [{"b": "x" * n, "a": n} for n in (3, 70000, 1200000, 5)] * 2,
                   "map": {f"k{n * 7919 % 100003:06}": "v" * 20 for n in range(50000)}}}}
@@ -128,7 +128,7 @@ class Digest(Case):
                          hashlib.sha256(canon.encode()).hexdigest())
 
     def test_broken(self) -> None:
-        flat = json.dumps(export())
+        flat = json.dumps(make_old_export())
         cases = {
             "cut off": flat[:900], "ends too early": flat[:-1], "more text follows": flat + flat, "the file is empty": "",
             "none of its lines begins a genesis": "hello", "is in one object twice": flat.replace('"auth"', '"bank"', 1),
@@ -147,7 +147,7 @@ class Digest(Case):
 
 class Diff(Case):
     def test_records_by_identity(self) -> None:
-        one, other = export(), export()
+        one, other = make_old_export(), make_old_export()
         for state, number in ((one, 5), (other, 6)):
             state["app_state"]["bank"]["balances"] = [{"address": f"a{i}", "coins": [{"amount": str(i)}]} for i in range(number)]
         other["app_state"]["bank"]["balances"].reverse()
@@ -162,15 +162,15 @@ class Diff(Case):
             "~ bank.balances: of 5 and 6 records 1 differ, 0 are only in the first, 1 only in the second",
             '~ bank.balances["a3"].coins: [{"amount":"3"}] -> []',
             '+ bank.balances["a5"]: 41 bytes, only in the second'])
-        self.write("turned", json.dumps(turned(one)))
+        self.write("turned", json.dumps(reverse_object_keys(one)))
         self.assertEqual(self.succeeds("genesis diff one turned").out, "no difference\n")
         with open("/dev/full", "w", encoding="ascii") as full:
             done = subprocess.run([STAGGER, "genesis", "diff", "one", "other"], stdout=full, stderr=subprocess.PIPE, check=False)
         self.assertEqual((done.returncode, done.stderr), (WRONG, b"stagger genesis diff: standard output cannot be written to\n"))
 
     def test_large_objects(self) -> None:
-        """Their members are compared like the records of a list, and none is held that is larger than 4 MB."""
-        one, other = export(), export()
+        """Members of large objects are compared like list records, and none larger than 4 MB is kept in memory."""
+        one, other = make_old_export(), make_old_export()
         for state, amount in ((one, "5"), (other, "6")):
             state["app_state"]["wide"] = {"map": {f"k{i}": ["x" * 4000, "}", i, amount if i == 7 else "0"] for i in range(4300)},
                                           "one": {"a": ["y" * 7000000] * 2, "z": [amount] * 1100000}}
@@ -184,7 +184,7 @@ class Diff(Case):
             '~ wide.one["z"]: differs, and is too large to show'])
 
     def test_screenful_and_all(self) -> None:
-        one, other = export(), export()
+        one, other = make_old_export(), make_old_export()
         for state, amount in ((one, "5"), (other, "6")):
             state["app_state"]["bank"]["balances"] = [{"address": f"a{i}", "coins": amount} for i in range(50)]
         self.write("one", json.dumps(one))
@@ -197,9 +197,10 @@ class Diff(Case):
 class Update(Case):
     def setUp(self) -> None:
         super().setUp()
-        self.write("example", json.dumps(example()))
+        self.write("example", json.dumps(make_default_genesis()))
 
     def update(self, state: dict[str, Any], options: str = "") -> dict[str, Any]:
+        """Runs `genesis update` on this state, and returns the new genesis."""
         self.write("export", json.dumps(state))
         self.succeeds("genesis update export --example example --out new " + options)
         with open("new", encoding="utf-8") as file:
@@ -207,7 +208,7 @@ class Update(Case):
 
     def test_same_bytes(self) -> None:
         seen = set()
-        for name, text in forms(export()).items():
+        for name, text in encode_in_all_formats(make_old_export()).items():
             self.write(name, text)
             done = self.succeeds(f"genesis update {name} --example example --out new --json").json
             with open("new", "rb") as file:
@@ -216,19 +217,19 @@ class Update(Case):
         self.assertEqual(len(seen), 1)
 
     def test_root_writes_it_for_the_user(self) -> None:
-        """Into a node's config, whose user has to read it."""
+        """A genesis that root writes into a node's config folder must be readable by the node's user."""
         if os.geteuid() != 0:
             self.skipTest("not root")
-        self.write("export", json.dumps(export()))
+        self.write("export", json.dumps(make_old_export()))
         os.mkdir("config")
         os.chown("config", 1234, 1234)
         self.succeeds("genesis update export --example example --out config/genesis.json")
         self.assertEqual(os.stat("config/genesis.json").st_uid, 1234)
 
     def test_pattern_and_rules(self) -> None:
-        old, new = export(), self.update(export())
+        old, new = make_old_export(), self.update(make_old_export())
         self.assertEqual((new["chain_id"], new["initial_height"], new["genesis_time"]), ("new-1", "1", old["genesis_time"]))
-        slip = export()
+        slip = make_old_export()
         slip["app_state"]["upgrade"]["next_plan"]["old_chain_id"] = "a-slip-1"
         self.assertEqual(self.update(slip)["chain_id"], "new-1")
         was, now = old["app_state"], new["app_state"]
@@ -249,8 +250,8 @@ class Update(Case):
         self.assertNotIn("moniker", now["customstaking"]["validators"][0])
 
     def test_shares(self) -> None:
-        """Whole percents are fractions since v0.3.45; a list of pools had other fields as well."""
-        state, default = export(), example()
+        """Percentages became fractions in v0.3.45, and pools had different fields."""
+        state, default = make_old_export(), make_default_genesis()
         default["app_state"]["spending"] = {"pools": []}
         state["app_state"]["customgov"]["network_properties"] = {"vote_quorum": "5", "veto_threshold": "33.400000000000000000",
                                                                  "inflation_rate": "0.180000000000000000"}
@@ -267,13 +268,13 @@ class Update(Case):
             "beneficiaries": {"roles": [{"role": "2", "weight": "1"}], "accounts": [{"account": ADDRESS, "weight": "1"}]}}])
 
     def test_old_id(self) -> None:
-        new = self.update(export(), "--chain-id old-1")
+        new = self.update(make_old_export(), "--chain-id old-1")
         self.assertEqual(new["initial_height"], "42")
         self.assertTrue(new["app_state"]["distributor"]["previous_proposer"].startswith("kiravalcons1"))
-        self.assertEqual(self.update(export(), "--chain-id old-1 --initial-height 103")["initial_height"], "103")
+        self.assertEqual(self.update(make_old_export(), "--chain-id old-1 --initial-height 103")["initial_height"], "103")
 
     def test_report(self) -> None:
-        self.write("export", json.dumps(export()))
+        self.write("export", json.dumps(make_old_export()))
         self.fails(WRONG, "genesis update export --example example --out new --report new", "the same file")
         self.fails(WRONG, "genesis update export --example example --out new --report /dev/full --json", "/dev/full", "No space")
         self.succeeds("update-genesis export --example example --out export --report report --json")  # the output may be the input
@@ -281,7 +282,7 @@ class Update(Case):
             self.assertEqual(json.load(file)["sha256"], hashlib.sha256(made.read()).hexdigest())
 
     def test_what_holds_money(self) -> None:
-        state = export()
+        state = make_old_export()
         state["app_state"]["claims"] = {"records": [{"address": ADDRESS, "amount": "5"}]}
         self.write("export", json.dumps(state))
         self.fails(WRONG, "genesis update export --example example --out new", "claims", "1 addresses", "--drop claims")
@@ -289,24 +290,24 @@ class Update(Case):
         self.assertNotIn("claims", self.update(state, "--drop claims")["app_state"])
 
     def test_a_time_as_people_write_it(self) -> None:
-        """A node reads none that has a blank in place of the T."""
+        """Times are normalised, because a node rejects one with a space in place of the T."""
         for written in ("2021-05-02 17:55:17.3Z", "2021-05-02T19:55:17.300+02:00", "2021-05-02 17:55:17.3 +0000 UTC",
                         "2021-05-02T17:55:17.3+0000"):
-            now = self.update({**export(), "genesis_time": written})
+            now = self.update({**make_old_export(), "genesis_time": written})
             self.assertEqual(now["genesis_time"], "2021-05-02T17:55:17.3Z", written)
 
     def test_what_is_no_export(self) -> None:
-        """A state that is taken for an empty one would lose everything without a word."""
+        """A malformed export is refused: taken as an empty state, it would silently lose everything."""
         for name, value, words in (("app_state", [], "app_state"), ("app_state", None, "app_state"), ("app_state", {}, "app_state"),
                                    ("initial_height", "-5", "initial_height"), ("initial_height", "9" * 20, "initial_height"),
                                    ("initial_height", {}, "initial_height"), ("genesis_time", "yesterday", "genesis_time such as 20"),
                                    ("genesis_time", "2021-05-02T17:55:17", "genesis_time such as 20")):
             with self.subTest(name, value=value):
-                self.write("export", json.dumps({**export(), name: value}))
+                self.write("export", json.dumps({**make_old_export(), name: value}))
                 self.fails(WRONG, "genesis update export --example example --out new", "export: it has no " + words)
 
     def test_another_chain(self) -> None:
-        """Modules as DCL has them: no balances, accounts with roles, heights for a plan. No rule of KIRA's looks at them."""
+        """KIRA's rules leave DCL's modules alone: no balances, accounts with roles, plans with heights."""
         old = {"genesis_time": "2022-03-01T12:00:00Z", "chain_id": "main-net", "initial_height": "1000", "app_hash": "", "app_state": {
             "dclauth": {"accountList": [{"base_account": {"address": "cosmos1" + "q" * 38, "account_number": "0"}, "roles": ["Trustee"]}],
                         "pendingAccountList": []},
@@ -326,7 +327,7 @@ class Update(Case):
         self.fails(WRONG, "genesis update export --example example --out new", "dclauth.accountList", "1 addresses")
 
     def test_numbers(self) -> None:
-        state = export()
+        state = make_old_export()
         state["app_state"]["customgov"]["big"] = 12345678901234567890
         self.write("export", json.dumps(state))
         self.fails(WRONG, "genesis update export --example example --out new", "12345678901234567890", "module customgov", "would change")
@@ -336,7 +337,7 @@ class Update(Case):
     def test_rule_of_ones_own(self) -> None:
         os.mkdir("rules")
         self.write("rules/newcomer.jq", '# Reads: bank\n.value = "\\($modules.bank.balances | length) \\($genesis.chain_id)"')
-        self.assertEqual(self.update(export(), "--rules rules")["app_state"]["newcomer"], {"value": "1 new-1"})
+        self.assertEqual(self.update(make_old_export(), "--rules rules")["app_state"]["newcomer"], {"value": "1 new-1"})
         self.write("rules/newcomer.jq", ".value = (")
         self.fails(WRONG, "genesis update export --example example --rules rules", "newcomer.jq", "syntax error")
         for rule, words in (("[1]", "not an object"), (".value = (1, 2)", "more than one value"), ("empty", "returns nothing")):
@@ -350,17 +351,18 @@ class Update(Case):
 class Rollback(Case):
     def setUp(self) -> None:
         super().setUp()
-        self.plan = export()["app_state"]["upgrade"]["next_plan"]
+        self.plan = make_old_export()["app_state"]["upgrade"]["next_plan"]
         self.write("plan", json.dumps({"plan": self.plan}))
-        self.write("export", json.dumps(export()))
+        self.write("export", json.dumps(make_old_export()))
 
     def back(self, options: str = "") -> dict[str, Any]:
+        """Runs `rollback-genesis`, and returns the genesis that it wrote."""
         self.succeeds("rollback-genesis export --plan plan --out old " + options)
         with open("old", encoding="utf-8") as file:
             return json.load(file)
 
     def test_same_state_without_the_plan(self) -> None:
-        wanted = export()
+        wanted = make_old_export()
         wanted["app_state"]["upgrade"]["next_plan"] = None
         wanted |= {"initial_height": "42", "rollback_times": [1635028200]}
         self.assertEqual(self.back(), wanted)
@@ -369,8 +371,8 @@ class Rollback(Case):
         self.assertEqual(self.back()["initial_height"], "103")  # under one id the first attempt has used 42
 
     def test_announce(self) -> None:
-        self.write("genesis", json.dumps({**export(), "rollback_times": [5]}, indent=2))
-        wanted = json.dumps({**export(), "rollback_times": [5, 1635028200]}, sort_keys=True, separators=(",", ":"), ensure_ascii=False)
+        self.write("genesis", json.dumps({**make_old_export(), "rollback_times": [5]}, indent=2))
+        wanted = json.dumps({**make_old_export(), "rollback_times": [5, 1635028200]}, sort_keys=True, separators=(",", ":"), ensure_ascii=False)
         self.assertEqual(self.succeeds("genesis rollback --plan plan --announce genesis").out,
                          hashlib.sha256((wanted + "\n").encode()).hexdigest() + "\n")
         announced = self.succeeds("genesis rollback --plan plan --announce genesis").out
@@ -389,10 +391,10 @@ class Rollback(Case):
             self.fails(WRONG, words, "other-1", "old-1")
 
     def test_a_slip_in_the_old_chain_id(self) -> None:
-        """The chain has stopped for the plan all the same."""
+        """A wrong old_chain_id in the plan changes nothing, as the chain has halted for the plan anyway."""
         wanted, slip = self.back(), {**self.plan, "old_chain_id": "a-slip-1"}
         self.write("plan", json.dumps(slip))
-        state = export()
+        state = make_old_export()
         state["app_state"]["upgrade"]["next_plan"] = slip
         self.write("export", json.dumps(state))
         self.assertEqual(self.back(), wanted)
@@ -401,13 +403,13 @@ class Rollback(Case):
 
 
 class Cleaning(Case):
-    """A program that leaves others behind, and a command that is killed."""
+    """Cleanup after `genesis check` is killed, with a node binary that leaves detached processes behind."""
 
     def setUp(self) -> None:
         super().setUp()
         os.mkdir("tmp")
         home = os.getcwd()
-        self.write("state", json.dumps(export()))
+        self.write("state", json.dumps(make_old_export()))
         self.write("key.json", json.dumps({name: {"value": base64.b64encode(bytes(size)).decode()}
                                            for name, size in (("pub_key", 32), ("priv_key", 64))}))
         self.write("config.toml", '[rpc]\nladdr = ""\n')
@@ -423,7 +425,7 @@ exec sleep 1000
 """, 0o700)
 
     def killed(self, number: signal.Signals, worker: bool) -> int:
-        """The status of a check that gets this signal, or whose worker gets it."""
+        """Sends a signal to a running check, or to its worker process, and returns the check's exit status."""
         with subprocess.Popen([STAGGER, "genesis", "check", "state", "--program", "./program"],
                               env={**os.environ, "TMPDIR": os.path.join(os.getcwd(), "tmp")}) as check:
             poll(lambda: os.path.exists("left"), "the program has left another one behind")

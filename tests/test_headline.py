@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""What an agent's page says first, in a browser, against what is so: on a devnet whose nodes are killed and started again, the chain
-itself is asked who signs and whether it makes blocks. What `status` says first has to be the same.
+"""Tests the headline of an agent's page in a browser, on a devnet whose nodes are killed and restarted. It must agree with what
+the chain itself reports about signatures and blocks, and with the headline of `status`.
 
 Pictures are left in $PAGE_PICTURES, if that names a folder. Without a Chromium this is skipped.
 """
@@ -16,7 +16,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / part) for part in ("devnet", "")]
-from browser import Browser, chromium
+from browser import Browser, find_chromium
 from net import STAGGER, Devnet, claim_ports, need_stagger, poll, skip
 
 WAIT_S = 120
@@ -47,15 +47,16 @@ class Headline(unittest.TestCase):
         return json.loads(done.stdout) if done.returncode == 0 else {}
 
     def signs(self) -> bool:
-        """As another node has it in its latest commit."""
+        """Returns whether the validator's signature is in the latest commit of a different node."""
         commit = self.net.call(3, "commit")["signed_header"]["commit"]
         return any(one["validator_address"] == self.net.address(0) for one in commit["signatures"])
 
     def reads(self, headline: str, picture: str) -> str:
-        """The page comes to say so, and `status` with it."""
+        """Waits until the page's headline matches the pattern and `status` agrees, and returns it. `picture` names the
+        screenshot."""
         shown = "(document.querySelector('#verdict')?.textContent ?? '')"
         found = self.browser.until(f"{shown}.match({json.dumps(headline)}) && {shown}")
-        bare = re.sub("^validator-0(?:'s| is) ", "", found).lower()  # the page names whom it is about
+        bare = re.sub("^validator-0(?:'s| is) ", "", found).lower()  # only the page names the validator
         poll(lambda: self.status().get("headline", "").lower().endswith(bare), f"status says: {bare}", WAIT_S)
         if os.environ.get("PAGE_PICTURES"):
             self.browser.picture(Path(os.environ["PAGE_PICTURES"]) / f"{picture}.png", 390)
@@ -84,6 +85,6 @@ class Headline(unittest.TestCase):
 
 if __name__ == "__main__":
     need_stagger()
-    if not chromium():
+    if not find_chromium():
         skip("there is no Chromium")
     unittest.main()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What keeps an agent from a turn, and what asks it for one: alerts of a Prometheus, and a host that wants to be booted.
+"""Tests what on a host blocks a turn (Prometheus alerts) and what requests one (a required reboot).
 
 A devnet of four with one agent. The Prometheus is a stand-in on loopback, and so is the boot: another id in a file.
 """
@@ -27,18 +27,18 @@ PORT = 24400
 
 
 class Prometheus(http.server.ThreadingHTTPServer):
-    """Answers as /api/v1/query does, and as the Alertmanager beside it; `alerts` are pairs of a name and a state."""
+    """A mock of Prometheus's /api/v1/query and of an Alertmanager. `alerts` holds (name, state) pairs."""
     daemon_threads = True
 
     def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), Question)
-        self.alerts: list[tuple[str, str]] | None = []  # None: it cannot say
-        self.half: dict[str, object] = {}  # what else such an answer has
+        super().__init__(("127.0.0.1", 0), PrometheusHandler)
+        self.alerts: list[tuple[str, str]] | None = []  # None: answer with 503
+        self.half: dict[str, object] = {}  # extra fields that mark a partial answer
         self.url = f"http://127.0.0.1:{self.server_port}/prefix"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
-class Question(http.server.BaseHTTPRequestHandler):
+class PrometheusHandler(http.server.BaseHTTPRequestHandler):
     server: Prometheus
 
     def log_message(self, format: str, *args: object) -> None:
@@ -72,6 +72,7 @@ class Host(unittest.TestCase):
         cls.net.wait_height(4)
 
     def begin(self, settings: dict[str, object]) -> Agent:
+        """Starts an agent with these settings, a fake boot id and a fake package lock, and waits until it runs."""
         agent = self.enterContext(Agent(self.net, 0))
         self.boot = agent.place / "boot_id"
         self.boot.write_text(str(uuid.uuid4()))
@@ -82,6 +83,7 @@ class Host(unittest.TestCase):
         return agent
 
     def does(self, agent: Agent, *words: str) -> None:
+        """Runs a stagger command with --wait, and asserts that it succeeds."""
         status, said = agent.command(*words, "--wait", "--timeout", "100s")
         self.assertEqual(status, 0, said)
 
@@ -108,7 +110,7 @@ class Host(unittest.TestCase):
         self.does(agent, "unpause")
 
     def test_silenced_alerts(self) -> None:
-        """Alertmanager knows them. What always fires is left out by name."""
+        """Alerts that Alertmanager has silenced do not block a turn, and one that always fires is excluded by name."""
         manager = self.prometheus()
         manager.alerts = [("Watchdog", "active"), ("DiskFull", "active"), ("NodeDown", "suppressed")]
         agent = self.begin({"limits__alertmanager": manager.url, "limits__alerts": "! /^Watchdog$/"})
@@ -119,7 +121,7 @@ class Host(unittest.TestCase):
         self.does(agent, "unpause")
 
     def test_half_an_answer(self) -> None:
-        """A VictoriaMetrics or Thanos that has not reached everybody proves that something fires, and never that nothing does."""
+        """A partial answer of VictoriaMetrics or Thanos can prove that an alert fires, but never that none does."""
         thanos = self.prometheus()
         thanos.half = {"isPartial": True}
         agent = self.begin({"limits__prometheus": thanos.url})
@@ -145,7 +147,7 @@ class Host(unittest.TestCase):
         self.does(agent, "unpause")
 
     def test_reboot_required(self) -> None:
-        """One boot for one state of the file, and the validator is back after it."""
+        """The host reboots once for each state of the file, and the validator returns afterwards."""
         agent = self.begin({})
         wanted, booted = agent.place / "reboot-required", agent.place / "booted"
         agent.stop()
@@ -167,7 +169,7 @@ class Host(unittest.TestCase):
         self.assertEqual(agent.status()["errand"], "none")
 
     def test_reboot_that_is_wanted_no_more(self) -> None:
-        """The file has gone while the agent was down: the validator comes back, and nobody boots its host."""
+        """If the file was removed while the agent was down, the validator returns without a reboot."""
         agent = self.begin({})
         wanted, booted = agent.place / "reboot-required", agent.place / "booted"
         agent.stop()
@@ -183,7 +185,7 @@ class Host(unittest.TestCase):
         self.assertEqual(booted.read_text(), "x\n")
 
     def test_reboot_that_fails(self) -> None:
-        """It is tried again, even by an agent that was started since."""
+        """A failed reboot command is retried, even after a restart of the agent."""
         agent = self.begin({})
         wanted, free = agent.place / "reboot-required", agent.place / "free"
         agent.stop()
@@ -202,7 +204,7 @@ class Host(unittest.TestCase):
         agent.says("rebooting this host now")
 
     def test_reboot_amid_packages(self) -> None:
-        """Nobody boots a host whose kernel is half installed."""
+        """The host does not reboot while packages, perhaps a kernel, are being installed."""
         agent = self.begin({})
         wanted, booted, lock = (agent.place / name for name in ("reboot-required", "booted", "lock"))
         agent.stop()
@@ -234,7 +236,8 @@ class Host(unittest.TestCase):
 
     def lock(self, path: str, client: str = "c988d2509fdf5cdcbed39037c56406fb", group: str = "default",
              header: str = "true", library: str = "") -> tuple[int, str, str]:
-        """(status, kind, value) as a client sees them: zincati, which names no library, or another one."""
+        """Sends a FleetLock request, and returns (status, error kind, error value). An empty `library` (User-Agent) imitates
+        zincati."""
         body = json.dumps({"client_params": {"group": group, "id": client}}).encode()
         request = urllib.request.Request(f"http://127.0.0.1:{PORT + 50}/v1/{path}", body, {"fleet-lock-protocol": header, "User-Agent": library})
         try:
@@ -265,7 +268,7 @@ class Host(unittest.TestCase):
         agent.until(lambda s: s.get("state") == "DONE" and s["in_set"], "it is back by itself")
 
     def test_fleet_lock_for_who_does_not_wait(self) -> None:
-        """Most clients give up after some seconds: they are told to ask again, as long as it takes."""
+        """Most clients time out after seconds, so they are told to retry for as long as it takes."""
         agent = self.begin({"web__listen": f"127.0.0.1:{PORT + 50}", "web__fleet_lock": "local", "limits__hours": "00:00-00:01"})
         self.assertEqual(self.lock("pre-reboot", library="curl/8.5.0")[0], 409)
         self.assertEqual(agent.status()["errand"], "maintenance")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A plan of KIRA's that names `infra` alone, and wants all hosts rebooted: the node keeps its version, the host is rebooted once by a command
-that stands in for it, and the validator signs afterwards.
+"""Tests a KIRA plan that lists only the resource `infra` and requires a reboot of all hosts. The node keeps its version, a mock
+command reboots the host once, and the validator signs afterwards.
 """
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from world import World
 
 class Infra(unittest.TestCase):
     def booted(self, named: bool) -> None:
+        """Runs the plan and checks the result. With `named`, upgrade.resources has a command that installs `infra`."""
         with World("kira") as world:
             world.devnet("kira", 4, *VOTES)
             told, install = world.net.home / "told", world.net.home / "install"

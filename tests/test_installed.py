@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The configuration that an installation has, for commands that are told of no other; and what they say when no agent answers.
+"""Tests that commands use the installed configuration by default, and what they print if no agent answers.
 
 A copy of the program lies in PREFIX/bin, so that PREFIX/etc/stagger/agent.conf is read and no file of this machine. The
 program in its build folder reads neither: the last test shows it, and with it that no other test depends on /etc/stagger.
@@ -22,7 +22,7 @@ DONE, USAGE, NO_AGENT = 0, 1, 3
 GARBAGE = "this is no configuration\n"
 NOBODY = 65534
 CLEAN = {name: value for name, value in os.environ.items() if not name.startswith("STAGGER_")}
-# whoever asks the real one would learn of this machine
+# the real system bus would make the result depend on this machine
 NO_BUS = {"DBUS_SYSTEM_BUS_ADDRESS": "unix:path=/nonexistent/bus"}
 OFFLINE = "tx pause --offline --chain-id a-1 --account-number 1 --sequence 1 --fee 100ukex --timeout-height 0 --key-file key"
 
@@ -47,12 +47,13 @@ class Installation(unittest.TestCase):
                               capture_output=True, text=True, timeout=SECONDS_MAX, stdin=subprocess.DEVNULL, user=user)
 
     def said(self, status: int, words: str, user: int | None = None, **env: str) -> str:
+        """Runs the installed program, asserts its exit status, and returns all its output."""
         done = self.run_as(user, words, **env)
         self.assertEqual(done.returncode, status, done)
         return done.stdout + done.stderr
 
     def folder(self, words: str = "", **env: str) -> str:
-        """The agent's, as the settings say."""
+        """Returns agent.dir as `run --print-config` shows it."""
         for line in self.said(DONE, f"run --print-config {words}", **env).splitlines():
             if line.startswith("dir = "):
                 return line.split()[2]
@@ -73,7 +74,7 @@ class WhichFile(Installation):
         self.assertEqual(self.folder(), "./stagger")
 
     def test_an_example_is_no_configuration(self) -> None:
-        """Who has only installed the program is told of `setup`, and keeps what is his own."""
+        """While the installed file is still the example, the defaults apply and `setup` is suggested."""
         example = (Path(os.environ["STAGGER_SOURCE_DIR"]) / "node/agent.conf").read_text()
         self.config.write_text(example.replace("/etc/stagger", str(self.config.parent)))
         self.assertEqual(self.folder(), "./stagger")
@@ -82,7 +83,7 @@ class WhichFile(Installation):
         self.assertEqual(self.folder(), "/var/lib/stagger")
 
     def test_other_agents_of_this_host(self) -> None:
-        """Each has a configuration beside the installed one, which may still be the example."""
+        """Other agents have their configurations next to the installed one, which might still be the example."""
         other = self.config.parent / "two.conf"
         other.write_text("[agent]\ndir = other\n")
         self.assertIn(f"`stagger status --config {other}`", self.said(NO_AGENT, "status"))
@@ -113,7 +114,7 @@ class WhichFile(Installation):
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can be somebody else")
     def test_who_may_not_read_it(self) -> None:
-        """What needs no agent goes by the defaults."""
+        """For a user who cannot read the configuration, commands that need no agent use the defaults."""
         secret = self.config.parent / "conf.d/secret.conf"
         secret.parent.mkdir()
         secret.write_text("[chain]\nnode = http://127.0.0.1:2\n")
@@ -148,7 +149,7 @@ class Setup(Installation):
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can be somebody else")
 class Root(Installation):
-    """What root leaves in the agent's folder has to be the agent's."""
+    """Files that root creates in the agent's folder must belong to the agent's user."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -182,7 +183,7 @@ class Root(Installation):
 
 @unittest.skipUnless(shutil.which("dbus-daemon") and test_runtime_systemd.STANDIN, "there is no dbus-daemon")
 class Service(Installation):
-    """What systemd says of the service."""
+    """Without an answer from the agent, commands report the state of its systemd service."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -191,6 +192,7 @@ class Service(Installation):
         self.addCleanup(self.bus.stop)
 
     def expect(self, state: str, *parts: str, words: str = "status") -> None:
+        """Sets the service's state in the mock systemd, and checks that the command's output has all `parts`."""
         self.bus.tell(f"state {state}")
         said = self.said(NO_AGENT, words, DBUS_SYSTEM_BUS_ADDRESS=self.bus.address)
         for part in parts:

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""What monitoring reads of an agent that follows a chain: /metrics in both formats, the rules and the dashboard that are made of
-it, and `stagger status --check`. promtool (Debian's package prometheus) looks at them where it is there.
+"""Tests the monitoring interfaces of a running agent: /metrics in both formats, the alert rules and dashboard that use it, and
+`stagger status --check`. If promtool (Debian's package prometheus) is installed, it checks them too.
 """
 from __future__ import annotations
 
@@ -43,19 +43,22 @@ def tearDownModule() -> None:
     net.__exit__(None, None, None)
 
 
-def metrics(accept: str = "*/*") -> tuple[str, str]:
+def fetch_metrics(accept: str = "*/*") -> tuple[str, str]:
+    """Returns the content type and the body of /metrics."""
     request = urllib.request.Request(f"http://127.0.0.1:{port}/metrics", headers={"Accept": accept})
     with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
         return answer.headers["Content-Type"], answer.read().decode()
 
 
-def check(*words: str) -> tuple[int, str]:
+def run_status_check(*words: str) -> tuple[int, str]:
+    """Returns the exit status and the output of `stagger status --check`."""
     done = subprocess.run([STAGGER, "status", "--check", "--config", str(agent.conf), *words], capture_output=True, text=True,
                           env=CLEAN, timeout=PATIENCE_S, check=False)
     return done.returncode, done.stdout
 
 
-def promtool(*words: str, text: str | None = None) -> None:
+def run_promtool(*words: str, text: str | None = None) -> None:
+    """Asserts that promtool succeeds with these arguments. Does nothing if it is not installed."""
     tool = shutil.which("promtool")
     if tool:
         done = subprocess.run([tool, *words], input=text, capture_output=True, text=True, check=False)
@@ -64,49 +67,49 @@ def promtool(*words: str, text: str | None = None) -> None:
 
 class Metrics(unittest.TestCase):
     def test_text(self) -> None:
-        poll(lambda: "\nstagger_live_validators 4\n" in metrics()[1], "all are live")  # a slow machine misses a block
-        kind, text = metrics()
+        poll(lambda: "\nstagger_live_validators 4\n" in fetch_metrics()[1], "all are live")  # a slow machine misses a block
+        kind, text = fetch_metrics()
         self.assertEqual(kind, "text/plain; version=0.0.4; charset=utf-8")
         self.assertRegex(text, r'(?m)^stagger_chain_info\{chain_id="[^"]+"\} 1$')
         for line in text.splitlines():
             self.assertRegex(line, r'^(# (HELP|TYPE) [a-z_]+ [^"\\]+|[a-z_]+(\{[a-z_]+="[^"]*"\})? -?[0-9.]+)$')
-        promtool("check", "metrics", text=text)
+        run_promtool("check", "metrics", text=text)
 
     def test_open_metrics(self) -> None:
-        kind, text = metrics(OPEN)
+        kind, text = fetch_metrics(OPEN)
         self.assertEqual(kind, "application/openmetrics-text; version=1.0.0; charset=utf-8")
         self.assertTrue(text.endswith("\n# EOF\n"))
         self.assertIn("# TYPE stagger_chain info\n", text)
         self.assertIn("# TYPE process_cpu_seconds counter\nprocess_cpu_seconds_total ", text)
-        self.assertEqual(metrics("application/openmetrics-text;q=0.1, text/plain")[0][:10], "text/plain")
+        self.assertEqual(fetch_metrics("application/openmetrics-text;q=0.1, text/plain")[0][:10], "text/plain")
 
     def test_what_is_made_of_them(self) -> None:
-        """Every name in rules and dashboard is one that an agent tells."""
-        known = set(NAME.findall(metrics()[1])) | UPGRADE
+        """Every metric in the rules and the dashboard is one that an agent exports."""
+        known = set(NAME.findall(fetch_metrics()[1])) | UPGRADE
         expressions = re.findall(r"expr: (?:>-\n)?((?:.+\n?)(?: {10}.+\n)*)", RULES.read_text())
         board = json.loads(BOARD.read_text())
         expressions += [target["expr"] for panel in board["panels"] for target in panel["targets"]]
         self.assertGreater(len(expressions), 20)
         for expression in expressions:
             self.assertLessEqual(set(NAME.findall(expression)), known, expression)
-        promtool("check", "rules", str(RULES))
+        run_promtool("check", "rules", str(RULES))
 
 
 class Check(unittest.TestCase):
     def test_check(self) -> None:
-        status, line = check()
+        status, line = run_status_check()
         self.assertEqual(status, OK, line)
         self.assertRegex(line, r"^OK: .*; 4 of 4 live \| live=4;;\d+:;0;4 height=\d+\n$")
-        self.assertEqual(check("--bogus")[0], UNKNOWN)
+        self.assertEqual(run_status_check("--bogus")[0], UNKNOWN)
         agent.talk("pause", reason="a | in it", wait=True)
-        self.assertEqual(check()[0], OK, "work by hand is nothing unusual")
+        self.assertEqual(run_status_check()[0], OK, "work by hand is nothing unusual")
         agent.talk("unpause", wait=True)
         net.node("stop", 0)
         try:
-            poll(lambda: check()[0] == CRITICAL, "a node that is down without a turn is a matter for the night")
+            poll(lambda: run_status_check()[0] == CRITICAL, "a node that is down without a turn is a matter for the night")
         finally:
             net.node("start", 0)
-        poll(lambda: check()[0] == OK, "all is well again")
+        poll(lambda: run_status_check()[0] == OK, "all is well again")
 
     def test_no_agent(self) -> None:
         done = subprocess.run([STAGGER, "status", "--check", "--dir", "/nowhere"], capture_output=True, text=True, env=CLEAN,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""node/guide/MOVE.md, line by line: a validator of a devnet moves to another host, and signs no height twice.
+"""Follows node/guide/MOVE.md line by line: a devnet validator moves to a different host, and signs no height twice.
 
 A host is an /etc and a /var/lib of its own, for the processes that run there. systemctl and scp are stand-ins; both hosts share one network.
 """
@@ -15,7 +15,7 @@ from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parent / "devnet")]
 from net import STAGGER, Devnet, need_stagger, poll
-from test_docs import blocks, section
+from test_docs import find_code_blocks, read_section
 
 PAGE = "node/guide/MOVE.md"
 WAIT_S = 180
@@ -32,6 +32,8 @@ SCP = '#!/bin/sh\ncp "$1" ../../new/root/\n'
 
 
 class Host:
+    """A simulated host with its own /etc and /var/lib, and a copy of the first node's home."""
+
     def __init__(self, net: Devnet, name: str) -> None:
         self.place, self.net = net.home / name, net
         for folder in ("etc/stagger", "etc/systemd/system", "lib/stagger", "root", "tools"):
@@ -73,11 +75,11 @@ args = start --home /var/lib/node
 """)
 
     def does(self, script: str) -> str:
-        """What root types there."""
+        """Runs a shell script as root on this host, and returns its output. Skips the test without mount namespaces."""
         script = script.replace("http://127.0.0.1:26657", self.net.urls[0]).replace("https://rpc.example.org", self.net.urls[1])
         user = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
         env = {"PATH": f"{self.place}/tools:{os.environ['PATH']}", "HOME": "/root", "DBUS_SYSTEM_BUS_ADDRESS": "unix:path=/nonexistent/bus"}
-        with open(self.place / "said", "w+") as said:  # no pipe: the agent stays
+        with open(self.place / "said", "w+") as said:  # not a pipe: the agent would keep it open
             done = subprocess.run(["unshare", *user, "--mount", "--propagation", "private", "bash", "-ec", HERE, "bash", self.place, script],
                                   env=env, stdin=subprocess.DEVNULL, stdout=said, stderr=said, timeout=WAIT_S, check=False)
             said.seek(0)
@@ -93,11 +95,11 @@ class Move(unittest.TestCase):
         self.moves(r"validator-0 .* PAUSED +no ", "kira", 4, "--block-time", "500ms", "--min-validators", "2")
 
     def test_cosmos(self) -> None:
-        """By force: a turn comes after eight minutes, and never for one of four."""
+        """Uses --force, because a first turn takes eight minutes, and one of four validators never gets one."""
         self.moves(r" no  ", "cosmos", 4, force="--force --wait")
 
     def test_copied(self) -> None:
-        """As somebody moves who has read no page: all is copied, and the service is started there while the old node signs."""
+        """An operator ignores the guide: copies everything, and starts the service while the old node still signs."""
         net, old, new = self.two("kira", 4, "--block-time", "500ms", "--min-validators", "2")
         shutil.rmtree(new.place / "lib")
         for folder in ("lib", "etc/stagger"):
@@ -115,7 +117,7 @@ class Move(unittest.TestCase):
         self.assertEqual(len(heights), len(set(heights)), "a height was signed twice")
 
     def test_started_by_hand(self) -> None:
-        """The node of this very home signs already, and no agent has started it."""
+        """A node that no agent has started already signs from the same home."""
         net = self.enterContext(Devnet("kira", 4, "--block-time", "500ms", "--min-validators", "2", "--external-nodes"))
         host = Host(net, "old")
         shutil.rmtree(net.dir / "node/0")
@@ -130,7 +132,7 @@ class Move(unittest.TestCase):
         self.assertNotIn("a different host signs", said)
 
     def two(self, kind: str, count: int, *options: str) -> tuple[Devnet, Host, Host]:
-        """The validator signs on the old host; the new one has its node without the key."""
+        """Returns (network, old host, new host). The validator signs on the old host; the new one has a node without the key."""
         net = self.enterContext(Devnet(kind, count, *options, "--external-nodes"))
         self.run_nodes(net, range(1, count))
         old, new = Host(net, "old"), Host(net, "new")
@@ -149,8 +151,9 @@ class Move(unittest.TestCase):
             self.addCleanup(node.terminate)
 
     def moves(self, missed: str, kind: str, count: int, *options: str, force: str = "--wait") -> None:
+        """Runs the guide's four steps, and checks that no height is signed twice. `missed` matches the output of step 3."""
         net, old, new = self.two(kind, count, *options)
-        prepare, stop, look, start = (next(iter(blocks(section(PAGE, f"## {heading}")))) for heading in (
+        prepare, stop, look, start = (next(iter(find_code_blocks(read_section(PAGE, f"## {heading}")))) for heading in (
             "1. New host: a node without the key", "2. Old host: stop it for good", "3. New host: see that the network does without it",
             "4. New host: start"))
         self.assertIn("well", new.does(prepare))  # the devnet has no nodes without a validator: the old one answers
@@ -165,13 +168,13 @@ class Move(unittest.TestCase):
         self.assertEqual(len(heights), len(set(heights)), "a height was signed twice")
 
     def signed(self, net: Devnet) -> list[tuple[int, int]]:
-        """Heights and rounds of the validator that moves."""
+        """Returns the (height, round) of every signature of the validator that moves."""
         mine = net.public["validators"][0]["address"].upper()
         lines = [line.split() for line in (net.dir / "chain/signed").read_text().splitlines()]
         return [(int(height), int(turn)) for address, _, height, turn, *_ in lines if address == mine]
 
     def end(self, *hosts: Host) -> None:
-        """The agents first, which would start their nodes again."""
+        """Stops the agents and then the nodes; in the other order the agents would restart the nodes."""
         for file, field in [(host.place / "pid", 0) for host in hosts] + [(host.home / "stagger.pid", 1) for host in hosts]:
             words = file.read_text().split() if file.exists() else []
             if words:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`stagger notify`, and what [notify] may hold: files as people save them, rules with a slip, services that refuse.
+"""Tests `stagger notify` and the [notify] settings: files in various formats, mistyped rules, and services that refuse.
 
 The services are those of notify_services.py, on loopback.
 """
@@ -32,7 +32,7 @@ class Notify(Case):
         self.services = self.enterContext(Services())
 
     def notify(self, words: str = "--test", **settings: str | None) -> Done:
-        """With all receivers, or those of `settings` alone; no secret is ever shown."""
+        """Runs `stagger notify` with all receivers, or only with `settings`, and asserts that it prints no secret."""
         env = self.services.environment() if not settings else {
             f"STAGGER_NOTIFY_{key.upper()}": value for key, value in settings.items() if value}
         done = self.run_command(f"notify {words}", env=env)
@@ -62,7 +62,7 @@ class Notify(Case):
             self.assertNotIn(secret, done.out + done.err)
 
     def test_refusals(self) -> None:
-        """Each in the service's own words; a page that repeats the address is left out."""
+        """A refusal is shown with the service's own message, unless that message repeats the secret URL."""
         for answer, said in {
                 (404, "no_service"): "HTTP 404, no_service",
                 (400, '{"message":"Event object is invalid","errors":["too long"]}'): "invalid: too long",
@@ -76,7 +76,7 @@ class Notify(Case):
         self.assertEqual(self.services.asked["webhook"], 0)
 
     def test_each_for_itself(self) -> None:
-        """One that cannot even be read keeps nobody else from being tried."""
+        """A receiver whose setting cannot be read does not keep the others from being tried."""
         done = self.notify(slack=self.services.url + SLACK_PATH, pagerduty="./gone", webhook=self.services.url + "/hook?team=night")
         self.assertEqual(done.status, WRONG, done)
         self.assertIn("notify.pagerduty", done.err)
@@ -84,7 +84,7 @@ class Notify(Case):
         self.assertRegex(done.out, "webhook +has")
 
     def test_ntfy(self) -> None:
-        """It makes a text of our JSON, as the address says."""
+        """ntfy turns the webhook's JSON into text, by the template in its URL."""
         self.assertEqual(self.notify(webhook=self.services.url + "/topic?tpl=yes&m={{.line}}").status, SENT)
         self.assertRegex(self.services.taken("ntfy")[0], "messages of the agent reach you here$")
 
@@ -95,7 +95,7 @@ class Notify(Case):
         self.assertEqual(len(self.services.taken("telegram")), 1)
 
     def test_a_pause_that_is_asked_for(self) -> None:
-        """In seconds, as a date, or in the body."""
+        """A service can request a delay in Retry-After, as seconds or a date, or in the body."""
         date = formatdate(time.time() + 7200, usegmt=True)
         for body, headers, pause in (("", {"Retry-After": "3600"}, "1h"), ("", {"Retry-After": date}, "2h"),
                                      ("", {"Retry-After": "999999"}, "1d"), ('{"retry_after_ms":90000}', {}, "2m"),

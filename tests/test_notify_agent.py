@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What an agent tells its operator by itself: once, whatever becomes of the agent and of who is told.
+"""Tests that an agent notifies its operator exactly once, even if the agent restarts or a receiver fails.
 
 A devnet of four with one agent, paused by hand for longer than meant; the services of notify_services.py.
 """
@@ -32,27 +32,30 @@ class Notify(unittest.TestCase):
         self.agent.runs()
 
     def paused(self) -> None:
+        """Pauses the validator with an expected time of one second, so that it is soon overdue."""
         status, said = self.agent.command("pause", "--reason", REASON, "--expected", "1s", "--wait", "--timeout", "60s")
         self.assertEqual(status, 0, said)
 
     def back(self) -> None:
+        """Unpauses the validator, and waits until it is in the set."""
         self.agent.until(lambda s: s["stage"] == "running", "it runs")
         status, said = self.agent.command("unpause", "--wait", "--timeout", "60s")
         self.assertEqual(status, 0, said)
 
     def told(self, name: str, count: int, what: str) -> list[str]:
-        def enough() -> list[str] | None:
+        """Waits until the service `name` has accepted `count` messages, and returns them. `what` is for the failure's text."""
+        def get_messages_if_enough() -> list[str] | None:
             taken = self.services.taken(name)
             return taken if len(taken) >= count else None
-        return self.agent.asked(enough, f"{name} is told {what}")
+        return self.agent.asked(get_messages_if_enough, f"{name} is told {what}")
 
     def waits(self, count: int) -> None:
-        """The file says that so many messages are still to be taken by somebody."""
+        """Waits until the agent's file has exactly `count` undelivered messages."""
         path = self.agent.dir / "messages"
         poll(lambda: path.exists() and path.read_text().count('"due"') == count, f"{count} messages wait")
 
     def test_away_is_told_once(self) -> None:
-        """Its beginning and its end, in each shape, over two restarts."""
+        """Each service gets one message when the validator is overdue and one when it returns, across two restarts."""
         self.paused()
         for name in ("webhook", "slack", "discord", "matrix", "telegram", "pagerduty"):
             (line,) = self.told(name, 1, "that it is away")
@@ -74,7 +77,7 @@ class Notify(unittest.TestCase):
         self.assertEqual(began["dedup_key"], over["dedup_key"])
 
     def test_vote(self) -> None:
-        """A plan that lacks our YES; its end is the vote. The rules leave Slack out."""
+        """A plan without this validator's YES is reported until it votes. The rules exclude Slack."""
         self.agent.stop()
         self.agent.env["STAGGER_NOTIFY_RULES"] = "all: webhook, vote: webhook pagerduty"
         self.agent.start()
@@ -98,8 +101,8 @@ class Notify(unittest.TestCase):
         self.assertEqual(self.services.taken("slack"), [])
 
     def test_receivers_that_are_away(self) -> None:
-        """One refuses for a while, one never answers, the agent is killed: everybody gets it in the end, nobody twice, but for who
-        knows it again by its id. Who may have it already gets it no more."""
+        """Receivers refuse or hang, and the agent is killed. All get the message in the end; one that might already have it gets
+        it again only if it removes duplicates by id."""
         self.services.fail.update(slack=(503, "later", {}), discord=None, pagerduty=None, telegram=(302, "", {"Location": "/"}))
         self.paused()
         self.told("webhook", 1, "that it is away")
@@ -117,8 +120,8 @@ class Notify(unittest.TestCase):
             self.assertEqual(len(self.told(name, count, "that it is back")), count)
 
     def test_refused_for_its_address(self) -> None:
-        """400 is also what a wrong key is answered with: messages wait until that is put right. Only who takes the next one has refused
-        the message itself."""
+        """A wrong key also causes status 400, so messages wait until that is fixed. A message counts as refused only if the
+        receiver accepts the next one."""
         self.services.fail["telegram"] = (400, json.dumps({"description": "Bad Request: chat not found"}), {})
         self.services.poison["webhook"] = '"begins"'
         self.paused()
@@ -133,7 +136,8 @@ class Notify(unittest.TestCase):
         self.told("telegram", 2, "both, later")
 
     def test_leading_ends_while_an_answer_is_due(self) -> None:
-        """`upgrade run` has nothing to lead. It waits a moment for the answer, and whoever looks at the agent meanwhile finds all of it."""
+        """`upgrade run` has no upgrade and waits briefly for a receiver's answer. The agent's state must stay complete for
+        queries during that time."""
         self.services.fail["pagerduty"] = None
         self.paused()
         poll(lambda: self.services.asked["pagerduty"], "it was asked")

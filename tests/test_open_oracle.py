@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""coord/open.c against coord/OPEN.md: the page once more, slowly, over random chains.
+"""Compares coord/open.c on random chains with a slow, literal implementation of coord/OPEN.md.
 
     test_open_oracle.py OPEN_TOOL [WORLDS [FIRST]]
 
@@ -16,12 +16,13 @@ MINUTE = 60_000
 TWO_HOURS = 120 * MINUTE
 
 
-def quarter(span):
+def compute_quarter_blocks(span):
+    """Returns the blocks in a quarter of an epoch, given the milliseconds that 256 blocks took."""
     return next((q for q in (1, 2, 4, 8, 16, 32, 64) if q * span >= 256 * 4000), 64)
 
 
 class Chain:
-    """Boundaries as a node shows them."""
+    """Generates the epoch boundaries of a random chain, as a node would report them."""
 
     def __init__(self, seed):
         r = self.r = random.Random(seed)
@@ -37,12 +38,12 @@ class Chain:
         return self.r.randbytes(20).hex(), self.r.choice(self.powers)
 
     def step(self):
-        """(height, time, begin, span, [(address, power, live, latest)]) of the next boundary"""
+        """Returns the next boundary: (height, time, begin, span, [(address, power, live, latest)])."""
         r = self.r
         if self.height % 256 == 0:
             self.block = min(50_000, max(300, int(self.block * r.choice((1, 1, 1, 1, .45, 1.9)))))
             self.span = self.block * 256 + r.randint(-200, 200)
-        q = quarter(self.span)
+        q = compute_quarter_blocks(self.span)
         if r.random() < .2:
             self.members = [m for m in self.members if r.random() > .05] + [self.member() for _ in range(r.choice((0, 0, 1)))]
             self.members = self.members or [self.member()]
@@ -61,11 +62,14 @@ class Chain:
 
 
 class Oracle:
+    """Computes the draw of coord/OPEN.md from all past boundaries."""
+
     def __init__(self, chain_id):
         self.id, self.past = chain_id, []
 
     def lost(self, address, live_now):
-        """Silent for two hours, from the last boundary at which it was live or came into the set."""
+        """Returns whether a validator has not signed for two hours, since the last boundary at which it was live or joined the
+        set."""
         if live_now:
             return False
         since = self.past[-1][1]
@@ -78,6 +82,7 @@ class Oracle:
         return self.past[-1][1] - since >= TWO_HOURS
 
     def rested(self, address):
+        """Returns whether a validator was down at two consecutive boundaries within the last two hours."""
         for (_, time, _, members), (*_, before) in zip(reversed(self.past), reversed(self.past[:-1])):
             if self.past[-1][1] - time >= TWO_HOURS or address not in members or address not in before:
                 return False
@@ -86,7 +91,8 @@ class Oracle:
         return False
 
     def draw(self, height, time, span, seen):
-        q = quarter(span)
+        """Records a boundary, and returns its sums as the tool prints them, the permits, and the rest of the queue."""
+        q = compute_quarter_blocks(span)
         self.past.append((height, time, q, {a: (p, live) for a, p, live, _ in seen}))
         total = sum(p for _, p, _, _ in seen)
         cap = total * (50 if span <= 256_000 else 100) // 1000
@@ -109,8 +115,8 @@ class Oracle:
         return f"{away} {lacking} {given} {int(grown)}", permits, line[len(permits):]
 
 
-def tool(program, chain_id, steps, first=0, careful=""):
-    """What the tool answers for the boundaries from `first` on, a line each."""
+def run_open_tool(program, chain_id, steps, first=0, careful=""):
+    """Feeds the boundaries from `first` to the C tool. Returns its lines for the draws and its lines for the terms."""
     words = []
     for height, time, begin, span, seen in steps[first:]:
         words.append(f"terms {chain_id} {span}\n{careful}\nboundary {height} {time} {begin} {len(seen)}")
@@ -119,45 +125,47 @@ def tool(program, chain_id, steps, first=0, careful=""):
     return out.splitlines()[1::2], out.splitlines()[::2]
 
 
-def numbers(text):
+def parse_numbers(text):
     return [int(word) for word in text.split()]
 
 
-def allowed(line):
-    """Who may stop by this answer."""
+def parse_permitted(line):
+    """Returns the validators that may stop, according to one line of the tool."""
     return {i for i, reason in enumerate(line.rsplit("|", 1)[1].split()) if reason == "permit"}
 
 
-def compare(program, seed, shown):
+def compare_on_random_chain(program, seed, shown):
+    """Asserts that tool and oracle agree on one chain, and that less history or stricter limits add no permit. Counts in `shown`
+    which cases occurred."""
     chain = Chain(seed)
     steps = [chain.step() for _ in range(chain.r.choice((20, 100, 400)))]
     oracle = Oracle(chain.id)
-    answers, terms = tool(program, chain.id, steps)
+    answers, terms = run_open_tool(program, chain.id, steps)
     for (height, time, _, span, seen), answer, term in zip(steps, answers, terms, strict=True):
-        q = quarter(span)
+        q = compute_quarter_blocks(span)
         assert term == f"{q} {q * span // 256} {50 if span <= 256_000 else 100}", (term, span)
         sums, permits, rest = oracle.draw(height, time, span, seen)
         found = answer.split("|")
-        assert [found[0].strip(), numbers(found[1]), numbers(found[2])] == [sums, permits, rest], f"E = {height}: {answer}\nnot {sums} {permits} {rest}"
-        may = allowed(answer)
+        assert [found[0].strip(), parse_numbers(found[1]), parse_numbers(found[2])] == [sums, permits, rest], f"E = {height}: {answer}\nnot {sums} {permits} {rest}"
+        may = parse_permitted(answer)
         assert may <= set(permits)
         shown.update(found[3].split())
         shown["odd permits"] += len(may) * (height // (4 * q) % 2)
         shown["lost"] += any(oracle.lost(a, live) for a, _, live, _ in seen)
     begin = len(steps) // 2
-    late, _ = tool(program, chain.id, steps, begin)
-    strict, _ = tool(program, chain.id, steps, 0, "careful 40 80")
+    late, _ = run_open_tool(program, chain.id, steps, begin)
+    strict, _ = run_open_tool(program, chain.id, steps, 0, "careful 40 80")
     for full, less in [*zip(answers[begin:], late), *zip(answers, strict)]:
-        given = set(numbers(full.split("|")[1]))
-        assert allowed(less) <= given, f"less knowledge, another permit: {less}\nthan {full}"
-        shown["fewer"] += len(allowed(less)) < len(given)
+        given = set(parse_numbers(full.split("|")[1]))
+        assert parse_permitted(less) <= given, f"less knowledge, another permit: {less}\nthan {full}"
+        shown["fewer"] += len(parse_permitted(less)) < len(given)
 
 
 def main(program, worlds=100, first=1):
     shown = Counter()
     for seed in range(int(first), int(first) + int(worlds)):
         try:
-            compare(program, seed, shown)
+            compare_on_random_chain(program, seed, shown)
         except AssertionError as error:
             sys.exit(f"{error}\nrepeat: {sys.argv[0]} {program} 1 {seed}")
     print(dict(shown))

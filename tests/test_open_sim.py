@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`stagger sim --chain cosmos`: what the open draw has to be worth, beside what people do.
+"""Tests with `stagger sim --chain cosmos` that the open draw does well enough, compared with what operators do without it.
 
     STAGGER=build/dev/stagger test_open_sim.py [RUNS]
 """
@@ -14,13 +14,13 @@ STAGGER = os.environ.get("STAGGER", "")
 RUNS = sys.argv.pop() if len(sys.argv) > 1 and sys.argv[-1].isdigit() else "4"
 
 
-def sim(*words):
+def run_simulator(*words):
     return subprocess.run([STAGGER, "sim", "--chain", "cosmos", *words], capture_output=True, text=True, check=False)
 
 
-def summaries(*words):
-    """strategy -> its rows"""
-    done = sim(*words, "--json", "-", "--quiet")
+def simulate_by_strategy(*words):
+    """Runs the simulator, and returns its JSON rows grouped by strategy."""
+    done = run_simulator(*words, "--json", "-", "--quiet")
     assert done.returncode == 0, done.stderr
     found = {}
     for row in map(json.loads, done.stdout.splitlines()):
@@ -28,7 +28,7 @@ def summaries(*words):
     return found
 
 
-def middle(rows, key):
+def compute_median(rows, key):
     return statistics.median(row[key] for row in rows)
 
 
@@ -36,8 +36,8 @@ class OpenSim(unittest.TestCase):
     def test_everybody_restarts(self):
         for network in ("hub", "osmosis", "celestia"):
             with self.subTest(network):
-                rows = summaries("--network", network, "--runs", RUNS)
-                self.assertLessEqual(middle(rows["draw"], "makespan_s"), 1.2 * middle(rows["omniscient"], "makespan_s"))
+                rows = simulate_by_strategy("--network", network, "--runs", RUNS)
+                self.assertLessEqual(compute_median(rows["draw"], "makespan_s"), 1.2 * compute_median(rows["omniscient"], "makespan_s"))
                 self.assertGreaterEqual(min(row["min_live"] for row in rows["draw"]), 900)
                 self.assertLess(min(row["min_live"] for row in rows["random-delay"]), 850)
                 self.assertEqual(max(row["halted_s"] for row in rows["draw"]), 0)
@@ -46,29 +46,29 @@ class OpenSim(unittest.TestCase):
     def test_one_restarts(self):
         for network in ("hub", "osmosis", "celestia"):
             with self.subTest(network):
-                summary = summaries("--network", network, "--want", "1", "--runs", "40")["summary"][0]
+                summary = simulate_by_strategy("--network", network, "--want", "1", "--runs", "40")["summary"][0]
                 self.assertLess(summary["wait_s"]["median"], 5 * 60)
                 self.assertLess(summary["wait_p95_s"], 20 * 60)
 
     def test_with_losses(self):
-        rows = summaries("--network", "hub", "--lost", "5", "--missing", "30", "--runs", "4")["draw"]
+        rows = simulate_by_strategy("--network", "hub", "--lost", "5", "--missing", "30", "--runs", "4")["draw"]
         self.assertEqual({row["done"] for row in rows}, {175})
 
     def test_same_seed_same_bytes(self):
         words = ("--network", "dydx", "--seed", "7", "--runs", "2")
-        self.assertEqual(sim(*words).stdout, sim(*words).stdout)
+        self.assertEqual(run_simulator(*words).stdout, run_simulator(*words).stdout)
 
     def test_letters(self):
         words = ("--seed", "7", "--runs", "1")
         shouted = subprocess.run([STAGGER, "sim", "--chain=COSMOS", "--network", "DYDX", *words], capture_output=True, text=True, check=True)
-        self.assertEqual(shouted.stdout, sim("--network", "dydx", *words).stdout)
+        self.assertEqual(shouted.stdout, run_simulator("--network", "dydx", *words).stdout)
 
     def test_words(self):
-        self.assertIn("celestia", sim("--help").stdout)
+        self.assertIn("celestia", run_simulator("--help").stdout)
         for words, said in ((("--network", "hb"), "--network: 'hb' is not accepted; expected hub or osmosis"),
                             (("--lost", "60"), "--lost: with 60 of 180 lost"),
                             (("--min-validators", "3"), "--min-validators: a Cosmos chain")):
-            done = sim(*words)
+            done = run_simulator(*words)
             self.assertEqual(done.returncode, 1)
             self.assertIn(said, done.stderr)
             self.assertEqual(len(done.stderr.splitlines()), 1)

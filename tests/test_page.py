@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The live page, as `stagger watch` serves it of a made-up network of $PAGE_VALIDATORS: what it weighs, what becomes of names that
-people chose, and how it reads in a browser. Pictures are left in $PAGE_PICTURES, if that names a folder.
+"""Tests the live page that `stagger watch` serves for a made-up network of $PAGE_VALIDATORS: its size, its handling of hostile
+monikers, and how it looks in a browser. Screenshots are saved in $PAGE_PICTURES, if that is set.
 
 MAKE_HISTORY names the program that makes the network up. Without a Chromium the tests that need one are skipped.
 """
@@ -22,7 +22,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / part) for part in ("bench", "fleet", "devnet", "")]
 from agent import Stage
-from browser import Browser, chromium
+from browser import Browser, find_chromium
 from net import PATIENCE_S, STAGGER, claim_ports, poll, skip
 
 VALIDATORS = int(os.environ.get("PAGE_VALIDATORS", "64"))
@@ -34,7 +34,7 @@ PORT = claim_ports()
 
 
 class Server:
-    """`stagger watch` before a node that makes a block every three seconds, for longer than the tests take."""
+    """Runs `stagger watch` against a mock node that produces a block every three seconds, for longer than the tests take."""
 
     def __init__(self) -> None:
         self.folder = tempfile.TemporaryDirectory(prefix="stagger-page-")
@@ -55,7 +55,7 @@ class Server:
 
 
 class Events:
-    """A page's stream, as bytes."""
+    """A client of the page's /events stream."""
 
     def __init__(self) -> None:
         self.line = http.client.HTTPConnection("127.0.0.1", PORT, timeout=PATIENCE_S)
@@ -65,7 +65,7 @@ class Events:
             raise ConnectionError(self.answer.read())
 
     def next(self) -> tuple[bytes, dict]:
-        """The next event, without signs of life."""
+        """Returns the next event as bytes and as JSON, and skips keep-alive comments."""
         text = b""
         while not text.endswith(b"\n\n") or text == b": \n\n":
             text = b"" if text == b": \n\n" else text
@@ -84,14 +84,15 @@ server: Server
 def setUpModule() -> None:
     global server
     server = Server()
-    poll(lambda: whole().get("states"), "the blocks have been read")
+    poll(lambda: fetch_full_state().get("states"), "the blocks have been read")
 
 
 def tearDownModule() -> None:
     server.stop()
 
 
-def whole() -> dict:
+def fetch_full_state() -> dict:
+    """Returns the first event of a new stream, which holds the page's complete state."""
     events = Events()
     try:
         return events.next()[1]
@@ -124,7 +125,7 @@ class Weight(unittest.TestCase):
         self.assertLessEqual(most, BLOCK_MAX)
 
     def test_who_never_reads(self) -> None:
-        """They cost the others nothing, and there is an end to them."""
+        """Clients that never read do not slow the others down, and their number is limited."""
         lazy = []
         for _ in range(40):
             line = socket.create_connection(("127.0.0.1", PORT), PATIENCE_S)
@@ -134,10 +135,10 @@ class Weight(unittest.TestCase):
         self.assertIn(b" 503 ", poll(lambda: lazy[-1].recv(1000), "one too many is told so"))
         for line in lazy:
             line.close()
-        self.assertTrue(poll(whole, "there is room again")["head"])
+        self.assertTrue(poll(fetch_full_state, "there is room again")["head"])
 
 
-@unittest.skipUnless(chromium(), "there is no Chromium")
+@unittest.skipUnless(find_chromium(), "there is no Chromium")
 class InBrowser(unittest.TestCase):
     def setUp(self) -> None:
         self.browser = Browser()
@@ -160,7 +161,7 @@ class InBrowser(unittest.TestCase):
         self.assertEqual(self.browser.complaints, [])
 
     def test_it_lives(self) -> None:
-        """A block comes without anybody doing anything, and the connection comes back."""
+        """The page shows new blocks by itself, and reconnects."""
         before = self.browser.evaluate("document.querySelector('#block').textContent")
         self.browser.until(f"document.querySelector('#block').textContent != {json.dumps(before)}")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What lies between the program and a service outside, as distributions have it: name servers, certificates, proxies.
+"""Tests reaching external services through name servers, certificate stores and proxies, as distributions set them up.
 
 As root, in a network and with an /etc of its own.
 """
@@ -26,8 +26,8 @@ INSIDE = "STAGGER_TEST_INSIDE"
 HOST = "hooks.example.org"
 
 
-class Hook(http.server.BaseHTTPRequestHandler):
-    """Takes messages, also as a proxy does."""
+class WebhookHandler(http.server.BaseHTTPRequestHandler):
+    """Accepts any POST and records its path, so it also serves as a proxy."""
 
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"]))
@@ -40,8 +40,8 @@ class Hook(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Names(threading.Thread):
-    """A name server that knows one name."""
+class NameServer(threading.Thread):
+    """A DNS server that resolves one name, to 127.0.0.1."""
 
     def __init__(self, address: str, name: str) -> None:
         super().__init__(daemon=True)
@@ -71,7 +71,7 @@ class Reach(unittest.TestCase):
         self.place = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def serve(self, tls: tuple[str, str] | None = None) -> http.server.ThreadingHTTPServer:
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Hook)
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), WebhookHandler)
         server.asked = []  # type: ignore[attr-defined]
         if tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -83,11 +83,12 @@ class Reach(unittest.TestCase):
         return server
 
     def cover(self, path: str, with_what: Path) -> None:
+        """Bind-mounts `with_what` over `path` until the test ends."""
         subprocess.run(["mount", "--bind", with_what, os.path.realpath(path)], check=True)
         self.addCleanup(subprocess.run, ["umount", os.path.realpath(path)], check=True)
 
     def notify(self, webhook: str, **environment: str) -> str:
-        """What it says; the webhook must have taken the message."""
+        """Runs `stagger notify --test`, asserts that the webhook accepted the message, and returns the output."""
         env = {"PATH": os.environ["PATH"], "STAGGER_AGENT_DIR": str(self.place), "STAGGER_NOTIFY_WEBHOOK": webhook, **environment}
         done = subprocess.run([STAGGER, "notify", "--test"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               env=env, check=False)
@@ -95,12 +96,12 @@ class Reach(unittest.TestCase):
         return done.stdout
 
     def test_name_servers(self) -> None:
-        """resolv.conf(5): each is waited for, for each name that a search domain makes."""
+        """As in resolv.conf(5), each name server is waited for, for each name that a search domain produces."""
         dead = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         dead.bind(("127.0.0.2", 53))
         self.addCleanup(dead.close)
-        Names("127.0.0.3", HOST)
-        Names("::1", HOST)
+        NameServer("127.0.0.3", HOST)
+        NameServer("::1", HOST)
         names = self.place / "resolv.conf"
         names.write_text("")
         self.cover("/etc/resolv.conf", names)
@@ -112,7 +113,7 @@ class Reach(unittest.TestCase):
                 self.notify(f"http://{host}:{port}/hook")
 
     def test_certificates(self) -> None:
-        """One file holds those of all authorities, and each distribution has its own place for it."""
+        """The CA bundle is found in each distribution's location."""
         certificate, key = self_signed(self.place)
         port = self.serve((certificate, key)).server_port
         for number, path in enumerate(("ssl/certs/ca-certificates.crt", "pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "pki/tls/certs/ca-bundle.crt",
@@ -128,7 +129,7 @@ class Reach(unittest.TestCase):
                 self.notify(f"https://127.0.0.1:{port}/hook")
 
     def test_proxies(self) -> None:
-        """What has a name outside is asked through the proxy of the environment; this host and its neighbours are not."""
+        """External names go through the environment's proxy; this host and the local network do not."""
         proxy, hook = self.serve(), self.serve()
         through = {"http_proxy": f"http://127.0.0.1:{proxy.server_port}"}
         self.notify(f"http://{HOST}/hook", **through)

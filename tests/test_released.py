@@ -1,4 +1,4 @@
-"""What was released goes on working: commands, options and settings are all there still, and stored data opens.
+"""Tests compatibility with releases: their commands, options and settings still exist, and their stored data still opens.
 
     STAGGER=build/dev/stagger python3 tests/test_released.py              what a moment shows; test_released
     STAGGER=build/dev/stagger python3 tests/test_released.py GoingOn Consumer  a network and its agents, and a program that
@@ -22,17 +22,17 @@ sys.path.insert(0, str(SOURCE / "tests" / "devnet"))
 from net import GONE, STAGGER, ask, poll, skip
 
 RELEASES = sorted((Path(os.environ.get("STAGGER_SHARED") or SOURCE.parent / "shared") / "released").glob("*/offers.txt"))
-MADE_IN = "/srv/demo"  # where the demo lay whose data are kept
+MADE_IN = "/srv/demo"  # the folder in which the stored demo was created
 FIRST_PORT, COSMOS_PORT = 26600, 26700
 
 
-def run(*words, **more):
+def run_command(*words, **more):
     return subprocess.run([str(word) for word in words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           check=False, **more)
 
 
-def unpack(release, folder):
-    """The demo of that release, as if it had been made in this folder."""
+def unpack_demo(release, folder):
+    """Unpacks a release's stored demo into `folder`, rewrites its paths for that place, and returns its path."""
     with tarfile.open(release.parent / "stored.tar.gz") as stored:
         stored.extractall(folder)
     demo = Path(folder) / "demo"
@@ -42,8 +42,8 @@ def unpack(release, folder):
     return demo
 
 
-def expected(release):
-    """What stands beside the data: account, height, upgrades."""
+def read_expected_values(release):
+    """Returns the values recorded with a release's stored data: account, height, upgrades."""
     return dict(line.split("=", 1) for line in (release.parent / "expected").read_text().splitlines())
 
 
@@ -66,57 +66,57 @@ class Offers(Case):
                     command = tuple(word for word in words if not word.startswith("--"))
                     options[command] |= set(words) - set(command)
             for command, wanted in options.items():
-                said = run(STAGGER, *command, "--help")
+                said = run_command(STAGGER, *command, "--help")
                 self.assertEqual(said.returncode, 0, f"{command}: {said.stdout}")
                 self.assertEqual(wanted - set(re.findall(r"--[a-z][a-z-]*", said.stdout)), set(), command)
-            known = re.findall(r"\[([a-z_.]+)\]", run(STAGGER, "run", "--help").stdout)
+            known = re.findall(r"\[([a-z_.]+)\]", run_command(STAGGER, "run", "--help").stdout)
             self.assertEqual(settings - set(known), set())
 
 
 class Stored(Case):
     def test_keys_and_journals(self):
         for release in RELEASES:
-            demo = unpack(release, self.folder / release.parent.name)
-            shown = run(STAGGER, "keys", "show", "operator", "--keys-dir", demo / "keys")
-            self.assertIn(expected(release)["account"], shown.stdout)
+            demo = unpack_demo(release, self.folder / release.parent.name)
+            shown = run_command(STAGGER, "keys", "show", "operator", "--keys-dir", demo / "keys")
+            self.assertIn(read_expected_values(release)["account"], shown.stdout)
             secret = demo / "secret"
             secret.write_text("correct horse\n")
             secret.chmod(0o600)
-            signed = run(STAGGER, "tx", "pause", "--offline", "--chain", "kira", "--chain-id", "x-1", "--account-number", 1,
-                         "--sequence", 1, "--fee", "100ukex", "--gas", 200000, "--timeout-height", 9, "--json", "--key",
-                         "operator", "--keys-dir", demo / "keys", "--passphrase-file", secret)
+            signed = run_command(STAGGER, "tx", "pause", "--offline", "--chain", "kira", "--chain-id", "x-1", "--account-number", 1,
+                                 "--sequence", 1, "--fee", "100ukex", "--gas", 200000, "--timeout-height", 9, "--json", "--key",
+                                 "operator", "--keys-dir", demo / "keys", "--passphrase-file", secret)
             self.assertEqual(signed.returncode, 0, signed.stdout)
             agents = [*demo.glob("agent/*/journal"), *demo.glob("cosmos/agent/journal")]
             self.assertTrue(agents)
             for journal in agents:
-                said = run(STAGGER, "replay", journal)
+                said = run_command(STAGGER, "replay", journal)
                 self.assertEqual(said.returncode, 0, said.stdout[-800:])
                 self.assertIn("the same effects in every one", said.stdout)
 
     def test_history(self):
         for release in RELEASES:
-            demo = unpack(release, self.folder / release.parent.name)
+            demo = unpack_demo(release, self.folder / release.parent.name)
             said = subprocess.run([STAGGER, "upgrade", "history", "--json", "--config", demo / "agent/0/agent.conf"], check=False,
                                   capture_output=True, text=True)
             upgrades = [":".join([one["name"], *([one["before"]["name"]] if one.get("before") else []), one["verdict"]])
                         for one in json.loads(said.stdout or '{"upgrades": []}')["upgrades"]]
-            self.assertEqual(" ".join(upgrades), expected(release)["upgrades"], said)
+            self.assertEqual(" ".join(upgrades), read_expected_values(release)["upgrades"], said)
 
 
 class GoingOn(Case):
-    """The networks of the demo and their agents start again, where they were."""
+    """The demo's networks and their agents resume from the stored data."""
 
     def test_devnet_and_agents(self):
         for release in RELEASES:
-            demo = unpack(release, self.folder / release.parent.name)
-            self.goes_on(demo / "net", FIRST_PORT, int(expected(release)["height"]),
+            demo = unpack_demo(release, self.folder / release.parent.name)
+            self.goes_on(demo / "net", FIRST_PORT, int(read_expected_values(release)["height"]),
                          {conf: conf.parent for conf in sorted(demo.glob("agent/*/agent.conf"))})
             if (demo / "cosmos").exists():
                 kept = json.loads((demo / "cosmos/net/node/0/data/priv_validator_state.json").read_text())
                 self.goes_on(demo / "cosmos/net", COSMOS_PORT, int(kept["height"]), {demo / "cosmos/agent.conf": demo / "cosmos/agent"})
 
     def goes_on(self, net, port, height, agents):
-        """agents: the folder of each, by its configuration."""
+        """Starts a stored devnet and its agents, and checks that it passes `height`. `agents` maps configurations to folders."""
         processes = [subprocess.Popen([STAGGER, "devnet", "--dir", str(net)], stdout=subprocess.DEVNULL)]
         try:
             processes += [subprocess.Popen([STAGGER, "run", "--config", str(conf)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -134,7 +134,7 @@ class GoingOn(Case):
                 process.wait()
 
     def status(self, conf):
-        said = run(STAGGER, "status", "--json", "--config", conf)
+        said = run_command(STAGGER, "status", "--json", "--config", conf)
         if said.returncode:
             raise GONE[0](said.stdout)
         return json.loads(said.stdout)
@@ -144,14 +144,14 @@ class Consumer(Case):
     """A program that was written against coord/ and takes it from git."""
 
     def test_it_builds_and_says_the_same(self):
-        commit = run("git", "-C", SOURCE, "rev-parse", "HEAD").stdout.strip()
+        commit = run_command("git", "-C", SOURCE, "rev-parse", "HEAD").stdout.strip()
         for release in RELEASES:
             build = self.folder / release.parent.name
             for words in (["cmake", "-S", release.parent / "consumer", "-B", build, f"-DSTAGGER_URL=file://{SOURCE}",
                            f"-DSTAGGER_COMMIT={commit}"], ["cmake", "--build", build, "--target", "consumer"]):
-                done = run(*words)
+                done = run_command(*words)
                 self.assertEqual(done.returncode, 0, done.stdout[-1500:])
-            self.assertEqual(run(build / "consumer").stdout, (release.parent / "consumer" / "expected.txt").read_text())
+            self.assertEqual(run_command(build / "consumer").stdout, (release.parent / "consumer" / "expected.txt").read_text())
 
 
 if __name__ == "__main__":

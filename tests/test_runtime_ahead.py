@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""A backup that is begun while the node runs: whatever the node does until it is down, it ends as one that was made then.
+"""Tests backups that start while the node runs: whatever the node then changes, the result must equal a backup made after its
+stop.
 
     RUNTIME_TOOL=/path/of/runtime_tool python3 tests/test_runtime_ahead.py [TEST...]
 """
@@ -21,31 +22,31 @@ AHEAD = f"{NAME}.ahead.part"
 LIVES, STEPS = 40, 25
 
 
-def make_ahead(stay):
-    """What backup_ahead() leaves is a backup but for its name."""
+def make_early_backup(stay):
+    """Imitates backup_ahead(), whose result differs from a backup only in its name."""
     assert stay.backup("make", NAME)[0] == 0
     (stay.home / NAME).rename(stay.home / AHEAD)
 
 
-def everything(folder):
-    """{name: what it is}, to the last byte but for the large hole."""
+def hash_folder(folder):
+    """Returns {name: (metadata, hash)} for a folder. The large sparse file is not hashed."""
     return {name: (about, name != "holes" and (folder / name).is_file() and hashlib.sha256((folder / name).read_bytes()).digest())
             for name, about in content(folder).items()}
 
 
-def others(one, two):
-    """Whose contents differ; unittest's own comparison takes minutes."""
+def list_differing_names(one, two):
+    """Returns the keys whose values differ, because unittest's own comparison takes minutes."""
     return sorted(name for name in one.keys() | two.keys() if one.get(name) != two.get(name))
 
 
 def is_never_changed(path):
-    """As node/runtime/tree.h has it."""
+    """Returns whether a database never writes to this file again, by the rule in node/runtime/tree.h."""
     newest = max((int(log.stem) for log in path.parent.glob("*.log")), default=0)
     return path.name.startswith("wal.") or (path.suffix in (".ldb", ".sst") and int(path.stem) < newest)
 
 
-def live(data, dice):
-    """Some of what databases and the node do to their files, and what nobody does but may."""
+def change_random_file(data, dice):
+    """Makes one random change to the data: one that databases or the node make, or that they could make."""
     files = sorted(path for path in data.rglob("*") if path.is_file() and path.name != "holes" and not path.is_symlink())
     if not files:
         return
@@ -99,50 +100,50 @@ class Ahead(unittest.TestCase):
             self.assertEqual(backups(home), [made.name])
 
     def test_any_life(self):
-        """Equal, and nothing that is written to is in both."""
-        def one(seed):
+        """After random changes the backup equals the data, and shares no file that can still be written to."""
+        def check_seed(seed):
             dice = random.Random(seed)
             with Stay(names=FEW) as stay:
-                make_ahead(stay)
+                make_early_backup(stay)
                 for _ in range(dice.randrange(STEPS)):
-                    live(stay.data, dice)
-                before = everything(stay.data)
+                    change_random_file(stay.data, dice)
+                before = hash_folder(stay.data)
                 status, said = stay.backup("make", NAME)
                 self.assertEqual(status, 0, said)
                 for path in stay.data.rglob("*"):
                     if path.is_file() and not is_never_changed(path):
                         path.write_bytes(b"later")
-                self.assertEqual(others(everything(stay.home / NAME), before), [], f"seed {seed}")
+                self.assertEqual(list_differing_names(hash_folder(stay.home / NAME), before), [], f"seed {seed}")
                 self.assertEqual(backups(stay), [NAME])
         with ThreadPoolExecutor(AT_ONCE) as pool:
-            list(pool.map(one, range(LIVES)))
+            list(pool.map(check_seed, range(LIVES)))
 
     def test_killed_at_every_point(self):
-        def one(point):
+        def check_kill_point(point):
             with Stay(names=FEW) as stay:
-                make_ahead(stay)
-                live(stay.data, random.Random(point))
+                make_early_backup(stay)
+                change_random_file(stay.data, random.Random(point))
                 before = content(stay.data)
                 status, said = stay.backup("make", NAME, RUNTIME_TOOL_DIE=str(point))
                 self.assertIn(status, (0, -9), said)
                 if (stay.home / NAME).exists():
-                    self.assertEqual(others(content(stay.home / NAME), before), [], point)
+                    self.assertEqual(list_differing_names(content(stay.home / NAME), before), [], point)
                 self.assertEqual(stay.backup("make", NAME)[0], 0)
-                self.assertEqual(others(content(stay.home / NAME), before), [], point)
+                self.assertEqual(list_differing_names(content(stay.home / NAME), before), [], point)
                 self.assertEqual(backups(stay), [NAME])
                 return int(said.split()[-1]) if status == 0 else None
-        points = one(1_000_000)
+        points = check_kill_point(1_000_000)
         self.assertGreater(points, 5)
         with ThreadPoolExecutor(AT_ONCE) as pool:
-            self.assertEqual(list(pool.map(one, range(1, points))), [None] * (points - 1))
+            self.assertEqual(list(pool.map(check_kill_point, range(1, points))), [None] * (points - 1))
 
     def test_one_that_cannot_be_used(self):
-        """Half of it is something else, or it is of another program: all is copied anew."""
+        """If the early backup is damaged or belongs to a different version, everything is copied again."""
         for spoil in (lambda ahead: (shutil.rmtree(ahead / "cs.wal"), (ahead / "cs.wal").write_text("a file")),
                       lambda ahead: (ahead / ".stagger").write_text("v9\n"),
                       lambda ahead: (ahead / ".stagger").write_text("genesis\n/another/node/data")):
             with Stay(names=FEW) as stay:
-                make_ahead(stay)
+                make_early_backup(stay)
                 spoil(stay.home / AHEAD)
                 before = content(stay.data)
                 self.assertEqual(stay.backup("make", NAME)[0], 0)
@@ -150,7 +151,7 @@ class Ahead(unittest.TestCase):
 
     def test_one_that_is_not_needed_any_more(self):
         with Stay() as stay:
-            make_ahead(stay)
+            make_early_backup(stay)
             self.assertEqual(stay.backup("tidy")[0], 0)
             self.assertEqual(backups(stay), [])
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""What runs between the backup and the new program when the chain itself has asked for it: the operator's script, then the
-program's `pre-upgrade`, with the exit statuses that cosmovisor knows.
+"""Tests what runs between the backup and the new binary in an upgrade that the chain requests: the operator's script, then the
+binary's `pre-upgrade` command, with cosmovisor's exit statuses.
 
     RUNTIME_TOOL=build/dev/tests/runtime_tool python3 tests/test_runtime_preupgrade.py [TEST...]
 """
@@ -15,7 +15,7 @@ from runtime_case import LASTS, TOOL, Home, alive, wait_for
 
 SCRIPT = "before.sh"
 NOTE = "upgrade.info"
-# Does what DCL's does: notes the upgrade, and refuses another one until somebody has taken that back.
+# Acts like DCL's script: records the upgrade, and refuses a new one until that record is cleared.
 NOTING = """#!/bin/sh
 note=cosmovisor/upgrade.info
 if grep -q '^UPGRADE_IS_RUNNING=1$' $note; then printf 'first line\n%s is not through' "$(head -n 1 $note)"; exit 1; fi
@@ -32,11 +32,12 @@ class Preupgrade(unittest.TestCase):
             f'#!/bin/sh\necho "script $* $(pwd) $(readlink cosmovisor/current)" >>"{self.ran}"\n')
 
     def ask_for(self, version, height):
+        """Writes upgrade-info.json, as a node does when it halts for an upgrade."""
         (self.home.home / "data/upgrade-info.json").write_text(
             json.dumps({"name": version, "time": "0001-01-01T00:00:00Z", "height": height}))
 
     def program(self, version, statuses):
-        """Answers `pre-upgrade` with one status after the other."""
+        """Installs a binary whose successive `pre-upgrade` calls exit with these statuses."""
         path = self.home.tree / "upgrades" / version / "bin/noded"
         path.unlink()
         path.write_text(f'#!/bin/sh\nif [ "$1" != pre-upgrade ]; then exec "{TOOL}" "$@"; fi\n'
@@ -46,6 +47,7 @@ class Preupgrade(unittest.TestCase):
         path.chmod(0o755)
 
     def reinit(self, version, *flags, **environment):
+        """Starts and stops the node, runs the reinit step to this version, and returns the step's result line."""
         tool = self.home.node("--process-backups=1", *flags, environment=environment)
         tool.say("supervise")
         tool.until("changed up")
@@ -56,6 +58,7 @@ class Preupgrade(unittest.TestCase):
         return said
 
     def lines(self):
+        """Returns the calls that the script and the binary have recorded."""
         return self.ran.read_text().splitlines() if self.ran.exists() else []
 
     def test_both_run_before_the_switch(self):
@@ -85,7 +88,7 @@ class Preupgrade(unittest.TestCase):
         self.assertEqual(len(self.lines()), 3)
 
     def test_a_program_that_always_begins_a_node_has_no_commands(self):
-        """It would be waited for without an end; the node that it has begun meanwhile is gone before the next one."""
+        """Its `pre-upgrade` would never return. The node that it has started must be gone before the next one starts."""
         for answers, ok in ((False, True), (True, False)):
             with self.subTest(answers=answers):
                 (self.home.tree / "current").unlink(missing_ok=True)
@@ -132,12 +135,13 @@ class Preupgrade(unittest.TestCase):
                       self.reinit("v2", COSMOVISOR_CUSTOM_PREUPGRADE=SCRIPT))
 
     def noting(self, plan=""):
-        """A host of DCL's; plan: of an upgrade that cosmovisor has made, and that nobody has seen to end."""
+        """Installs DCL's script and its record. `plan` names an upgrade by cosmovisor that is still recorded as running."""
         (self.home.tree / SCRIPT).write_text(NOTING)
         (self.home.tree / NOTE).write_text(f"UPGRADE_PLAN={plan}\nPREV_DCLD_PATH=/old\nUPGRADE_HEIGHT=7\n"
                                            f"UPGRADE_IS_RUNNING={1 if plan else ''}\n\n")
 
     def noted(self):
+        """Returns the non-empty lines of the script's record."""
         return [line for line in (self.home.tree / NOTE).read_text().splitlines() if line]
 
     def test_one_upgrade_behind_the_other(self):
@@ -149,7 +153,7 @@ class Preupgrade(unittest.TestCase):
                                             f"UPGRADE_HEIGHT={height}", "UPGRADE_IS_RUNNING=0"])
 
     def test_cosmovisor_finds_nothing_to_undo(self):
-        """Its own upgrade was a good one, and it is asked to run the node again before there is another."""
+        """Cosmovisor's own upgrade succeeded, and it takes the node back before there is another upgrade."""
         self.noting("v1")
         tool = self.home.node()
         tool.say("supervise")
@@ -158,7 +162,7 @@ class Preupgrade(unittest.TestCase):
         self.assertEqual(self.noted(), ["UPGRADE_PLAN=v1", "PREV_DCLD_PATH=/old", "UPGRADE_HEIGHT=7", "UPGRADE_IS_RUNNING=0"])
 
     def test_whenever_the_agent_dies(self):
-        """Before each of its calls that change something: the next agent finishes it, and leaves no note that it runs."""
+        """After a kill before any call that changes files, the next agent finishes the upgrade and clears the record."""
         died = 0
         for point in range(1, 100):
             self.noting()

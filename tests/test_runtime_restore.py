@@ -57,11 +57,13 @@ class Case(unittest.TestCase):
         return host
 
     def succeed(self, *words, **more):
+        """Runs `stagger backup`, asserts that it succeeds, and returns its output."""
         status, said = self.host.run_backup(*words, **more)
         self.assertEqual(status, 0, said)
         return said
 
     def refuse(self, pattern, *words, **more):
+        """Asserts that `stagger backup` fails with a message that matches `pattern`, and changes none of the node's files."""
         before = self.host.read_view()
         status, said = self.host.run_backup(*words, **more)
         self.assertEqual(status, 1, said)
@@ -84,6 +86,7 @@ class Case(unittest.TestCase):
         self.assertEqual(self.host.read_view().data, self.host.views[age].data)
 
     def inject(self, fault, call):
+        """Returns the command prefix that injects this fault at the system call with this number."""
         return [INJECTOR, fault, str(call), str(self.host.root / "calls")]
 
     def kill_until(self, is_reached, run, prepare=lambda: None):
@@ -100,7 +103,7 @@ class Case(unittest.TestCase):
 
     @contextmanager
     def halted(self, call, *words):
-        """Runs `stagger backup`, which stands still at that call of those that runtime_tool counts."""
+        """Runs `stagger backup`, suspended at this call of those that runtime_tool counts, until the block ends."""
         command = subprocess.Popen([TOOL, "backup", *words, *self.host.list_flags(2)], stdout=subprocess.DEVNULL,
                                    env={**self.host.environment, "RUNTIME_TOOL_HALT": str(call)})
         self.assertTrue(os.WIFSTOPPED(os.waitpid(command.pid, os.WUNTRACED)[1]))
@@ -552,6 +555,7 @@ class Settings(Case):
         return host.read_settings()
 
     def assert_present_lines_stay(self, saved, present):
+        """Asserts that a restore keeps the present signer settings, mempool size and halt height."""
         wanted, now = ({name: tomllib.loads(text.lstrip("\ufeff")) for name, text in files.items()} for files in (saved, PRESENT))
         wanted["config.toml"] |= {key: value for key, value in now["config.toml"].items() if key.startswith("priv_validator")}
         wanted["config.toml"].setdefault("mempool", {})["size"] = 0

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""What a plan names beside the node, installed in its turn and put back with it; and the host that it wants to be booted.
+"""Tests a plan's resources other than the node, which are installed in its turn and rolled back with it, and a plan's host
+reboot.
 
     RUNTIME_TOOL=build/dev/tests/runtime_tool python3 tests/test_runtime_services.py [TEST...]
 
@@ -42,6 +43,8 @@ esac
 
 
 class World(Home):
+    """A node's home with a mock `docker`, a fake boot id, and install commands that record their calls."""
+
     def __init__(self) -> None:
         super().__init__("v2", "v3")
         self.agent.chmod(0o700)
@@ -52,10 +55,12 @@ class World(Home):
         self.docker.chmod(0o755)
 
     def begin(self, *flags: str, **more: str) -> Tool:
+        """Starts a runtime that uses the mocks."""
         return self.node(*flags, environment={**more, "STAGGER_BOOT_ID_FILE": str(self.boot),
                                                "STAGGER_PACKAGES_LOCK": str(self.boot), "PATH": f"{self.folder}:{os.environ['PATH']}"})
 
     def command(self, name: str, more: str = "") -> str:
+        """Creates an install command that records its call and then runs the shell code `more`. Returns its path."""
         # a path without blanks, as the setting has it
         file = Path(os.environ.get("TMPDIR", "/tmp"), f"{self.folder.name.replace(' ', '-')}-{name}")
         file.write_text("#!/bin/sh\n" + TELL % self.told + more + "\n")
@@ -64,6 +69,7 @@ class World(Home):
         return str(file)
 
     def heard(self) -> list[str]:
+        """Returns the calls that the install commands have recorded, and clears them."""
         lines = self.told.read_text().splitlines() if self.told.exists() else []
         self.told.unlink(missing_ok=True)
         return lines
@@ -79,16 +85,18 @@ class Services(unittest.TestCase):
         self.world = self.enterContext(World())
 
     def turn(self, tool: Tool, target: str, *steps: str) -> None:
+        """Sets the target version, runs these steps, and asserts that each succeeds."""
         tool.ask(f"aim {target}", "aimed")
         for step in steps:
             self.assertIn(f"ended {step} ok", tool.step(step))
 
     def states(self, tool: Tool) -> dict[str, str]:
+        """Returns the state of each resource, by id."""
         said = json.loads(tool.ask("services", "services").partition(" ")[2])
         return {service["id"]: service["state"] for service in said}
 
     def test_there_and_back(self) -> None:
-        """In the turn of the plan's version, and in no other one."""
+        """Resources are installed only in the turn to the plan's version."""
         ours, tool = self.world.command("install"), self.world.begin()
         tool.ask(f"plan v2 v2 no interx {ours} https://x/1 1.0 frontend {ours} https://y/1 5", "planned")
         self.turn(tool, "", "stop", "reinit", "start")
@@ -103,7 +111,7 @@ class Services(unittest.TestCase):
         self.assertEqual(self.states(tool), {"interx": "waits"})
 
     def test_a_version_on_trial_is_replaced(self) -> None:
-        """What came with it goes back when the next one fails, whether the next plan names it or not."""
+        """Its resources are rolled back if the next version fails, whether or not the next plan lists them."""
         ours, tool = self.world.command("install"), self.world.begin()
         tool.ask(f"plan v2 v2 no interx {ours} u1 1 frontend {ours} u1 5", "planned")
         self.turn(tool, "v2", "stop", "reinit", "start")
@@ -129,7 +137,7 @@ class Services(unittest.TestCase):
         self.assertEqual(self.world.current(), "genesis")
 
     def test_a_halt_waits_for_none(self) -> None:
-        """Nor does the way back; which also leads over what an earlier turn has installed."""
+        """A failing resource holds up neither a halt nor its rollback, which also covers what an earlier turn installed."""
         good, bad = self.world.command("good"), self.world.command("bad", "exit 3")
         tool = self.world.begin()
         tool.ask(f"plan v2 - no interx {good} u 1", "planned")
@@ -144,7 +152,7 @@ class Services(unittest.TestCase):
         self.assertEqual([line.split()[:2] for line in self.world.heard()], [["restore", "interx:"], ["restore", "frontend:"]])
 
     def test_a_halt_waits_two_minutes(self) -> None:
-        """For all of them together, of which one hangs."""
+        """The time limit is for all resources together; here one of them hangs."""
         good, bad = self.world.command("good"), self.world.command("bad", "exec sleep 1000")
         tool = self.world.begin(RUNTIME_TOOL_PATIENCE="300")
         tool.ask(f"plan v2 - no frontend {bad} u 1 interx {good} u 1", "planned")
@@ -156,7 +164,7 @@ class Services(unittest.TestCase):
         self.assertEqual([line.split()[:2] for line in self.world.heard()], [["reinit", "frontend:"], ["restore", "frontend:"]])
 
     def test_killed_in_the_middle(self) -> None:
-        """The command is not run twice at once, and the way back is known."""
+        """After the agent is killed, the command does not run twice at once, and a rollback is still possible."""
         gate = self.world.folder / "gate"
         slow = self.world.command("slow", f'while [ ! -e "{gate}" ]; do sleep 0.05; done; echo end >>"{self.world.told}"')
         tool = self.world.begin()
@@ -198,7 +206,7 @@ class Services(unittest.TestCase):
         self.assertEqual((booted.read_text(), tool.ask("boot", "boot")), ("x\n", "boot none "))
 
     def test_the_host_is_not_booted(self) -> None:
-        """Nobody has allowed it, or it fails: the node starts, and the operator is told."""
+        """If the reboot is not allowed or fails, the node starts and the operator is notified."""
         for flags, text in (((), "&& systemctl reboot`; the agent does it where agent.reboot_required is set"),
                             (("--reboot-required=/no/such/file", "--reboot-command=sh -c 'echo Access denied; exit 1'",), "Access denied")):
             tool = self.world.begin(*flags)
@@ -214,7 +222,7 @@ class Services(unittest.TestCase):
             tool.quit()
 
     def images(self, tool: Tool, target: str) -> Iterator[str]:
-        """Of each run of Compose."""
+        """Runs reinit and then restore, and yields the image that Compose was given each time."""
         for step in ("reinit", "restore"):
             (self.world.folder / "docker.said").unlink(missing_ok=True)
             self.assertIn(f"ended {step} ok", tool.step(step), target)
@@ -224,7 +232,8 @@ class Services(unittest.TestCase):
             yield json.loads((self.world.folder / "docker.own").read_text())["services"]["interx"]["image"]
 
     def test_a_service_of_compose(self) -> None:
-        """Its image has the plan's version for a tag, and on the way back that of before, though another plan had one between."""
+        """The image gets the plan's version as its tag. A rollback restores the previous tag, even with a different plan in
+        between."""
         tool = self.world.begin()
         for old, version in (("ghcr.io:443/x/interx:v1", "v2"), ("ghcr.io:443/x/interx", "v3")):
             (self.world.folder / "docker.image").write_text(f"{old} sha256:{'ab' * 32}\n")
@@ -233,7 +242,7 @@ class Services(unittest.TestCase):
             self.assertEqual(list(self.images(tool, version)), [f"ghcr.io:443/x/interx:{version}", old])
 
     def test_images_are_there_before_a_turn(self) -> None:
-        """It is seen before, and said, when one cannot be had."""
+        """An image that is not available is detected and reported before the turn."""
         (self.world.folder / "docker.image").write_text("x/interx:v1 sha256:1\n")
         tool, fetching = self.world.begin(), "looked downloading images for other parts of the plan"
         for version, trouble in (("v2", "looked "), ("lost", "looked manifest unknown"), ("v3", "looked open /srv/compose.yml: permission denied")):

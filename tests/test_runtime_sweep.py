@@ -138,6 +138,7 @@ class Operation:
         return {path: entry[:3] for path, entry in host.read_disks().items() if path not in before}
 
     def reset(self):
+        """Restores the disks to their state before the operation, with the free space that this operation is to have."""
         host = self.host
         host.write_disks(self.entries)
         (host.db_dir, host.state_name), host.views = self.names, dict(self.views)
@@ -149,19 +150,22 @@ class Operation:
         return self.free_bytes
 
     def inject(self, fault, call):
+        """Returns the command prefix that injects this fault at the system call with this number."""
         return [INJECTOR, fault, str(call), str(self.report)]
 
     def list_calls(self):
         return self.report.read_text().split()
 
-    # --- the judge ---
+    # --- checks of the files ---
 
     def require_view(self, when, *wanted):
+        """Fails unless the node's files equal one of the `wanted` views."""
         view = self.host.read_view()
         require(view in wanted, f"{when}: the node's files are not as they should be; they differ in " +
                 ", or else in ".join(" ".join(list_differences(view, one)) for one in wanted))
 
     def require_nothing_lost(self, entries):
+        """Fails if the signing state, the key or foreign files have changed, or if data or a backup are incomplete."""
         host = self.host
         # Where two names cannot be exchanged there is no data folder for an instant, and so no node can find a signing state.
         require(host.read_signer() == self.signer or not (host.layout.can_exchange or host.data.exists()), "the signing state or the key has changed")
@@ -189,7 +193,7 @@ class Operation:
         self.require_nothing_lost(entries)
 
     def judge_fault(self):
-        """Returns the files without what differs from run to run."""
+        """Checks the files right after a fault, and returns a hash of them that ignores what differs from run to run."""
         if self.host.end_node():
             self.require_view("a node was started despite the fault", *self.whole_views)
         entries = self.host.read_disks()
@@ -450,6 +454,7 @@ class Sweep:
         return self.operation.judge_fault()
 
     def count_calls(self, fault):
+        """Runs the operation without a fault, and returns the system calls at which this fault can be injected."""
         operation = self.operation
         operation.reset()
         require(operation.run(operation.inject(fault, 0)), f"it fails without a fault: {operation.said}")
@@ -520,13 +525,14 @@ def is_wanted(wishes, case):
     return not wishes.cases or any(all(word in (own, "*") for word, own in zip(pattern.split("/"), case.split("/"))) for pattern in wishes.cases)
 
 
-def give_up(*_):
+def on_timeout(*_):
     raise Failure("it hangs")
 
 
 def sweep(task):
+    """Runs all cases of one operation in one layout, and returns (label, counts, failures)."""
     name, layout, wishes = task
-    signal.signal(signal.SIGALRM, give_up)
+    signal.signal(signal.SIGALRM, on_timeout)
     operation = OPERATIONS[name](LAYOUTS[layout])
     one = Sweep(operation, f"{name}/{layout}", wishes)
     with operation.host:

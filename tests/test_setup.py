@@ -1,4 +1,5 @@
-"""`stagger setup` on hosts that are trees of files: what it finds, asks, writes and keeps, and that the agent starts with it.
+"""Tests `stagger setup` on hosts that are file trees: what it detects, asks, writes and keeps, and that the agent starts with the
+result.
 
     test_setup.py                   everything that needs no network
     test_setup.py FirstTurn         a devnet's node as the RPC of four hosts, and the agent of each until it waits for its turn
@@ -37,13 +38,13 @@ CLOSED = "tcp://127.0.0.1:1"  # nobody listens there
 
 
 class Engine(ThreadingUnixStreamServer):
-    """As much of a Docker Engine as answers questions."""
+    """A mock Docker Engine that only answers queries about these containers."""
     daemon_threads = True
 
     def __init__(self, path, containers):
         class Answer(BaseHTTPRequestHandler):
             def do_GET(self):
-                found = answer_of(self.path, containers)
+                found = answer_docker_query(self.path, containers)
                 body = json.dumps(found if found is not None else {"message": "No such container"}).encode()
                 self.send_response(200 if found is not None else 404)
                 self.send_header("Content-Type", "application/json")
@@ -60,14 +61,15 @@ class Engine(ThreadingUnixStreamServer):
         Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 
     def handle_error(self, request, client_address):
-        """Who asked has ended."""
+        """Ignores the error, because a client can exit during a request."""
 
     def close(self):
         self.shutdown()
         self.server_close()
 
 
-def answer_of(path, containers):
+def answer_docker_query(path, containers):
+    """Returns the Engine's JSON answer to a GET of `path`, or None for 404."""
     path = re.sub(r"^/v[\d.]+", "", path).split("?")[0]
     if path == "/version":
         return {"ApiVersion": "1.41", "Version": "20.10"}
@@ -83,8 +85,8 @@ def answer_of(path, containers):
     return None
 
 
-def container(name, words, port, mounts=(), service=None, **more):
-    """What the Engine says of one that runs."""
+def describe_container(name, words, port, mounts=(), service=None, **more):
+    """Returns the Engine's inspect output for a running container."""
     labels = {"com.docker.compose.service": service} if service else {}
     return {
         "Id": name.encode().hex().ljust(64, "0"), "Name": "/" + name, "Path": words[0], "Args": words[1:], "Image": "sha256:" + "1" * 64,
@@ -97,7 +99,7 @@ def container(name, words, port, mounts=(), service=None, **more):
 
 
 class Host(Case):
-    """A tree with users and systemd's folders."""
+    """Base class: a host's file tree with users and systemd's folders."""
 
     def setUp(self):
         super().setUp()
@@ -116,7 +118,7 @@ class Host(Case):
         return file
 
     def make_home(self, path, listens=CLOSED, chain="test-1", tree=None):
-        """A node's home; tree: the name of the binary that cosmovisor has there."""
+        """Creates a node's home. If `tree` is given, it gets a cosmovisor folder with a binary of that name."""
         self.put(f"{path}/config/config.toml", f'[p2p]\nladdr = "tcp://0.0.0.0:26656"\n\n[rpc]\nladdr = "{listens}"\n')
         self.put(f"{path}/config/genesis.json", json.dumps({"chain_id": chain, "app_state": {"ibc": {"chain_id": "other-9"}}}))
         home = self.root / path.lstrip("/")
@@ -128,6 +130,7 @@ class Host(Case):
         self.own(path, "stagger")
 
     def own(self, path, user):
+        """Gives `path` to this user of PASSWD, if the test runs as root."""
         uid = int(re.search(rf"^{user}:x:(\d+)", PASSWD, re.MULTILINE)[1])
         if os.geteuid() == 0:
             os.chown(self.root / path.lstrip("/"), uid, uid)
@@ -142,16 +145,17 @@ class Host(Case):
         self.addCleanup(engine.close)
 
     def words(self, *words):
+        """Returns the arguments that run setup on this tree."""
         return ["setup", "--root", str(self.root), *words]
 
     def setup_host(self, *words, status=0):
-        """--json, and what it says."""
+        """Runs `setup --json` and asserts its exit status. Returns the JSON on success, and the finished process otherwise."""
         done = self.run_command(self.words("--json", *words))
         self.assertEqual(done.status, status, done)
         return done.json if status == 0 else done
 
     def conf(self):
-        """The settings of the file."""
+        """Returns the settings in the written configuration, as {"section.key": value}."""
         done = self.succeeds(["run", "--config", str(self.root / CONF), "--print-config"])
         section, found = "", {}
         for line in done.out.splitlines():
@@ -246,7 +250,7 @@ class Found(Host):
             (self.root / CONF).unlink()
 
     def test_cosmovisor_in_a_script_of_dcls(self):
-        """The variables are every service's, and the first line that starts the node is for an upgrade that failed."""
+        """The variables are systemd's defaults, and the script's first start command is for a failed upgrade."""
         self.make_home("/var/lib/kira/.dcl", chain="main-net", tree="dcld")
         self.put("etc/systemd/system.conf", "[Manager]\nDefaultEnvironment=DAEMON_HOME=/nowhere LANG=C\n")
         self.put("etc/systemd/system.conf.d/cosmovisor.conf", "[Manager]\nDefaultEnvironment=DAEMON_HOME=/var/lib/kira/.dcl "
@@ -264,8 +268,8 @@ class Found(Host):
 
     def test_a_container(self):
         self.make_home("/srv/my node/data", "tcp://0.0.0.0:26657", "kira-2")
-        self.engine(container("db", ["postgres"], 5432),
-                    container("sekai", ["sekaid", "start", "--home=/sekai"], 1, [("/srv/my node/data", "/sekai")], "validator"))
+        self.engine(describe_container("db", ["postgres"], 5432),
+                    describe_container("sekai", ["sekaid", "start", "--home=/sekai"], 1, [("/srv/my node/data", "/sekai")], "validator"))
         said = self.setup_host()
         self.assertEqual((said["chain"], said["chain_id"], said["runtime"]), ("kira", "kira-2", "docker"))
         self.assertEqual(said["node"]["home"], "/srv/my node/data")
@@ -273,19 +277,19 @@ class Found(Host):
 
     def test_a_container_of_podman(self):
         self.make_home("/srv/my node/data", chain="hub-4")
-        self.engine(container("gaia", ["gaiad", "start", "--home=/gaia"], 1, [("/srv/my node/data", "/gaia")]), socket="run/podman/podman.sock")
+        self.engine(describe_container("gaia", ["gaiad", "start", "--home=/gaia"], 1, [("/srv/my node/data", "/gaia")]), socket="run/podman/podman.sock")
         self.assertEqual(self.setup_host()["runtime"], "docker")
         self.assertEqual((self.conf()["docker.container"], self.conf()["docker.socket"]), ("gaia", "/run/podman/podman.sock"))
 
     def test_a_container_whose_command_is_no_node(self):
-        self.engine(container("sekin", ["/scaller", "wait"], 1, top=[["1", "/scaller wait"], ["8", "/scaller start --restart 5"],
-                                                                     ["9", "/sekaid start --home /sekai"]]))
+        self.engine(describe_container("sekin", ["/scaller", "wait"], 1, top=[["1", "/scaller wait"], ["8", "/scaller start --restart 5"],
+                                                                              ["9", "/sekaid start --home /sekai"]]))
         self.assertEqual(self.setup_host()["node"]["container"], "sekin")
 
     def test_a_container_that_waits_for_its_node(self):
         self.make_home("/home/km/sekin/sekai", "tcp://0.0.0.0:26657", "kira-2")
-        self.engine(container("sekin", ["/scaller", "wait"], 1, [("/home/km/sekin/tmp", "/tmp"), ("/home/km/sekin/sekai", "/sekai")],
-                              "sekai", top=[["1", "/scaller wait"]]))
+        self.engine(describe_container("sekin", ["/scaller", "wait"], 1, [("/home/km/sekin/tmp", "/tmp"), ("/home/km/sekin/sekai", "/sekai")],
+                                       "sekai", top=[["1", "/scaller wait"]]))
         said = self.setup_host()
         self.assertEqual((said["node"]["container"], said["node"]["home"], said["chain_id"]), ("sekin", "/home/km/sekin/sekai", "kira-2"))
 
@@ -303,7 +307,7 @@ class Found(Host):
         self.assertRegex(said["next"][0], r"^kill 77 ")
 
     def test_where_a_process_has_its_home(self):
-        """Whatever it was told, and however: by flag, variable and folder, else by the databases that it works with."""
+        """The home is found from a flag, a variable or the working folder, or else from the open databases."""
         self.make_home("/data/x", chain="x-1")
         self.put("usr/bin/simd", "#!/bin/sh\n", 0o755)
         process = self.root / "proc/77"
@@ -327,7 +331,7 @@ class Found(Host):
                 (self.root / CONF).unlink()
 
     def test_below_a_terminal(self):
-        """tmux, sudo and a shell name the node in their words too; it is the one that works with the databases."""
+        """The command lines of tmux, sudo and a shell also contain the node's; the node is the one with open databases."""
         self.make_home("/data/x", chain="x-1")
         self.put("usr/bin/simd", "#!/bin/sh\n", 0o755)
         command = "/usr/bin/simd start --home /data/x"
@@ -344,7 +348,7 @@ class Found(Host):
             self.assertEqual(self.setup_host("--dry-run")["node"]["user"], "kira")
 
     def test_a_program_that_was_replaced(self):
-        """The new one may be for the next upgrade: what runs becomes the first version, with and without a unit."""
+        """The new file might be for the next upgrade, so the running binary becomes the first version, with or without a unit."""
         self.put("usr/bin/simd", "#!new", 0o755)
         self.put("usr/bin/simd (deleted)", "#!old", 0o755)
         self.put("proc/77/cmdline", b"/usr/bin/simd\0start\0--home\0/data/x\0")
@@ -362,7 +366,7 @@ class Found(Host):
             (self.root / CONF).unlink()
 
     def test_who_keeps_a_process_alive(self):
-        """To end it would help nobody: it is asked of whoever starts it again."""
+        """Killing a supervised node would not help, so the advice is to stop it through its supervisor."""
         self.make_home("/data/x", chain="x-1")
         self.put("proc/77/cmdline", b"/usr/bin/simd\0start\0--home\0/data/x\0")
         self.put("proc/77/stat", "77 (a) b) S 7 1 1")
@@ -391,7 +395,7 @@ class Found(Host):
                 (self.root / CONF).unlink()
 
     def test_what_a_shell_told_the_node(self):
-        """Its databases would be missing where the agent starts it."""
+        """The node's variables are kept; without them it would not find its databases when the agent starts it."""
         self.make_home("/data/x", chain="x-1", tree="simd")
         self.put("proc/77/cmdline", b"/usr/bin/simd\0start\0--home\0/data/x\0")
         self.put("proc/77/environ", b"SIMD_DB_DIR=/fast disk\0SIMDX=1\0")
@@ -423,7 +427,7 @@ class Found(Host):
 
     @unittest.skipUnless(os.geteuid() == 0, "it takes another user")
     def test_without_sudo(self):
-        """Homes are their users' alone, so others see no node."""
+        """A home is private to its user, so other users see no node."""
         self.make_home("srv/node")
         (self.root / "srv/node").chmod(0o700)
         self.root.chmod(0o755)
@@ -489,7 +493,7 @@ class Found(Host):
         self.assertEqual(self.conf()["process.name"], "sekaid")
 
     def test_a_loop_of_a_shell(self):
-        """It would start the node again, next to the agent's."""
+        """A shell loop would start the node again, next to the agent's node."""
         self.make_home("/data/gaia", tree="gaiad")
         self.put("proc/77/cmdline", b"/usr/bin/gaiad\0start\0--home\0/data/gaia\0")
         self.put("proc/77/stat", "77 (gaiad) S 54 1 1")
@@ -548,6 +552,7 @@ class Odd(Host):
     """Units as people write them."""
 
     def finds(self, text, home="/srv/my node", name="dcld", **files):
+        """Asserts that setup detects this home and binary name from the unit `text`, and returns its JSON."""
         self.make_home(home)
         for path, content in files.items():
             self.put(path, content)
@@ -621,7 +626,7 @@ class OneUnit(Host):
         self.unit("node.service", "[Service]\nExecStart=/bin/sekaid start --home /srv/node\n")
 
     def users(self):
-        """As whom the service runs: the last line counts, without one it is stagger."""
+        """Returns the drop-in's last User= value as a list; an empty list means the default user, stagger."""
         text = (self.root / DROPIN).read_text() if (self.root / DROPIN).exists() else ""
         return re.findall(r"^User=(.*)$", text, re.MULTILINE)[-1:]
 
@@ -629,11 +634,12 @@ class OneUnit(Host):
         return sorted((self.root / "etc/stagger").glob("agent.conf.before-*"))
 
     def files(self):
+        """Returns the modification time of every path in the tree."""
         return {str(path): path.stat().st_mtime_ns for path in self.root.rglob("*")}
 
 
 class Kept(OneUnit):
-    """The configuration that is there."""
+    """What setup keeps of an existing configuration."""
 
     def test_again(self):
         words = ("--import", os.path.abspath("key"), "--hours", "22:00-04:00")
@@ -661,7 +667,7 @@ class Kept(OneUnit):
         self.assertEqual((conf["limits.floor"], conf["systemd.unit"]), ("7", "node"))
 
     def test_what_a_file_may_hold(self):
-        """Read and written by the same rules, however it is spelt."""
+        """Values are read and written by the same rules, however they are spelt."""
         self.put(CONF, "[notify]\nslack = https://hooks.example.org/hush\nquiet = 22-7\n")
         two = "http://10.0.0.2:26657,http://10.0.0.3:26657"
         first = self.setup_host("--others", two, "--expected", "300s", "--hours", "22-04")
@@ -689,7 +695,7 @@ class Kept(OneUnit):
 
     @unittest.skipUnless(os.geteuid() == 0, "files belong to other users")
     def test_the_leave_is_the_agents(self):
-        """An earlier release ran the agent as another user than this one would: it stays, and its leave with it."""
+        """An earlier release ran the agent as a different user; that user and its permissions stay."""
         self.own("/srv/node", "kira")
         self.setup_host("--user", "stagger")
         (self.root / DROPIN).unlink(missing_ok=True)
@@ -704,7 +710,7 @@ class Kept(OneUnit):
         self.assertEqual(self.users(), ["root"])
 
     def test_a_file_beside_it_counts(self):
-        """Somebody's conf.d has the last word, and setup names it."""
+        """A file in conf.d overrides the configuration, and setup points that out."""
         self.setup_host("--import", os.path.abspath("key"))
         self.assertNotIn("conf.d", " ".join(self.setup_host()["notes"]))
         self.put("etc/stagger/conf.d/site.conf", "[chain]\nnode = http://127.0.0.9:26657\n[limits]\nhours = 22:00-04:00\n")
@@ -712,7 +718,7 @@ class Kept(OneUnit):
         self.assertEqual(notes, ["a file in conf.d next to the configuration overrules it: chain.node = http://127.0.0.9:26657"])
 
     def test_what_takes_the_node_down_by_itself(self):
-        """On every host of the network in the same night."""
+        """Automatic reboots and restarts are reported, as they would hit all hosts of a network in the same night."""
         self.put("etc/apt/apt.conf.d/50unattended-upgrades", '//Unattended-Upgrade::Automatic-Reboot "true";\n')
         self.put("usr/sbin/needrestart", "", 0o755)
         conf = self.put("etc/needrestart/conf.d/x.conf", "$nrconf{restart} = 'l';\n")
@@ -745,7 +751,7 @@ class Kept(OneUnit):
                 self.assertNotIn("cron ", " ".join(self.setup_host()["notes"]))
 
     def test_what_systemd_restarts(self):
-        """By a timer, and after a time that the node's unit sets."""
+        """Restarts by a timer, or by a time limit in the node's unit, are reported."""
         timers = "etc/systemd/system/timers.target.wants"
         self.put(f"{timers}/logs.timer", "[Timer]\nOnCalendar=daily\n")
         self.put("usr/lib/systemd/system/logs.service", "[Service]\nExecStart=/usr/bin/journalctl --vacuum-time=3d\n")
@@ -763,7 +769,7 @@ class Kept(OneUnit):
         self.assertNotIn("after 1d", " ".join(self.setup_host()["notes"]))
 
     def test_behind_a_proxy(self):
-        """Services do not read what people have from PAM."""
+        """Proxy variables are copied from /etc/environment, which only login sessions get, through PAM."""
         self.put("etc/environment", "# don't touch\nPATH=/bin\nexport https_proxy='http://proxy.example.org:3128/%7E'\nNO_PROXY=\"localhost,10.0.0.0/8\"\n")
         self.setup_host()
         self.assertEqual((self.root / DROPIN).with_name("proxy.conf").read_text().splitlines()[2:],
@@ -809,7 +815,7 @@ class Kept(OneUnit):
         self.assertEqual(self.conf()["account.key"], "mine")
 
     def test_a_broken_one(self):
-        """A slip costs nobody what he has written."""
+        """A mistake in the file does not cost the operator its contents."""
         text = "[limits]\nhours = 22-04\n[chain]\nkind = kria\n"
         self.put(CONF, text)
         done = self.fails(1, self.words("--yes"))
@@ -838,10 +844,10 @@ class Kept(OneUnit):
 
 
 class Asked(OneUnit):
-    """By somebody at a terminal."""
+    """Setup run interactively at a terminal."""
 
     def talk(self, *answers, words=()):
-        """What it said, and its status; an answer for each question."""
+        """Runs setup on a pseudo-terminal with one answer for each question, and returns its output and exit status."""
         child, terminal = pty.fork()
         if child == 0:
             os.execv(STAGGER, [STAGGER, *self.words(*words)])
@@ -901,7 +907,7 @@ class FirstTurn(Host):
         super().tearDown()
 
     def begin(self, number, *words, **settings):
-        """The agent waits for its first turn. What lies in the tree is found there by variables."""
+        """Runs setup, starts the agent and waits until it is idle. Variables point it to the files in the tree."""
         began = time.monotonic()
         said = self.setup_host("--import", str(self.net.dir / "node" / str(number) / "account.key"), *words)
         self.assertTrue(said["ready"], said)
@@ -913,13 +919,13 @@ class FirstTurn(Host):
         with open("log", "wb") as log:
             self.agent = subprocess.Popen([STAGGER, "run", "--config", str(self.root / CONF)], env=env, stdout=log, stderr=log)
 
-        def waits():
+        def is_agent_idle():
             self.assertIsNone(self.agent.poll(), Path("log").read_text(encoding="utf-8"))
             done = subprocess.run([STAGGER, "status", "--json", "--config", str(self.root / CONF)], env=env, stdout=subprocess.PIPE,
                                   stderr=subprocess.DEVNULL, check=False)
             status = json.loads(done.stdout) if done.returncode == 0 else {}
             return status.get("stage") == "running" and status["state"] == "IDLE" and not status["waiting_for"]
-        poll(waits, "the agent waits for its turn")
+        poll(is_agent_idle, "the agent waits for its turn")
         self.assertLess(time.monotonic() - began, 120)
         return said
 
@@ -935,12 +941,13 @@ class FirstTurn(Host):
         self.assertIn("pid ", (self.root / "srv/node/stagger.pid").read_text())
 
     def test_compose(self):
-        self.engine(container("sekai", ["sekaid", "start"], self.port(1), service="validator"))
+        self.engine(describe_container("sekai", ["sekaid", "start"], self.port(1), service="validator"))
         said = self.begin(1, DOCKER_SOCKET=self.root / "var/run/docker.sock")
         self.assertEqual(said["runtime"], "docker")
 
     def test_another_validators_key(self):
-        """The chain says whose validator the node signs for; it is told before anybody calls the configuration good."""
+        """The chain shows which validator the node signs for, so a wrong key is reported before the configuration is called
+        good."""
         self.make_home("/srv/node", f"tcp://127.0.0.1:{self.port(3)}", self.net.public["chain_id"])
         self.unit("node.service", "[Service]\nExecStart=/usr/bin/sekaid start --home /srv/node\n")
         keys = [str(self.net.dir / "node" / str(number) / "account.key") for number in (1, 3)]
@@ -964,7 +971,7 @@ class FirstTurn(Host):
 
 
 def load_tests(loader, tests, pattern):
-    """Without a name on the command line: all but the one that needs a network."""
+    """Selects the default tests, which need no devnet."""
     del tests, pattern
     return unittest.TestSuite(map(loader.loadTestsFromTestCase, (Found, Odd, Kept, Asked)))
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parent)]
 from cli_case import STAGGER, main
-from test_setup import CONF, DROPIN, PASSWD, RULES, Host, container
+from test_setup import CONF, DROPIN, PASSWD, RULES, Host, describe_container
 
 SOURCE = Path(os.environ.get("STAGGER_SOURCE_DIR") or Path(__file__).resolve().parent.parent)
 HOME = "srv/node"
@@ -319,7 +319,7 @@ class Confinement(Node):
         self.put("etc/group", "docker:x:900:\n")
         self.put("usr/bin/make", "#!/bin/sh\n", 0o755)
         self.unit("node.service", PLAIN_UNIT)
-        self.engine(container("db", ["postgres"], 5432))
+        self.engine(describe_container("db", ["postgres"], 5432))
         everything = ("--pre-stop", "/usr/bin/make", "--upgrade-build", "make install")
         for driver, limit in {"systemd": 4.5, "docker": 4.5, "none": 4.5, "process": 6}.items():
             for more in ((), everything):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The result page of every kind of simulated run: what its script makes of the data, and how it reads in a browser.
+"""Tests the result page of every kind of simulated run: what its script renders from the data, and how it looks in a browser.
 
     STAGGER=build/dev/stagger python3 tests/test_sim_page.py
 
@@ -20,7 +20,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from browser import Browser, chromium
+from browser import Browser, find_chromium
 
 STAGGER = os.environ.get("STAGGER", "")
 HERE = Path(__file__).resolve().parent
@@ -30,7 +30,8 @@ KINDS = {"turns": "--genesis names.csv --compare --fail 0.1", "upgrade": "--scen
          "halt": "--validators 20 --strategy all-at-once"}
 
 
-def make(kind: str) -> Path:
+def generate_page(kind: str) -> Path:
+    """Runs the simulation of this kind with hostile monikers, and returns the path of its HTML page."""
     with Path("names.csv").open("w", encoding="utf-8") as file:
         file.write("moniker,power\n" + "".join(f'"{name}",{100 + i % 3}\n' for i, name in enumerate(NAMES * 3)))
     page = Path(f"{kind}.html")
@@ -48,7 +49,7 @@ def setUpModule() -> None:
     unittest.addModuleCleanup(folder.cleanup)
     unittest.addModuleCleanup(os.chdir, os.getcwd())
     os.chdir(folder.name)
-    pages = {kind: make(kind).resolve() for kind in KINDS}
+    pages = {kind: generate_page(kind).resolve() for kind in KINDS}
 
 
 class Written(unittest.TestCase):
@@ -67,6 +68,7 @@ class Written(unittest.TestCase):
 @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
 class Drawn(unittest.TestCase):
     def drawn(self, kind: str) -> dict[str, Any]:
+        """Runs a page's script under Node.js, asserts that no value is undefined, and returns what it rendered."""
         done = subprocess.run(["node", HERE / "sim/page_dom.js", pages[kind]], capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         shown = json.loads(done.stdout)
@@ -95,7 +97,7 @@ class Drawn(unittest.TestCase):
         self.assertIn("have halted for the upgrade", self.drawn("upgrade")["tips"][0])
 
 
-@unittest.skipUnless(chromium(), "there is no Chromium")
+@unittest.skipUnless(find_chromium(), "there is no Chromium")
 class InBrowser(unittest.TestCase):
     def test_widths(self) -> None:
         folder = os.environ.get("PAGE_PICTURES")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""An operator and one validator, which is the whole network: to a new version, and back from one that does not start. What
-`stagger upgrade` tells of it, with an agent and without.
+"""Tests a network of one validator: an upgrade to a new version, a rollback from one that does not start, and what `stagger
+upgrade` reports, with and without an agent.
 
     STAGGER=build/dev/stagger python3 tests/test_upgrade_alone.py
 """
@@ -29,12 +29,12 @@ from net import GONE, STAGGER, Devnet, ask, need_stagger, poll
 from place import Place, own_world
 
 OLD, GOOD, BAD = "v0.4.13", "v0.4.14", "v0.4.15-no-start"
-AHEAD_S = 45  # voted upon for 10 s, and the agent looks at the plan every 30 s
+AHEAD_S = 45  # the vote takes 10 s, and the agent checks the plan every 30 s
 PATIENCE_S = 200
 
 
 class Command:
-    """One that goes on for a while, as in a terminal of its own."""
+    """A stagger command that runs in the background, with its output in a file."""
 
     def __init__(self, *words: str) -> None:
         self.words = [STAGGER, *words]
@@ -52,26 +52,27 @@ class Command:
         self.folder.cleanup()
 
     def told(self, word: str) -> str:
-        """All that it has said, once this is among it."""
-        def told() -> bool:
+        """Waits until the output contains `word`, and returns all output. Fails if the command exits first."""
+        def has_printed_word() -> bool:
             assert self.process.poll() is None, f"it has ended: {self.said.read_text()}"
             return word in self.said.read_text()
         try:
-            poll(told, f"it says {word}", PATIENCE_S, 0.2)
+            poll(has_printed_word, f"it says {word}", PATIENCE_S, 0.2)
         except AssertionError as error:
             raise AssertionError(f"{error}: {self.said.read_text()}") from None
         return self.said.read_text()
 
     def ended(self) -> tuple[int, str]:
+        """Waits until the command exits, and returns its exit status and output."""
         return self.process.wait(PATIENCE_S), self.said.read_text()
 
 
-def led(agent: Agent, *words: str) -> Command:
+def make_upgrade_run_command(agent: Agent, *words: str) -> Command:
     return Command("upgrade", "run", "--config", str(agent.conf), *words)
 
 
 class Upgraded(unittest.TestCase):
-    """Each home has the old program and both new ones, as an operator brings them."""
+    """Base class: a devnet in which each home has the old binary and both new ones, as an operator would install them."""
 
     count = 1
 
@@ -83,6 +84,7 @@ class Upgraded(unittest.TestCase):
         self.agent, self.home = self.agents[0], self.net.dir / "node" / "0"
 
     def agent_of(self, number: int) -> Agent:
+        """Installs the binaries in this node's home, and returns its agent, not yet started."""
         home = self.net.dir / "node" / str(number)
         for place, software in (("genesis", OLD), (f"upgrades/{GOOD}", GOOD), (f"upgrades/{BAD}", BAD)):
             folder = home / "cosmovisor" / place / "bin"
@@ -94,7 +96,7 @@ class Upgraded(unittest.TestCase):
             "process.restart": "200ms", "upgrade.mode": "auto", "limits.window_margin": "1s"}))
 
     def seen(self) -> tuple[str, int]:
-        """Chain and height that the node shows."""
+        """Returns the first node's chain id and height, or ("", 0) while it is down."""
         try:
             status = ask(self.net.urls[0], "status")
         except GONE:
@@ -107,7 +109,7 @@ class Upgraded(unittest.TestCase):
 
     def propose(self, name: str, number: int, chain_id: str, url: str = "https://example.org/sekaid", digest: str = "ab" * 32,
                 more: tuple[str, ...] = ()) -> int:
-        """In KIP_65's own words, with a slip in one of them."""
+        """Submits a plan in KIP_65's format with a wrong old_chain_id, lets all vote yes, and returns its halt time."""
         when, file = int(time.time()) + AHEAD_S, self.net.dir / "proposal.json"
         file.write_text(json.dumps({
             "resources": [{"id": "infra", "git": "https://example.org/infra.zip", "checkout": "v1", "checksum": "cd" * 32},
@@ -120,18 +122,20 @@ class Upgraded(unittest.TestCase):
         return when
 
     def wait_on(self, chain_id: str, height: int) -> None:
+        """Waits until the first node has reached this height on this chain."""
         try:
             poll(lambda: self.seen()[0] == chain_id and self.seen()[1] >= height, f"block {height} of {chain_id}", PATIENCE_S, 0.1)
         except AssertionError as error:
             raise AssertionError(f"{error}; its agent: {self.agent.tail()}") from None
 
     def wait_running(self, chain_id: str) -> None:
-        def runs() -> bool:
+        def is_running_on_chain() -> bool:
             status = self.agent.status()
             return status["stage"] == "running" and status["chain_id"] == chain_id
-        poll(runs, f"the agent runs on {chain_id}", PATIENCE_S, 0.2)
+        poll(is_running_on_chain, f"the agent runs on {chain_id}", PATIENCE_S, 0.2)
 
     def refused(self, why: str) -> None:
+        """Asserts that `upgrade give-up` is refused with this reason."""
         status, said = self.agent.command("upgrade", "give-up")
         self.assertEqual((status, why in said), (2, True), said)
 
@@ -142,20 +146,21 @@ class Upgraded(unittest.TestCase):
         return upgrades
 
 
-class Pages(http.server.SimpleHTTPRequestHandler):
+class QuietFileHandler(http.server.SimpleHTTPRequestHandler):
     def log_message(self, *_: object) -> None:
         pass
 
 
 class Alone(Upgraded):
     def serve_instead(self, name: str) -> tuple[str, str]:
-        """Where the program of this version is from now on, with its checksum. In the tree is one that an earlier plan of that name meant."""
+        """Moves a version's binary to an HTTP server, and returns its URL and checksum. In its place goes the binary of an
+        earlier plan with the same name."""
         folder = self.net.home / "release"
         folder.mkdir()
         place = self.home / "cosmovisor" / "upgrades" / name / "bin" / "node"
         place.rename(folder / "new")
         (folder / "old").write_text("#!/bin/sh\necho old\n")
-        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(Pages, directory=str(folder))))
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(QuietFileHandler, directory=str(folder))))
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
         digests = {which: hashlib.sha256((folder / which).read_bytes()).hexdigest() for which in ("old", "new")}
@@ -184,14 +189,14 @@ class Alone(Upgraded):
         poll(lambda: "submit-upgrade --back" in self.agent.command("upgrade", "give-up")[1], "the chain has told that no plan is left", 30, 0.2)
         self.refused("no upgrade that halts the chain")
         self.agent.stop()
-        with led(self.agent) as idle:
+        with make_upgrade_run_command(self.agent) as idle:
             status, said = idle.ended()
         self.assertEqual(status, 2, said)
         self.assertIn(f"No upgrade is scheduled. The latest was {GOOD}: pass", said)
         self.propose(BAD, 2, "alone-3")
         poll(lambda: json.loads(self.agent.command("upgrade", "status", "--json", "--node", self.net.urls[0])[1])["upgrade"],
              "it is scheduled", PATIENCE_S, 0.2)
-        with led(self.agent) as foreground:
+        with make_upgrade_run_command(self.agent) as foreground:
             status, said = foreground.ended()
         self.assertEqual(status, 4, said)
         self.assertIn(f"The network continues with {GOOD}", said)
@@ -208,7 +213,7 @@ class Alone(Upgraded):
                          [("chain", "pass", first["time"]), ("genesis", "fail", second["time"])])
 
     def test_no_backup_before_a_turn(self) -> None:
-        """It is said as soon as the plan is there, not when the operator lets it begin."""
+        """That no backup is possible is reported as soon as the plan exists, before the operator confirms it."""
         self.agent.write(upgrade__mode="ask")
         self.agent.start()
         self.agent.runs()
@@ -232,7 +237,7 @@ class Alone(Upgraded):
 
     @unittest.skipUnless(FAKETIME, "no libfaketime here (Debian's package faketime)")
     def test_clock_behind(self) -> None:
-        """The blocks say that the plan's time has come."""
+        """The host's clock is late, but the blocks show that the plan's time has come."""
         for program in self.home.glob("cosmovisor/**/bin/node"):  # the devnet's nodes are part of the chain's clock
             program.write_text(program.read_text().replace("\n", "\nunset LD_PRELOAD\n", 1))
         clock = self.agent.place / "clock"
@@ -244,7 +249,7 @@ class Alone(Upgraded):
         self.wait_on("alone-2", 3)
 
     def test_ended_again_and_again(self) -> None:
-        """Whoever starts it again comes through all the same, wherever Ctrl-C hit it."""
+        """The upgrade completes if the command is restarted, wherever Ctrl-C interrupted it."""
         chance = random.Random(7)
         self.agent.start()
         poll(lambda: self.seen()[1] > 2, "the chain makes blocks", PATIENCE_S, 0.2)
@@ -252,7 +257,7 @@ class Alone(Upgraded):
         self.agent.stop()
         hit, status = 0, 4
         while status == 4 and hit < 100:
-            with led(self.agent) as foreground:
+            with make_upgrade_run_command(self.agent) as foreground:
                 if time.time() > when - 2:  # until then it has nothing to lose
                     with contextlib.suppress(subprocess.TimeoutExpired):
                         foreground.process.wait(chance.uniform(0.2, 4) + hit / 3)
@@ -283,7 +288,7 @@ class WithoutGossip(Upgraded):
              "it is scheduled", PATIENCE_S, 0.2)
         for agent in self.agents:
             agent.stop()
-        first, second = (self.enterContext(led(agent)) for agent in self.agents)
+        first, second = (self.enterContext(make_upgrade_run_command(agent)) for agent in self.agents)
         digests = {re.search(r"The SHA-256 of this node's genesis is (\w+)", one.told("in a second terminal"))[1] for one in (first, second)}
         self.assertEqual(len(digests), 1)
         self.assertEqual(self.seen()[0], "", "it was started without a word")
@@ -291,9 +296,9 @@ class WithoutGossip(Upgraded):
         status, said = second.ended()
         self.assertEqual(status, 4, said)
         self.assertIn("Interrupted", said)
-        with led(self.agents[1], "--digest", "ab" * 32) as wrong:
+        with make_upgrade_run_command(self.agents[1], "--digest", "ab" * 32) as wrong:
             wrong.told("is NOT the one in --digest")
-        again = self.enterContext(led(self.agents[1], "--digest", "0x" + digests.pop().lower()))
+        again = self.enterContext(make_upgrade_run_command(self.agents[1], "--digest", "0x" + digests.pop().lower()))
         again.told("This node's genesis is the one in --digest")
         status, said = self.agent.command("upgrade", "trust")
         self.assertEqual(status, 0, said)
@@ -335,7 +340,7 @@ class ByHeight(Upgraded):
         self.tx(self.agents[1], "approve-upgrade", "--name", "v2")
         for agent in self.agents:
             agent.stop()
-        for one in [self.enterContext(led(agent)) for agent in self.agents]:
+        for one in [self.enterContext(make_upgrade_run_command(agent)) for agent in self.agents]:
             status, said = one.ended()
             self.assertEqual(status, 0, said)
             self.assertIn("v2 is running, and is final", said)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""`stagger upgrade prepare` before a server of the test's own on loopback: every form of program that plans name or operators
-bring, and what must never become one.
+"""Tests `stagger upgrade prepare` against a server on loopback: every format in which plans or operators supply a binary, and
+what must never be installed as one.
 
     STAGGER=build/dev/stagger python3 tests/test_upgrade_fetch.py [TEST...]
 """
@@ -36,7 +36,7 @@ def sha256(data):
 
 
 def tar(members, mode="w:gz"):
-    """members: name -> bytes, or a tarfile.TarInfo for what is not a file"""
+    """Returns a tar archive. `members` maps names to bytes, or to a TarInfo for anything but a regular file."""
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode=mode) as archive:
         for name, content in members.items():
@@ -47,7 +47,7 @@ def tar(members, mode="w:gz"):
     return out.getvalue()
 
 
-def zipped(members):
+def make_zip(members):
     out = io.BytesIO()
     with zipfile.ZipFile(out, "w", zipfile.ZIP_DEFLATED) as archive:
         for name, content in members.items():
@@ -55,21 +55,22 @@ def zipped(members):
     return out.getvalue()
 
 
-def package(members):
-    """As dpkg-deb makes them: an ar archive."""
+def make_deb(members):
+    """Returns a Debian package with these files, as an ar archive like dpkg-deb's."""
     parts = {"debian-binary": b"2.0\n", "control.tar.gz": tar({"./control": b"Package: x\n"}), "data.tar.xz": tar(members, "w:xz")}
     return b"!<arch>\n" + b"".join(f"{name:<16}{0:<12}{0:<6}{0:<6}{'100644':<8}{len(content):<10}`\n".encode() + content +
                                   b"\n" * (len(content) % 2) for name, content in parts.items())
 
 
-def link(kind, target):
+def make_tar_link(kind, target):
+    """Returns a tar member that makes bin/noded a link of this kind."""
     info = tarfile.TarInfo("bin/noded")
     info.type, info.linkname = kind, target
     return info
 
 
 class Server:
-    """What lies where, and what was asked for."""
+    """Serves `files` (path: bytes, or a URL to redirect to), and records the requested paths in `asked`."""
 
     def __init__(self, files, certificate=None):
         asked = self.asked = []
@@ -110,7 +111,7 @@ class Server:
 
 
 def kira_plan(**resources):
-    """id -> url, version, checksum"""
+    """Returns the protobuf of a KIRA plan whose resources are given as id=(url, version, checksum)."""
     listed = b"".join(field(2, field(1, name) + field(2, url) + field(3, version) + field(4, checksum))
                       for name, (url, version, checksum) in resources.items())
     return field(1, field(1, "v2") + listed + field(3, int(time.time()) + 3600) + field(4, "test-1") + field(5, "test-2"))
@@ -129,15 +130,18 @@ class Fetch(unittest.TestCase):
         return self.bring("--info", info, *more, **environment)
 
     def bring(self, *words, **environment):
+        """Runs `upgrade prepare` for v2, and returns its exit status and output."""
         done = subprocess.run([STAGGER, "upgrade", "prepare", "--process-home", str(self.home), "--process-name", "noded",
                                "--name", "v2", *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, env={**QUIET, **environment}, check=False)
         return done.returncode, done.stdout
 
     def info(self, server, path, content, words=""):
+        """Returns a plan's info JSON that points to `path` on the server, with the checksum of `content`."""
         return json.dumps({"binaries": {"any": f"{server.url}{path}?checksum=sha256:{sha256(content)}{words}"}})
 
     def comes(self, info, *more, **environment):
+        """Asserts that preparing from this info installs the binary, and leaves no draft."""
         status, said = self.prepare(info, *more, **environment)
         self.assertEqual(status, 0, said)
         self.assertIn(f"{self.program} is in place", said)
@@ -146,6 +150,7 @@ class Fetch(unittest.TestCase):
         self.assertEqual([p.name for p in self.tree.iterdir() if p.name.startswith(".")], [], "a draft is left")
 
     def refused(self, info, *words, status=4, **environment):
+        """Asserts that preparing from this info fails with one line that contains all `words`, and leaves no files."""
         code, said = self.prepare(info, **environment)
         self.assertEqual(code, status, said)
         self.assertEqual(said.count("\n"), said.count("MB fetched") + 1, said)
@@ -158,9 +163,9 @@ class Fetch(unittest.TestCase):
         forms = {
             "plain": PROGRAM, "x.gz": gzip.compress(PROGRAM), "x.tar.gz": tar({"bin/noded": PROGRAM, "README": b"x"}),
             "root.tar.xz": tar({"./noded": PROGRAM, "lib/libwasm.so": b"\x7fELF"}, "w:xz"),
-            "one.tar": tar({"noded-v2-linux-amd64": PROGRAM}, "w"), "x.zip": zipped({"noded": PROGRAM, "LICENSE": b"y"}),
-            "x.deb": package({"./usr/share/doc/x": link(tarfile.SYMTYPE, "y"), "./usr/bin/noded": PROGRAM}),
-            "links.tar.gz": tar({"lib": link(tarfile.SYMTYPE, "/usr/lib"), "a": link(tarfile.LNKTYPE, "/etc/passwd"), "bin/noded": PROGRAM}),
+            "one.tar": tar({"noded-v2-linux-amd64": PROGRAM}, "w"), "x.zip": make_zip({"noded": PROGRAM, "LICENSE": b"y"}),
+            "x.deb": make_deb({"./usr/share/doc/x": make_tar_link(tarfile.SYMTYPE, "y"), "./usr/bin/noded": PROGRAM}),
+            "links.tar.gz": tar({"lib": make_tar_link(tarfile.SYMTYPE, "/usr/lib"), "a": make_tar_link(tarfile.LNKTYPE, "/etc/passwd"), "bin/noded": PROGRAM}),
             "from-the-root.tar": tar({"/bin/noded": PROGRAM, "/LICENSE": b"x"}, "w"),
             "dl?filename=noded&token=a/b": PROGRAM,
         }
@@ -213,7 +218,8 @@ class Fetch(unittest.TestCase):
             self.assertEqual(server.asked, [], "what is there is not fetched again")
 
     def test_root_prepares_it_for_the_user(self):
-        """The agent runs as the node's user: what root makes is his, and is tried as him. So is what root has made there before."""
+        """The agent runs as the node's user, so what root prepares, now or earlier, belongs to that user and is tried as that
+        user."""
         if os.geteuid() != 0:
             self.skipTest("not root")
         self.home.parent.chmod(0o755)
@@ -234,29 +240,29 @@ class Fetch(unittest.TestCase):
         self.assertEqual({path.lstat().st_uid for path in made}, {1234})
 
     def test_a_later_plan_of_the_same_name(self):
-        """It may mean another program. What an operator has brought, or put there himself, stays."""
+        """Such a plan can mean a different binary. One that the operator supplied or installed by hand stays."""
         other = b"#!/bin/sh\necho 1.6.1\n"
         with Server({"/one": PROGRAM, "/other": other}) as server:
             one, later = (["--url", f"{server.url}{path}", "--checksum", f"sha256:{sha256(content)}"]
                           for path, content in (("/one", PROGRAM), ("/other", other)))
 
-            def there(words):
+            def prepare_and_read_binary(words):
                 status, said = self.bring(*words)
                 self.assertEqual(status, 0, said)
                 return self.program.read_bytes()
-            self.assertEqual([there(words) for words in (one, later, later, one)], [PROGRAM, other, other, PROGRAM])
+            self.assertEqual([prepare_and_read_binary(words) for words in (one, later, later, one)], [PROGRAM, other, other, PROGRAM])
             self.assertEqual(server.asked, ["/one", "/other", "/one"])
-            self.assertEqual(there(["--info", self.info(server, "/other", other)]), other, "as plans by height say it")
+            self.assertEqual(prepare_and_read_binary(["--info", self.info(server, "/other", other)]), other, "as plans by height say it")
             ours = self.home.parent / "ours"
             ours.write_bytes(PROGRAM)
-            self.assertEqual([there(words) for words in (["--file", str(ours)], later)], [PROGRAM, PROGRAM])
+            self.assertEqual([prepare_and_read_binary(words) for words in (["--file", str(ours)], later)], [PROGRAM, PROGRAM])
             shutil.rmtree(self.program.parent)
             self.program.parent.mkdir()
             self.program.write_bytes(PROGRAM)
             self.program.chmod(0o755)
-            self.assertEqual(there(later), PROGRAM)
+            self.assertEqual(prepare_and_read_binary(later), PROGRAM)
             self.program.unlink()
-            self.assertEqual(there(later), other)
+            self.assertEqual(prepare_and_read_binary(later), other)
             (self.tree / "current").symlink_to("upgrades/v2")
             status, said = self.bring(*one)
             self.assertEqual((status, self.program.read_bytes()), (4, other), said)
@@ -270,9 +276,9 @@ class Fetch(unittest.TestCase):
         files = {
             "/plain": PROGRAM, "/page": page, "/empty": b"", "/other": other,
             "/out": tar({"../../genesis/bin/noded": PROGRAM}), "/root": tar({f"{outside}-2": PROGRAM, "a": b"1"}),
-            "/link": tar({"a": link(tarfile.SYMTYPE, str(outside))}),
-            "/hard": tar({"a": link(tarfile.LNKTYPE, str(outside))}),
-            "/none": tar({"a": b"1", "b": b"2"}), "/no.deb": package({"./usr/bin/node": PROGRAM}), "/half": tar({"bin/noded": os.urandom(99999)})[:60000],
+            "/link": tar({"a": make_tar_link(tarfile.SYMTYPE, str(outside))}),
+            "/hard": tar({"a": make_tar_link(tarfile.LNKTYPE, str(outside))}),
+            "/none": tar({"a": b"1", "b": b"2"}), "/no.deb": make_deb({"./usr/bin/node": PROGRAM}), "/half": tar({"bin/noded": os.urandom(99999)})[:60000],
         }
         with Server(files) as server:
             for path, word in {"/page": "web page", "/empty": "empty", "/other": "a different processor", "/out": "leads out",
@@ -320,18 +326,18 @@ class Fetch(unittest.TestCase):
         node.server.start()
         self.addCleanup(node.server.stop)
 
-        def ask(*words):
+        def prepare_from_node(*words):
             done = subprocess.run([STAGGER, "upgrade", "prepare", "--process-home", str(self.home), "--process-name", "noded",
                                    "--runtime", "process", "--node", node.server.url, *words], stdin=subprocess.DEVNULL,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=QUIET, check=False)
             return done.returncode, done.stdout
 
-        self.assertEqual(ask(), (0, "no upgrade is scheduled\n"))
+        self.assertEqual(prepare_from_node(), (0, "no upgrade is scheduled\n"))
         brought = self.home / "brought"
         brought.write_bytes(PROGRAM)
-        status, said = ask("--file", str(brought))
+        status, said = prepare_from_node("--file", str(brought))
         self.assertEqual((status, "--name" in said), (1, True), said)
-        archive = zipped({"noded": PROGRAM})
+        archive = make_zip({"noded": PROGRAM})
         with Server({"/sekaid.zip": archive}) as server:
             place, right = f"{server.url}/sekaid.zip", sha256(archive)
             repository = ("https://github.com/KiraCore/sekai", "testnet-9", "")
@@ -341,15 +347,15 @@ class Fetch(unittest.TestCase):
                                        ((place, "", ""), ("--checksum", "none"), "only https://"),
                                        ((place, "", ""), ("--checksum", "any"), "expected sha256:")):
                 ledger.plans["next"] = kira_plan(interx=repository, sekai=sekai)
-                status, said = ask(*words)
+                status, said = prepare_from_node(*words)
                 self.assertNotEqual(status, 0, said)
                 self.assertIn(part, said)
                 self.assertFalse(self.program.exists())
-            status, said = ask("--checksum", right)
+            status, said = prepare_from_node("--checksum", right)
             self.assertEqual((status, self.program.read_bytes()), (0, PROGRAM), said)
 
     def test_what_the_node_waits_for(self):
-        """The others have left the height behind, and nothing is scheduled any more."""
+        """The other nodes have passed the height, so the chain no longer lists the plan that this node waits for."""
         ledger = Ledger("dcl", 2)
         for _ in range(9):
             ledger.produce()
@@ -402,7 +408,7 @@ class Fetch(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("bwrap") and shutil.which("git"), "apt install bubblewrap git")
     def test_an_image_is_built_from_its_sources(self):
-        """By the Engine, and only at the commit that the plan means."""
+        """The Docker Engine builds it, and only from the commit that the plan specifies."""
         place = self.home.parent
         docker = place / "docker"
         docker.write_text(f'#!/bin/sh\nfor last; do true; done\necho "$@" >>{place}/asked\ncat "$last/Dockerfile" >>{place}/asked\n')

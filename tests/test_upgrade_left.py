@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Whom an upgrade of KIRA has left behind gets back in: who had not voted, who slept, and whose plan names nothing of the node.
+"""Tests that a validator that a KIRA upgrade has left behind returns: if it had not voted, if its operator confirmed late, and if
+the plan has no resource for the node.
 
     STAGGER=build/dev/stagger python3 tests/test_upgrade_left.py
 """
@@ -19,7 +20,7 @@ PATIENCE_S = 120
 
 
 class Left(alone.Upgraded):
-    """Four validators, an agent for each; that of the first is the one that is looked at."""
+    """Four validators with an agent each. The tests observe the first."""
 
     count = 4
 
@@ -30,6 +31,7 @@ class Left(alone.Upgraded):
         poll(lambda: self.seen()[1] > 3, "the chain makes blocks")
 
     def schedule(self, *words: str, voters: list[Agent] | None = None, ahead_s: int = 30) -> int:
+        """Submits a plan, lets `voters` (by default all) vote yes, and returns its time."""
         when = int(time.time()) + ahead_s
         self.tx(self.agent, "submit-upgrade", "--name", VERSION, "--upgrade-time", str(when), *words)
         for agent in voters or self.agents:
@@ -37,29 +39,31 @@ class Left(alone.Upgraded):
         return when
 
     def program(self) -> str:
+        """Returns the version that the first node reports."""
         return alone.ask(self.net.urls[0], "abci_info")["response"]["version"]
 
     def wait_signing(self, patience_s: float = PATIENCE_S) -> None:
-        def signs() -> bool:
+        def is_signing_with_new_version() -> bool:
             return bool(self.agent.status().get("signing")) and self.program() == VERSION
         try:
-            poll(signs, "it signs with the new version", patience_s, 0.2)
+            poll(is_signing_with_new_version, "it signs with the new version", patience_s, 0.2)
         except AssertionError as error:
             raise AssertionError(f"{error}: {self.agent.command('status')[1]}\n{self.agent.tail()}") from None
 
     def first_line(self) -> str:
-        """What `stagger status` gives to type."""
+        """Returns the command that `stagger status` advises for its first concern, or ""."""
         concerns = self.agent.status().get("concerns") or [{}]
         return concerns[0].get("remedy") or ""
 
     def type(self, line: str) -> tuple[int, str]:
+        """Runs an advised command as it was printed, and returns its exit status and output."""
         self.assertEqual(line.split()[:1], ["stagger"], line)
         return self.agent.command(*shlex.split(line)[1:])
 
-    # --- who had not voted is paused by the chain ---
+    # --- the chain pauses a validator that has not voted ---
 
     def test_returns_after_a_fork(self) -> None:
-        """No block of the new chain tells of the pause."""
+        """The validator returns although no block of the new chain shows its pause."""
         self.schedule("--new-chain-id", "next-1", voters=self.agents[1:])
         self.wait_on("next-1", 1)
         self.wait_signing()
@@ -70,10 +74,10 @@ class Left(alone.Upgraded):
         self.schedule("--instate", "--skip-handler", voters=self.agents[1:])
         self.wait_signing()
 
-    # --- whose operator slept ---
+    # --- the operator confirms late ---
 
     def test_the_others_have_gone_on(self) -> None:
-        """Its word comes late, and is the first thing that status asks for."""
+        """The operator's confirmation comes late, and is the first thing that status asks for."""
         self.agent.stop()
         self.agent.write(upgrade__mode="ask", chain__others=", ".join(self.net.urls[1:3]))
         self.agent.start()
@@ -83,7 +87,7 @@ class Left(alone.Upgraded):
         self.assertEqual(self.type("stagger upgrade go")[0], 0)
         self.wait_signing()
 
-    # --- words that are for another moment ---
+    # --- commands that are given at the wrong moment ---
 
     def test_each_word_is_taken_or_names_the_one_that_is(self) -> None:
         self.agent.stop()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An upgrade as any node tells of it, for who has no agent, and as an agent does that has no node yet: `stagger upgrade status`.
+"""Tests `stagger upgrade status` with any node and no agent, and with an agent whose node does not answer yet.
 
     STAGGER=build/dev/stagger python3 tests/test_upgrade_onlooker.py
 """
@@ -26,13 +26,14 @@ from net import STAGGER, Devnet, ask, need_stagger, poll
 HOUR_S = 3600
 
 
-def run(*words: str) -> tuple[int, str, str]:
+def run_stagger(*words: str) -> tuple[int, str, str]:
+    """Returns the command's exit status, standard output and standard error."""
     done = subprocess.run([STAGGER, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
     return done.returncode, done.stdout, done.stderr
 
 
-class Rubbish(http.server.BaseHTTPRequestHandler):
-    """A node that answers with a page, as what stands before one does."""
+class HtmlPageHandler(http.server.BaseHTTPRequestHandler):
+    """Answers RPC requests with an HTML page, as a proxy in front of a node might."""
 
     def do_POST(self) -> None:
         self.send_response(200)
@@ -57,20 +58,22 @@ class Kira(unittest.TestCase):
         (cls.home / "config" / "genesis.json").write_text('{"chain_id": "kira-devnet-1", "app_state": {}}')
 
     def tx(self, number: int, *words: str) -> str:
-        status, said, trouble = run("tx", *words, "--wait", "--key-file", str(self.net.dir / "node" / str(number) / "account.key"),
-                                    "--node", self.net.urls[number])
+        """Sends a transaction from this validator, asserts that it succeeds, and returns its standard error."""
+        status, said, trouble = run_stagger("tx", *words, "--wait", "--key-file", str(self.net.dir / "node" / str(number) / "account.key"),
+                                            "--node", self.net.urls[number])
         self.assertEqual(status, 0, said + trouble)
         return trouble
 
     def told(self, *urls: str) -> dict[str, Any]:
-        status, said, trouble = run("upgrade", "status", "--json", *(word for url in urls for word in ("--node", url)))
+        """Returns the JSON of `upgrade status` for these nodes."""
+        status, said, trouble = run_stagger("upgrade", "status", "--json", *(word for url in urls for word in ("--node", url)))
         self.assertEqual((status, trouble), (0, ""))
         told: dict[str, Any] = json.loads(said)
         return told
 
     def test_what_is_known(self) -> None:
         url = self.net.urls[0]
-        status, said, _ = run("upgrade", "status", "--node", url)
+        status, said, _ = run_stagger("upgrade", "status", "--node", url)
         self.assertEqual((status, said.splitlines()[0]), (0, "no upgrade is scheduled"))
         when = int(time.time()) + 2 * HOUR_S
         sums = [hashlib.sha256(f'{{"app_state":{{}},"chain_id":"kira-devnet-1","rollback_times":[{time_s}]}}\n'.encode()).hexdigest()
@@ -79,14 +82,14 @@ class Kira(unittest.TestCase):
                     "--resource", f"sekai,https://example.org/x,v2,{'ab' * 32}", "--rollback-checksum")
         with mock.patch.dict(os.environ, STAGGER_PROCESS_HOME=str(self.home)):
             for named, noted in (("0x" + sums[0].upper(), False), (sums[1], True)):
-                status, _, said = run("tx", *proposal, named, "--dry-run", "--key-file", str(self.net.dir / "node" / "0" / "account.key"),
-                                      "--node", url)
+                status, _, said = run_stagger("tx", *proposal, named, "--dry-run", "--key-file", str(self.net.dir / "node" / "0" / "account.key"),
+                                              "--node", url)
                 self.assertEqual((status, f"that of this node's genesis, which is {sums[0]}" in said), (0, noted), said)
-            status, said, _ = run("tx", *proposal[:-1], "--dry-run", "--json", "--key-file", str(self.net.dir / "node" / "0" / "account.key"),
-                                  "--node", url)
+            status, said, _ = run_stagger("tx", *proposal[:-1], "--dry-run", "--json", "--key-file", str(self.net.dir / "node" / "0" / "account.key"),
+                                          "--node", url)
             self.assertEqual((status, json.loads(said)["plan"]["rollback_checksum"]), (0, sums[0]))
             self.tx(0, *proposal, sums[1])
-            self.assertIn(sums[0], run("chain", "plan", "--node", url)[1])
+            self.assertIn(sums[0], run_stagger("chain", "plan", "--node", url)[1])
             self.assertIn(sums[0], self.tx(0, "vote", "--proposal", "1", "--option", "yes"))
         self.assertNotIn("rollback_checksum", self.tx(2, "vote", "--proposal", "1", "--option", "yes"))
         self.tx(1, "pause", "--force")
@@ -94,12 +97,12 @@ class Kira(unittest.TestCase):
         votes = self.told(url)["upgrade"]["votes"]
         self.assertEqual((votes["yes"], [who["fatal"] for who in sorted(votes["not_yes"], key=lambda who: str(who["moniker"]))]),
                          (2, [True, False]))
-        _, said, _ = run("upgrade", "status", "--node", url)
+        _, said, _ = run_stagger("upgrade", "status", "--node", url)
         self.assertRegex(said, r"^upgrade v2 comes at \S+, in about 2 h\n")
         self.assertIn("DANGER: 1 of these is PAUSED", said)
         self.assertIn("old_chain_id is a-slip-1, but this chain is kira-devnet-1", said)
 
-        with http.server.HTTPServer(("127.0.0.1", 0), Rubbish) as server:
+        with http.server.HTTPServer(("127.0.0.1", 0), HtmlPageHandler) as server:
             threading.Thread(target=server.serve_forever, daemon=True).start()
             page = f"http://127.0.0.1:{server.server_port}"
             with Proxy(url) as gone:
@@ -107,51 +110,52 @@ class Kira(unittest.TestCase):
             told = self.told(page, gone.here, url, url)
             self.assertEqual([node["answered"] for node in told["nodes"]], [False, False, True])
             self.assertEqual(told["upgrade"]["name"], "v2")
-            status, said, trouble = run("upgrade", "status", "--node", page, "--node", gone.here)
+            status, said, trouble = run_stagger("upgrade", "status", "--node", page, "--node", gone.here)
             server.shutdown()
         self.assertEqual((status, said), (3, ""))
         self.assertNotIn("\x1b", trouble)
         self.assertEqual(trouble.splitlines()[-1], "stagger upgrade status: no node answers")
 
-        def before(_: object, info: dict[str, Any]) -> dict[str, Any]:
+        def report_previous_height(_: object, info: dict[str, Any]) -> dict[str, Any]:
             info["response"]["last_block_height"] = str(int(ask(url, "status")["sync_info"]["latest_block_height"]) - 1)
             return info
-        with Proxy(url, {"abci_info": before}) as slow:
+        with Proxy(url, {"abci_info": report_previous_height}) as slow:
             self.assertFalse(self.told(slow.here)["upgrade"]["stands"], "a node that is busy with a block stands for no upgrade")
         self.starts_before_its_node(gone.here)
 
     def test_the_way_back(self) -> None:
-        """One command proposes it, with what the plan of the version before has named."""
+        """One command proposes the return to the previous version, with the resources of that version's plan."""
         program = {"id": "chain", "url": "https://example.org/x", "version": "v4", "checksum": "ab" * 32}
         latest = {"name": "v6", "kind": "fork", "time": "2026-12-24T18:00:00Z", "verdict": "pass", "before": {"name": "v4", "resources": [program]}}
         words = ["tx", "submit-upgrade", "--back", "--dry-run", "--json", "--node", self.net.urls[0],
                  "--key-file", str(self.net.dir / "node" / "0" / "account.key")]
 
-        def back(*upgrades: dict[str, Any], more: tuple[str, ...] = ()) -> tuple[int, dict[str, Any], str]:
+        def propose_rollback(*upgrades: dict[str, Any], more: tuple[str, ...] = ()) -> tuple[int, dict[str, Any], str]:
             history = self.home / "upgrades.json"
             history.write_text(json.dumps({"version": 1, "upgrades": upgrades}))
             history.chmod(0o600)
             with mock.patch.dict(os.environ, STAGGER_AGENT_DIR=str(self.home)):
-                status, said, trouble = run(*words, *more)
+                status, said, trouble = run_stagger(*words, *more)
             return status, json.loads(said)["plan"] if said else {}, trouble
         soon = time.time()
-        status, plan, trouble = back(latest, {**latest, "name": "v7", "verdict": "fail"})
+        status, plan, trouble = propose_rollback(latest, {**latest, "name": "v7", "verdict": "fail"})
         self.assertEqual(status, 0, trouble)
         self.assertEqual((plan["name"], plan["resources"], plan["kind"], plan["title"]), ("v4", [program], "fork", "Rollback from v6"))
         self.assertEqual((plan["old_chain_id"], plan["new_chain_id"]), ("kira-devnet-1", "kira-devnet-1"))
         self.assertGreater(plan["upgrade_time"], soon + 600, "there is time to vote, and to prepare it")
         self.assertNotIn("note", trouble)
-        self.assertEqual([back({**latest, "kind": kind})[1]["kind"] for kind in ("switch", "rolling")], ["switch", "rolling"])
-        status, _, trouble = back({**latest, "before": None})
+        self.assertEqual([propose_rollback({**latest, "kind": kind})[1]["kind"] for kind in ("switch", "rolling")], ["switch", "rolling"])
+        status, _, trouble = propose_rollback({**latest, "before": None})
         self.assertEqual((status, "no plan shows which version ran before v6" in trouble), (1, True), trouble)
         named = ("--name", "v5", "--resource", "chain,https://example.org/x,v5,")
-        self.assertEqual(back({**latest, "before": None}, more=named)[1]["name"], "v5")
-        self.assertEqual(back(latest, more=named)[1]["resources"][0]["version"], "v5")
-        status, _, trouble = back({**latest, "verdict": None})
+        self.assertEqual(propose_rollback({**latest, "before": None}, more=named)[1]["name"], "v5")
+        self.assertEqual(propose_rollback(latest, more=named)[1]["resources"][0]["version"], "v5")
+        status, _, trouble = propose_rollback({**latest, "verdict": None})
         self.assertEqual((status, "knows of no upgrade that has taken place" in trouble), (1, True), trouble)
 
     def starts_before_its_node(self, nobody: str) -> None:
-        """What the journal has is told, and nothing is done before the chain has been asked."""
+        """Restarts an agent with the unreachable node URL `nobody`. It must report its journal's upgrade, and act only after it
+        has asked the chain."""
         steps = {f"command.{step}": "true" for step in ("stop", "start", "reinit", "restore")}
         with Agent(self.net, 0, {"runtime.driver": "command", "process.home": self.home, **steps}) as agent:
             agent.start()
@@ -173,7 +177,7 @@ class Kira(unittest.TestCase):
 
 
 class Paused(unittest.TestCase):
-    """The chain pauses who has not voted YES for an upgrade that stops nobody."""
+    """The chain pauses a validator that has not voted YES for an upgrade without a halt."""
 
     def test_comes_back(self) -> None:
         net = self.enterContext(Devnet("kira", 4, "--block-time", "200ms", "--proposal-time", "20s", "--enactment-time", "1s"))
@@ -185,7 +189,7 @@ class Paused(unittest.TestCase):
         words = ("--wait", "--node", net.urls[1], "--key-file")
         for number, verb in ((1, ("submit-upgrade", "--name", "v2", "--upgrade-time", str(int(time.time()) + 30), "--instate", "--skip-handler")),
                              *((number, ("vote", "--proposal", "1", "--option", "yes")) for number in (1, 2, 3))):
-            status, said, trouble = run("tx", *verb, *words, str(net.dir / "node" / str(number) / "account.key"))
+            status, said, trouble = run_stagger("tx", *verb, *words, str(net.dir / "node" / str(number) / "account.key"))
             self.assertEqual(status, 0, said + trouble)
         agent.until(lambda status: (status["why"] or {}).get("code") == "by-upgrade", "the chain has paused it")
         agent.until(lambda status: status["upgrade"] and status["upgrade"]["asks"], "it knows for which upgrade")

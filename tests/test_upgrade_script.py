@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A DCL host whose script before the upgrade keeps a note of its own: it refuses, and is quoted; two upgrades come through; and on
-the way back that `stagger setup` prints, the script that starts cosmovisor finds nothing to undo.
+"""Tests a DCL host whose pre-upgrade script keeps its own record. The script's refusal is quoted; two upgrades succeed; and after
+the return to cosmovisor that `stagger setup` prints, the start script finds nothing to undo.
 
     STAGGER=build/dev/stagger python3 tests/test_upgrade_script.py
 
@@ -24,7 +24,7 @@ from test_setup import Host
 from wire import Account, upgrade
 
 VERSIONS = ("1.5.2", "v1.6.0", "v1.7.0")
-# Does what DCL's does: an upgrade whose note is still there has failed, and is gone back from.
+# Acts like DCL's start script: an upgrade that is still recorded as running has failed, and is rolled back.
 STARTING = """#!/bin/sh
 cd "$DAEMON_HOME/cosmovisor"
 if grep -q '^UPGRADE_IS_RUNNING=1$' upgrade.info; then
@@ -36,7 +36,7 @@ fi
 """
 
 
-def put(path: Path, text: str) -> None:
+def write_executable(path: Path, text: str) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(text)
     path.chmod(0o755)
@@ -52,9 +52,9 @@ class Script(Host):  # type: ignore[misc]
             folder = self.tree / (f"upgrades/{version}" if version != VERSIONS[0] else "genesis") / "bin"
             folder.mkdir(parents=True)
             self.net.hand("program", str(folder / "dcld"), "--software", version)
-        put(self.tree / "before.sh", NOTING.replace("\n", "\nif [ -e veto ]; then printf '%s' 'no room on /mnt'; exit 1; fi\n", 1))
-        put(self.tree / "start.sh", STARTING)
-        put(self.tree / NOTE, "UPGRADE_PLAN=v1.5.2\nPREV_DCLD_PATH=/nowhere\nUPGRADE_HEIGHT=1\nUPGRADE_IS_RUNNING=1\n")
+        write_executable(self.tree / "before.sh", NOTING.replace("\n", "\nif [ -e veto ]; then printf '%s' 'no room on /mnt'; exit 1; fi\n", 1))
+        write_executable(self.tree / "start.sh", STARTING)
+        write_executable(self.tree / NOTE, "UPGRADE_PLAN=v1.5.2\nPREV_DCLD_PATH=/nowhere\nUPGRADE_HEIGHT=1\nUPGRADE_IS_RUNNING=1\n")
         self.variables = {"DAEMON_HOME": str(self.dcl), "DAEMON_NAME": "dcld", "COSMOVISOR_CUSTOM_PREUPGRADE": "before.sh"}
         self.news = self.dcl / "news"
         self.news.touch()
@@ -65,36 +65,39 @@ class Script(Host):  # type: ignore[misc]
         self.net.wait_height(1)
 
     def plan(self, name: str, ahead: int) -> int:
+        """Schedules an upgrade `ahead` blocks from now, and returns its height."""
         height = self.net.height() + ahead
 
-        def taken() -> str | None:
+        def try_to_submit() -> str | None:
             sent = self.account.send(upgrade(self.account, "submit", name, height))
-            return None if sent["code"] else str(sent["hash"])  # one of before may still change the account
-        found = self.net.wait_tx(poll(taken, f"the plan {name} is taken"))
+            return None if sent["code"] else str(sent["hash"])  # an earlier transaction might still change the account's sequence
+        found = self.net.wait_tx(poll(try_to_submit, f"the plan {name} is taken"))
         self.assertEqual(found["tx_result"]["code"], 0, found)
         return height
 
     def reach(self, height: int) -> None:
-        """Transactions that do nothing make blocks. A node that stands at a plan's height is stopped at once."""
-        def there() -> bool:
+        """Sends transactions without effect until the chain has this height. Also returns if the node is down, as at a plan's
+        height it is stopped at once."""
+        def advance_one_block() -> bool:
             status = self.net.answers(0)
             if status and int(status["sync_info"]["latest_block_height"]) < height:
                 with contextlib.suppress(Refused):  # the one before still waits for its block
                     self.account.send(upgrade(self.account, "reject", "nothing"))
                 return False
             return True
-        poll(there, f"block {height} comes")
+        poll(advance_one_block, f"block {height} comes")
 
     def runs(self, version: str) -> None:
+        """Waits until the node reports this version."""
         self.agent.asked(lambda: self.net.call(0, "abci_info")["response"]["version"] == version, f"the node runs {version}")
 
     def told(self, **wanted: Any) -> str:
-        """What is said of the upgrade, once it is so."""
+        """Waits until the status of the upgrade has these values, and returns its text."""
         status = self.agent.until(lambda s: s.get("upgrade") and wanted.items() <= s["upgrade"].items(), f"of the upgrade {wanted}")
         return str(status["upgrade"]["text"])
 
     def way_back(self) -> str:
-        """What `setup` tells the operator of such a host to type."""
+        """Returns the commands that `setup` prints for returning this host to its old unit."""
         shutil.copytree(self.dcl, self.root / str(self.dcl)[1:], symlinks=True)
         self.put("etc/systemd/system.conf.d/cosmovisor.conf", "[Manager]\nDefaultEnvironment=" +
                  " ".join(f"{name}={value}" for name, value in self.variables.items()) + "\n")
@@ -105,10 +108,10 @@ class Script(Host):  # type: ignore[misc]
         return "\n".join(lines[2:lines.index("", 2)])
 
     def go_back(self) -> None:
-        """systemd is one agent and one unit here."""
+        """Runs those commands with a mock systemctl that knows only the agent and the old unit."""
         hands = self.root / "hands"
-        put(hands / "cosmovisor", f'#!/bin/sh\nshift\nexec {self.tree}/current/bin/dcld "$@" --home {self.dcl}\n')
-        put(hands / "systemctl", f"""#!/bin/sh
+        write_executable(hands / "cosmovisor", f'#!/bin/sh\nshift\nexec {self.tree}/current/bin/dcld "$@" --home {self.dcl}\n')
+        write_executable(hands / "systemctl", f"""#!/bin/sh
 case "$*" in
 "disable --now stagger") kill {self.agent.process.pid}; while kill -0 {self.agent.process.pid} 2>&-; do sleep 0.1; done ;;
 "enable --now cosmovisor.service") setsid {self.tree}/start.sh >{hands}/log 2>&1 & echo $! >{hands}/pid ;;
@@ -131,7 +134,7 @@ esac
         (self.tree / "moved.sh").rename(self.tree / "before.sh")
         self.told(program="ready", stands=False)
 
-        put(self.dcl / "veto", "")
+        write_executable(self.dcl / "veto", "")
         self.reach(height)
         self.agent.says("upgrade v1.6.0 is tried again in ")
         text = self.told(stands=True, height=height)
@@ -154,7 +157,7 @@ esac
         poll(lambda: self.net.call(0, "abci_info")["response"]["version"] == "v1.7.0", "cosmovisor runs what the agent installed")
 
     def test_nothing_leads_back(self) -> None:
-        """The chain cannot run the previous program: the operator brings one that works, and it is taken at once."""
+        """The chain cannot run the previous binary, so the operator supplies a working one, which is used at once."""
         program = self.tree / "upgrades/v1.6.0/bin/dcld"
         good = program.read_text()
         program.write_text("#!/bin/sh\n[ $1 = version ] || exit 3\n")
@@ -166,7 +169,7 @@ esac
         self.assertIn(f"`stagger upgrade prepare --name v1.6.0 --file {self.tree}/upgrades/v1.7.0/bin/dcld`",
                       self.agent.talk("reboot", to="v1.7.0")["text"])
         self.assertEqual([path.name for path in self.dcl.glob("data-replaced-*")], [])
-        put(self.dcl / "fixed", good)
+        write_executable(self.dcl / "fixed", good)
         done = subprocess.run([STAGGER, "upgrade", "prepare", "--name", "v1.6.0", "--file", str(self.dcl / "fixed"),
                                "--config", str(self.agent.conf)], env={**os.environ, **self.variables}, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, check=False)
@@ -178,7 +181,7 @@ esac
 
 
     def test_a_program_that_hangs(self) -> None:
-        """It is started again; one that works for hours is not."""
+        """A binary that hangs is restarted; one that is busy for hours is not."""
         program = self.tree / "upgrades/v1.6.0/bin/dcld"
         good = program.read_text()
         program.write_text('#!/bin/sh\n[ "$1" = start ] && exec sleep 1000\n')
@@ -190,19 +193,21 @@ esac
         self.reach(self.plan("v1.6.0", 4))
         self.agent.says("upgrade v1.6.0: its binary hangs, and the node is started again")
         self.assertIn("it hung", self.told(stands=True))
-        put(program.with_name("new"), good)
+        write_executable(program.with_name("new"), good)
         program.with_name("new").rename(program)
         self.runs("v1.6.0")
 
 
     def test_data_of_after_an_upgrade(self) -> None:
-        """A host that was away for long has a snapshot, and the program of before."""
+        """A host that was down for long has a snapshot from after an upgrade, and the binary from before it."""
         self.goes_on_with()
 
     def test_data_that_name_the_upgrade(self) -> None:
         self.goes_on_with('{"name": "v1.6.0", "height": 2}')
 
     def goes_on_with(self, asked: str = "") -> None:
+        """Checks that the agent switches binaries if the old one rejects newer data. `asked` is the text of upgrade-info.json, if
+        any."""
         program = self.tree / "genesis/bin/dcld"
         good = program.read_text()
         self.reach(4)
@@ -211,11 +216,11 @@ esac
         self.agent.start()
         self.agent.runs()
         self.agent.stop()
-        put(program.with_name("new"), '#!/bin/sh\necho "panic: Wrong app version 2, upgrade handler is missing for v1.6.0 upgrade plan" >&2\nexit 2\n')
+        write_executable(program.with_name("new"), '#!/bin/sh\necho "panic: Wrong app version 2, upgrade handler is missing for v1.6.0 upgrade plan" >&2\nexit 2\n')
         program.with_name("new").rename(program)
-        put(self.tree / "upgrades/v1.6.0/bin/dcld", good)
+        write_executable(self.tree / "upgrades/v1.6.0/bin/dcld", good)
         if asked:
-            put(self.dcl / "data/upgrade-info.json", asked)
+            write_executable(self.dcl / "data/upgrade-info.json", asked)
         self.agent.start()
         self.agent.says("the node's data are of after upgrade v1.6.0")
         self.agent.says("current is v1.6.0")
@@ -223,12 +228,12 @@ esac
 
 
 class Migrates(Script):
-    """In real time: a program that converts its data for longer than a stalled one may take is left alone."""
+    """In real time: a binary that migrates its data for longer than a stalled one may take is left alone."""
 
     def test_for_long(self) -> None:
         program = self.tree / "upgrades/v1.6.0/bin/dcld"
         program.rename(program.with_name("later"))
-        put(program, f"""#!/bin/sh
+        write_executable(program, f"""#!/bin/sh
 [ "$1" = start ] || exit 0
 echo $$ >>{self.dcl}/starts
 while [ ! -e {self.dcl}/converted ]; do i=$((i + 1)); done
@@ -248,7 +253,7 @@ exec {program}.later "$@"
 
 
 class Alone(unittest.TestCase):
-    """A validator among four: its script refuses while the others go on with the new program."""
+    """One of four validators, whose script refuses the upgrade while the others continue with the new binary."""
 
     old = "1.5.2"
 
@@ -262,7 +267,7 @@ class Alone(unittest.TestCase):
             (home / "cosmovisor" / folder / "bin").mkdir(parents=True)
             self.net.hand("program", str(home / "cosmovisor" / folder / "bin/dcld"), "--software", version)
         self.veto = home / "cosmovisor/before.sh"
-        put(self.veto, "#!/bin/sh\necho no\nexit 1\n")
+        write_executable(self.veto, "#!/bin/sh\necho no\nexit 1\n")
         self.agent = self.enterContext(Agent(self.net, 0, {
             "chain.others": ", ".join(self.net.urls[1:]), "runtime.driver": "process", "process.args": f"start --home {home}"},
             env={"DAEMON_HOME": str(home), "DAEMON_NAME": "dcld", "COSMOVISOR_CUSTOM_PREUPGRADE": "before.sh"}))
@@ -284,7 +289,8 @@ class Alone(unittest.TestCase):
         return self.net.address(0) in self.net.members(self.net.height(1) + 1, 1)
 
     def is_left_behind(self) -> None:
-        """The others go on, and our validator is paused by hand and shall return."""
+        """Upgrades the others, then pauses and unpauses this validator. It must stay out of the set while its node is not
+        upgraded."""
         accounts = [Account(self.net, number) for number in range(2)]
         self.net.next_blocks(8, 1)
         height = self.net.height(1) + 12
@@ -300,19 +306,20 @@ class Alone(unittest.TestCase):
         self.assertFalse(self.is_member(), self.agent.tail())
 
     def returns(self) -> None:
+        """Waits until the validator is in the set, and checks that its node runs the new version."""
         poll(self.is_member, "it is back with its node")
         self.assertEqual(self.net.call(0, "abci_info")["response"]["version"], "v1.6.0")
 
     def test_script_that_refuses(self) -> None:
-        """The node was in step until the chain stood, and is down since then."""
+        """The node was in sync until the chain halted, and has been down since."""
         self.is_left_behind()
         self.assertIn("has not finished its upgrade", str(self.agent.status()["why"]))
-        put(self.veto, "#!/bin/sh\n")
+        write_executable(self.veto, "#!/bin/sh\n")
         self.returns()
 
     def test_no_backup_could_be_made(self) -> None:
-        """It is said while the chain goes on, with the remedy, and no more once it could."""
-        put(self.veto, "#!/bin/sh\n")
+        """The problem and its remedy are reported before the halt, and no longer once it is fixed."""
+        write_executable(self.veto, "#!/bin/sh\n")
         elsewhere = self.net.home_of(0) / "data/linked"
         elsewhere.symlink_to("/var")
         accounts = [Account(self.net, number) for number in range(2)]
@@ -326,8 +333,8 @@ class Alone(unittest.TestCase):
         self.agent.until(lambda status: (status["upgrade"] or {}).get("program") == "ready", "it is over")
 
     def test_program_that_is_missing(self) -> None:
-        """The node was in step until the chain stood, and shows its last block since then."""
-        put(self.veto, "#!/bin/sh\n")
+        """The node was in sync until the chain halted, and has reported its last block since."""
+        write_executable(self.veto, "#!/bin/sh\n")
         program = self.veto.parent / "upgrades/v1.6.0"
         program.rename(self.veto.parent / "later")
         self.is_left_behind()
@@ -340,7 +347,7 @@ class Missed(Alone):
 
     def setUp(self) -> None:
         super().setUp()
-        put(self.veto, "#!/bin/sh\n")
+        write_executable(self.veto, "#!/bin/sh\n")
         self.tree = self.veto.parent / "upgrades"
         (self.tree / "v1.7.0/bin").mkdir(parents=True)
         self.net.hand("program", str(self.tree / "v1.7.0/bin/dcld"), "--software", "v1.7.0")
@@ -377,19 +384,19 @@ class Missed(Alone):
 
 
 class Halted(Alone):
-    """Its own settings have stopped the node where it still answers, as Cosmos SDK does since 0.50."""
+    """The node's own halt-height has stopped it while it still answers, as in Cosmos SDK 0.50 and later."""
 
     old = "1.5.2-stops-after-12"
 
     def setUp(self) -> None:
         super().setUp()
-        put(self.veto, "#!/bin/sh\n")
+        write_executable(self.veto, "#!/bin/sh\n")
         self.settings = self.net.home_of(0) / "config/app.toml"
         self.settings.write_text("halt-height = 13\n")
         self.agent.until(lambda status: any("halt-height 13 has stopped the node" in line for line in status["warnings"]), "it is told")
 
     def test_new_program(self) -> None:
-        """No plan of the chain is needed for it, and no turn."""
+        """A new binary is installed without an upgrade plan and without a turn."""
         self.assertIn("installed now", self.agent.talk("reboot", to="v1.6.0")["note"])
         self.agent.says("current is v1.6.0")
         self.settings.write_text("halt-height = 0\n")
@@ -397,13 +404,13 @@ class Halted(Alone):
         self.returns()
 
     def test_taken_out(self) -> None:
-        """The process has read its settings at its start."""
+        """Removing halt-height needs a restart, because the node reads its settings only at its start."""
         self.settings.write_text("halt-height = 0\n")
         self.agent.says("starting it again")
         self.agent.says("dcld runs")
 
 
-# What is inherited is run where it stands.
+# Inherited tests run only in the class that defines them.
 for name in [name for name in dir(Alone) if name.startswith("test_")]:
     setattr(Halted, name, None)
     setattr(Missed, name, None)

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""What the agent has done to a home by `stagger upgrade step`: data and genesis of each attempt, and nobody signs twice.
+"""Tests what `stagger upgrade step` does to a node's home: the data and genesis of each attempt, and that nothing is signed
+twice.
 
     STAGGER=build/dev/stagger python3 tests/test_upgrade_step.py [TEST...]
 """
@@ -25,7 +26,7 @@ STATE, HELD = "priv_validator_state.json", ".stagger-signed"
 OLD = {"genesis_time": "2026-12-20T00:00:00Z", "chain_id": "old-1", "initial_height": "1",
        "app_state": {"upgrade": {"version": "v1", "next_plan": None}}}
 
-# Its state is what stands in data/state; what its own genesis looks like depends on its version.
+# A mock node binary: it exports the contents of data/state, and its default genesis depends on its version.
 PROGRAM = """#!/bin/sh
 version=$(basename "$(dirname "$(dirname "$(readlink -f "$0")")")")
 case "$1" in
@@ -43,7 +44,7 @@ esac
 
 
 class Node:
-    """Shows its genesis in parts, as CometBFT does."""
+    """A mock node that serves its genesis in chunks, as CometBFT does."""
 
     PART = 100
 
@@ -78,7 +79,7 @@ class Node:
 
 
 class Step(unittest.TestCase):
-    """A home whose chain stands: its node has signed the last block."""
+    """Each test starts with the home of a halted chain, whose node has signed the last block."""
 
     def setUp(self) -> None:
         self.folder = tempfile.TemporaryDirectory(prefix="stagger-step-")
@@ -99,6 +100,7 @@ class Step(unittest.TestCase):
 
     def step(self, what: str, kind: int, attempt: int, signed: str, chain: str = "old-1",
              others: str = "") -> subprocess.CompletedProcess[str]:
+        """Runs `upgrade step WHAT` for this kind of upgrade and attempt. `signed` is "height/round/step"."""
         words = [STAGGER, "upgrade", "step", what, f"--process-home={self.home}", "--before=genesis", "--plan=ab12",
                  f"--program='{self.binary('genesis')}'", f"--next='{self.binary('upgrades/v2')}'", f"--kind={kind}", f"--last={LAST}", f"--attempt={attempt}", f"--chain={chain}",
                  f"--signed={signed}", "--time=1797784284"]
@@ -106,11 +108,13 @@ class Step(unittest.TestCase):
                               env={**os.environ, "STAGGER_CHAIN_OTHERS": others})
 
     def done(self, what: str, kind: int, attempt: int, signed: str, chain: str = "old-1") -> str:
+        """Runs a step, asserts that it succeeds, and returns its output."""
         done = self.step(what, kind, attempt, signed, chain)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
     def signed(self, data: str = "data") -> tuple[int, int, int]:
+        """Returns (height, round, step) of the signing state in this data folder, preferring the copy that stagger holds back."""
         held = self.home / data / HELD
         state = json.loads((held if held.exists() else self.home / data / STATE).read_text())
         return int(state["height"]), state["round"], state["step"]
@@ -157,7 +161,7 @@ class Step(unittest.TestCase):
         self.assertEqual(genesis["app_state"]["bank"], {"coins": "17"})
 
     def test_data_that_end_early(self) -> None:
-        """The genesis is then that of a node which runs it, and has the same digest, however that node writes it."""
+        """The genesis then comes from a node that runs it, and has the same digest however that node formats it."""
         for kind, attempt, chain in ((FORK_ID, 0, "new-1"), (FORK, 0, "old-1"), (FORK_ID, 1, "old-1")):
             made = self.done("make", kind, attempt, "0/0/0", chain)
             path = self.home / f"data-upgrade/{attempt}/genesis.json"
@@ -186,7 +190,7 @@ class Step(unittest.TestCase):
         self.assertFalse((self.home / "data-upgrade/halt" / STATE).exists())
 
     def test_signing_state_elsewhere(self) -> None:
-        """It would stay behind with another chain's height: whoever goes on with it could sign twice."""
+        """A signing state outside the data would keep a different chain's height, so the validator could sign twice."""
         config = self.home / "config/config.toml"
         (self.home / "signed.json").write_text((self.home / "data" / STATE).read_text())
         for place in ("signed.json", "config/" + STATE, "data/other.json"):
@@ -201,18 +205,18 @@ class Step(unittest.TestCase):
             self.done("make", FORK, 0, f"{LAST}/0/3")
 
     def test_a_backup_that_is_put_back_meanwhile(self) -> None:
-        """What was signed last stays, under the name that it has."""
-        def backup(what: str) -> None:
+        """A restore keeps the latest signing state, under its current file name."""
+        def run_backup(what: str) -> None:
             subprocess.run([STAGGER, "backup", what, "data-backup-x", f"--process-home={self.home}", "--process-name=node"],
                            check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-        backup("make")
+        run_backup("make")
         (self.home / "data" / STATE).rename(self.home / "data" / HELD)
-        backup("restore")
+        run_backup("restore")
         self.assertEqual((self.signed(), (self.home / "data" / STATE).exists()), ((LAST, 0, 3), False))
         self.assertFalse([path for path in self.home.glob("data-*/*") if path.name in (STATE, HELD)])
 
     def test_what_the_home_lacks(self) -> None:
-        """What status tells before the halt holds at the halt too."""
+        """The obstacles that status reports before the halt also make the step fail at the halt."""
         for setting, word in (("db_dir", "db_dir"), ("wal_file", "wal_file")):
             (self.home / "config/config.toml").write_text(f'{setting} = "/var"\n')
             done = self.step("make", FORK, 0, f"{LAST}/0/3")
@@ -236,7 +240,7 @@ class Step(unittest.TestCase):
 
 class Rehearsals(unittest.TestCase):
     def test_another_begins_at_once(self) -> None:
-        """Whose agent is gone gets SIGTERM, and is no hindrance to the next one."""
+        """A rehearsal whose agent has exited gets SIGTERM, and does not block the next one."""
         with tempfile.TemporaryDirectory(prefix="stagger-rehearsal-") as place:
             home, tree = Path(place), Path(place) / "cosmovisor"
             for folder in ("config", "data", "cosmovisor/genesis/bin", "cosmovisor/upgrades/v2/bin"):

@@ -39,22 +39,22 @@ CALLS = ("status", "block", "commit", "validators", "block_results", "tx", "unco
 ERROR = b'{"jsonrpc":"2.0","id":@ID@,"error":{"code":-32603,"message":"Internal error","data":"node is not persisting abci responses"}}'
 
 
-def refused(_params, _result):
+def raise_internal_error(_params, _result):
     raise RpcError("node is not persisting abci responses")
 
 
-def unknown(_params, _result):
+def raise_method_not_found(_params, _result):
     raise RpcError("", -32601, "Method not found")
 
 
-def late(_params, result):
+def delay_reply(_params, result):
     return Reply(b'{"jsonrpc":"2.0","id":@ID@,"result":' + json.dumps(result).encode() + b"}", delay_s=0.9)
 
 
 HABITS = {
-    "refused": refused,
-    "unknown": unknown,
-    "late": late,
+    "refused": raise_internal_error,
+    "unknown": raise_method_not_found,
+    "late": delay_reply,
     "limited": lambda params, result: Reply(b"slow down", status=429),
     "gateway": lambda params, result: Reply(b"<html>502 Bad Gateway</html>", status=502),
     "an error with status 500": lambda params, result: Reply(ERROR, status=500),
@@ -66,7 +66,7 @@ HABITS = {
 
 
 class Node(Proxy):
-    """A node of which one kind of call has a habit."""
+    """A proxy for a node that answers one kind of call badly, in one of the ways in HABITS."""
 
     call, habit = "", None
 
@@ -77,11 +77,12 @@ class Node(Proxy):
         return self.habit(params, result) if self.habit and meant else result
 
     def turn(self, call, habit):
+        """Makes this call misbehave with this habit; empty strings end that."""
         self.call, self.habit = call, HABITS.get(habit)
 
 
 class Nodes(Commands):
-    """The nodes that an agent asks; whoever starts its own one does that well."""
+    """Applies a habit to the nodes that an agent queries. The commands that start its own node work normally."""
 
     def __init__(self, net, number, nodes):
         self.nodes = nodes
@@ -108,8 +109,8 @@ class Case(NamedTuple):
         return f"seed {self.seed}: {self.chain}, {self.call} {self.habit}{where}{', agent killed' if self.killed else ''}"
 
 
-def cases_of(seed):
-    """Each call once, and then more by chance; those of whoever starts the node behind the others, since they need turns."""
+def generate_cases(seed):
+    """Yields a case for each call and then random ones. Cases for runtime drivers come last, since they need turns."""
     chance = random.Random(seed)
     for chain in ("kira", "dcl"):
         calls = [*CALLS, *chance.choices(CALLS, k=CASES - len(CALLS))]
@@ -121,7 +122,7 @@ def cases_of(seed):
 
 
 class Lane(threading.Thread):
-    """One validator, its agent and two nodes that it knows."""
+    """A thread that runs cases with one validator, its agent, and the two nodes that the agent knows."""
 
     def __init__(self, net, number, cases, failures):
         super().__init__(daemon=True)
@@ -151,6 +152,7 @@ class Lane(threading.Thread):
                 self.failures.append(f"calls that no case spoils: {sorted(asked)}")
 
     def judge(self, case, spoilt, settings):
+        """Runs one case with a new agent, and records and prints a failure."""
         settings.update({"chain.timeout": "3s", "charter.epoch_blocks": "10", "charter.round_blocks": "200"})  # a pause by force has so many blocks
         with Agent(self.net, self.number, settings) as agent:
             try:
@@ -161,12 +163,13 @@ class Lane(threading.Thread):
                 print(f"{case}: {error}\n--- log\n{agent.tail()}\n--- status\n{agent.told()}", flush=True)
 
     def mend(self):
-        """The next case begins in the set."""
+        """Unpauses the validator, so that the next case starts with it in the set."""
         with Agent(self.net, self.number) as agent:
             agent.start().runs()
             agent.command("unpause", "--wait", "--timeout", "50s")
 
     def leave(self, agent, case, spoilt):
+        """Takes the validator out of the set, by a forced pause or a turn, and switches the case's fault on."""
         if case.call not in HANDS:
             status, said = agent.command("pause", "--reason", "a test", "--force", "--wait", "--timeout", "50s")
             assert status == 0, said
@@ -178,6 +181,7 @@ class Lane(threading.Thread):
         poll(lambda: not self.in_set(), "its turn has come", LONG_S, 0.2)
 
     def one(self, agent, case, spoilt):
+        """Takes the validator out under the case's fault, and asserts that it returns and stays in the set."""
         self.leave(agent, case, spoilt)
         if case.killed:
             agent.kill()
@@ -200,7 +204,8 @@ class Lane(threading.Thread):
         assert self.in_set(), "it is out again"
 
 
-def run(chain, cases, failures):
+def run_cases_on_chain(chain, cases, failures):
+    """Runs the cases in parallel lanes on a devnet of this chain, and appends those that fail to `failures`."""
     waiting = queue.Queue()
     for case in cases:
         waiting.put(case)
@@ -217,14 +222,14 @@ def main():
     words = sys.argv[1:]
     only = words.pop(1) if words[:1] == ["--only"] else ""
     seeds = [int(word) for word in words[bool(only):]] or SEEDS
-    cases = [case for seed in seeds for case in cases_of(seed) if only in str(case)]
+    cases = [case for seed in seeds for case in generate_cases(seed) if only in str(case)]
     failures = []
     with docker_for(case.call for case in cases) as missing:
         for call, why in missing.items():
             print(f"not tried: {call}: {why}")
         cases = [case for case in cases if case.call not in missing]
         for chain in sorted({case.chain for case in cases}):
-            run(chain, [case for case in cases if case.chain == chain], failures)
+            run_cases_on_chain(chain, [case for case in cases if case.chain == chain], failures)
     print(f"{len(cases)} cases, {len(failures)} validators left paused")
     for case in failures:
         print(f"repeat with: test_way_back.py --only '{case}' {case.seed}" if isinstance(case, Case) else case)

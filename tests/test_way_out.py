@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Whatever keeps a validator from signing, `stagger status` names it, and the first line that it shows leads out: it is typed here as it
-is printed.
+"""Tests that `stagger status` reports whatever keeps a validator from signing, and that its first advice, run as printed, fixes
+it.
 """
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ PORT = 18200
 
 class WayOut(unittest.TestCase):
     def concern(self, agent: Agent, *parts: str) -> dict:
-        """The first one, as soon as it says all of these."""
-        def found(status: dict) -> bool:
+        """Waits until the text of the agent's first concern contains all `parts`, and returns that concern."""
+        def has_concern(status: dict) -> bool:
             return bool(status["concerns"]) and all(part in status["concerns"][0]["text"] for part in parts)
-        return agent.until(found, f"its first concern says {parts}")["concerns"][0]
+        return agent.until(has_concern, f"its first concern says {parts}")["concerns"][0]
 
     def type(self, agent: Agent, line: str) -> str:
-        """On the agent's host, where its configuration is the usual one."""
+        """Runs a printed command with the agent's configuration as the default, asserts success, and returns its output."""
         env = {**CLEAN, "STAGGER_CONFIG": str(agent.conf), "PATH": f"{Path(STAGGER).parent}:{os.environ['PATH']}"}
         done = subprocess.run(shlex.split(line), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               env=env, text=True, timeout=PATIENCE_S, check=False)
@@ -39,7 +39,7 @@ class WayOut(unittest.TestCase):
         return done.stdout
 
     def test_the_network_begins_again(self) -> None:
-        """Same chain id, same keys, block 1 once more: nothing to be typed, and no alarm."""
+        """A network restarts at block 1 with the same chain id and keys. That needs no command and raises no alarm."""
         net = self.enterContext(Devnet("kira", 4, *BLOCKS, "--seed", "7", "--base-port", str(PORT)))
         agent = self.enterContext(Agent(net, 0))
         agent.start().runs()
@@ -53,7 +53,7 @@ class WayOut(unittest.TestCase):
         self.assertFalse([line for line in agent.lines() if "fork" in line])
 
     def test_an_agent_starts_while_another_validator_is_silent(self) -> None:
-        """For longer than the agent's view remembers."""
+        """The other validator has not signed for longer than the agent's view reaches back."""
         net = self.enterContext(Devnet("kira", 4, *BLOCKS, "--base-port", str(PORT + 300)))
         agent = self.enterContext(Agent(net, 0))
         agent.start().runs()
@@ -63,7 +63,7 @@ class WayOut(unittest.TestCase):
         agent.start().runs()
 
     def test_a_new_consensus_key(self) -> None:
-        """The node signs with another key; the old one is still in the set, so it might be the wrong node."""
+        """The node signs with a different key. The old one is still in the set, so it might be the wrong node."""
         net = self.enterContext(Devnet("cosmos", 4, *BLOCKS, "--base-port", str(PORT + 100)))
         with Proxy(net.urls[0]) as node:
             agent = self.enterContext(Agent(net, 0, {"chain.node": node.here, "chain.others": net.urls[2],
@@ -77,12 +77,13 @@ class WayOut(unittest.TestCase):
             agent.runs()
 
     def refusal(self, agent: Agent) -> str:
+        """Returns the code with which the agent answers `forget`."""
         return agent.talk("forget")["code"]
 
 
 class OnTrial(unittest.TestCase):
     def test_the_previous_version_returns_with_its_data(self) -> None:
-        """Its successor has changed them, signs, and is cancelled."""
+        """The new version has changed the data and signs, and is then cancelled."""
         net = self.enterContext(Devnet("kira", 4, "--block-time", "500ms", "--min-validators", "2", "--base-port", str(PORT + 400)))
         home = net.home_of(0)
         for folder, line in (("genesis", f'[ "$1" != start ] || [ ! -e {home}/data/new ] || exit 1'),
@@ -152,9 +153,11 @@ class OnTrial(unittest.TestCase):
 
 
 class Jailed(unittest.TestCase):
-    """The agent is started when the chain has already put its validator out."""
+    """The agent starts after the chain has already removed its validator from the set."""
 
     def shown(self, jailed: bool, *parts: str) -> str:
+        """Starts an agent for a jailed or unbonded validator, waits until `status` prints all `parts`, and returns that
+        output."""
         ledger = Ledger("dcl", validators=4)
         ledger.slashing = {"window": 1000, "share": 5 * 10**17, "missed": 501, "until": 1_900_000_000, "prefix": "osmo",
                            "program": "osmosisd"}
@@ -183,7 +186,7 @@ class Jailed(unittest.TestCase):
         self.assertIn("critical", said)
 
     def test_a_node_that_is_starting(self) -> None:
-        """It shows blocks before it tells which validator it is: that is no reason to look for another node."""
+        """A starting node reports blocks before it reports its validator. That is no reason to look for a different node."""
         ledger = Ledger("dcl", validators=4)
         for _ in range(4):
             ledger.produce()

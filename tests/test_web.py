@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The agent's web listener: who may come in, and that nobody can hold up the agent.
+"""Tests the agent's web listener: access control, and that no client can block the agent.
 
 No network is needed: the agent waits for a node that does not answer, and its listener works meanwhile.
 """
@@ -35,7 +35,7 @@ class Answer:
 
 
 class Agent:
-    """One whose node never answers."""
+    """An agent with a web listener, whose node never answers."""
 
     def __init__(self, port: int, settings: str = "", host: str = "127.0.0.1") -> None:
         self.port, self.host = port, host
@@ -45,7 +45,7 @@ class Agent:
         (self.place / "token").write_text(TOKEN + "\r\n")
         for secret in ("key", "token"):
             (self.place / secret).chmod(0o600)
-        self.deaf = socket.socket()  # bound and not listened on: whoever dials it is refused
+        self.deaf = socket.socket()  # bound but not listening, so connections are refused
         self.deaf.bind(("127.0.0.1", 0))
         self.conf = self.place / "agent.conf"
         self.conf.write_text(f"""[chain]
@@ -76,6 +76,7 @@ listen = {host}:{port}
         assert status == 0, f"status {status}; it said: {log}"
 
     def refused(self) -> str:
+        """Runs the agent, asserts that it refuses to start, and returns its error output."""
         done = subprocess.run([STAGGER, "run", "--config", str(self.conf)], stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=PATIENCE_S, env=CLEAN, check=False)
         self.deaf.close()
@@ -84,6 +85,7 @@ listen = {host}:{port}
         return done.stderr
 
     def ask(self, path: str, method: str = "GET", body: bytes | None = None, **headers: str) -> Answer:
+        """Sends an HTTP request to the listener. Underscores in header names become hyphens."""
         line = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_S)
         try:
             line.request(method, path, body, {name.replace("_", "-"): value for name, value in headers.items()})
@@ -92,10 +94,11 @@ listen = {host}:{port}
             line.close()
 
     def lives(self) -> Answer:
+        """Waits until /healthz answers."""
         return poll(lambda: self.ask("/healthz"), "the agent's listener answers")
 
     def commanded(self) -> float:
-        """How long the control socket takes to answer."""
+        """Returns the seconds that `stagger status` takes to get an answer through the control socket."""
         begun = time.monotonic()
         done = subprocess.run([STAGGER, "status", "--json", "--config", str(self.conf)], capture_output=True,
                               env=CLEAN, timeout=PATIENCE_S, check=False)
@@ -103,12 +106,13 @@ listen = {host}:{port}
         return time.monotonic() - begun
 
     def descriptors(self) -> int:
+        """Returns the number of the agent's open file descriptors."""
         assert self.process
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 
 
 class Door(unittest.TestCase):
-    """Who may come in."""
+    """Access control."""
 
     def test_health(self) -> None:
         with Agent(PORT) as agent:
@@ -124,7 +128,7 @@ class Door(unittest.TestCase):
             self.assertEqual((answer.status, answer.text), (200, ""))
 
     def test_rebinding(self) -> None:
-        """A page elsewhere whose name points here reads nothing."""
+        """DNS rebinding: a foreign page whose host name resolves to this address can read nothing."""
         with Agent(PORT) as agent:
             agent.lives()
             for host in ("localhost", f"LocalHost:{PORT}", f"127.0.0.1:{PORT}", "[::1]:1234", "10.1.2.3", "me.localhost"):
@@ -142,7 +146,7 @@ class Door(unittest.TestCase):
                 self.assertIn("no command", answer.text)
 
     def test_forwarded_is_not_local(self) -> None:
-        """With a proxy in front everybody comes from 127.0.0.1, and only this host itself may boot it."""
+        """Through a proxy every client comes from 127.0.0.1, but only the host itself may request its reboot."""
         body = b'{"client_params":{"id":"x","group":"default"}}'
         with Agent(PORT, "fleet_lock = local") as agent:
             agent.lives()
@@ -188,7 +192,7 @@ class Door(unittest.TestCase):
             self.assertLessEqual(said.count("\n"), 1, said)
 
     def test_taken_port(self) -> None:
-        """It ends nobody, and is tried again."""
+        """A port that is in use does not stop the agent, and is tried again."""
         with socket.create_server(("127.0.0.1", PORT)) as other, Agent(PORT) as agent:
             poll(lambda: b"Address already in use" in subprocess.run(
                 [STAGGER, "status", "--json", "--config", str(agent.conf)], capture_output=True, env=CLEAN,
@@ -220,7 +224,7 @@ class Crowd(unittest.TestCase):
             poll(lambda: agent.descriptors() <= usual + 2, "the crowd's descriptors are free again")
 
     def test_half_gone(self) -> None:
-        """Hundreds that ask for the stream of news, and say at once that they will say nothing more."""
+        """Hundreds of clients request the event stream and shut down their sending side at once."""
         with Agent(PORT) as agent:
             agent.lives()
             usual = agent.descriptors()

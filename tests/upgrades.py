@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Simulated upgrades in which whatever can go wrong does, and what an upgrade may cost.
+"""Tests simulated upgrades under random faults, and checks limits on how long they halt the chain.
 
     STAGGER=build/dev/stagger python3 tests/upgrades.py [--long]
 
@@ -30,14 +30,15 @@ KINDS = ("switch", "switch-skip", "fork", "fork-id")
 SPEED = ((1000, 2.0), (10000, 60.0))  # validators, seconds of CPU
 
 
-def rows(*arguments: str) -> list[Row]:
+def run_simulator(*arguments: str) -> list[Row]:
+    """Runs `stagger sim`, and returns its JSON row for each run."""
     ran = subprocess.run([STAGGER, "sim", *arguments, "--quiet", "--json", "-"], stdout=subprocess.PIPE,
                          stderr=subprocess.DEVNULL, text=True, check=False)
     return [row for row in map(json.loads, ran.stdout.splitlines()) if "summary" not in row]
 
 
-def wrong(row: Row) -> str | None:
-    """What a random upgrade must not end in."""
+def describe_bad_outcome(row: Row) -> str | None:
+    """Returns what is wrong with the outcome of a random upgrade, or None."""
     if row["violations"]:
         return f"violates {row['violations'][0]['invariant']}: {row['violations'][0]['text']}"
     if row["chain_stopped_for_good"] and not row["too_late"]:
@@ -47,41 +48,43 @@ def wrong(row: Row) -> str | None:
     return None
 
 
-def random_upgrades(lengthy: bool) -> list[str]:
+def check_random_upgrades(lengthy: bool) -> list[str]:
     complaints = []
     for size, few in SIZES.items():
         seeds = SEEDS_LONG if lengthy else few
         arguments = [*RANDOM, "--then-reboot", "--validators", str(size)]
-        done = rows(*arguments, "--seeds", f"1..{seeds}")
+        done = run_simulator(*arguments, "--seeds", f"1..{seeds}")
         if len(done) != seeds:
             complaints.append(f"{size} validators: {len(done)} of {seeds} runs")
         late = sum(row["too_late"] for row in done)
         back = sum(row["attempt"] > 0 for row in done)
         print(f"{size} validators: {len(done)} upgrades, {back} returned, {late} broke too late to return")
         complaints += [f"{found}; repeat: stagger sim {' '.join(arguments)} --seed {row['seed']}"
-                       for row in done if (found := wrong(row))]
+                       for row in done if (found := describe_bad_outcome(row))]
     return complaints
 
 
-def found_before() -> list[str]:
+def check_regression_seeds() -> list[str]:
     return [f"{found}; repeat: stagger sim {' '.join(RANDOM)} --validators {size} --seed {seed}" for size, seed in FOUND
-            for row in rows(*RANDOM, "--validators", str(size), "--seed", str(seed)) if (found := wrong(row))]
+            for row in run_simulator(*RANDOM, "--validators", str(size), "--seed", str(seed)) if (found := describe_bad_outcome(row))]
 
 
-def play(seeds: str, *lines: str, strategy: str = "draw") -> list[Row]:
+def run_scenario(seeds: str, *lines: str, strategy: str = "draw") -> list[Row]:
+    """Simulates a scenario of 100 validators with these lines, and returns its rows."""
     with tempfile.NamedTemporaryFile("w", suffix=".scn", encoding="utf-8") as story:
         story.write("\n".join(["# An upgrade.", "validators 100", *lines]) + "\n")
         story.flush()
-        return rows("--scenario", story.name, "--strategy", strategy, "--seeds", seeds)
+        return run_simulator("--scenario", story.name, "--strategy", strategy, "--seeds", seeds)
 
 
-def figures() -> list[str]:
-    """How long no blocks come, at most and for each seed: 1.1 times as long as for who knows everything, and what a bad version adds."""
+def check_standstill_limits() -> list[str]:
+    """Checks for each seed that the halt is at most 1.1 times that of an all-knowing operator, plus an allowance for a bad
+    version."""
     complaints = []
     for name, fault, more_s in (("good", "", 0), ("dies-at-its-start", "at 0s no-start all", 3 * START_S),
                                 ("makes-no-blocks", "at 0s no-blocks all", ENROLMENT_S)):
         for kind in KINDS:
-            ours, best = ([row["standstill_s"] for row in play("1..10", f"upgrade {kind}", fault, strategy=strategy)]
+            ours, best = ([row["standstill_s"] for row in run_scenario("1..10", f"upgrade {kind}", fault, strategy=strategy)]
                           for strategy in ("draw", "omniscient"))
             spare = [1.1 * least + more_s - spent for spent, least in zip(ours, best, strict=True)]
             print(f"{name:18} {kind:12} {statistics.median(ours):7.0f} s, all-knowing {statistics.median(best):5.0f} s, "
@@ -91,8 +94,8 @@ def figures() -> list[str]:
     return complaints
 
 
-def versions() -> list[str]:
-    """The table of KIP_65: which versions a test network tries, and which the main one takes and returns from."""
+def check_version_table() -> list[str]:
+    """Replays the table of KIP_65: which versions a test network tries, and which the main network adopts or rolls back."""
     faults = {"v2": "at 0s no-start all", "v3": "at 0s no-blocks all", "v5": "at 0s split half after 2 blocks"}
     on_mainnet = {"v6": "at 0s no-blocks all after 20 blocks"}
     table = [("testnet", faults, "v2 v3 v4 v5 v6 v4", "fail fail pass fail pass pass"), ("mainnet", on_mainnet, "v4 v6", "pass fail")]
@@ -100,7 +103,7 @@ def versions() -> list[str]:
     for network, broken, plans, verdicts in table:
         runs, told = "v1", []
         for version in plans.split():
-            row = play("7..7", "upgrade fork-id", broken.get(version, ""))[0]
+            row = run_scenario("7..7", "upgrade fork-id", broken.get(version, ""))[0]
             told.append("pass" if row["attempt"] == 0 else "fail")
             print(f"{network} {runs} -> {version} {told[-1]}")
             if row["attempt"] < 0 or row["done"] != row["agents"]:
@@ -111,8 +114,8 @@ def versions() -> list[str]:
     return complaints
 
 
-def judged(seeds: int) -> list[str]:
-    """The same from the outside: who signed what, and which blocks came of it."""
+def check_traces(seeds: int) -> list[str]:
+    """Checks random upgrades independently from their traces, with judge_upgrade.py."""
     complaints = []
     with tempfile.TemporaryDirectory() as folder:
         trace, results = f"{folder}/trace", f"{folder}/results"
@@ -124,11 +127,11 @@ def judged(seeds: int) -> list[str]:
     return complaints
 
 
-def speed() -> list[str]:
+def check_simulator_speed() -> list[str]:
     complaints = []
     for size, limit in SPEED:
         before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime
-        done = rows("--upgrade", "fork", "--validators", str(size))[0]
+        done = run_simulator("--upgrade", "fork", "--validators", str(size))[0]
         spent = resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime - before
         print(f"{size} validators: {spent:.1f} s of CPU, {done['steps']} steps")
         if spent > limit or done["done"] != size:
@@ -138,7 +141,7 @@ def speed() -> list[str]:
 
 def main() -> int:
     lengthy = sys.argv[1:] == ["--long"]
-    complaints = figures() + versions() + judged(20) + found_before() + random_upgrades(lengthy) + (speed() if lengthy else [])
+    complaints = check_standstill_limits() + check_version_table() + check_traces(20) + check_regression_seeds() + check_random_upgrades(lengthy) + (check_simulator_speed() if lengthy else [])
     for complaint in complaints[:20]:
         print(f"FAILED {complaint}")
     return 1 if complaints else 0

@@ -23,7 +23,7 @@ validator='{"val_key":"kiravaloper1dm6y7nf2zey39x43jrs7ymx2lxgtt9ec0xf57s","stat
     "pub_key":{"@type":"/cosmos.crypto.ed25519.PubKey",
     "key":"T9KsMdT2/iiw5u0PG27fpeBiS4xWymDMV8dDRYodxfE="},"rank":"0","streak":"0"}'
 
-# A list of a quarter of the size, made of one element.
+# Prints a JSON array that repeats one element up to a quarter of the file's size.
 list() {
     count=$((megabytes * 262144 / (${#1} + 2)))
     echo '['

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""What the agents add to the time that a chain stands for a new genesis: from its halt to the launch, without what stopping the node,
-export, genesis and the others' words take. Each host of a devnet is judged by the stamps of its own logs.
+"""Measures how much the agents add to a chain's halt for a new genesis. That is the time from the halt to the launch, without the
+node's stop, the export, building the genesis and waiting for the other agents. The times come from the logs of each devnet host.
 
     STAGGER=build/release/stagger python3 tests/bench/halt.py [--validators 7] [--rounds 3]
 
@@ -26,36 +26,39 @@ LIMIT_S = 1.0
 FIRST = 14  # the versions are v0.4.14 and on
 
 
-def moments(text: str, words: str) -> list[float]:
+def find_log_times(text: str, words: str) -> list[float]:
+    """Returns the timestamps of the log lines that match the pattern `words`."""
     return [stamp(time) for time in re.findall(rf"^(\S+)Z .*{words}", text, re.MULTILINE)]
 
 
-def enough(times: Iterable[float]) -> float:
-    """When more than two thirds were so far."""
+def find_quorum_time(times: Iterable[float]) -> float:
+    """Returns the time by which more than two thirds of the hosts had reached a step."""
     ordered = sorted(times)
     return ordered[2 * len(ordered) // 3]
 
 
 class Halt:
-    """The latest one, as a host has seen it."""
+    """The times of the steps of the latest halt, from one host's logs."""
 
     def __init__(self, host: ForkHost) -> None:
         node, agent = (path.read_text(errors="replace") for path in (host.agent_dir / "node.log", host.dir / "agent.log"))
-        self.stood = moments(node, "UPGRADE .* NEEDED")[-1]
+        self.stood = find_log_times(node, "UPGRADE .* NEEDED")[-1]
         self.stopping, self.down, self.building, self.named, self.starting = (
-            moments(agent, words)[-1] for words in ("stopping the node", "node is down", "making its data", "this node's genesis for", "starting the node"))
-        self.runs = next(at for at in moments(agent, r"node runs \(pid") if at >= self.starting)
+            find_log_times(agent, words)[-1] for words in ("stopping the node", "node is down", "making its data", "this node's genesis for", "starting the node"))
+        self.runs = next(at for at in find_log_times(agent, r"node runs \(pid") if at >= self.starting)
 
     def added(self, all_stood: float, all_named: float) -> float:
+        """Returns the seconds that this agent added, given when a quorum had halted and had announced its genesis."""
         return self.stopping - max(self.stood, all_stood) + self.building - self.down + self.runs - max(self.named, all_named)
 
 
-def measure(fleet: ForkFleet, number: int) -> list[float]:
+def measure_upgrade(fleet: ForkFleet, number: int) -> list[float]:
+    """Takes the fleet through one upgrade, and returns the seconds that each agent added."""
     version, chain = f"v0.4.{FIRST + number}", f"halt-{number}"
     fleet.plan(version, number + 1, chain, *Release(fleet, version).words)
     fleet.wait_on(chain, 65)
     halts = [Halt(host) for host in fleet.hosts]
-    stood, named = (enough(getattr(halt, name) for halt in halts) for name in ("stood", "named"))
+    stood, named = (find_quorum_time(getattr(halt, name) for halt in halts) for name in ("stood", "named"))
     added = [halt.added(stood, named) for halt in halts]
     wait_open(fleet.hosts)
     print(f"{chain}: {', '.join(f'{1000 * s:.0f}' for s in sorted(added))} ms", flush=True)
@@ -72,7 +75,7 @@ def main() -> None:
     with Place(options.validators, cables=False) as place, ForkFleet(
             place, "500ms", [], limits={"window_margin": "10s"}, work="true", net=["--proposal-time", "25s", "--chain-id", "halt"]) as fleet:
         fleet.wait_all_sign()
-        added = [s for number in range(options.rounds) for s in measure(fleet, number)]
+        added = [s for number in range(options.rounds) for s in measure_upgrade(fleet, number)]
     print(f"the agents add {1000 * statistics.median(added):.0f} ms, at most {1000 * max(added):.0f} ms")
     sys.exit(max(added) > LIMIT_S)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""How long a chain stands at the height of an upgrade: from the last block of the old program to the first one of the new, of one real
-validator that goes from Cosmos SDK 0.45 to 0.46. Its supervisor is an agent, cosmovisor 1.5.0, or a shell script of its operator;
-all make a backup of the data first. What the programs themselves need is measured with a hand that makes none, and is there at once.
+"""Measures how long a chain halts at an upgrade height: from the last block of the old binary to the first block of the new one,
+for one real validator that goes from Cosmos SDK 0.45 to 0.46. Its supervisor is an agent, cosmovisor 1.5.0 or an operator's shell
+script; all back up the data first. The baseline is a script that makes no backup and switches at once.
 
     STAGGER=build/release/stagger python3 tests/bench/standstill.py [--gb 0.1 2] [--rounds 3]
 
@@ -30,7 +30,7 @@ from supervisors import CosmovisorHost, OtherHost, ScriptHost
 
 PROGRAMS_LIMIT, ADDED_LIMIT = 1.2, 0.1
 PATIENCE_S = 300
-FAILED_S = 20  # after the height, when all of them have done what they do
+FAILED_S = 20  # seconds after the height by which every supervisor has finished reacting
 
 
 AT_ONCE = """
@@ -46,6 +46,8 @@ os.execv(new, [new, "start", "--home", home])
 
 
 class BareHost(OtherHost):  # type: ignore[misc]
+    """The baseline: switches binaries as soon as the node halts, without a backup."""
+
     def words(self) -> list[str]:
         return [sys.executable, "-c", AT_ONCE, str(self.tree), UPGRADE]
 
@@ -57,33 +59,36 @@ class QuickNet(SimNet):  # type: ignore[misc]
 WAYS = {"programs alone": BareHost, "stagger": SimHost, "cosmovisor": CosmovisorHost, "script": ScriptHost}
 
 
-def fleet_of(place: Place, way: str) -> SimFleet:
+def create_fleet(place: Place, way: str) -> SimFleet:
+    """Creates a fleet whose node runs under the supervisor `way`."""
     fleet = SimFleet.__new__(type("OneFleet", (SimFleet,), {"host_class": WAYS[way], "net_class": QuickNet}))
     fleet.__init__(place, "1s", [UPGRADE], patience_s=PATIENCE_S)
     return fleet
 
 
-def moment(fleet: SimFleet, height: int) -> float:
+def read_block_timestamp(fleet: SimFleet, height: int) -> float:
     text = fleet.net.call(0, "block", height=str(height))["block"]["header"]["time"]
     return datetime.fromisoformat(text[:26].rstrip("Z")).replace(tzinfo=UTC).timestamp()
 
 
-def standstill(place: Place, way: str, size: int) -> tuple[float, float]:
-    """s, and what the supervisor has in memory then, in MB. The time in a header is when its validators signed the block before."""
-    with fleet_of(place, way) as fleet:
+def measure_standstill(place: Place, way: str, size: int) -> tuple[float, float]:
+    """Returns the halt in seconds and the supervisor's memory in MB, for `size` bytes of data. A header's time is when the
+    previous block was signed."""
+    with create_fleet(place, way) as fleet:
         host = fleet.hosts[0]
         poll(lambda: fleet.net.height() > 1, "blocks come", PATIENCE_S)
         fill(host.tree / "data" / "old", size)
         os.sync()
         height = fleet.net.schedule()
         poll(lambda: host.version() == NEW and fleet.net.height() > height + 3, f"{way}: the chain goes on", PATIENCE_S)
-        took = moment(fleet, height + 2) - moment(fleet, height + 1)
+        took = read_block_timestamp(fleet, height + 2) - read_block_timestamp(fleet, height + 1)
         assert way == "programs alone" or list(host.tree.glob("data-*")), f"{way} has made no backup"
         return took, memory(host.process.pid)[0]
 
 
-def failed(place: Place, way: str) -> str:
-    with fleet_of(place, way) as fleet:
+def describe_failed_upgrade(place: Place, way: str) -> str:
+    """Upgrades to a binary that does not start, and returns table cells with the state that the supervisor leaves."""
+    with create_fleet(place, way) as fleet:
         host = fleet.hosts[0]
         poll(lambda: fleet.net.height() > 1, "blocks come", PATIENCE_S)
         program = host.tree / "cosmovisor" / "upgrades" / UPGRADE / "bin" / "simd"
@@ -112,7 +117,7 @@ def main() -> None:
     good = True
     with Place(1, cables=False) as place:
         for size in options.gb:
-            runs = {way: [standstill(place, way, int(size * 1e9)) for _ in range(options.rounds)] for way in WAYS}
+            runs = {way: [measure_standstill(place, way, int(size * 1e9)) for _ in range(options.rounds)] for way in WAYS}
             took = {way: statistics.median(run[0] for run in of) for way, of in runs.items()}
             alone = took["programs alone"]
             print(f"\n{size:g} GB of data\n\n| | standstill | added | memory |\n|---|---|---|---|")
@@ -123,7 +128,7 @@ def main() -> None:
             good = good and took["stagger"] - alone <= ADDED_LIMIT * (took["cosmovisor"] - alone)
         print("\n| new program does not start | supervisor | node | backup | current |\n|---|---|---|---|---|")
         for way in list(WAYS)[1:]:
-            print(f"| {way} | {failed(place, way)} |", flush=True)
+            print(f"| {way} | {describe_failed_upgrade(place, way)} |", flush=True)
     sys.exit(0 if good else 1)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What it costs to make the next genesis of a large state, beside a plain read with SHA-256, jq and sekaid's own command.
+"""Measures `stagger genesis update` on a large state, compared with a plain read with SHA-256, jq and sekaid's own command.
 
 Makes exported states in a temporary folder ($TMPDIR): one of 3 million accounts, about 1 GB, and one of a 30th for the others too,
 which take minutes and much memory for the first. With --sekaid they have all modules of its default genesis, otherwise two. Seconds are
@@ -25,12 +25,13 @@ LIMIT = 4  # times a plain read with its hash
 KEY = '{"@type": "/cosmos.crypto.secp256k1.PubKey", "key": "AoS9dWImK71pQAhXSPO+avpSrjFxVRgezjG2Y1HMh/pL"}'
 
 
-def address(number: int) -> str:
-    """In the form of an address; no checksum, since nothing here asks for one."""
+def make_fake_address(number: int) -> str:
+    """Returns a string that looks like an address. It has no valid checksum, as nothing here checks one."""
     return "kira1" + "".join(DIGITS[number * 7919 >> 5 * place & 31] for place in range(6)) + "q" * 32
 
 
-def default_genesis(sekaid: str | None, folder: Path) -> dict[str, Any]:
+def load_default_genesis(sekaid: str | None, folder: Path) -> dict[str, Any]:
+    """Returns the genesis of `sekaid init`, or a minimal one with two modules if there is no sekaid."""
     if not sekaid:
         app: dict[str, object] = {"auth": {"accounts": [], "params": {}}, "bank": {"balances": [], "supply": []}}
         return {"genesis_time": "2026-01-02T03:04:05Z", "chain_id": "large-1", "initial_height": "9", "app_hash": "", "app_state": app}
@@ -38,24 +39,25 @@ def default_genesis(sekaid: str | None, folder: Path) -> dict[str, Any]:
     return dict(json.loads((folder / "home" / "config" / "genesis.json").read_text()))
 
 
-def make(path: Path, example: dict[str, Any], accounts: int) -> Path:
+def write_large_state(path: Path, example: dict[str, Any], accounts: int) -> Path:
+    """Writes the example genesis with this many accounts and balances to `path`."""
     state = json.loads(json.dumps(example))
     state["app_state"]["auth"]["accounts"], state["app_state"]["bank"]["balances"] = ["ACCOUNTS"], ["BALANCES"]
     head, rest = json.dumps(state).split('"ACCOUNTS"')
     middle, end = rest.split('"BALANCES"')
     with open(path, "w", encoding="ascii") as file:
         file.write(head)
-        file.writelines(f'{"," if i else ""}\n {{"@type": "/cosmos.auth.v1beta1.BaseAccount", "address": "{address(i)}", '
+        file.writelines(f'{"," if i else ""}\n {{"@type": "/cosmos.auth.v1beta1.BaseAccount", "address": "{make_fake_address(i)}", '
                         f'"pub_key": {KEY if i % 2 else "null"}, "account_number": "{i}", "sequence": "{i % 97}"}}' for i in range(accounts))
         file.write(middle)
-        file.writelines(f'{"," if i else ""}\n {{"address": "{address(i)}", "coins": [{{"denom": "ukex", "amount": "{i + 954121}"}}]}}'
+        file.writelines(f'{"," if i else ""}\n {{"address": "{make_fake_address(i)}", "coins": [{{"denom": "ukex", "amount": "{i + 954121}"}}]}}'
                         for i in range(accounts))
         file.write(end)
     return path
 
 
-def measure(words: list[object]) -> tuple[float, float, float]:
-    """Seconds of the clock and of the processor, MB."""
+def measure_command(words: list[object]) -> tuple[float, float, float]:
+    """Runs a command, and returns its wall-clock seconds, processor seconds and peak memory in MB."""
     began = time.monotonic()
     with subprocess.Popen([str(word) for word in words], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as done:
         assert done.stderr
@@ -66,12 +68,12 @@ def measure(words: list[object]) -> tuple[float, float, float]:
     return time.monotonic() - began, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
 
 
-def table(rows: dict[str, list[object]], runs: int) -> dict[str, float]:
-    """Prints the medians; how many times the processor's time of the first row each one needs."""
+def print_comparison(rows: dict[str, list[object]], runs: int) -> dict[str, float]:
+    """Runs each command `runs` times and prints the medians. Returns each one's processor time relative to the first."""
     seen: dict[str, list[tuple[float, float, float]]] = {name: [] for name in rows}
     for _ in range(runs):
         for name, words in rows.items():
-            seen[name].append(measure(words))
+            seen[name].append(measure_command(words))
     ratios: dict[str, float] = {}
     plain = 0.0
     for name, figures in seen.items():
@@ -91,10 +93,10 @@ def main() -> int:
     wishes = parser.parse_args()
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
-        example = default_genesis(wishes.sekaid, folder)
+        example = load_default_genesis(wishes.sekaid, folder)
         (folder / "example").write_text(json.dumps(example))
         for accounts in (wishes.accounts // 30, wishes.accounts):
-            state = make(folder / "export", example, accounts)
+            state = write_large_state(folder / "export", example, accounts)
             rows: dict[str, list[object]] = {
                 "read and SHA-256 (openssl)": ["openssl", "dgst", "-sha256", state],
                 "stagger genesis update": [STAGGER, "genesis", "update", state, "--example", folder / "example", "--out", folder / "new"],
@@ -104,7 +106,7 @@ def main() -> int:
             if wishes.sekaid and accounts < wishes.accounts:
                 rows["sekaid new-genesis-from-exported"] = [wishes.sekaid, "new-genesis-from-exported", state, folder / "own"]
             print(f"| {accounts} accounts, {state.stat().st_size / 1e6:.0f} MB | time | processor | times | memory |\n|---|---|---|---|---|")
-            ratio = table(rows, wishes.runs)["stagger genesis update"]
+            ratio = print_comparison(rows, wishes.runs)["stagger genesis update"]
     return int(ratio > LIMIT)
 
 

@@ -18,19 +18,21 @@ BEGIN = r"(?<![\w>.])(\w+)\("
 
 
 class Call(NamedTuple):
+    """A place in node/stand/ that raises a concern."""
     path: str
     function: str
     text: str  # as it is in the source, with one blank for each gap and string literals joined
 
 
 class Scene(NamedTuple):
+    """A scene of tests/obedient, with the C function and the piece of the call that it covers."""
     name: str
     function: str
     piece: str
 
 
-def call_at(text: str, begin: int) -> str:
-    """From its name to the parenthesis that closes it."""
+def extract_call(text: str, begin: int) -> str:
+    """Returns the C call that starts at `begin`, up to its closing parenthesis, on one line."""
     depth, code = 0, csource.TOKENS.sub(lambda m: "0" * len(m[0]), text)
     for at in range(begin, len(code)):
         depth += (code[at] == "(") - (code[at] == ")")
@@ -40,7 +42,7 @@ def call_at(text: str, begin: int) -> str:
 
 
 def calls(path: str, text: str) -> Iterator[Call]:
-    """A static function that only passes a sentence on counts at those who call it."""
+    """Yields the calls in a C file that raise a concern. A wrapper that only passes the text on counts at its callers."""
     text = csource.without_comments(text)
     lines = text.split("\n")
     bodies = {name: "\n".join(lines[first - 1:last]) for name, first, last, _ in csource.functions(text)}
@@ -48,11 +50,11 @@ def calls(path: str, text: str) -> Iterator[Call]:
     names = {RAISES, *passing}
     for function, body in bodies.items():
         if function not in names:
-            yield from (Call(path, function, call_at(body, found.start())) for found in re.finditer(BEGIN, body) if found[1] in names)
+            yield from (Call(path, function, extract_call(body, found.start())) for found in re.finditer(BEGIN, body) if found[1] in names)
 
 
 def scenes(text: str) -> Iterator[Scene]:
-    """Functions with @scene("function", "piece", ...) above them."""
+    """Yields the functions of a Python file that are decorated with @scene("function", "piece", ...)."""
     for one in ast.parse(text).body:
         for mark in one.decorator_list if isinstance(one, ast.FunctionDef) else []:
             if isinstance(mark, ast.Call) and isinstance(mark.func, ast.Name) and mark.func.id == "scene":
@@ -61,8 +63,8 @@ def scenes(text: str) -> Iterator[Scene]:
                     yield Scene(one.name if isinstance(one, ast.FunctionDef) else "", words[0], words[1] if len(words) > 1 else "")
 
 
-def awaited(text: str) -> Iterator[tuple[str, str]]:
-    """Function and regular expression: what status has to show, and what has to ask for an act."""
+def find_awaited_patterns(text: str) -> Iterator[tuple[str, str]]:
+    """Yields (scene, regular expression) for each text that a scene expects from `stagger status`."""
     for one in ast.parse(text).body:
         if not isinstance(one, ast.FunctionDef):
             continue
@@ -74,18 +76,20 @@ def awaited(text: str) -> Iterator[tuple[str, str]]:
                 yield from ((one.name, str(key.value)) for key in part.value.keys if isinstance(key, ast.Constant))
 
 
-def literals(text: str) -> str:
-    """One line for each, with those joined that C joins."""
+def extract_string_literals(text: str) -> str:
+    """Returns the string literals of a C file, one on each line, with adjacent ones joined."""
     return "\n".join(found[1:-1].replace('\\"', '"') for found in re.findall(r'"(?:\\.|[^"\\\n])*"', re.sub(r'"\s*"', "", csource.without_comments(text))))
 
 
 def check_words(words: list[tuple[str, str]], said: str) -> Iterator[str]:
+    """Yields a complaint for each awaited pattern that matches none of the program's texts in `said`."""
     for scene, pattern in words:
         yield from (f"tests/obedient: {scene} waits for {part!r}, which no text of the program has"
                     for part in pattern.split("|") if not re.search(part, said))
 
 
 def check(raised: list[Call], played: list[Scene]) -> Iterator[str]:
+    """Yields a complaint for each scene that does not match exactly one concern, and for each concern without a scene."""
     shown = set()
     for scene in played:
         meant = [call for call in raised if call.function == scene.function and scene.piece in call.text]
@@ -104,8 +108,8 @@ def main() -> None:
     files = csource.tracked(root)
     raised = [call for path in files if path.startswith("node/stand/") and path.endswith(".c") for call in calls(path, csource.read(root, path))]
     played = [scene for path in files if path.startswith("tests/obedient/") for scene in scenes(csource.read(root, path))]
-    words = [word for path in files if path.startswith("tests/obedient/") for word in awaited(csource.read(root, path))]
-    said = "\n".join(literals(csource.read(root, path)) for path in files if path.startswith(("coord/", "node/", "sim/devnet/")) and path.endswith(".c"))
+    words = [word for path in files if path.startswith("tests/obedient/") for word in find_awaited_patterns(csource.read(root, path))]
+    said = "\n".join(extract_string_literals(csource.read(root, path)) for path in files if path.startswith(("coord/", "node/", "sim/devnet/")) and path.endswith(".c"))
     complaints = [*check(raised, played), *check_words(words, said)]
     print(*complaints, f"{len(raised)} concerns, {len(played)} scenes, {len(complaints)} complaints", sep="\n")
     sys.exit(1 if complaints else 0)

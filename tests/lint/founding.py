@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
-"""What KIP_65 and DCL's page on pool upgrades say, piece by piece, and the test that shows it: tests/founding.tsv has both.
-Each piece needs a test that exists, or a reason; where the two documents lie beside the tree,
-each of their sentences, fields and rules needs a piece.
+"""Checks tests/founding.tsv, which maps the requirements of KIP_65 and of DCL's page on pool upgrades to tests. Each requirement
+needs an existing test, or a reason. If the two documents are available, each of their sentences, fields and rules needs a row.
 
 usage: founding.py ROOT
 """
@@ -20,6 +19,7 @@ WORDS_MAX = 5
 
 
 class Piece(NamedTuple):
+    """One row of founding.tsv: a requirement, and the test that covers it or the reason why none does."""
     quote: str  # a part of the document
     words: str
     test: str  # "sim/test_chain.c:test_fees", or a file alone
@@ -27,7 +27,7 @@ class Piece(NamedTuple):
 
 
 def read(text: str) -> dict[str, list[Piece]]:
-    """By document, whose name stands above its pieces."""
+    """Returns the rows of founding.tsv, grouped by the document that is named above them."""
     found: dict[str, list[Piece]] = {}
     for line in text.splitlines():
         if heading := re.fullmatch(r"# (\S+\.md)", line):
@@ -38,7 +38,7 @@ def read(text: str) -> dict[str, list[Piece]]:
 
 
 def sentences(document: str) -> list[str]:
-    """And items of lists, and lines of examples."""
+    """Splits a Markdown document into sentences, list items and lines of code blocks."""
     found: list[str] = []
     parts = re.split(r"^```.*\n", document, flags=re.MULTILINE)
     for number, part in enumerate(parts):
@@ -49,20 +49,22 @@ def sentences(document: str) -> list[str]:
     return [one for one in found if re.search(r"\w", one)]
 
 
-def is_there(test: str, text_of: Callable[[str], str | None]) -> bool:
+def is_existing_test(test: str, text_of: Callable[[str], str | None]) -> bool:
+    """Returns whether the file of `path:name` exists and, if a name is given, defines it."""
     path, _, name = test.partition(":")
     text = text_of(posixpath.normpath(f"tests/{path}"))
     return text is not None and (not name or re.search(rf"^(?:\s*(?:def|class) |static \w+ ){name}\b", text, re.MULTILINE) is not None)
 
 
 def check(pieces: dict[str, list[Piece]], text_of: Callable[[str], str | None], document_of: Callable[[str], str | None]) -> Iterator[str]:
+    """Yields complaints about malformed rows, missing tests, and quotes or sentences that have no counterpart."""
     for name, own in pieces.items():
         for piece in own:
             if not piece.words or len(piece.words.split()) > WORDS_MAX:
                 yield f"{piece.quote}: 1 to {WORDS_MAX} words expected"
             if not piece.test and not piece.reason:
                 yield f"{piece.words}: neither a test nor a reason"
-            if piece.test and not is_there(piece.test, text_of):
+            if piece.test and not is_existing_test(piece.test, text_of):
                 yield f"{piece.words}: there is no {piece.test}"
         document = document_of(name)
         if document is None:

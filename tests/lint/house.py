@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How the middle of the house is built: one line for each measure, and a failure where one is above its limit.
+"""Architecture lint: prints one line for each measure of the code's structure, and fails if one is above its limit.
 
 usage: house.py ROOT
 """
@@ -24,13 +24,13 @@ STANDS = re.compile(r"\bapplied(?:\.n)? \+ 1 [=!]=|[=!]= \w*(?:->|\.)?applied(?:
 
 # What is decided when a step of a change has ended, or the node has exited with a version on trial (coord/change.h).
 WAY = re.compile(r"^enum change_next \w+\(struct change \*")
-# Rows of coord/README.md, and what a file has to have in it that they send people to.
+# Questions in coord/README.md, and a pattern that every file named in the answer must contain.
 DOORS = {"Where do I add a driver?": r"struct runtime_driver|SETTINGS_RUNTIMES|\bDOCKER_CONTAINER\b",
          "Where do I add a chain?": r"X\(kira\)|kira__",
          "How long does a simulated message take?": r"\bdelay_ms\(|\bGOSSIP_DELAY_MS\b"}
 
 OTHERS = re.compile(r"node/(?:agent|parts|stand)/")
-# Others ask the agent what is so (node/upgrade/halt.h).
+# Details of an upgrade with a halt, which other modules must reach only through node/upgrade/halt.h.
 HALT = re.compile(r"\b(?:ladder|roll|statement|halt_told)(?:\b|_)|\b(?:LADDER|ROLL)_")
 
 LED = re.compile(r"node/upgrade/(?:halt\w*|reopen|rehearse|voices|work)\.[ch]$")
@@ -38,18 +38,17 @@ LED = re.compile(r"node/upgrade/(?:halt\w*|reopen|rehearse|voices|work)\.[ch]$")
 Read = Callable[[str], str]
 
 
-def fields(text: str, name: str) -> int:
-    """The members of this struct."""
+def count_struct_fields(text: str, name: str) -> int:
     body = re.search(rf"^struct {name} \{{\n(.*?)^\}};", csource.without_comments(text), re.DOTALL | re.MULTILINE)
     return sum(line.count(",") + 1 for line in body[1].split(";") if line.strip()) if body else 0
 
 
-def functions_declared(text: str) -> int:
+def count_declared_functions(text: str) -> int:
     return len(re.findall(r"^(?!static|typedef|struct \w+ \{)\w[\w \*()]*?\**\b\w+\([^;{]*\);", csource.bare(text), re.MULTILINE))
 
 
-def calls(paths: Iterable[str], text_of: Read) -> dict[str, set[str]]:
-    """file -> the files whose functions it calls by name."""
+def build_call_graph(paths: Iterable[str], text_of: Read) -> dict[str, set[str]]:
+    """Maps each C file to the other files whose functions it calls by name."""
     bare = {path: re.sub(r"__attribute__\(\(.*?\)\)+ ", "", csource.bare(text_of(path))) for path in paths}
     own = {path: {name for name, *_ in csource.functions(text)} for path, text in bare.items()}
     home = {name: path for path, names in own.items() for name in names
@@ -58,7 +57,7 @@ def calls(paths: Iterable[str], text_of: Read) -> dict[str, set[str]]:
             for path, text in bare.items()}
 
 
-def reached(graph: dict[str, set[str]], start: str) -> set[str]:
+def find_reachable_files(graph: dict[str, set[str]], start: str) -> set[str]:
     seen: set[str] = set()
     todo = [start]
     while todo:
@@ -68,26 +67,28 @@ def reached(graph: dict[str, set[str]], start: str) -> set[str]:
     return seen
 
 
-def circle(graph: dict[str, set[str]]) -> list[str]:
-    """The most files that all call one another, directly or not."""
-    far = {path: reached(graph, path) for path in graph}
+def find_largest_cycle(graph: dict[str, set[str]]) -> list[str]:
+    """Returns the largest set of files that all call one another, directly or indirectly."""
+    far = {path: find_reachable_files(graph, path) for path in graph}
     rings = [sorted(other for other in far[path] if path in far[other]) for path in graph]
     return max(rings, key=len, default=[])
 
 
-def places(paths: Iterable[str], text_of: Read, pattern: re.Pattern[str]) -> list[str]:
+def find_matching_lines(paths: Iterable[str], text_of: Read, pattern: re.Pattern[str]) -> list[str]:
+    """Returns `path:line` for each line that matches the pattern outside of comments."""
     return [f"{path}:{number}" for path in paths
             for number, line in enumerate(csource.without_comments(text_of(path)).split("\n"), 1) if pattern.search(line)]
 
 
 def uncaught(text: str) -> list[str]:
-    """Broken variants of turns that no unit test has to notice; test_broken_units tries the others."""
+    """Returns the broken variants of turns that no unit test has to catch; test_broken_units tries the others."""
     return [variant.name for variant in variants.read(text)
-            if catch.is_of_turns(variant) and "units" not in catch.catchers_of(variant)]
+            if catch.is_of_turns(variant) and "units" not in catch.list_catchers(variant)]
 
 
 def wrong_doors(readme: str, text_of: Read) -> list[str]:
-    """Files that a row names, and that have nothing of what it is about; the row itself if it is gone."""
+    """Returns the files that the README names for a question of DOORS but that lack its pattern, or the question if its row is
+    missing."""
     wrong = []
     for question, wanted in DOORS.items():
         row = next((line for line in readme.split("\n") if question in line), "")
@@ -100,24 +101,24 @@ def wrong_doors(readme: str, text_of: Read) -> list[str]:
 
 
 def measures(paths: list[str], text_of: Read) -> list[tuple[str, int, int, list[str]]]:
-    """(what, how much, the limit, where)"""
-    ring = circle(calls([path for path in paths if PARTS.match(path)], text_of))
+    """Returns (description, value, limit, places) for each measure."""
+    ring = find_largest_cycle(build_call_graph([path for path in paths if PARTS.match(path)], text_of))
     source = [path for path in paths if not path.startswith("tests/")]
-    names = places([path for path in paths if path.startswith("node/")], text_of, COMPARED)
-    drivers = places([path for path in source if re.match("node/(?!runtime/)", path)], text_of, DRIVER)
-    stands = places([path for path in source if not path.startswith("sim/")], text_of, STANDS)
-    broken = places([path for path in paths if path.startswith("coord/")], text_of, BROKEN)
-    trust = places(source, text_of, TRUST)
-    halts = [path for path in paths if OTHERS.match(path) and places([path], text_of, HALT)]
+    names = find_matching_lines([path for path in paths if path.startswith("node/")], text_of, COMPARED)
+    drivers = find_matching_lines([path for path in source if re.match("node/(?!runtime/)", path)], text_of, DRIVER)
+    stands = find_matching_lines([path for path in source if not path.startswith("sim/")], text_of, STANDS)
+    broken = find_matching_lines([path for path in paths if path.startswith("coord/")], text_of, BROKEN)
+    trust = find_matching_lines(source, text_of, TRUST)
+    halts = [path for path in paths if OTHERS.match(path) and find_matching_lines([path], text_of, HALT)]
     own = sum(len(re.findall(r"\bstruct agent\b", csource.bare(text_of(path)))) for path in paths if LED.match(path))
     loose = [path for path in paths if re.match(r"proto/[^/]+$", path)]
-    ways = {place.split(":")[0] for place in places(source, text_of, WAY) if not place.split(":")[0].endswith(".h")}
+    ways = {place.split(":")[0] for place in find_matching_lines(source, text_of, WAY) if not place.split(":")[0].endswith(".h")}
     missed = uncaught(text_of(variants.LIST) or "")
     doors = wrong_doors(text_of("coord/README.md") or "", text_of)
     return [
-        ("fields of struct agent", fields(text_of("node/parts/parts.h"), "agent"), 40, []),
+        ("fields of struct agent", count_struct_fields(text_of("node/parts/parts.h"), "agent"), 40, []),
         ("files of the agent and its upgrades that call one another in a circle", len(ring), 3, ring),
-        ("functions between the agent and its upgrades", functions_declared(text_of("node/upgrade/upgrade.h")), 11, []),
+        ("functions between the agent and its upgrades", count_declared_functions(text_of("node/upgrade/upgrade.h")), 11, []),
         ("files of the agent that know of an upgrade with a halt", len(halts), 3, halts),
         ("uses of struct agent in the files of an upgrade with a halt", own, 19, []),
         ("places that judge whether a node stands at an upgrade", len(stands), 1, stands),

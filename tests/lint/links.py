@@ -20,8 +20,8 @@ HEADING = re.compile(r"^#+ +(.*?) *$", re.MULTILINE)
 FENCE = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
 
 
-def anchors(text: str) -> set[str]:
-    """What a link may name behind `#`: the headings as forges write them."""
+def list_anchors(text: str) -> set[str]:
+    """Returns the anchors that forges generate for the headings of a Markdown page."""
     found: list[str] = []
     for heading in HEADING.findall(FENCE.sub("", text)):
         words = re.sub(r"\[([^\]]*)\]\([^)]*\)", r"\1", heading)
@@ -30,25 +30,26 @@ def anchors(text: str) -> set[str]:
     return set(found)
 
 
-def wrong(page: str, target: str, text_of: Callable[[str], str], exists: Callable[[str], bool]) -> str | None:
+def find_link_fault(page: str, target: str, text_of: Callable[[str], str], exists: Callable[[str], bool]) -> str | None:
+    """Returns what is wrong with a link on this page, or None. Absolute URLs are not checked."""
     if re.match(r"[a-z]+:", target):
         return None
     path, _, anchor = target.partition("#")
     path = posixpath.normpath(posixpath.join(posixpath.dirname(page), path)) if path else page
     if not exists(path):
         return f"{path} does not exist"
-    if anchor and anchor not in anchors(text_of(path)):
+    if anchor and anchor not in list_anchors(text_of(path)):
         return f"{path} has no heading #{anchor}"
     return None
 
 
 def check(paths: Iterable[str], text_of: Callable[[str], str], exists: Callable[[str], bool]) -> list[str]:
-    """The complaints about the pages among `paths`, one line each."""
+    """Returns one complaint for each broken link in the Markdown pages among `paths`."""
     complaints = []
     for page in (path for path in paths if path.endswith(".md")):
         text = CODE.sub(lambda match: re.sub(r"[^\n]", " ", match[0]), text_of(page))
         for link in LINK.finditer(text):
-            fault = wrong(page, link[1], text_of, exists)
+            fault = find_link_fault(page, link[1], text_of, exists)
             if fault:
                 complaints.append(f"{page}:{text.count(chr(10), 0, link.start()) + 1}: ({link[1]}): {fault}")
     return complaints
@@ -60,6 +61,7 @@ def check_folder(root: str, paths: Iterable[str]) -> list[str]:
 
 
 def check_installed(cmake: str, build: str) -> list[str]:
+    """Installs the pages into a temporary folder, and returns complaints about their links there."""
     with tempfile.TemporaryDirectory(prefix="stagger-pages-") as prefix:
         subprocess.run([cmake, "--install", build, "--component", "doc", "--prefix", prefix],
                        check=True, stdout=subprocess.DEVNULL)

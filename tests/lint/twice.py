@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A name that two objects of the libraries define: the linker takes whichever it meets first and says nothing.
+"""Finds symbols that two objects of the libraries define. The linker would silently take the first one.
 
 usage: twice.py NM ARCHIVE...
 """
@@ -8,7 +8,7 @@ import sys
 
 
 def twice(listing: str) -> dict[str, list[str]]:
-    """{name: its objects}. `listing` is nm's output with -A: `archive:object:value type name`."""
+    """Maps each duplicate symbol to its objects. `listing` is the output of `nm -A`: `archive:object:value type name`."""
     found: dict[str, list[str]] = {}
     for line in listing.splitlines():
         place, kind, name = (line.split() + ["", "", ""])[:3]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every broken variant of variants.txt is noticed by those who have to.
+"""Checks that each broken variant of variants.txt is caught by the tests that it names.
 
     catch.py simulator build/dev/tests/broken_simulator          the same for search, worlds, open and host
     catch.py units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
@@ -19,21 +19,22 @@ SEEDS = 200
 SOUND_SEEDS = 3
 RANDOM_WORLDS = 1500
 OPEN_WORLDS = 20000
-Found = str | None  # what was broken; None: nothing
+Found = str | None  # the violation that was found, or None
 
 
-def run(number: int, *words: str) -> subprocess.CompletedProcess[str]:
+def run_with_variant(number: int, *words: str) -> subprocess.CompletedProcess[str]:
+    """Runs a command with this broken variant active; 0 is the correct program."""
     return subprocess.run(words, env={**os.environ, "STAGGER_VARIANT": str(number)}, capture_output=True, text=True, check=False)
 
 
-def simulate(program: str, number: int, options: str) -> Found:
-    """Twice as many seeds each time, until one shows it."""
+def run_simulator(program: str, number: int, options: str) -> Found:
+    """Runs the simulator on doubling batches of seeds, and returns the first violation."""
     options, _, first = options.partition(" --seeds ")
     begin = next_seed = int(first or 1) if number else 1
     end = begin + (SEEDS if number else SOUND_SEEDS)
     while next_seed < end:
         last = min(2 * next_seed - begin, end - 1)
-        done = run(number, program, *options.split(), "--seeds", f"{next_seed}..{last}", "--json", "-", "--quiet")
+        done = run_with_variant(number, program, *options.split(), "--seeds", f"{next_seed}..{last}", "--json", "-", "--quiet")
         if done.returncode not in (0, 3, 4, 5):
             return None if number else done.stderr
         for row in map(json.loads, done.stdout.splitlines()):
@@ -43,11 +44,12 @@ def simulate(program: str, number: int, options: str) -> Found:
     return None
 
 
-def search(program: str, number: int, world: str) -> Found:
-    """In the draws themselves, and blind by what follows from them."""
+def run_search(program: str, number: int, world: str) -> Found:
+    """Runs the exhaustive search twice: checking the draws themselves, and (--blind) only their effects. Both must find a
+    violation."""
     rules = []
     for blind in ([], ["--blind"]):
-        done = run(number, program, world, *blind)
+        done = run_with_variant(number, program, world, *blind)
         found = re.match(r"VIOLATION of ([a-z-]+) ", done.stderr)
         if done.returncode == 1 and found:
             rules.append(found[1])
@@ -56,23 +58,26 @@ def search(program: str, number: int, world: str) -> Found:
     return "; blind: ".join(rules)
 
 
-def worlds(program: str, number: int, _: str) -> Found:
+def run_worlds(program: str, number: int, _: str) -> Found:
+    """Runs the fixed scenes and then random worlds, and returns the first violation."""
     for words in (["--scenes"], ["--random", str(RANDOM_WORLDS)]):
-        done = run(number, program, *words)
+        done = run_with_variant(number, program, *words)
         found = re.search(r"^VIOLATION (?:of|in the scene:) (.*)", done.stdout, re.MULTILINE)
         if done.returncode == 1 and found:
             return found[1]
     return None
 
 
-def open_worlds(program: str, number: int, _: str) -> Found:
-    done = run(number, program, str(OPEN_WORLDS))
+def run_open_worlds(program: str, number: int, _: str) -> Found:
+    """Runs random worlds of a chain without a pause, and returns the first violation."""
+    done = run_with_variant(number, program, str(OPEN_WORLDS))
     found = re.match(r"VIOLATION of (.*), block", done.stdout)
     return found[1] if done.returncode == 1 and found else None
 
 
-def host(program: str, number: int, _: str) -> Found:
-    done = run(number, program)
+def run_host_model(program: str, number: int, _: str) -> Found:
+    """Runs the checker of a host's invariants, and returns the one that is violated."""
+    done = run_with_variant(number, program)
     found = re.match(r"VIOLATION of ([a-z-]+):", done.stdout)
     return found[1] if done.returncode == 1 and found else None
 
@@ -81,8 +86,8 @@ def run_chaos(program: str, number: int, options: str) -> Found:
     """Plays the seed in the built tree that has the program. Only a violation of the named invariant counts, or any if nothing is broken."""
     invariant, seed = options.split()
     path = os.path.abspath(program)
-    done = run(number, "env", "-C", str(variants.ROOT), sys.executable, "-B", "-m", "tests.chaos", "--build", os.path.dirname(os.path.dirname(path)),
-               "--program", path, "--seeds", seed, "--no-shrink")
+    done = run_with_variant(number, "env", "-C", str(variants.ROOT), sys.executable, "-B", "-m", "tests.chaos", "--build", os.path.dirname(os.path.dirname(path)),
+                            "--program", path, "--seeds", seed, "--no-shrink")
     if done.returncode not in (0, 1) or "violated: " not in done.stdout:
         print(done.stdout + done.stderr)
         sys.exit(done.returncode)
@@ -91,23 +96,25 @@ def run_chaos(program: str, number: int, options: str) -> Found:
 
 
 def units(programs: str, number: int, _: str) -> Found:
+    """Runs the unit test programs whose paths start with `programs`, and returns the first failure."""
     for program in sorted(glob.glob(programs + "*")):
-        done = run(number, program)
+        done = run_with_variant(number, program)
         if done.returncode != 0:
             found = re.search(r"^\[  FAILED  \] (\w+)$", done.stderr, re.MULTILINE)
             return os.path.basename(program) + (f": {found[1]}" if found else "")
     return None
 
 
-CATCHERS = {"simulator": simulate, "search": search, "worlds": worlds, "open": open_worlds, "host": host, "chaos": run_chaos, "units": units}
+CATCHERS = {"simulator": run_simulator, "search": run_search, "worlds": run_worlds, "open": run_open_worlds, "host": run_host_model, "chaos": run_chaos, "units": units}
 
 
 def is_of_turns(variant: variants.Variant) -> bool:
+    """Returns whether the variant breaks the rules of turns, that is, names none of the catchers worlds, host and chaos."""
     return variant.number > 0 and not {"worlds", "host", "chaos"} & {line.split()[0] for line in variant.catchers}
 
 
-def catchers_of(variant: variants.Variant) -> list[str]:
-    """Those that it names; and of turns, a unit test says what is wrong."""
+def list_catchers(variant: variants.Variant) -> list[str]:
+    """Returns the catchers that the variant names. A variant of turns must also be caught by a unit test."""
     return [*variant.catchers, *([] if not is_of_turns(variant) else ["units"])]
 
 
@@ -119,9 +126,9 @@ def format_command(catcher: str, program: str, options: str) -> str:
 
 def main(catcher: str, program: str, names: list[str]) -> int:
     tried = missed = 0
-    sound = set()  # what is to be quiet where nothing is broken; the others have tests of their own for that
+    sound = set()  # options that must find nothing without a variant; the other catchers have their own tests for that
     for variant in variants.read((variants.ROOT / variants.LIST).read_text(encoding="utf-8")):
-        for word, _, options in (line.partition(" ") for line in catchers_of(variant)):
+        for word, _, options in (line.partition(" ") for line in list_catchers(variant)):
             if word != catcher or (names and variant.name not in names):
                 continue
             found = CATCHERS[catcher](program, variant.number, options)

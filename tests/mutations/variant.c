@@ -6,7 +6,7 @@ static unsigned chosen;
 static _Thread_local bool judges;
 static _Thread_local struct view *judge;
 
-__attribute__((constructor)) static void choose(void)
+__attribute__((constructor)) static void read_chosen_variant(void)
 {
     const char *number = getenv("STAGGER_VARIANT");
     chosen = number ? (unsigned)strtoul(number, NULL, 10) : 0;

@@ -7,14 +7,15 @@
 
 #include "coord/view.h"
 
-/* Whether this thread is to run this one now. */
+/* Returns whether this variant is selected and the thread is running code of an agent. */
 bool variant_is(unsigned number);
 
-/* From here on it is, or is not, for an agent that is broken. At first it is. */
+/* Sets whether the thread now runs an agent, which is broken, or a checker, which is not. A
+ * thread starts as an agent. */
 void variant_within(bool agent);
 
-/* A sound view for those who judge the agents. Given one, it is theirs from now on, and the thread judges until an agent
- * has its turn. */
+/* Returns the correct view that the checkers use. If `view` is not NULL, takes ownership of it as
+ * that view, and the thread counts as a checker until an agent runs. */
 struct view *variant_judge(struct view *view);
 
 #endif

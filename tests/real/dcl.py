@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Four real dcld go through two upgrades in a row, 1.5.0 to 1.5.2 to 1.6.0, on hosts as DCL's role makes them: a script before each
-upgrade keeps a note, and refuses another one while it stands there. Two hosts have an agent, two cosmovisor,
-behind a script that takes the note back. Then one of the agents' hosts returns to those scripts, which undo nothing.
+"""Takes four real dcld nodes through two upgrades, 1.5.0 to 1.5.2 to 1.6.0, on hosts laid out as by DCL's Ansible role. There a
+pre-upgrade script records the running upgrade in a file, and refuses a new one until that record is cleared. Two hosts run an
+agent; two run cosmovisor under a script that clears the record. At the end one agent's host returns to those scripts, which must
+undo nothing.
 
     STAGGER=build/dev/stagger STAGGER_DCLD=FOLDER python3 tests/real/dcl.py        FOLDER/v1.5.0/dcld, and likewise the others
 
@@ -28,13 +29,13 @@ from peers import SKIP, peer
 from place import Place, own_world
 from sdk_fleet import SimHost
 from test_runtime_preupgrade import NOTE, NOTING
-from test_upgrade_script import STARTING, put
+from test_upgrade_script import STARTING, write_executable
 
 VERSIONS = ("v1.5.0", "v1.5.2", "v1.6.0")
 PROGRAMS = Path(os.environ.get("STAGGER_DCLD", "/nonexistent"))
 TEST_KEYS = ("--keyring-backend", "test")
 AHEAD = 25  # blocks from the vote to the height
-# Beside the start, as DCL's does: an upgrade that the chain has applied is no longer noted.
+# Runs next to the start script, as DCL's does: clears the record of an upgrade once the chain has applied it.
 WATCHING = """#!/bin/sh
 while sleep 1; do
     plan=$(sed -n 's/^UPGRADE_PLAN=//p' "$DAEMON_HOME/cosmovisor/upgrade.info")
@@ -46,6 +47,8 @@ exec "$DAEMON_HOME/cosmovisor/start.sh"
 
 
 class DclNet(RealNet):  # type: ignore[misc]
+    """A network of real dcld nodes, in which every account is a trustee and a node admin."""
+
     def __init__(self, _: str, *words: object) -> None:
         super().__init__("dcl", *words)
 
@@ -75,15 +78,15 @@ class DclNet(RealNet):  # type: ignore[misc]
 
 
 class DclHost(SimHost):  # type: ignore[misc]
-    """With an agent."""
+    """A host with DCL's scripts, on which an agent runs the node."""
 
     def make(self, versions: list[str]) -> None:
         super().make(versions)
         tree = self.tree / "cosmovisor"
-        put(tree / "before.sh", NOTING)
-        put(tree / "start.sh", STARTING)
-        put(tree / "watch.sh", WATCHING)
-        put(tree / NOTE, "UPGRADE_PLAN=\nPREV_DCLD_PATH=\nUPGRADE_HEIGHT=\nUPGRADE_IS_RUNNING=\n")
+        write_executable(tree / "before.sh", NOTING)
+        write_executable(tree / "start.sh", STARTING)
+        write_executable(tree / "watch.sh", WATCHING)
+        write_executable(tree / NOTE, "UPGRADE_PLAN=\nPREV_DCLD_PATH=\nUPGRADE_HEIGHT=\nUPGRADE_IS_RUNNING=\n")
         url = self.fleet.url(self.number).replace("http", "tcp")
         set_values(self.tree / "config" / "client.toml", {("", "node"): f'"{url}"'})
         hands = self.dir / "hands"
@@ -109,11 +112,13 @@ class DclHost(SimHost):  # type: ignore[misc]
         super().start()
 
     def cosmovisor(self) -> None:
+        """Starts the node under cosmovisor and DCL's scripts, without an agent."""
         with (self.dir / "cosmovisor.log").open("ab") as log:
             self.process = subprocess.Popen([self.tree / "cosmovisor/watch.sh"], env={**os.environ, **self.variables},
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=dies_with_me)  # noqa: PLW1509
 
     def note(self) -> str:
+        """Returns the file in which the pre-upgrade script records the running upgrade."""
         return (self.tree / "cosmovisor" / NOTE).read_text()
 
 
@@ -130,6 +135,7 @@ class DclFleet(Fleet):  # type: ignore[misc]
         return (DclHost, CosmovisorHost)[number % 2](fleet, number)
 
     def upgrade(self, version: str) -> None:
+        """Approves an upgrade, and waits until every node runs it and has cleared its record."""
         height = self.net.height() + AHEAD
         for number, words in enumerate((["submit-upgrade", "--height", str(height)], ["approve-upgrade"], ["approve-upgrade"])):
             done = subprocess.run([STAGGER, "tx", *words, "--name", version, "--wait", "--config", str(self.hosts[number].conf)],

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Seven validators of real sekaid come to a plan that stops their chain, and none of their operators is awake: the agents carry it
-over. Judged from the blocks.
+"""Tests that agents take seven real sekaid validators through an upgrade that halts the chain, with no operator present. The
+result is read from the blocks.
 
     STAGGER=build/dev/stagger python3 tests/real/fork.py [STORY] [--kills N] [--seed S]
 
@@ -29,12 +29,12 @@ from place import Place, own_world
 from public_state import PublicNet
 
 VALIDATORS = 7
-ROUNDS_S = 15  # two without their proposers: blocks come so fast here that one node leaves before the last is back
+ROUNDS_S = 15  # two rounds without a proposer: blocks are so fast here that one node leaves before the last has returned
 NEXT, AGAIN, BROKEN = "next", "again", "broken"
 
 
 class RealForkHost(ForkHost):
-    """Its programs are one sekaid under several names, which /status gives as the moniker."""
+    """A host whose versions are all the same sekaid. /status reports the version's name as the moniker."""
 
     def make_binary(self, folder: Path, version: str) -> None:
         folder.mkdir(parents=True)
@@ -60,18 +60,20 @@ class RealForkFleet(ForkFleet):
     net_class, host_class = RealNet, RealForkHost
 
     def stands(self, name: str) -> int:
-        """The last block of the chain, which all agents name that were there."""
-        def named() -> set[str]:
+        """Waits until more than two thirds of the agents log the halt for this upgrade. Returns the last block, on which they
+        must agree."""
+        def collect_last_blocks() -> set[str]:
             said = [re.findall(rf"upgrade {name}: the chain has halted for the upgrade; its last block is (\d+)", host.last_words())
                     for host in self.hosts]
             there = [numbers[-1] for numbers in said if numbers]
             return set(there) if 3 * len(there) > 2 * len(said) else set()
-        last = poll(named, f"the agents see that the chain stands for {name}", self.patience_s, 0.2)
+        last = poll(collect_last_blocks, f"the agents see that the chain stands for {name}", self.patience_s, 0.2)
         assert len(last) == 1, f"they name other blocks: {last}"
         return int(last.pop())
 
     def goes_on(self, chain_id: str, first: int, version: str, next_one: int = 0) -> None:
-        """All are on that chain, which begins with `first`, until the attempt is proven and the agents take turns again."""
+        """Waits until all nodes run `version` on this chain, the attempt is final and turns are possible again. `first` is the
+        chain's earliest block, `next_one` the first block after the halt."""
         began, next_one = time.monotonic(), next_one or first
         self.wait_on(chain_id, next_one)
         print(f"{chain_id} goes on with block {next_one} after {time.monotonic() - began:.1f} s, on {version}", flush=True)
@@ -86,6 +88,7 @@ class RealForkFleet(ForkFleet):
 
 
 def fork(fleet: RealForkFleet, kills: int) -> None:
+    """Forks to a new chain id, then under the same id, then to a binary that does not start and is rolled back."""
     fleet.plan(NEXT, 1, "fork-2")
     hit(fleet, kills)
     fleet.wait_on("fork-2", 1)
@@ -103,6 +106,7 @@ def fork(fleet: RealForkFleet, kills: int) -> None:
 
 
 def switch(fleet: RealForkFleet, kills: int) -> None:
+    """Upgrades on the same data. The chain must pause only the validator that has not voted, which then rejoins the set."""
     silent = fleet.hosts[-1]
     everybody = set(fleet.net.members(1))
     fleet.plan(HANDLER, 1, "fork-1", "--instate", silent=[silent.number])
@@ -114,7 +118,8 @@ def switch(fleet: RealForkFleet, kills: int) -> None:
     fleet.wait_all_sign()  # it returns by itself
 
 
-def public(fleet: RealForkFleet, kills: int) -> None:
+def play_public_fork(fleet: RealForkFleet, kills: int) -> None:
+    """Forks a network that was started from the exported state of testnet-9."""
     governance = json.loads((fleet.net.dir / "genesis.json").read_text())["app_state"]["customgov"]
     fleet.plan(NEXT, int(governance["starting_proposal_id"]), "fork-2")
     hit(fleet, kills)
@@ -122,7 +127,7 @@ def public(fleet: RealForkFleet, kills: int) -> None:
 
 
 STORIES = {"fork": (fork, RealNet, [NEXT, AGAIN, BROKEN]), "switch": (switch, RealNet, [HANDLER]),
-           "public": (public, PublicNet, [NEXT])}
+           "public": (play_public_fork, PublicNet, [NEXT])}
 
 
 def main() -> None:

@@ -1,4 +1,4 @@
-"""Records of KIRA as versions from v0.1.23 to v0.4.0 wrote them, all in one state: no version had each of them."""
+"""Builds one KIRA state with records in the formats of v0.1.23 to v0.4.0. No single version had all of them."""
 from typing import Any
 
 ACCOUNT = "kira1dm6y7nf2zey39x43jrs7ymx2lxgtt9ecuq4hxu"
@@ -7,7 +7,7 @@ KEY = "T9KsMdT2/iiw5u0PG27fpeBiS4xWymDMV8dDRYodxfE="
 ISSUANCE = {"deposit": "", "premint": "0", "postmint": "0", "time": "0"}
 DAPP = {"name": "d", "denom": "x", "status": "ACTIVE", "vote_quorum": "51", "issurance": ISSUANCE, "pool_fee": "0.1",
         "pool": {"ratio": "1.0", "deposit": "", "drip": "0"}, "total_bond": {"denom": "ukex", "amount": "5"}}
-# what is said in whole percents, and must be a fraction
+# values that older versions wrote as percentages, and that must become fractions
 PERCENTS = {"vote_quorum": "33", "inactive_rank_decrease_percent": "50", "validators_fee_share": "50", "inflation_rate": "18",
             "max_jailed_percentage": "25", "max_slashing_percentage": "1", "dapp_inactive_rank_decrease_percent": "10",
             "veto_threshold": "33.400000000000000000"}
@@ -15,8 +15,8 @@ SHARES = {**{name: int(float(value) * 10) for name, value in PERCENTS.items()}, 
           "slashed": 50, "vote": 50}
 CONTENTS: list[dict[str, Any]] = [
     {"@type": "/kira.gov.WhitelistAccountPermissionProposal", "permission": "PERMISSION_CHANGE_TX_FEE"},
-    {"@type": "/kira.gov.WhitelistAccountPermissionProposal", "permission": "PERMISSION_UPSERT_TOKEN_ALIAS"},  # is gone
-    {"@type": "/kira.gov.UpdateSpendingPoolProposal", "vote_quorum": "51"},  # is gone
+    {"@type": "/kira.gov.WhitelistAccountPermissionProposal", "permission": "PERMISSION_UPSERT_TOKEN_ALIAS"},  # no longer exists
+    {"@type": "/kira.gov.UpdateSpendingPoolProposal", "vote_quorum": "51"},  # no longer exists
     {"@type": "/kira.spending.UpdateSpendingPoolProposal", "vote_quorum": "51"},
     {"@type": "/kira.gov.SetNetworkPropertyProposal", "network_property": "JAIL_MAX_TIME", "value": {"value": "600"}},
     {"@type": "/kira.upgrade.ProposalSoftwareUpgrade", "name": "u", "min_upgrade_time": "5", "height": "7",
@@ -25,8 +25,8 @@ CONTENTS: list[dict[str, Any]] = [
 ]
 
 
-def older(state: dict[str, Any]) -> dict[str, Any]:
-    """Changes a default genesis of today's sekaid."""
+def add_older_records(state: dict[str, Any]) -> dict[str, Any]:
+    """Puts records in older formats into a default genesis of today's sekaid, and returns it."""
     app = state["app_state"]
     gov = app["customgov"]
     gov["network_properties"] |= PERCENTS
@@ -53,8 +53,8 @@ def older(state: dict[str, Any]) -> dict[str, Any]:
     return state
 
 
-def shares(state: dict[str, Any]) -> dict[str, int]:
-    """Each in thousandths."""
+def read_fractions(state: dict[str, Any]) -> dict[str, int]:
+    """Returns the values that were percentages in older versions, in thousandths."""
     app = state["app_state"]
     said = {name: app["customgov"]["network_properties"][name] for name in PERCENTS}
     said |= {"pool": app["spending"]["pools"][0]["vote_quorum"], "collective": app["collectives"]["collectives"][0]["vote_quorum"],

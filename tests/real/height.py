@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Four real nodes of Cosmos SDK come to the height of a real upgrade, from 0.45 to 0.46, and an agent beside each of them
-does what cosmovisor does: backup, switch, start. Agents and nodes are killed around it.
+"""Takes four real Cosmos SDK nodes through the upgrade from 0.45 to 0.46. Each node's agent does what cosmovisor does: backup,
+switch, start. Agents and nodes are killed around the upgrade height.
 
     STAGGER=build/dev/stagger python3 tests/real/height.py [--seed S] [--kills N]
 """
@@ -18,14 +18,15 @@ from fleet import Refusal
 from net import need_stagger, poll
 from peers import peer
 from place import Place, own_world
-from sdk_fleet import NEW, OLD, UPGRADE, SimFleet, hit
+from sdk_fleet import NEW, OLD, UPGRADE, SimFleet, kill_around_height
 
 VALIDATORS = 4
-RUINED = "unique constraint violation"  # what 0.46 says at its start when it died while it committed the upgrade's block
+RUINED = "unique constraint violation"  # what 0.46 logs at its start if it was killed while it committed the upgrade's block
 
 
-def goes_on(fleet, host, height):
-    """Whose data the kill has ruined puts the backup back, as OPERATOR.md says, and comes to the upgrade once more."""
+def recover_and_check_height(fleet, host, height):
+    """Returns whether the node is past `height`. If a kill has corrupted its data, first restores the backup as OPERATOR.md
+    describes, so that the node upgrades again."""
     if RUINED in host.log_tail(5):
         host.end()
         words = [host.program, "backup", "restore", "latest", "--config", str(host.conf)]
@@ -59,10 +60,10 @@ def main():
             raise AssertionError("a turn would install the plan's program before its height")
         except Refusal as refusal:
             assert "scheduled" in str(refusal), refusal
-        hit(fleet, fleet.hosts, random.Random(options.seed), options.kills, height)
+        kill_around_height(fleet, fleet.hosts, random.Random(options.seed), options.kills, height)
         for host in fleet.hosts:
             poll(lambda host=host: host.version() == NEW, f"node {host.number} runs {NEW}", fleet.patience_s, 0.2)
-            poll(lambda host=host: goes_on(fleet, host, height), f"node {host.number} is beyond the height", fleet.patience_s, 1)
+            poll(lambda host=host: recover_and_check_height(fleet, host, height), f"node {host.number} is beyond the height", fleet.patience_s, 1)
         fleet.wait_all_sign()
         for host in fleet.hosts:
             backups = [path for path in host.tree.glob("data-backup-*Z") if (path / "application.db").is_dir()]

@@ -1,5 +1,5 @@
-"""The hosts of street.py: each as the instructions of its chain, or a guide that many follow, set it up. The files are of our own writing and do
-what those do.
+"""The host layouts that street.py tests. Each is set up as its chain's instructions or a widely used guide describe. The files
+are our own, and behave like the originals.
 
 Where it is not said otherwise the node is a devnet's: a script of `stagger devnet program` in the place of dcld or sekaid, with a home like theirs.
 """
@@ -25,11 +25,11 @@ from test_upgrade_script import STARTING
 NET = "/srv/net"
 PORT = 26657  # of the first node, as everywhere; the others have the next ones
 PATIENCE_S = 300
-# What dcld says of an upgrade that the chain has carried out: it is planned no more.
+# Answers `dcld query upgrade applied`: an upgrade counts as applied once it is no longer planned.
 APPLIED = f"""[ "$1" != query ] || ! /usr/local/bin/devnet chain plan --json --node http://127.0.0.1:{PORT + 1} | grep -q "\\"$4\\"" || exit 1
 [ "$1" != query ] || exit 0
 """
-# Beside the node, as DCL's start does: an upgrade that the chain has applied is noted no more.
+# Runs next to the node, as DCL's start script does: clears the record of an upgrade once the chain has applied it.
 CLEARING = """while sleep 1; do
     plan=$(sed -n 's/^UPGRADE_PLAN=//p' "$DAEMON_HOME/cosmovisor/upgrade.info")
     dcld query upgrade applied "$plan" >/dev/null 2>&1 && sed -i 's/RUNNING=1/RUNNING=0/' "$DAEMON_HOME/cosmovisor/upgrade.info"
@@ -79,89 +79,94 @@ class House:
 
     name = ""
     chain, release, packages = "dcl", "bookworm", ("polkitd", "ca-certificates", "procps")
-    peers: tuple[str, ...] = ()  # what is built for it (peers.py)
+    peers: tuple[str, ...] = ()  # third-party programs to build for it (peers.py)
     user, home, program = "ubuntu", "/home/ubuntu/.dcl", "dcld"
     unit = "cosmovisor"
     versions = ("1.5.2", "v1.6.0", "v1.7.0")
-    setup: tuple[str, ...] = ()  # what its operator adds
-    root = ""  # where its files lie for the first setup
-    grows = False  # its Debian becomes the next one
-    found: tuple[str, ...] = ()  # what the second one has to be told
-    upgrades = "yes"  # who installs the program for them
-    stays: tuple[str, ...] = ()  # after a purge, beside the keys
+    setup: tuple[str, ...] = ()  # extra options for `stagger setup`
+    root = ""  # --root for the first setup
+    grows = False  # whether the test upgrades its Debian to the next release
+    found: tuple[str, ...] = ()  # extra options for the second setup
+    upgrades = "yes"  # its cell in hosts.tsv for upgrades: "yes" if the agent installs the binary
+    stays: tuple[str, ...] = ()  # files that may remain after a purge, in addition to the keys
     install, purge = "apt-get install -y --reinstall /srv/stagger.deb", "apt-get purge -y stagger"  # of stagger
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
 
-    # --- its files and commands ---
+    # --- helpers for files and commands on the host ---
 
     def put(self, path: str, text: str, mode: int = 0o644) -> None:
+        """Writes a file on the host, and creates its folders."""
         file = self.machine.root / path[1:]
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text)
         file.chmod(mode)
 
     def shell(self, script: str, network: str = "") -> str:
+        """Runs a shell script on the host, which must succeed, and returns its output."""
         return str(self.machine.run("sh", "-ec", script, network=network))
 
     def make_program(self, path: str, version: str) -> None:
+        """Installs at `path` a devnet script that acts as this version of the node's binary."""
         self.shell(f"mkdir -p $(dirname {path}); devnet devnet program {path} --dir {NET} --software {version}; chmod 755 {path}")
         if self.chain == "dcl":
             file = self.machine.root / path[1:]
             file.write_text(file.read_text().replace("exec ", APPLIED + "exec ", 1))
 
     def follow(self, said: str, heading: str) -> None:
-        """What stands there to be typed."""
+        """Runs the indented commands that follow `heading` in the output `said`."""
         block = re.search(rf"^{heading}.*\n\n?((?: {{4}}.*\n?)+)", said, re.MULTILINE)
         assert block, f"no `{heading}` in: {said}"
         for line in block[1].splitlines():
             self.shell(line)
 
     def peer(self, name: str, path: str) -> None:
+        """Copies a third-party program of peers.py to `path` on the host."""
         shutil.copy(Peer(name).ready(), self.machine.root / path[1:])
 
     def wait(self, question: Callable[[], Any], what: str) -> Any:
         return poll(question, what, PATIENCE_S, 0.3)
 
-    # --- what differs ---
+    # --- what each layout overrides ---
 
     def make(self) -> None:
-        """All but the node's start."""
+        """Installs the node and its supervisor, without starting them."""
 
     def start(self) -> None:
         self.shell(f"systemctl enable --now {self.unit}")
 
     def bring(self, version: str) -> None:
-        """The program of the next version, where the host has it."""
+        """Puts the binary of a new version where this layout keeps it."""
         self.make_program(f"{self.home}/cosmovisor/upgrades/{version}/bin/{self.program}", version)
         self.own()
 
     def target(self, version: str) -> str:
-        """What a turn calls it."""
+        """Returns the argument of `reboot --to` for this version."""
         return version
 
     def settle(self, version: str) -> None:
-        """What an operator does when this has become the version."""
+        """Does what the operator does after a turn has installed this version."""
 
     def ready(self, version: str) -> None:
-        """What an operator does for an upgrade, once its program is there."""
+        """Does what the operator does to prepare an upgrade whose binary is in place."""
 
     def at_the_upgrade(self, version: str) -> None:
-        """What an operator does when the chain stands for it."""
+        """Does what the operator does once the chain has halted for the upgrade."""
 
     def own(self) -> None:
+        """Gives the node's home to the node's user."""
         self.shell(f"chown -R {self.user}: {self.home}")
 
     def after_boot(self) -> None:
-        """What its operator does each time."""
+        """Does what the operator does after each boot."""
 
     def look(self) -> None:
-        """At what is so on this host alone, once the agent runs."""
+        """Runs the checks that are specific to this layout, once the agent runs."""
 
 
 class Cosmovisor(House):
-    """As the guide of Cosmos SDK has it."""
+    """Cosmovisor in a systemd unit, as in the Cosmos SDK's guide."""
 
     name, grows, peers = "cosmovisor", True, ("cosmovisor",)
     variables = "Environment=DAEMON_NAME=dcld DAEMON_HOME=/home/ubuntu/.dcl DAEMON_ALLOW_DOWNLOAD_BINARIES=false"
@@ -187,7 +192,8 @@ WantedBy=multi-user.target
 
 
 class ByRole(Cosmovisor):
-    """By DCL's role for Ansible: variables of the manager's, and cosmovisor behind a script that knows its upgrades."""
+    """The layout of DCL's Ansible role: the variables are systemd's defaults, and a script that tracks upgrades starts
+    cosmovisor."""
 
     name = "DCL, by its role"
     user, home = "cosmovisor", "/var/lib/ubuntu/.dcl"
@@ -215,14 +221,14 @@ class ByRole(Cosmovisor):
 
 
 class ByScript(ByRole):
-    """By DCL's script run_dcl_node."""
+    """The layout of DCL's script run_dcl_node."""
 
     name, grows = "DCL, by its script", False
     user, home, log = "ubuntu", "/home/ubuntu/.dcl", ""
 
 
 class Settings(Cosmovisor):
-    """Cosmovisor 1.6 and later read such a file; what reads it here is a script in front of 1.5."""
+    """Cosmovisor with a settings file. Only 1.6 and later read one, so a wrapper around 1.5 reads it here."""
 
     name, grows = "cosmovisor, a settings file", False
     variables, start_words = "", "/usr/local/bin/cosmovisor run --cosmovisor-config /etc/cosmovisor.toml start --home /home/ubuntu/.dcl"
@@ -235,7 +241,7 @@ class Settings(Cosmovisor):
 
 
 class Template(Cosmovisor):
-    """One unit for several chains, with the variables in a shell's hands."""
+    """A template unit for several chains, in which a shell sets cosmovisor's variables."""
 
     name, grows = "cosmovisor, a template unit", False
     unit, variables = "cosmovisor@dcl", ""
@@ -248,7 +254,7 @@ class Template(Cosmovisor):
 
 
 class Patched(Cosmovisor):
-    """Its operator has put a patched program into another folder, and led `current` there."""
+    """The operator has put a patched binary into a different folder, and pointed `current` to it."""
 
     name, grows = "cosmovisor, a patch linked by hand", False
 
@@ -260,7 +266,7 @@ class Patched(Cosmovisor):
 
 
 class Image(Cosmovisor):
-    """The host is set up before it has ever run, as a tree of files, and boots then."""
+    """Setup runs on the file tree of a host that has not booted yet."""
 
     name, grows, root = "cosmovisor, in an image that is being built", False, "/mnt"
 
@@ -270,7 +276,7 @@ class Image(Cosmovisor):
 
 
 class OwnDisk(Cosmovisor):
-    """A cloud's volume for the data: nobody can rename the folder."""
+    """The data folder is a mount point, like a cloud volume, so it cannot be renamed."""
 
     name, grows = "cosmovisor, `data` on a disk of its own", False
 
@@ -302,7 +308,8 @@ class Proxied(Cosmovisor):
         self.shell("systemctl enable nginx; systemctl restart nginx")
 
     def look(self) -> None:
-        """Everybody may see the page, and nobody who comes that way takes the validator out of the set."""
+        """Checks that the page is reachable through the proxy, and that a forwarded request cannot take the validator out of the
+        set."""
         with urllib.request.urlopen("http://127.0.0.1:8080/healthz", timeout=30) as answer:
             assert answer.status == 200
         asked = urllib.request.Request("http://127.0.0.1:8080/v1/pre-reboot", b'{"client_params":{"id":"x","group":"default"}}',
@@ -315,7 +322,7 @@ class Proxied(Cosmovisor):
 
 
 class Neighbour(Cosmovisor):
-    """Its operator runs a validator of another chain on it, too."""
+    """The host also runs a validator of a different chain."""
 
     name, grows = "cosmovisor, two chains on one host", False
     other, setup = "/var/lib/second/.secondd", ("--node-home", Cosmovisor.home)
@@ -334,7 +341,8 @@ class Neighbour(Cosmovisor):
                    f"; ln -s {tree}/genesis {tree}/current; chown -R second: /var/lib/second /srv/second; systemctl enable --now second")
 
     def look(self) -> None:
-        """The second agent has a service of its own, takes its node over, and leaves the first one alone."""
+        """Sets up a second agent, and checks that it gets its own service, takes over its node and leaves the first agent
+        alone."""
         before = self.shell("systemctl show -P MainPID stagger")
         self.follow(str(self.machine.run("env", "-u", "STAGGER_CONFIG", "stagger", "setup", "--yes", "--node-home", self.other, "--chain", "cosmos", "--no-gossip")), "Next:")
         name = self.shell("systemctl list-units --plain --no-legend 'stagger@*' | cut -d ' ' -f 1").strip()
@@ -344,7 +352,7 @@ class Neighbour(Cosmovisor):
         assert self.shell("systemctl show -P MainPID stagger") == before, "the first agent was started anew"
 
 
-# What a turn installs: /opt/dcld-VERSION. Twice is as good as once.
+# The reinit command: installs /opt/dcld-VERSION, or restores the previous binary. It is idempotent.
 CHANGE = """#!/bin/sh
 now=/usr/local/bin/dcld next=/opt/dcld-$STAGGER_TURN_TARGET
 [ $STAGGER_TURN_STEP = reinit ] || next=/opt/dcld.before
@@ -355,11 +363,11 @@ cp $next $now.new && mv $now.new $now
 
 
 class Unit(House):
-    """Without cosmovisor. At the height of an upgrade its operator installs the program."""
+    """A plain systemd unit without cosmovisor. The operator installs the new binary at the upgrade height."""
 
     name, unit, upgrades = "a unit", "dcld", "by hand"
     words = "/usr/local/bin/dcld start --home /home/ubuntu/.dcl"
-    setup = ("--systemd-reinit", "/usr/local/sbin/change-dcld", "--user", "root")  # who may write to /usr
+    setup = ("--systemd-reinit", "/usr/local/sbin/change-dcld", "--user", "root")  # root, because it writes to /usr
 
     def make(self) -> None:
         self.make_program("/usr/local/bin/dcld", self.versions[0])
@@ -381,13 +389,13 @@ WantedBy=multi-user.target
 
 
 class Older(Unit):
-    """Its polkit is that of Ubuntu up to 22.04."""
+    """A plain unit on Debian 11, which has the same polkit as Ubuntu 22.04 and earlier."""
 
     name, grows = "a unit on Debian 11", True
     release, packages = "bullseye", ("ca-certificates", "dbus", "policykit-1", "procps")
 
     def look(self) -> None:
-        """What the service withholds, and its watchdog."""
+        """Checks that the service runs with NoNewPrivs, and that the watchdog restarts a stopped agent."""
         agent = self.shell("systemctl show -P MainPID stagger").strip()
         assert "NoNewPrivs:\t1\n" in self.shell(f"cat /proc/{agent}/status")
         self.shell(f"kill -STOP {agent}")
@@ -395,7 +403,7 @@ class Older(Unit):
 
 
 class ByVariables(Unit):
-    """Its home stands in no command line: programs of Cosmos SDK read it from NAME_HOME."""
+    """The node's home is in no command line: Cosmos SDK binaries also read it from NAME_HOME."""
 
     name, words = "a unit, its node configured by variables", "/usr/local/bin/dcld start"
 
@@ -420,7 +428,7 @@ class Scripted(Unit):
 
 
 class Followed(Unit):
-    """A price feeder that systemd stops with the node."""
+    """The node's unit has a dependent unit, a price feeder that systemd stops with it."""
 
     name = "a unit that others depend on"
 
@@ -440,7 +448,7 @@ class Sekin(House):
     chain, release, packages = "kira", "trixie", ("polkitd", "ca-certificates", "procps", "docker.io", "docker-compose", "docker-cli", "busybox-static")
     user, home, program = "km", "/home/km/sekin/sekai", "sekaid"
     versions = ("v0.4.13", "v0.4.14", "v0.4.16")
-    setup: tuple[str, ...] = ("--docker-program", "/sekaid")  # of the stand-in; the real one is seen among the processes
+    setup: tuple[str, ...] = ("--docker-program", "/sekaid")  # needed for the devnet's script; setup finds a real sekaid among the processes
     engine = "docker"
 
     def make(self) -> None:
@@ -450,7 +458,7 @@ class Sekin(House):
         self.shell("chown -R root: /home/km/sekin/sekai; cd /home/km/sekin; docker tag sekin:v0.4.13 syslog-ng:1; docker compose up -d")
 
     def bring(self, version: str) -> None:
-        """An image as small as the stack's own: the program, `scaller`, and a shell."""
+        """Builds an image of this version that is as small as the stack's own: the binary, `scaller` and a shell."""
         image = f"/srv/image-{version}"
         self.make_program(f"{image}/sekaid", version)
         self.put(f"{image}/scaller", SCALLER, 0o755)
@@ -462,7 +470,7 @@ class Sekin(House):
         return f"sekin:{version}"
 
     def settle(self, version: str) -> None:
-        """As the stack's page says for each new version. Nothing is to happen."""
+        """Updates compose.yml as the stack's guide says, and checks that Compose does not recreate the container."""
         container = "docker inspect -f '{{.Id}}' sekin-sekai-1"
         before = self.shell(container)
         said = self.shell(f"cd /home/km/sekin; sed -i 's/image: sekin:.*/image: sekin:{version}/' compose.yml; docker compose up -d 2>&1")
@@ -479,7 +487,7 @@ class Sekin(House):
 
 
 class Signer(Sekin):
-    """With TMKMS as the stack's guide has it. The signer is simulated: the node says that it has one, and signs itself."""
+    """KIRA's stack with TMKMS, as in its guide. The signer is simulated: the node is configured with one, but signs itself."""
 
     name = "KIRA's Compose stack, a remote signer"
 
@@ -489,7 +497,7 @@ class Signer(Sekin):
 
 
 class Podman(Sekin):
-    """By podman's own pages: programs reach it by its socket, and a service of it starts the containers with the host."""
+    """A podman container as in podman's manual: clients use its socket, and podman-restart starts containers at boot."""
 
     name, engine = "a container of podman", "podman"
     packages = ("polkitd", "ca-certificates", "procps", "podman", "runc", "busybox-static")
@@ -498,8 +506,8 @@ class Podman(Sekin):
 
     def make(self) -> None:
         self.put("/etc/containers/storage.conf", '[storage]\ndriver = "vfs"\nrunroot = "/run/containers/storage"\n'
-                 'graphroot = "/var/lib/containers/storage"\n')  # its usual one takes a disk below it
-        self.put("/etc/containers/containers.conf", "[containers]\npids_limit = 0\n[engine]\nruntime = \"runc\"\n")  # what the machine lacks: a controller, mknod
+                 'graphroot = "/var/lib/containers/storage"\n')  # the default driver needs a real disk
+        self.put("/etc/containers/containers.conf", "[containers]\npids_limit = 0\n[engine]\nruntime = \"runc\"\n")  # the test machine has no pids controller and no mknod
         self.bring(self.versions[0])
         self.shell(f"chown -R root: {self.home}; systemctl enable --now podman.socket podman-restart"
                    f"; podman create --name sekai --network host --restart always {self.mounts} {self.target(self.versions[0])}"
@@ -509,13 +517,13 @@ class Podman(Sekin):
         return f"localhost/sekin:{version}"
 
     def settle(self, version: str) -> None:
-        """Nobody else makes the container."""
+        """Does nothing, as no other tool manages the container."""
 
     def start(self) -> None:
         self.shell("podman start sekai")
 
     def after_boot(self) -> None:
-        """podman-restart does it."""
+        """Does nothing, as podman-restart starts the container."""
 
 
 class CoreOS(Podman):
@@ -537,7 +545,7 @@ class CoreOS(Podman):
         self.shell("mount --bind -o ro /usr /usr")
 
     def make_program(self, path: str, version: str) -> None:
-        """It runs in an image, where /usr/local is a folder."""
+        """Fixes the script's paths for the image, in which /usr/local is a folder and not a link."""
         super().make_program(path, version)
         file = self.machine.root / path[1:]
         file.write_text(file.read_text().replace("/var/usrlocal/", "/usr/local/"))

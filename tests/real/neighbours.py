@@ -1,9 +1,10 @@
-"""The other validators of street.py's network: a devnet of which the first node is somebody else's, and an agent beside each of the others.
+"""Runs the other validators of street.py's network: a devnet with an agent next to every node but the first, which street.py
+runs.
 
     neighbours.py kira|dcl PORT VERSION...
 
-begins them, says "ready FOLDER SEEDS", and then takes one line after the other on its standard input: `upgrade VERSION` has the network agree on an
-upgrade, and is answered with "agreed". It ends with its input.
+starts them, prints "ready FOLDER SEEDS", and reads commands from standard input: `upgrade VERSION` makes the network approve an
+upgrade, and is answered with "agreed". It exits at the end of its input.
 """
 from __future__ import annotations
 
@@ -23,7 +24,7 @@ COUNT = 4
 
 
 class Neighbour(ForkHost):
-    """The first one is not here: it has a home, and a configuration for questions."""
+    """A host of the devnet. Host 0 starts no agent: it has only a home, and a configuration for queries."""
 
     def make_binary(self, folder: Path, version: str) -> None:
         folder.mkdir(parents=True)
@@ -47,10 +48,12 @@ class Neighbours(ForkFleet):
         Fleet.__init__(self, Place(COUNT, cables=False), "500ms", versions, limits={"window_margin": "10s"}, net=["--base-port", port, *more])
 
     def make_net(self, _: str, count: int, *options: str) -> Devnet:
+        """Creates the devnet of this chain, without the fleet's --min-validators option."""
         at = options.index("--min-validators")
         return Devnet(self.chain, count, *options[:at], *options[at + 2:])
 
     def upgrade(self, version: str) -> None:
+        """Proposes and approves an upgrade to this version, without the first validator's vote."""
         self.proposals += 1
         if self.chain == "kira":
             wait_open(self.hosts[1:])

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Real validators of a plain Cosmos SDK chain, which can pause nobody, with unequal powers, and agents beside all of them or some:
-each node is rebooted in its turn, while agents and nodes are killed. Judged by the blocks and the chain's own word.
+"""Tests turns on a real Cosmos SDK chain that cannot pause validators. Powers are unequal, and all or some nodes have an agent.
+Each node restarts in its turn while agents and nodes are killed. The result is read from the blocks and from the chain's state.
 
     STAGGER=build/dev/stagger python3 tests/real/open.py [--sdk 0.46|0.50] [--agents N] [--kills N] [--seed S]
 """
@@ -23,11 +23,11 @@ from place import Place, own_world
 from sdk_fleet import SimFleet, SimHost, SimNet
 
 STAKES = (16, 15, 15, 14, 14, 13, 13)  # of 100: any two of them are less than a third
-FIRST_DRAW = 512  # blocks that tell a new chain's pace
+FIRST_DRAW = 512  # blocks that the agents need to measure a new chain's block time
 AWAY_S = 3
 BLOCK_TIME = "500ms"
 SILENT_BLOCKS = 5  # a turn takes longer, and a busy machine keeps a node from signing for one or two
-RESTARTS_S = 20  # what a node that was killed may be away
+RESTARTS_S = 20  # how long a killed node may be down
 
 
 class OpenNet(SimNet):
@@ -38,7 +38,7 @@ class OpenNet(SimNet):
         return super().services[:4 if self.peer_name == "simd-0.46" else 3]
 
     def run_program(self, *words: str, home: int = 0) -> str:
-        """Since 0.50 these are said to `genesis`."""
+        """Runs simd. Since SDK 0.50 the commands in GENESIS are subcommands of `genesis`."""
         newer = self.peer_name != "simd-0.46" and words[0] in self.GENESIS
         said: str = super().run_program(*(["genesis"] if newer else []), *words, home=home)
         return said
@@ -58,7 +58,7 @@ class OpenHost(SimHost):
         (folder / "simd").symlink_to(self.fleet.net.program)
 
     def configure(self, _: dict[str, str]) -> None:
-        """Its own node, and nothing else."""
+        """Writes a configuration in which the agent's own node is the only RPC endpoint."""
         self.conf.write_text(
             f"[chain]\nkind = cosmos\nnode = {self.fleet.url(self.number)}\n"
             f"[agent]\ndir = {self.agent_dir}\nlog = debug\nexpected = {2 * AWAY_S}s\n"
@@ -67,7 +67,7 @@ class OpenHost(SimHost):
             f"[limits]\nretry = 1s\n[hooks]\npre_reinit = sleep {AWAY_S}\n")
 
     def reboot_once(self) -> None:
-        """However often its agent dies: the program runs anew."""
+        """Requests a restart and waits until the node has a new process, even if the agent is killed in between."""
         before = self.node_pid()
         self.tell({"command": "reboot"})
         self.wait_done()
@@ -79,12 +79,14 @@ class OpenFleet(SimFleet):
 
 
 class Judge:
-    """What the blocks say: who was silent, and what that has cost. Single commits lack somebody on any busy machine."""
+    """Reads from the blocks which validators were down, and how many rounds that cost. Single missed blocks are normal on a busy
+    machine."""
 
     def __init__(self, fleet: OpenFleet) -> None:
         self.fleet, self.first = fleet, fleet.net.height()
 
     def check(self) -> str:
+        """Asserts at most one validator down and one extra round for each block, except after a kill. Returns a summary."""
         top = self.fleet.net.height()
         blocks = {height: self.fleet.net.call(0, "block", height=str(height))["block"] for height in range(self.first + 1, top)}
         away = self.away({height: block["last_commit"]["signatures"] for height, block in blocks.items()})
@@ -99,7 +101,7 @@ class Judge:
 
     @staticmethod
     def away(commits: dict[int, list[dict[str, Any]]]) -> dict[int, list[int]]:
-        """By height, whoever leaves out so many blocks in a row, from the first of them on."""
+        """Returns, by height, the validators that are within a run of at least SILENT_BLOCKS missed blocks."""
         away: dict[int, list[int]] = {}
         for number in range(len(STAKES)):
             run: list[int] = []
@@ -113,7 +115,7 @@ class Judge:
         return away
 
     def explained(self, time_text: str) -> bool:
-        """Some node was killed shortly before."""
+        """Returns whether a node was killed shortly before this block time."""
         at = time.mktime(time.strptime(time_text[:19], "%Y-%m-%dT%H:%M:%S")) - time.timezone
         return any(begin - 2 <= at <= begin + RESTARTS_S for host in self.fleet.hosts for begin, _, _ in host.faults)
 
@@ -124,7 +126,7 @@ class Judge:
         assert '"jailed":true' not in said.replace(" ", ""), said
 
 
-def hit(fleet: OpenFleet, rng: random.Random) -> None:
+def kill_random_agent_or_node(fleet: OpenFleet, rng: random.Random) -> None:
     host = rng.choice(fleet.hosts)
     if rng.random() < 0.6:
         host.signal(signal.SIGKILL)
@@ -160,7 +162,7 @@ def main() -> None:
         except Refusal as refusal:
             assert "jail" in str(refusal), refusal
         for _ in range(options.kills):
-            hit(fleet, rng)
+            kill_random_agent_or_node(fleet, rng)
         fleet.each(OpenHost.reboot_once)
         print(f"all are rebooted after {time.monotonic() - begin:.0f} s: {judge.check()}", flush=True)
         judge.nobody_is_jailed()

@@ -38,7 +38,7 @@ class PatchHost(trial.TrialHost):
             shutil.copy(self.fleet.net.program if version == "v1" else peer("simd-faulty"), folder / "simd")
 
     def configure(self, _: dict[str, str]) -> None:
-        """Its operator has run the node by hand so far. Only the places of the agent's own files are given."""
+        """Starts the node by hand and runs `stagger setup --yes` next to it, with little more than the paths."""
         if self.number > 0:
             return
         (self.tree / "cosmovisor/current").symlink_to("genesis")
@@ -70,6 +70,7 @@ class Patches(trial.Judged):
     host: PatchHost
 
     def install(self, version: str) -> None:
+        """Requests a turn to this version, and waits until it is installed."""
         def is_accepted() -> bool:
             return self.host.command("reboot", "--to", version, "--expected", "20s")[0] == 0
         poll(is_accepted, "the agent takes the request", self.fleet.patience_s, 20)
@@ -77,6 +78,7 @@ class Patches(trial.Judged):
         self.first, self.begin = self.height(), time.monotonic()
 
     def expect_undone(self, version: str, cause: str) -> None:
+        """Installs a faulty version, and checks that it is rolled back with a failure that matches `cause`."""
         self.install(version)
         poll(lambda: self.host.installed() == self.previous, "the previous version returns", TRIAL_S, 0.1)
         print(f"  undone after {time.monotonic() - self.begin:.0f} s", flush=True)

@@ -1,6 +1,6 @@
-"""A network of local sekaid whose past is that of a public one: its exported state, in which our validators stand in the place of as
-many active ones, with their records, ranks and money. All others are INACTIVE: twelve of testnet-9 were PAUSED, and six JAILED, and any
-of them without a YES for an upgrade stops the chain for good at its time.
+"""A local sekaid network that starts from the exported state of a public one. Our validators replace as many active ones, and
+take over their records, ranks and balances. All others become INACTIVE: twelve of testnet-9 were PAUSED and six JAILED, and any
+of them without a YES vote would stop the chain permanently at the time of an upgrade.
 """
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ MAY_PROPOSE, MAY_VOTE = 28, 29
 QUORUM = "0.005"  # hundreds of accounts may vote, and seven do
 
 
-def of_ours(genesis: dict[str, Any], accounts: list[str], keys: list[str]) -> dict[str, Any]:
+def substitute_validators(genesis: dict[str, Any], accounts: list[str], keys: list[str]) -> dict[str, Any]:
+    """Returns the genesis with our accounts and consensus keys as its only active validators, funded and allowed to vote."""
     records = genesis["app_state"]["customstaking"]["validators"]
     taken = [record for record in records if record["status"] == "ACTIVE"][:len(accounts)]
     text = json.dumps(genesis)
@@ -53,7 +54,7 @@ class PublicNet(RealNet):  # type: ignore[misc]
         subprocess.run([STAGGER, "genesis", "update", STATE, "--program", self.program, "--chain-id", self.settings.chain_id,
                         "--out", path], check=True, stdout=subprocess.DEVNULL)
         keys = [self.consensus_key(number)["pub_key"]["value"] for number in range(self.count)]
-        genesis = of_ours(json.loads(path.read_text()), accounts, keys)
+        genesis = substitute_validators(json.loads(path.read_text()), accounts, keys)
         genesis["app_state"]["customgov"]["network_properties"] |= {
             "vote_quorum": QUORUM, "minimum_proposal_end_time": str(self.settings.proposal_time),
             "proposal_enactment_time": str(self.settings.enactment_time)}

@@ -1,5 +1,4 @@
-"""Networks of `simd`, the Cosmos SDK's own example chain, which goes from 0.45 to 0.46 by a real upgrade; and a fleet of
-tests/fleet with such nodes.
+"""Networks and fleets (see tests/fleet) of `simd`, the Cosmos SDK's example chain, which has a real upgrade from 0.45 to 0.46.
 
 Its agents know the chain by its blocks, set and plan only (chain.kind = cosmos), and have no key.
 """
@@ -25,11 +24,11 @@ TEST_KEYS = ("--keyring-backend", "test")
 
 class SimNet(RealNet):
     peer_name, chain = "simd-0.45", "cosmos"
-    vote_s = 40  # so many blocks at most; time for everybody's command line on a machine that is busy
-    ahead = 40  # blocks behind the vote's end: the agents look at the plan every 30 s
+    vote_s = 40  # the voting period, and so its most blocks; long enough for all votes on a busy machine
+    ahead = 40  # blocks after the end of the vote: the agents check the plan every 30 s
 
     def signers(self):
-        """Who is a validator from the first block on."""
+        """Returns the numbers of the nodes that are validators in the genesis."""
         return range(self.count)
 
     def make_accounts(self):
@@ -61,13 +60,15 @@ class SimNet(RealNet):
             set_values(self.home_of(number) / "config" / "app.toml", {("", "minimum-gas-prices"): '"0stake"'})
 
     def tx(self, number, *words):
+        """Sends a transaction from this node's account, and asserts that it was included and succeeded."""
         said = json.loads(self.run_program("tx", *words, "--from", "own", "--chain-id", self.settings.chain_id, *TEST_KEYS,
                                            "--node", self.urls[number].replace("http", "tcp"), "-y", "-b", "block", "-o",
                                            "json", home=number))
         assert said["code"] == 0, said
 
     def schedule(self, *words):
-        """By vote of all, with a height behind the vote's end: a block takes a second at least."""
+        """Proposes the upgrade, lets all validators vote yes, and returns its height. That is after the vote's end, as a block
+        takes at least a second."""
         height = self.height() + self.vote_s + self.ahead
         self.tx(0, "gov", "submit-proposal", "software-upgrade", UPGRADE, "--title", "up", "--description", "up",
                 "--upgrade-height", str(height), "--deposit", DEPOSIT, *words)
@@ -77,7 +78,7 @@ class SimNet(RealNet):
 
 
 class SimHost(Host):
-    """The node's own home is that of the tree, and the programs in it are the real ones."""
+    """A host whose cosmovisor folder is in the node's real home, and holds the real simd binaries."""
 
     def __init__(self, fleet, number):
         super().__init__(fleet, number)
@@ -96,7 +97,7 @@ class SimHost(Host):
             f"args = start --home {self.tree}\nrestart = 500ms\n")
 
     def node_pid(self):
-        """Whoever runs with this home."""
+        """Returns the process that runs `start` with this home, or 0."""
         for entry in Path("/proc").glob("[0-9]*"):
             try:
                 words = (entry / "cmdline").read_bytes().split(b"\0")
@@ -107,6 +108,7 @@ class SimHost(Host):
         return 0
 
     def upgrade(self):
+        """Returns the `upgrade` object of the agent's status."""
         return self.talk({"command": "status"}).get("upgrade")
 
 
@@ -114,8 +116,8 @@ class SimFleet(Fleet):
     net_class, host_class = SimNet, SimHost
 
 
-def hit(fleet, hosts, rng, kills, height):
-    """Agents and nodes die by kill -9 around the height; agents are started again."""
+def kill_around_height(fleet, hosts, rng, kills, height):
+    """Waits for the upgrade height, then sends SIGKILL to random agents and nodes. The fleet restarts the agents."""
     poll(lambda: fleet.net.height() >= height - 1, "the height comes", fleet.patience_s)
     for _ in range(kills):
         host = rng.choice(hosts)
@@ -123,4 +125,4 @@ def hit(fleet, hosts, rng, kills, height):
             host.signal(signal.SIGKILL)
         else:
             host.node_signal(signal.SIGKILL)
-        time.sleep(rng.random())  # what is hit when is the test
+        time.sleep(rng.random())  # the random timing is what is tested

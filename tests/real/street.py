@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""A street of hosts, each set up as the instructions of its chain say (houses.py), and on each of them the whole life of stagger, from `setup`
-to its removal.
+"""Tests the whole life cycle of stagger, from `setup` to its removal, on every host layout of houses.py.
 
     python3 tests/real/street.py [--write] [HOST...]      a word of its name; compares with hosts.tsv, or writes its rows there
 
@@ -34,11 +33,11 @@ TABLE = HERE / "hosts.tsv"
 GOSSIP = 27000
 CLONE_NEWNET = 0x40000000
 AS_USER = ["setpriv", "--reuid=1000", "--regid=1000", "--clear-groups", "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"]
-# The work of a turn: it lasts until /srv/gate is there.
+# The work of a turn: it waits until /srv/gate exists.
 WORK = """#!/bin/sh
 while [ ! -e /srv/gate ]; do sleep 0.1; done
 """
-# What the package needs is there: afterwards the network is the street's.
+# Installs the package's dependencies in advance, as the tests run in an isolated network.
 PREPARE = """apt-get update
 apt-get satisfy -y --no-install-recommends "$(dpkg-deb -f /srv/stagger.deb Depends)"
 dpkg-deb --fsys-tarfile /srv/stagger.deb | tar -xO ./usr/bin/stagger > /usr/local/bin/devnet
@@ -47,7 +46,7 @@ chmod 755 /usr/local/bin/devnet /usr/local/bin/work
 
 
 class Neighbours:
-    """The rest of the network, as a user's processes."""
+    """The other validators, run by neighbours.py as an unprivileged user."""
 
     def __init__(self, house: type[House]) -> None:
         words = [*AS_USER, sys.executable, "-B", str(HERE / "neighbours.py"), house.chain, str(PORT), *house.versions]
@@ -74,45 +73,49 @@ class Neighbours:
 
 
 class Life:
+    """The steps of stagger's life cycle on one host."""
+
     def __init__(self, house: House, neighbours: Neighbours, changes: str, outside: str) -> None:
         self.house, self.neighbours, self.changes, self.outside = house, neighbours, changes, outside
         self.machine, self.shell = house.machine, house.shell
         self.way_back = ""
 
     def move_in(self) -> None:
-        """A node's home, where the host has it, and all but the node's start."""
+        """Creates the node's user and home, and installs the node without starting it."""
         home = self.house.home
         self.shell(f"useradd -m -u 1000 -d $(dirname {home}) {self.house.user}; cp -a {NET}/node/0 {home}")
         self.house.make()
 
-    # --- what is so ---
+    # --- queries and waits ---
 
     def version(self, number: int = 0) -> str:
-        """Of a node, as its RPC says; nothing while it is down."""
+        """Returns the version that a node's RPC reports, or "" while it is down."""
         try:
             return str(ask(f"http://127.0.0.1:{PORT + number}", "abci_info")["response"]["version"])
         except GONE:
             return ""
 
     def all_sign(self) -> None:
-        """So nobody is paused, and no node is down."""
-        def signed() -> bool:
+        """Waits for a block that all four validators have signed, so none is paused or down."""
+        def is_signed_by_all() -> bool:
             block = ask(f"http://127.0.0.1:{PORT + 1}", "block")["block"]
             flags = [signature["block_id_flag"] for signature in block["last_commit"]["signatures"]] if block else []
             return flags == [2] * 4
-        self.house.wait(signed, "all of them sign")
+        self.house.wait(is_signed_by_all, "all of them sign")
 
     def status(self) -> dict[str, object]:
-        """Nothing while nobody answers."""
+        """Returns the agent's status, or {} if it does not answer."""
         done = self.machine.ask("stagger", "status", "--json")
         return dict(json.loads(done.stdout)) if done.returncode == 0 else {}
 
     def idle(self) -> None:
+        """Waits until the agent has no turn in progress and its validator is in the set."""
         self.house.wait(lambda: (now := self.status()).get("state") in ("IDLE", "DONE") and now["in_set"], "the agent waits for its turn")
 
-    # --- what is typed ---
+    # --- the operator's commands ---
 
     def set_up(self, *more: str) -> str:
+        """Runs `stagger setup --yes` with this layout's options, and returns its output."""
         words = ["--import", f"{self.house.home}/account.key", "--others", f"http://127.0.0.1:{PORT + 1},http://127.0.0.1:{PORT + 2}",
                  "--chain", self.house.chain, "--block-time", "500ms", "--retry", "1s", "--window-margin", "10s", "--upgrade-mode", "auto",
                  "--listen", f"tcp://127.0.0.1:{GOSSIP}", "--advertise", f"tcp://127.0.0.1:{GOSSIP}", "--seeds", self.neighbours.seeds,
@@ -121,7 +124,7 @@ class Life:
         print(said, flush=True)
         return said
 
-    # --- its life, step by step ---
+    # --- the steps of the life cycle; each returns its cell of hosts.tsv ---
 
     def setup_before_the_node(self) -> str:
         self.shell(self.house.install)
@@ -140,7 +143,7 @@ class Life:
         return "yes"
 
     def a_turn(self) -> str:
-        """One that changes nothing, and one to another version; who started the node before agrees with it."""
+        """Takes a turn that changes nothing, then one to a new version, which the node's previous supervisor must accept."""
         self.shell("touch /srv/gate; stagger reboot --wait")
         version = f"{self.house.versions[0]}-1"
         self.house.bring(version)
@@ -152,7 +155,7 @@ class Life:
         return "yes"
 
     def a_version_that_fails(self) -> str:
-        """The version before comes back."""
+        """Installs a version that does not start, and checks that the previous one returns."""
         broken = f"{self.house.versions[1]}-no-start"
         before = self.version()
         self.house.bring(broken)
@@ -163,6 +166,7 @@ class Life:
         return "yes"
 
     def upgrade(self, number: int) -> str:
+        """Takes the network through an upgrade to the layout's version with this index."""
         version = self.house.versions[number]
         self.neighbours.upgrade(version)
         self.house.bring(version)
@@ -184,7 +188,7 @@ class Life:
         return self.upgrade(2)
 
     def an_update_in_a_turn(self) -> str:
-        """Of the package, and the agent is started anew."""
+        """Reinstalls the stagger package and restarts the agent during a turn, which must still finish."""
         self.shell("rm -f /srv/gate; stagger reboot")
         self.house.wait(lambda: dict(self.status().get("runtime") or {}).get("step") == "reinitialise", "the node is being worked on")
         self.shell(f"{self.house.install}; systemctl restart --no-block stagger; touch /srv/gate")
@@ -193,7 +197,8 @@ class Life:
         return "yes"
 
     def a_new_release(self) -> str:
-        """Of the operating system, with three boots."""
+        """Pauses the validator, upgrades Debian if the layout allows it, and boots three times. The validator must stay paused
+        until `unpause`."""
         self.shell("stagger pause --reason 'a new release' --expected 2h --wait")
         after = {"bullseye": "bookworm", "bookworm": "trixie"}[self.house.release] if self.house.grows else ""
         if after:
@@ -210,12 +215,13 @@ class Life:
         return "yes" if after else "its boots"
 
     def the_way_back(self) -> str:
-        """To what was there before stagger."""
+        """Returns the node to the supervisor that it had before stagger."""
         self.house.follow(self.way_back, "To return to the old unit") if "To return to the old unit" in self.way_back else self.shell("systemctl disable --now stagger")
         self.all_sign()
         return "yes"
 
     def removal(self) -> str:
+        """Purges stagger, and checks that only the keys remain and the node still signs."""
         self.shell(self.house.purge)
         left = self.shell("find / -xdev -type f -path '*stagger*' -not -path '/srv/*' -not -path '/var/lib/docker/*'"
                           f" -not -path '{self.house.home}/*'").split()
@@ -232,8 +238,8 @@ STEPS = {
 }
 
 
-def live(kind: type[House], machine: Machine, outside: str) -> list[str]:
-    """The cells of its row."""
+def run_life_cycle(kind: type[House], machine: Machine, outside: str) -> list[str]:
+    """Runs the steps on one host layout until one fails, and returns the cells of its row in hosts.tsv."""
     row, neighbours = [], Neighbours(kind)
     with tempfile.TemporaryDirectory(prefix="stagger-house-") as changes:
         machine.boot(changes, neighbours.folder)
@@ -254,15 +260,15 @@ def live(kind: type[House], machine: Machine, outside: str) -> list[str]:
     return row
 
 
-def own_network() -> None:
-    """From here on there is a network that nobody else has, nor has had: Docker leaves its bridges behind."""
+def enter_new_network_namespace() -> None:
+    """Gives this process a fresh network, because Docker leaves its bridges in a used one."""
     if ctypes.CDLL(None).unshare(CLONE_NEWNET):
         raise OSError("no network of one's own")
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
-def table(rows: dict[str, list[str]]) -> str:
-    """As hosts.tsv has it, with these rows in the place of theirs."""
+def merge_table_rows(rows: dict[str, list[str]]) -> str:
+    """Returns the text of hosts.tsv with these rows replaced."""
     text = TABLE.read_text()
     for name, cells in rows.items():
         line = "\t".join([name, *cells])
@@ -292,9 +298,9 @@ def main() -> None:
             machine.run("sh", "-ec", PREPARE)
         outside = f"/proc/{os.getpid()}/fd/{os.open('/proc/self/ns/net', os.O_RDONLY)}"
         for house in wanted:
-            own_network()  # nothing can be fetched any more
-            rows[house.name] = live(house, machines[house.release], outside)
-    text = table(rows)
+            enter_new_network_namespace()  # nothing can be fetched any more
+            rows[house.name] = run_life_cycle(house, machines[house.release], outside)
+    text = merge_table_rows(rows)
     if options.write:
         TABLE.write_text(text)
     elif text != TABLE.read_text():

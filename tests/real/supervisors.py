@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""One network of real nodes comes to the height of a real upgrade, from Cosmos SDK 0.45 to 0.46, and each node has another supervisor:
-an agent, cosmovisor 1.5.0, a shell script of its operator, and none at all. The first three carry the chain over; the fourth joins
-later. Same plan, same trees of programs, same blocks in the end.
+"""Takes one real network through the upgrade from Cosmos SDK 0.45 to 0.46, with a different supervisor on each node: an agent,
+cosmovisor 1.5.0, an operator's shell script, and none. The first three continue the chain; the fourth joins later. All must end
+with the same blocks.
 
     STAGGER=build/dev/stagger python3 tests/real/supervisors.py [--seed S] [--kills N]
 
@@ -25,10 +25,10 @@ from net import dies_with_me, need_stagger, poll
 from network import set_values
 from peers import peer
 from place import Place, own_world
-from sdk_fleet import NEW, OLD, UPGRADE, SimFleet, SimHost, hit
+from sdk_fleet import NEW, OLD, UPGRADE, SimFleet, SimHost, kill_around_height
 
 INFO = json.dumps({"binaries": {"linux/amd64": f"https://example.org/simd?checksum=sha256:{'0' * 64}"}})
-# of the home, the plan's name, and how the data are saved
+# An operator's upgrade script. Arguments: the home, the plan's name, and the command that backs up the data.
 BY_HAND = """
 "$1/cosmovisor/genesis/bin/simd" start --home "$1" >"$1/log" 2>&1 &
 until grep -q "UPGRADE .* NEEDED" "$1/log"; do sleep 0.2; done
@@ -40,10 +40,10 @@ exec "$1/cosmovisor/upgrades/$2/bin/simd" start --home "$1"
 
 
 class OtherHost(SimHost):  # type: ignore[misc]
-    """No agent runs here."""
+    """A host without an agent."""
 
     def words(self) -> list[str]:
-        """Of who runs the node instead: none, so the node itself."""
+        """Returns the command line of the node's supervisor; here that of the node itself."""
         return [peer("simd-0.45"), "start", "--home", str(self.tree)]
 
     def start(self) -> None:
@@ -56,7 +56,7 @@ class OtherHost(SimHost):  # type: ignore[misc]
                                             preexec_fn=dies_with_me)  # noqa: PLW1509
 
     def upgrade_late(self) -> None:
-        """Its operator comes back to a node that still stands at the height."""
+        """Stops the node that is still halted at the upgrade height, and starts the new binary by hand."""
         assert self.node_pid(), "it lives on"
         self.process.send_signal(signal.SIGTERM)
         self.process.wait()
@@ -100,7 +100,7 @@ def main() -> None:
         height = fleet.net.schedule("--upgrade-info", INFO)
         *supervised, alone = fleet.hosts
         if options.kills:
-            hit(fleet, supervised[:1], random.Random(options.seed), options.kills, height)
+            kill_around_height(fleet, supervised[:1], random.Random(options.seed), options.kills, height)
         for host in supervised:
             poll(lambda host=host: host.version() == NEW, f"node {host.number} runs {NEW}", fleet.patience_s, 0.2)
         poll(lambda: fleet.net.height() > height + 3, "the chain goes on with three of four", fleet.patience_s, 0.2)

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
-"""A new version that does not work, on a real validator of Cosmos SDK 0.50 with six others around it: the previous version returns with
-its data before the chain would jail the validator. One that only needs time is left alone, and a chain that has halted gets its patch
-at once.
+"""Tests faulty new versions on one of seven real Cosmos SDK 0.50 validators: the previous version and its data must return before
+the chain would jail the validator. A version that is only slow is left alone, and a halted chain gets its patch at once.
 
     STAGGER=build/dev/stagger python3 tests/real/trial.py [Trial.test_it_hangs ...]
 
@@ -28,8 +27,8 @@ from place import Place, own_world
 
 FAST, SLOW = "10ms", "900ms"  # between blocks
 MIGRATES_S = 20
-NOTICED_S = 10  # after which somebody sees that the chain has halted
-SIGNED, STAYS = 2, 12  # as commits have it; so many signatures, one after the other
+NOTICED_S = 10  # how long an operator takes to notice that the chain has halted
+SIGNED, STAYS = 2, 12  # block_id_flag of a signature; consecutive signatures that count as signing
 
 # Each gets the node's command line, in its home. `simd` is the real one.
 VERSIONS = {
@@ -61,7 +60,7 @@ class TrialNet(OpenNet):
 
 
 class TrialHost(OpenHost):
-    """The first one has an agent. The others are nodes that nobody supervises."""
+    """Host 0 has an agent. The other hosts run their nodes without a supervisor."""
     limits = ""
 
     def make_binary(self, folder: Path, version: str) -> None:
@@ -85,7 +84,7 @@ class TrialHost(OpenHost):
             self.fleet.net.start_node(self.number, wait=False)
 
     def limit(self, text: str) -> None:
-        """Its agent is started again with these limits, if they are other ones."""
+        """Restarts the agent with these lines in [limits], unless it already has them."""
         if text != self.limits:
             self.limits = text
             self.configure({})
@@ -93,13 +92,14 @@ class TrialHost(OpenHost):
             poll(lambda: self.talk({"command": "status"})["stage"] == "running", "the agent is ready", self.fleet.patience_s, 0.1)
 
     def command(self, *words: str) -> tuple[int, str]:
+        """Runs a stagger command for this host, and returns its exit status and output."""
         done = subprocess.run([STAGGER, *words, "--config", str(self.conf)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, check=False)
         print(f"  stagger {' '.join(words)}: {done.returncode}: {done.stdout.strip()}", flush=True)
         return done.returncode, done.stdout
 
     def installed(self) -> str:
-        """Of cosmovisor's tree."""
+        """Returns the version that cosmovisor's `current` points to."""
         folder = (self.tree / "cosmovisor/current").resolve().name
         return "v1" if folder == "genesis" else folder
 
@@ -109,7 +109,7 @@ class TrialFleet(OpenFleet):
 
 
 class Signer(threading.Thread):
-    """Reads what the validator has signed last, all the time: whoever sees less than before has seen a second signature coming."""
+    """Polls priv_validator_state.json, and records in `wrong` if it ever goes backwards, which would allow double signing."""
 
     def __init__(self, home: Path) -> None:
         super().__init__(daemon=True)
@@ -128,10 +128,10 @@ class Signer(threading.Thread):
 
 
 class Judged(unittest.TestCase):
-    """A network for all scenes of a class, and what has to be true after each."""
+    """Base class: one network for all tests of a class, and the checks that follow each test."""
     fleet_class = TrialFleet
     versions: tuple[str, ...] = tuple(name for name in VERSIONS if name != "v1")
-    young = 200  # blocks: nobody is jailed in the first window, and few blocks tell no pace
+    young = 200  # blocks to wait first: the first window jails no validator, and a few blocks give no block time
     place: Place
     fleet: TrialFleet
     host: TrialHost
@@ -141,7 +141,7 @@ class Judged(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.place = cls.enterClassContext(Place(len(STAKES), cables=False))
         cls.fleet = cls.enterClassContext(cls.fleet_class(cls.place, FAST, cls.versions, patience_s=900, net=["--quick"]))
-        cls.host, cls.fleet.hosts = cls.fleet.hosts[0], cls.fleet.hosts[:1]  # who has an agent
+        cls.host, cls.fleet.hosts = cls.fleet.hosts[0], cls.fleet.hosts[:1]  # only the first host has an agent
         cls.signer = Signer(cls.host.tree)
         cls.signer.start()
         cls.addClassCleanup(cls.signer.over.set)
@@ -150,6 +150,7 @@ class Judged(unittest.TestCase):
 
     @classmethod
     def slow_down(cls) -> None:
+        """Restarts all nodes with the block time SLOW."""
         net = cls.fleet.net
         for number in range(net.count):
             set_values(net.home_of(number) / "config/config.toml", {("consensus", "timeout_commit"): f'"{SLOW}"'})
@@ -160,12 +161,12 @@ class Judged(unittest.TestCase):
 
     @classmethod
     def height(cls) -> int:
-        """As another node sees it."""
+        """Returns the height of node 1, which is not under test."""
         height: int = cls.fleet.net.height(1)
         return height
 
     def setUp(self) -> None:
-        """The chain has forgotten what the scene before has cost."""
+        """Waits until the blocks missed in the previous test have left the slashing window."""
         self.window = self.fleet.net.window
         self.host.limit("")
         poll(lambda: sum(self.missed(self.height() - self.window)) <= 2, "missed blocks are forgotten", self.fleet.patience_s, 1)
@@ -173,7 +174,7 @@ class Judged(unittest.TestCase):
         print(f"{self._testMethodName} at block {self.first}", flush=True)
 
     def tearDown(self) -> None:
-        """Never jailed, and never a second signature."""
+        """Checks that the validator was never jailed and never risked a double signature."""
         missed = self.missed(self.first - self.window)
         most = max(sum(missed[i:i + self.window]) for i in range(len(missed)))
         print(f"  {time.monotonic() - self.begin:.0f} s, at most {most} of {self.window} blocks missed", flush=True)
@@ -190,7 +191,7 @@ class Judged(unittest.TestCase):
         return answer
 
     def missed(self, first: int) -> list[bool]:
-        """By block, whether it lacks the validator's signature. No block has evidence."""
+        """Returns for each block from `first` whether it lacks the validator's signature. Asserts that no block has evidence."""
         missed = []
         for height in range(max(first, 2), self.height() + 1):
             block = self.fleet.net.call(1, "block", height=str(height))["block"]
@@ -200,14 +201,14 @@ class Judged(unittest.TestCase):
         return missed
 
     def signs(self) -> None:
-        """Again, and for a while."""
+        """Waits until the validator has signed the latest STAYS blocks."""
         poll(lambda: self.height() > self.first + STAYS and not any(self.missed(self.height() - STAYS)), "the validator signs",
              self.fleet.patience_s, 0.5)
 
 
 class Trial(Judged):
     def returns_from(self, version: str) -> None:
-        """To the previous version and its data."""
+        """Installs a faulty version, and checks that the previous version and its data are restored."""
         self.host.command("reboot", "--to", version, "--wait")
         self.signs()
         self.assertEqual(self.host.installed(), self.previous)
@@ -215,23 +216,23 @@ class Trial(Judged):
         self.assertTrue(list(self.host.tree.glob(f"data-replaced-*/of_{version}")))
 
     def test_it_crashes(self) -> None:
-        """Five seconds after each start."""
+        """The new version crashes five seconds after each start."""
         self.returns_from("crashes")
 
     def test_it_hangs(self) -> None:
-        """It runs, answers nobody and does not end when it is told to."""
+        """The new version runs, answers no request and ignores SIGTERM."""
         self.returns_from("hangs")
 
     def test_it_signs_nothing(self) -> None:
-        """It follows the chain, and its signer refuses."""
+        """The new version follows the chain, but its signer refuses to sign."""
         self.returns_from("mute")
 
     def test_it_has_another_key(self) -> None:
-        """It follows the chain, as a validator that nobody knows."""
+        """The new version follows the chain with a key that is not in the validator set."""
         self.returns_from("stranger")
 
     def test_it_migrates(self) -> None:
-        """It works for longer than a version may stall, and then signs."""
+        """The new version migrates data for longer than a version may stall, and then signs."""
         self.host.limit(f"trial = {MIGRATES_S // 2}s\n")
         status, _ = self.host.command("reboot", "--to", "migrates", "--wait")
         self.assertEqual(status, 0)
@@ -239,8 +240,8 @@ class Trial(Judged):
         self.assertEqual(self.host.installed(), "migrates")
 
     def is_patched(self, down: range) -> None:
-        """While these nodes are down, and without a turn. Once they run again the validator signs with the patch."""
-        time.sleep(NOTICED_S)  # who asks before the last block waits for longer, since the chain may only have stumbled
+        """Checks that the patch is installed without a turn while the nodes `down` are down, and signs once they run again."""
+        time.sleep(NOTICED_S)  # an earlier request would wait longer, since the chain might only be slow
         begin, before = time.monotonic(), self.host.node_pid()
         self.assertEqual(self.host.command("reboot", "--to", "patch")[0], 0)
         poll(lambda: self.host.installed() == "patch" and self.host.node_pid() not in (0, before), "the patch runs",
@@ -252,7 +253,7 @@ class Trial(Judged):
         self.assertEqual(self.host.installed(), "patch")
 
     def test_all_have_crashed(self) -> None:
-        """At the same block, and again at each start."""
+        """All nodes crash at the same block, and this one again at each start."""
         (self.host.tree / "panics").touch()
         self.host.node_signal(signal.SIGKILL)
         others = range(1, self.fleet.net.count)
