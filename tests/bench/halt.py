@@ -18,7 +18,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / part) for part in ("fleet", "devnet")]
 from agent import stamp
-from fork import ForkFleet, ForkHost, Release, wait_open
+from fork import ForkFleet, ForkHost, Release, wait_for_open_mempools
 from net import need_stagger
 from place import Place, own_world
 
@@ -60,7 +60,7 @@ def measure_upgrade(fleet: ForkFleet, number: int) -> list[float]:
     halts = [Halt(host) for host in fleet.hosts]
     stood, named = (find_quorum_time(getattr(halt, name) for halt in halts) for name in ("stood", "named"))
     added = [halt.added(stood, named) for halt in halts]
-    wait_open(fleet.hosts)
+    wait_for_open_mempools(fleet.hosts)
     print(f"{chain}: {', '.join(f'{1000 * s:.0f}' for s in sorted(added))} ms", flush=True)
     return added
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""What a plan of KIRA names beside the node, on four hosts: before the halt it is installed, and each host booted, in turns. When the next
-version does not start, it goes back with the node.
+"""Tests a KIRA plan's resource other than the node, on four hosts. Before the halt it is installed and each host is rebooted, in
+turns. If the next version does not start, the resource is rolled back with the node.
 
     STAGGER=build/dev/stagger python3 tests/fleet/beside.py [--rolling | --no-turns | --hard]
 """
@@ -13,7 +13,14 @@ from pathlib import Path
 from typing import IO
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fork import GOOD, TRIAL, ForkFleet, ForkHost, follow, wait_open
+from fork import (
+    GOOD,
+    TRIAL,
+    ForkFleet,
+    ForkHost,
+    wait_for_agents_on_chain,
+    wait_for_open_mempools,
+)
 from judge import Rule, judge_permits, read, turns_of
 from net import need_stagger, poll
 from place import Place, own_world
@@ -23,7 +30,7 @@ AHEAD_S = 150  # four turns, each with a boot
 
 
 class BesideHost(ForkHost):
-    """A boot is another id in a file, and the end of the agent; the fleet starts it again."""
+    """A host with an install command for interx. A reboot is a new boot id and a killed agent, which the fleet restarts."""
 
     def make(self, versions: list[str]) -> None:
         super().make(versions)
@@ -35,7 +42,7 @@ class BesideHost(ForkHost):
             (self.dir / name).chmod(0o700)
 
     def trouble(self) -> str:
-        """What the command that installs does before."""
+        """Returns shell code that the install command runs first, to inject a fault."""
         return ""
 
     def runtime(self) -> list[str]:
@@ -47,11 +54,12 @@ class BesideHost(ForkHost):
         super().spawn(log)
 
     def heard(self) -> list[str]:
+        """Returns the calls that the install command has recorded."""
         return self.told.read_text().splitlines() if self.told.exists() else []
 
 
 class HardHost(BesideHost):
-    """Of four commands one fails, one hangs, and one is there when the agent dies."""
+    """Of the four install commands one fails, one hangs, one kills its agent once, and one works."""
 
     def trouble(self) -> str:
         once = self.dir / "once"
@@ -65,6 +73,7 @@ class BesideFleet(ForkFleet):
     host_class: type[BesideHost] = BesideHost
 
     def wait_heard(self, *lines: str) -> None:
+        """Waits until every host's install command has recorded exactly these calls."""
         for host in self.hosts:
             poll(lambda host=host: host.heard() == [*lines], f"agent {host.number} has installed {lines}", self.patience_s, 0.5)
 
@@ -73,6 +82,7 @@ class BesideFleet(ForkFleet):
 
 
 def there_and_back(fleet: BesideFleet) -> None:
+    """Installs interx in turns before a fork, then rolls its next version back with a node that does not start."""
     when = fleet.propose(GOOD, 1, "fork-2", "--reboot-required", *fleet.release(), ahead_s=AHEAD_S)
     fleet.wait_heard("reinit >testnet-9")
     fleet.each(BesideHost.wait_done)
@@ -83,8 +93,8 @@ def there_and_back(fleet: BesideFleet) -> None:
     print("interx was installed in turns, and the hosts booted", flush=True)
     fleet.wait_until(when)
     fleet.wait_on("fork-2", TRIAL + 5)
-    follow(fleet, "fork-2")
-    wait_open(fleet.hosts)
+    wait_for_agents_on_chain(fleet, "fork-2")
+    wait_for_open_mempools(fleet.hosts)
     print("fork-2 goes on", flush=True)
     fleet.wait_heard("reinit >testnet-9")
     when = fleet.propose(BAD, 2, "fork-3", "--resource", "interx,https://example.org/interx,2,", ahead_s=AHEAD_S)
@@ -97,8 +107,8 @@ def there_and_back(fleet: BesideFleet) -> None:
     print("and put back with the node", flush=True)
 
 
-def hard(fleet: BesideFleet) -> None:
-    """Whoever cannot install it is back in the set all the same, with no second turn, and goes along at the halt."""
+def play_failing_installs(fleet: BesideFleet) -> None:
+    """A validator that cannot install the resource still returns to the set, takes no second turn, and upgrades at the halt."""
     when = fleet.propose(GOOD, 1, "fork-2", *fleet.release(), ahead_s=AHEAD_S)
     poll(lambda: len(read(fleet).happened()) >= fleet.count, "all have had their turn", AHEAD_S, 1)
     for host in fleet.hosts:
@@ -109,12 +119,12 @@ def hard(fleet: BesideFleet) -> None:
     print("all are back", flush=True)
     fleet.wait_until(when)
     fleet.wait_on("fork-2", TRIAL + 5)
-    follow(fleet, "fork-2")
+    wait_for_agents_on_chain(fleet, "fork-2")
     print("and go on together", flush=True)
 
 
-def rolling(fleet: BesideFleet) -> None:
-    """No chain stops for this one: all of it is one turn."""
+def play_rolling_upgrade(fleet: BesideFleet) -> None:
+    """A plan without a halt: node, resource and reboot take one turn together."""
     fleet.propose(GOOD, 1, "fork-1", "--instate", "--skip-handler", "--reboot-required", *fleet.release(), ahead_s=900)
     fleet.wait_heard("reinit >testnet-9")
     fleet.each(BesideHost.wait_done)
@@ -124,12 +134,12 @@ def rolling(fleet: BesideFleet) -> None:
     print("interx was installed with the node, in turns", flush=True)
 
 
-def no_turns(fleet: BesideFleet) -> None:
-    """It is not the hour for one. The halt does it, and nobody takes a turn for it afterwards."""
+def play_without_turns(fleet: BesideFleet) -> None:
+    """limits.hours allows no turn, so the resource is installed at the halt, and no turn follows for it."""
     fleet.plan(GOOD, 1, "fork-2", "--reboot-required", *fleet.release())
     fleet.wait_on("fork-2", TRIAL + 5)
     fleet.wait_heard("reinit >testnet-9")
-    follow(fleet, "fork-2")
+    wait_for_agents_on_chain(fleet, "fork-2")
     for host in fleet.hosts:
         status = host.talk({"command": "status"})
         assert status["errand"] == "none", status
@@ -153,7 +163,7 @@ def main() -> None:
     with Place(4, cables=False) as place, BesideFleet(place, "500ms", [BAD], limits=limits,
                                                       net=["--proposal-time", "25s", "--chain-id", "fork-1"]) as fleet:
         fleet.wait_all_sign()
-        (hard if options.hard else rolling if options.rolling else no_turns if options.no_turns else there_and_back)(fleet)
+        (play_failing_installs if options.hard else play_rolling_upgrade if options.rolling else play_without_turns if options.no_turns else there_and_back)(fleet)
 
 
 if __name__ == "__main__":

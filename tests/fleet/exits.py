@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""A new version that signs and exits eight seconds after each start: its turn is over by then, and the previous version returns all the same.
+"""Tests a new version that signs, and exits eight seconds after each start. Its turn is over by then, but the previous version
+must still return.
 
     STAGGER=build/dev/stagger python3 tests/fleet/exits.py
 """

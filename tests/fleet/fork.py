@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A network of KIRA comes to the time of its plan, and none of its operators is awake: the agents fetch the program that it names,
-make the next genesis, agree on it and start the new chain. Then a version that does not start: they give it up, and the chain of before goes on.
+"""Tests that agents take a KIRA network through its upgrade plan with no operator present: they fetch the binary, build the next
+genesis, agree on it and start the new chain. Then they give up a version that does not start, and the previous chain continues.
 
     STAGGER=build/dev/stagger python3 tests/fleet/fork.py [--validators N] [--block-time TIME] [--broken END] [--kills N]
         [--switch | --quiet | --late | --lacking | --off | --dark | --unfetched | --rolling] [--driver process|docker|building|systemd|command]
@@ -30,7 +30,13 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from fleet import Fleet, Host
 from judge import Rule, judge_permits, read, turns_of, unix
-from keepers import Commanded, Docked, EngineFleet, Missing, United
+from keepers import (
+    CommandDriverMixin,
+    DockerDriverMixin,
+    EngineFleet,
+    Missing,
+    SystemdDriverMixin,
+)
 from net import GONE, STAGGER, Refused, ask, need_stagger, poll, skip
 from place import Place, own_world
 from repository import served
@@ -38,16 +44,16 @@ from wire import Account, broadcast, coins_to_self
 
 OLD, GOOD, NEXT = "v0.4.13", "v0.4.14", "v0.4.16"
 AHEAD_S = 80  # the agents look at the plan every 30 s
-SLOW_S = 20  # to read a large state; longer than an agent waits for blocks
+SLOW_S = 20  # the time to read a large state; longer than an agent waits for blocks
 TRIAL = 60
-STILL_S = 5  # a round without its proposer, and this machine
+STILL_S = 5  # the longest gap between blocks: a round without its proposer, plus slack for this machine
 
 
 class ForkHost(Host):
-    """Its home is that of a real node, and so are its programs."""
+    """A host whose home and binaries behave like those of a real KIRA node."""
 
-    comes_back = True  # a node that has ended is started again
-    size = 5000  # of its mempool, as its operator wants it
+    comes_back = True  # whether something restarts a node that has exited
+    size = 5000  # the mempool size that its operator has set
 
     def make(self, versions: list[str]) -> None:
         self.tree = self.fleet.net.dir / "node" / str(self.number)
@@ -63,7 +69,7 @@ class ForkHost(Host):
         return [*super().runtime(), f"args = start --home {self.tree}", "[upgrade]", "mode = auto"]
 
     def seen(self) -> tuple[str, int]:
-        """Chain and height that its node shows."""
+        """Returns its node's chain id and height, or ("", 0) while it is down."""
         try:
             status = ask(self.fleet.url(self.number), "status")
         except GONE:
@@ -74,37 +80,38 @@ class ForkHost(Host):
         return Path(self.tree) / "cosmovisor" / "current" / "bin" / "node"
 
     def set_size(self, size: int) -> None:
-        """Its operator edits the file, whatever somebody has written there."""
+        """Sets the mempool size in config.toml as an operator would, whatever value is there."""
         config, self.size = self.tree / "config" / "config.toml", size
         text, changed = re.subn(r"^size = .*", f"size = {size}", config.read_text(), flags=re.MULTILINE)
         assert changed == 1, text
         config.write_text(text)
 
     def last_words(self) -> str:
+        """Returns the agent's log."""
         return (self.dir / "agent.log").read_text(errors="replace")
 
 
-class Page(http.server.SimpleHTTPRequestHandler):
+class QuietFileHandler(http.server.SimpleHTTPRequestHandler):
     def log_message(self, *_: object) -> None:
         pass
 
 
-class Shut(Page):
-    """A server that has nothing until it is opened."""
+class UnavailableFileHandler(QuietFileHandler):
+    """Answers 503 until the class's `opened` is set."""
 
     opened = False
 
     def do_GET(self) -> None:
-        if Shut.opened:
+        if UnavailableFileHandler.opened:
             super().do_GET()
         else:
             self.send_error(503)
 
 
 class Release:
-    """The program of a version, where its plan says that it is."""
+    """Serves a version's binary over HTTP. `words` holds the --resource options of a plan that points to it."""
 
-    def __init__(self, fleet: ForkFleet, version: str, page: type[Page] = Page) -> None:
+    def __init__(self, fleet: ForkFleet, version: str, page: type[QuietFileHandler] = QuietFileHandler) -> None:
         folder, address = fleet.net.home / f"release-{version}", fleet.place.outside()
         fleet.hosts[0].make_binary(folder, version)
         self.server = http.server.ThreadingHTTPServer((address, 0), functools.partial(page, directory=str(folder)))
@@ -114,15 +121,15 @@ class Release:
                       "--resource", "interx,https://github.com/KiraCore/sekai,testnet-9,"]
 
 
-def stands(url: str) -> bool:
-    """Its application stays behind its store."""
+def has_halted(url: str) -> bool:
+    """Returns whether the node's application stays behind its block store, as it does at an upgrade's halt."""
     applied = [int(ask(url, "abci_info")["response"]["last_block_height"]) for _ in range(2) if not time.sleep(0.3)]
     return applied[0] == applied[1] < int(ask(url, "status")["sync_info"]["latest_block_height"])
 
 
 class ForkFleet(Fleet):
     host_class = ForkHost
-    brought: tuple[str, ...] = ()  # what the agents do not fetch
+    brought: tuple[str, ...] = ()  # versions that are installed in advance, not fetched by the agents
 
     def tx(self, number: int, *words: str) -> None:
         done = subprocess.run([STAGGER, "tx", *words, "--wait", "--config", str(self.hosts[number].conf), "--chain-id",
@@ -131,13 +138,13 @@ class ForkFleet(Fleet):
         assert done.returncode == 0, f"tx {words}: {done.returncode}: {done.stdout}"
 
     def plan(self, name: str, proposal: int, chain_id: str, *words: str, silent: Collection[int] = ()) -> None:
-        """Back when its time has come."""
+        """Proposes an upgrade, and waits until its time has come."""
         when = self.propose(name, proposal, chain_id, *words, silent=silent)
         poll(lambda: time.time() > when, f"{name} is due", AHEAD_S + 5, 1)
 
     def propose(self, name: str, proposal: int, chain_id: str, *words: str, ahead_s: int = AHEAD_S,
                 silent: Collection[int] = ()) -> int:
-        """Voted upon by all others; when it is due."""
+        """Submits a plan, lets all validators except `silent` vote yes, and returns its time."""
         when = int(time.time()) + ahead_s
         self.tx(0, "submit-upgrade", "--name", name, "--upgrade-time", str(when), "--old-chain-id", self.hosts[0].seen()[0],
                 "--new-chain-id", chain_id, *words)
@@ -145,10 +152,11 @@ class ForkFleet(Fleet):
         return when
 
     def release(self) -> list[str]:
-        """The good version, for the words of its plan."""
+        """Serves the good version unless it is installed in advance, and returns the plan's options for it."""
         return [] if self.brought else Release(self, GOOD).words
 
     def wait_on(self, chain_id: str, height: int) -> None:
+        """Waits until every node has this block of this chain, and asserts that its hash is the same everywhere."""
         for host in self.hosts:
             poll(lambda host=host: host.seen()[0] == chain_id and host.seen()[1] >= height,
                  f"node {host.number} has block {height} of {chain_id}", self.patience_s, 0.2)
@@ -157,15 +165,15 @@ class ForkFleet(Fleet):
         assert len(hashes) == 1, f"block {height} of {chain_id} is not the same everywhere: {hashes}"
 
 
-class DockerHost(Docked, ForkHost):
+class DockerHost(DockerDriverMixin, ForkHost):
     pass
 
 
-class SystemdHost(United, ForkHost):
+class SystemdHost(SystemdDriverMixin, ForkHost):
     pass
 
 
-class CommandHost(Commanded, ForkHost):
+class CommandHost(CommandDriverMixin, ForkHost):
     comes_back = False
 
 
@@ -179,7 +187,7 @@ class BuildingHost(DockerHost):
 
 
 class BuildingFleet(DockerFleet):
-    """Its plan names sources."""
+    """A fleet whose plan points to sources, from which each agent builds an image."""
 
     host_class, brought = BuildingHost, ()
 
@@ -207,31 +215,31 @@ class CommandFleet(ForkFleet):
 FLEETS = {"process": ForkFleet, "docker": DockerFleet, "building": BuildingFleet, "systemd": SystemdFleet, "command": CommandFleet}
 
 
-def hit(fleet: ForkFleet, kills: int) -> None:
-    """Agents and nodes die by kill -9 while everything is being changed; agents are started again."""
+def kill_at_random(fleet: ForkFleet, kills: int) -> None:
+    """Sends SIGKILL to random agents and nodes, at random intervals. The fleet restarts the agents."""
     for _ in range(kills):
         host = random.choice(fleet.hosts)
         if random.random() < 0.7 or not host.comes_back:
             host.signal(signal.SIGKILL)
         else:
             host.node_signal(signal.SIGKILL)
-        time.sleep(random.random())  # what is hit when is the test
+        time.sleep(random.random())  # the random timing is what is tested
 
 
-def switch(fleet: ForkFleet, kills: int) -> None:
-    """The same chain goes on with a program that knows the plan."""
+def play_in_state_upgrade(fleet: ForkFleet, kills: int) -> None:
+    """The same chain continues with a binary that has the plan's handler."""
     fleet.plan(GOOD, 1, "fork-1", "--instate", *fleet.release())
     last = max(host.seen()[1] for host in fleet.hosts)
-    hit(fleet, kills)
+    kill_at_random(fleet, kills)
     fleet.wait_on("fork-1", last + TRIAL + 5)
-    wait_open(fleet.hosts)
+    wait_for_open_mempools(fleet.hosts)
     for host in fleet.hosts:
         assert host.version() == GOOD, f"node {host.number} runs {host.version()}"
     print(f"fork-1 goes on behind {last} with {GOOD}", flush=True)
 
 
-def rolling(fleet: ForkFleet) -> None:
-    """No chain stops for this one: the agents install it in turns, before its time."""
+def play_rolling_upgrade(fleet: ForkFleet) -> None:
+    """A plan without a halt: the agents install it in turns, before its time."""
     when = fleet.propose(GOOD, 1, "fork-1", "--instate", "--skip-handler", *fleet.release(), ahead_s=900)
     for host in fleet.hosts:
         poll(lambda host=host: host.version() == GOOD, f"node {host.number} runs {GOOD}", fleet.patience_s, 0.5)
@@ -250,7 +258,8 @@ def rolling(fleet: ForkFleet) -> None:
 
 
 def rehearse(fleet: ForkFleet, bad: str) -> None:
-    """Long before the halt each agent has tried the new program on its node's state, says what came of it, and who has another one."""
+    """Long before the halt, each agent tries the new binary on its node's state, and reports the result and who has a different
+    binary."""
     odd = fleet.hosts[-1]
     with next(odd.tree.glob(f"cosmovisor/upgrades/{bad}/bin/node")).open("a") as program:
         program.write("# another build\n")
@@ -268,8 +277,9 @@ def rehearse(fleet: ForkFleet, bad: str) -> None:
     print("all have rehearsed", flush=True)
 
 
-def late(fleet: ForkFleet) -> None:
-    """One agent is away at the halt. When it is back, its node ends at each start, after a while, and the old chain is nowhere any more."""
+def play_late_agent(fleet: ForkFleet) -> None:
+    """One agent is down at the halt. When it returns, its node exits some time after each start, and no node has the old
+    chain."""
     away, *others = fleet.hosts
     leaving = threading.Timer(AHEAD_S - 10, away.end)
     leaving.start()
@@ -286,8 +296,8 @@ def late(fleet: ForkFleet) -> None:
     print("who was away has followed", flush=True)
 
 
-def off(fleet: ForkFleet) -> None:
-    """One host has no power over the halt. Its data end before it, and there is no old chain any more that could tell the rest."""
+def play_host_without_power(fleet: ForkFleet) -> None:
+    """One host is off during the halt. Its data end before the halt, and no node has the old chain's remaining blocks."""
     gone, *others = fleet.hosts
     leaving = threading.Timer(AHEAD_S - 15, lambda: (gone.end(), gone.node_signal(signal.SIGKILL)))
     leaving.start()
@@ -300,14 +310,14 @@ def off(fleet: ForkFleet) -> None:
     print("who was off has followed", flush=True)
 
 
-def dark(fleet: ForkFleet) -> None:
-    """All hosts lose their power at the halt, before any agent has seen the last block; and no node shows it any more."""
+def play_total_power_failure(fleet: ForkFleet) -> None:
+    """All hosts lose power at the halt, before any agent has seen the last block, and no node reports it afterwards."""
     when = fleet.propose(GOOD, 1, "fork-2", *fleet.release())
     poll(lambda: time.time() > when - 1, f"{GOOD} is almost due", AHEAD_S + 5, 0.1)
     for host in fleet.hosts:
         host.signal(signal.SIGSTOP)
     for host in fleet.hosts:
-        poll(lambda host=host: stands(fleet.url(host.number)), f"node {host.number} stands")
+        poll(lambda host=host: has_halted(fleet.url(host.number)), f"node {host.number} stands")
     for host in fleet.hosts:
         host.node_signal(signal.SIGKILL)
         host.signal(signal.SIGKILL)
@@ -315,9 +325,9 @@ def dark(fleet: ForkFleet) -> None:
     print("the new chain runs", flush=True)
 
 
-def lacking(fleet: ForkFleet) -> None:
-    """One home keeps its signing state where an upgrade would leave it behind: its agent says so, leaves the node as it is, and
-    follows the others once that is mended."""
+def play_unready_host(fleet: ForkFleet) -> None:
+    """One home keeps its signing state where an upgrade would leave it behind. Its agent reports that, leaves the node alone, and
+    follows the others once it is fixed."""
     host, *others = fleet.hosts
     config = host.tree / "config" / "config.toml"
     text = config.read_text()
@@ -333,21 +343,22 @@ def lacking(fleet: ForkFleet) -> None:
     print("who was not ready has followed", flush=True)
 
 
-def unfetched(fleet: ForkFleet) -> None:
-    """Nobody has the program when the chain stops for it. That says nothing against it, and it is installed as soon as it is to be had."""
-    fleet.plan(GOOD, 1, "fork-1", "--instate", *Release(fleet, GOOD, Shut).words)
+def play_late_download(fleet: ForkFleet) -> None:
+    """The binary is not available at the halt. That does not count against the version, which is installed once it is
+    available."""
+    fleet.plan(GOOD, 1, "fork-1", "--instate", *Release(fleet, GOOD, UnavailableFileHandler).words)
     for host in fleet.hosts:
         poll(lambda host=host: "4 times in a row" in host.last_words(), f"agent {host.number} goes on trying", fleet.patience_s, 0.5)
     last = max(host.seen()[1] for host in fleet.hosts)
-    Shut.opened = True
+    UnavailableFileHandler.opened = True
     fleet.wait_on("fork-1", last + TRIAL + 5)
-    wait_open(fleet.hosts)
+    wait_for_open_mempools(fleet.hosts)
     assert {host.version() for host in fleet.hosts} == {GOOD}, "a version was given up that nobody had tried"
     print(f"{GOOD} came late, and was installed", flush=True)
 
 
-def nothing_moves(fleet: ForkFleet, chain_id: str) -> None:
-    """Nobody takes a transfer, since it would be lost on the way back."""
+def assert_transfers_refused(fleet: ForkFleet, chain_id: str) -> None:
+    """Asserts that every node refuses a transfer, which a rollback would lose."""
     account = Account(fleet.net, 0)
     transfer = account.tx(coins_to_self(account), chain_id=chain_id)
     for host in fleet.hosts:
@@ -357,32 +368,33 @@ def nothing_moves(fleet: ForkFleet, chain_id: str) -> None:
             assert "mempool is full: number of txs 0 (max: 0)" in str(why), why
 
 
-def wait_open(hosts: list[ForkHost]) -> None:
-    """Each node has been started with the mempool that its operator had set."""
+def wait_for_open_mempools(hosts: list[ForkHost]) -> None:
+    """Waits until each node answers and has the mempool size that its operator had set."""
     for host in hosts:
         config = host.tree / "config" / "config.toml"
         poll(lambda host=host, config=config: f"\nsize = {host.size}\n" in config.read_text() and host.seen()[0],
              f"node {host.number} accepts transactions", host.fleet.patience_s, 0.5)
 
 
-def transfer(host: ForkHost, chain_id: str) -> int:
-    """By its own node; the block that has it."""
+def send_transfer(host: ForkHost, chain_id: str) -> int:
+    """Sends a transfer through this host's node, and returns the height of the block that includes it."""
     account = Account(host.fleet.net, host.number)
 
-    def passes() -> Any:
-        """Its agent may send one with the same sequence at the same time."""
+    def try_to_send() -> Any:
+        """Can fail, because the host's agent might use the same sequence number at the same time."""
         sent = account.send(coins_to_self(account), chain_id=chain_id, node=host.number)
         return sent["code"] == 0 and host.fleet.net.wait_tx(sent["hash"], host.number)
-    done = poll(passes, f"a transfer passes by node {host.number}")
+    done = poll(try_to_send, f"a transfer passes by node {host.number}")
     assert done["tx_result"]["code"] == 0, done
     return int(done["height"])
 
 
-def moves_again(fleet: ForkFleet, chain_id: str, still_s: float = STILL_S) -> None:
-    """Everybody passes a transfer on, and nobody has waited for that."""
-    wait_open(fleet.hosts)
+def assert_transfers_accepted(fleet: ForkFleet, chain_id: str, still_s: float = STILL_S) -> None:
+    """Asserts that every node accepts a transfer, and that the restarts for that never stopped the chain for `still_s`
+    seconds."""
+    wait_for_open_mempools(fleet.hosts)
     for host in fleet.hosts:
-        transfer(host, chain_id)
+        send_transfer(host, chain_id)
     times = [unix(ask(fleet.url(0), "block", height=str(height))["block"]["header"]["time"])
              for height in range(TRIAL + 1, fleet.hosts[0].seen()[1])]
     longest = max(later - earlier for earlier, later in itertools.pairwise(times))
@@ -390,41 +402,41 @@ def moves_again(fleet: ForkFleet, chain_id: str, still_s: float = STILL_S) -> No
     print(f"all take transactions again, and no block came more than {longest:.1f} s after the one before", flush=True)
 
 
-def on_trial(host: ForkHost, attempt: int) -> dict[str, Any]:
-    """What its agent says of the upgrade once this attempt makes blocks."""
-    def told() -> Any:
+def wait_for_attempt(host: ForkHost, attempt: int) -> dict[str, Any]:
+    """Waits until the agent sees blocks of this attempt, and returns the `upgrade` object of its status."""
+    def get_enrolled_upgrade() -> Any:
         upgrade = host.talk({"command": "status"})["upgrade"]
         return upgrade["state"] == "ENROLLED" and upgrade["attempt"] == attempt and upgrade
-    return poll(told, f"agent {host.number} sees blocks of attempt {attempt}", host.fleet.patience_s)
+    return poll(get_enrolled_upgrade, f"agent {host.number} sees blocks of attempt {attempt}", host.fleet.patience_s)
 
 
 def quiet(fleet: ForkFleet, kills: int) -> None:
-    """Until the new chain is proven nothing moves on it, and everything behind that."""
+    """The new chain accepts no transactions until it is final, and all of them afterwards."""
     fleet.plan(GOOD, 1, "fork-2", *fleet.release())
     fleet.wait_on("fork-2", 1)
-    nothing_moves(fleet, "fork-2")
-    said = on_trial(fleet.hosts[0], 0)
+    assert_transfers_refused(fleet, "fork-2")
+    said = wait_for_attempt(fleet.hosts[0], 0)
     assert said["transactions"] == "refused until block 61", said
     assert "nothing is final before block 61" in said["text"], said
-    edited, hit_in_turn, forgetful = sorted(fleet.hosts, key=lambda host: fleet.net.address(host.number))[-3:]  # as they open
+    edited, hit_in_turn, forgetful = sorted(fleet.hosts, key=lambda host: fleet.net.address(host.number))[-3:]  # in the order in which they reopen their mempools
     edited.set_size(200)
     fleet.wait_on("fork-2", TRIAL + 1)
-    follow(fleet, "fork-2")
+    wait_for_agents_on_chain(fleet, "fork-2")
     edited.tell({"command": "reboot"})  # a turn of its own, beside those of all
     forgetful.end()
     shutil.rmtree(forgetful.agent_dir)
     forgetful.conf.write_text(forgetful.conf.read_text().replace("id = fork-1", "id = fork-2"))
-    forgetful.start()  # what it needs to know stands beside its node
+    forgetful.start()  # what it needs to know is in the node's home
     poll(lambda: "restarting the node once more" in hit_in_turn.last_words(), "a turn begins", fleet.patience_s, 0.005)
     hit_in_turn.signal(signal.SIGKILL)
-    hit(fleet, kills)
+    kill_at_random(fleet, kills)
     edited.wait_done()
-    moves_again(fleet, "fork-2")
+    assert_transfers_accepted(fleet, "fork-2")
     fleet.wait_all_sign()
 
 
-def follow(fleet: ForkFleet, chain_id: str) -> None:
-    """Every agent has begun anew, on this chain."""
+def wait_for_agents_on_chain(fleet: ForkFleet, chain_id: str) -> None:
+    """Waits until every agent is idle on this chain, with its validator in the set."""
     for host in fleet.hosts:
         poll(lambda host=host: (status := host.talk({"command": "status"})).get("state") == "IDLE" and status["in_set"] and
              status["chain_id"] == chain_id, f"agent {host.number} is on {chain_id}", fleet.patience_s, 0.5)
@@ -434,26 +446,26 @@ def there_and_back(fleet: ForkFleet, bad: str, kills: int) -> None:
     """A fork to a version that works, one to a version that does not start, and one more that works."""
     fleet.plan(GOOD, 1, "fork-2", *fleet.release())
     began = time.monotonic()
-    hit(fleet, kills)
+    kill_at_random(fleet, kills)
     fleet.wait_on("fork-2", 1)
     print(f"fork-2 has its first block after {time.monotonic() - began:.1f} s", flush=True)
     fleet.wait_on("fork-2", TRIAL + 5)
-    follow(fleet, "fork-2")
-    wait_open(fleet.hosts)
+    wait_for_agents_on_chain(fleet, "fork-2")
+    wait_for_open_mempools(fleet.hosts)
     fleet.plan(bad, 2, "fork-3")
     last = max(host.seen()[1] for host in fleet.hosts)
-    hit(fleet, kills)
-    back = on_trial(fleet.hosts[0], 1)
-    assert transfer(fleet.hosts[0], "fork-2") < back["proof"], "the chain of before takes nothing until it is proven"
+    kill_at_random(fleet, kills)
+    back = wait_for_attempt(fleet.hosts[0], 1)
+    assert send_transfer(fleet.hosts[0], "fork-2") < back["proof"], "the chain of before takes nothing until it is proven"
     fleet.wait_on("fork-2", last + 1 + TRIAL + 5)
     first = min(int(ask(fleet.url(0), "status")["sync_info"]["earliest_block_height"]), last + 2)
     assert first > last, f"the old chain goes on at {first}, where {last} was signed"
     print(f"{bad} was left, and fork-2 goes on at {first} behind {last}", flush=True)
     if fleet.brought:
         return
-    follow(fleet, "fork-2")
+    wait_for_agents_on_chain(fleet, "fork-2")
     fleet.plan(NEXT, 3, "fork-4", *Release(fleet, NEXT).words)
-    follow(fleet, "fork-4")  # the settings say fork-1 still
+    wait_for_agents_on_chain(fleet, "fork-4")  # the settings say fork-1 still
     print(f"{NEXT} runs on fork-4", flush=True)
 
 
@@ -487,23 +499,23 @@ def main() -> None:
                 net=["--proposal-time", "25s", "--chain-id", "fork-1"]) as fleet:
             fleet.wait_all_sign()
             if options.switch:
-                switch(fleet, options.kills)
+                play_in_state_upgrade(fleet, options.kills)
             elif options.quiet:
                 quiet(fleet, options.kills)
             elif options.rolling:
-                rolling(fleet)
+                play_rolling_upgrade(fleet)
             elif options.rehearse:
                 rehearse(fleet, bad)
             elif options.late:
-                late(fleet)
+                play_late_agent(fleet)
             elif options.off:
-                off(fleet)
+                play_host_without_power(fleet)
             elif options.dark:
-                dark(fleet)
+                play_total_power_failure(fleet)
             elif options.lacking:
-                lacking(fleet)
+                play_unready_host(fleet)
             elif options.unfetched:
-                unfetched(fleet)
+                play_late_download(fleet)
             else:
                 there_and_back(fleet, bad, options.kills)
     except Missing as why:

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A DCL pool comes to the height of its plan, and none of its operators is awake: each agent backs up, switches and starts
-by itself, while agents and nodes are killed around it.
+"""Tests that agents take a DCL pool through an upgrade at a height with no operator present. Each agent backs up, switches
+binaries and starts its node, while agents and nodes are killed.
 
     STAGGER=build/dev/stagger python3 tests/fleet/height.py [--seed S] [--validators N] [--kills N]
 
@@ -37,7 +37,8 @@ class HeightHost(Host):
         (self.tree / "data/application.db/000001.ldb").write_text(BEFORE)
 
     def is_deaf(self):
-        """One's program begins a node whatever it is told, and its data, with what it asks for, are not in the home."""
+        """Returns whether this is the host whose binary starts a node for any command, and keeps its data and upgrade-info.json
+        outside the home."""
         return self.number == 1
 
     def make_binary(self, folder, version):
@@ -53,7 +54,7 @@ class HeightHost(Host):
         path.chmod(0o700)
 
     def is_watcher(self):
-        """The last one knows the chain as any of Cosmos SDK: no account, no turns."""
+        """Returns whether this is the last host, whose agent treats the chain as a plain Cosmos SDK one, without an account."""
         return self.number == self.fleet.count - 1
 
     def configure(self, settings):
@@ -66,7 +67,8 @@ class HeightHost(Host):
         return self.talk({"command": "status"}).get("upgrade")
 
     def backup(self):
-        """The one of before the height; there may be halves of others, which a kill has left."""
+        """Asserts that there is a complete backup from before the height, and returns it. Kills can have left partial ones
+        too."""
         whole = [path for path in self.tree.glob("data-backup-*Z") if (path / "application.db/000001.ldb").exists()]
         assert whole, f"host {self.number} has no backup: {list(self.tree.iterdir())}"
         assert all((path / "application.db/000001.ldb").read_text() == BEFORE for path in whole)
@@ -88,14 +90,16 @@ class HeightFleet(Fleet):
         assert done.returncode == 0, f"tx {words}: {done.returncode}: {done.stdout}"
 
 
-def schedule(fleet, version):
+def schedule_upgrade(fleet, version):
+    """Submits and approves an upgrade AHEAD blocks from now, and returns its height."""
     height = fleet.net.height() + AHEAD
     fleet.tx(0, "submit-upgrade", "--name", version, "--height", str(height), "--info", json.dumps({"binaries": {}}))
     fleet.tx(1, "approve-upgrade", "--name", version)
     return height
 
 
-def refuses(host, words):
+def assert_reboot_refused(host, words):
+    """Asserts that a turn to the plan's version is refused with a message that contains `words`."""
     try:
         host.reboot("v2")
     except Refusal as refusal:
@@ -104,15 +108,15 @@ def refuses(host, words):
     raise AssertionError("a turn would install the plan's program before its height")
 
 
-def is_announced(fleet, height):
-    """Days before: whether the program is there and runs, and that no turn may install it now."""
+def assert_upgrade_announced(fleet, height):
+    """Checks the state before the height: each agent reports whether the binary runs, and no turn may install it yet."""
     for host in fleet.hosts:
         state = "unfit" if host.is_deaf() else "ready"
         found = poll(lambda host=host, state=state: (u := host.upgrade()) and u["program"] == state and u,
                      f"agent {host.number} has looked at the program", fleet.patience_s, 0.2)
         assert (found["name"], found["height"], found["stands"]) == ("v2", height, False), found
         assert ("its command version ended" if host.is_deaf() else "in place and runs here: v2") in found["text"], found
-    refuses(fleet.hosts[0], f"scheduled for height {height}")
+    assert_reboot_refused(fleet.hosts[0], f"scheduled for height {height}")
     stop = fleet.hosts[-1].talk({"command": "ok-to-stop"})
     assert stop["ok_to_stop"] == ("no turns are drawn yet" in stop["text"]), stop
     assert stop["ok_to_stop"] or f"block {height} comes at block" in stop["text"], stop
@@ -121,8 +125,8 @@ def is_announced(fleet, height):
     assert "cosmovisor/upgrades/v2/bin/node" in told, told
 
 
-def hit(fleet, rng, kills, height):
-    """Agents die behind the very steps of the upgrade, and by kill -9 at random, nodes too."""
+def kill_around_height(fleet, rng, kills, height):
+    """Makes agents die after single steps of the upgrade, and sends SIGKILL to random agents and nodes."""
     for host in fleet.hosts:
         host.restart(*({"STAGGER_TEST_DIE_AT": str(rng.randrange(20, 90))} for _ in range(rng.randrange(3))))
     poll(lambda: fleet.net.height() >= height - 2, "the height comes", fleet.patience_s)
@@ -132,12 +136,12 @@ def hit(fleet, rng, kills, height):
             host.signal(signal.SIGKILL)
         else:
             host.node_signal(signal.SIGKILL)
-        time.sleep(rng.random())  # what is hit when is the test
+        time.sleep(rng.random())  # the random timing is what is tested
 
 
-def boot(fleet, height):
-    """A host goes down some blocks before the height, as far as its agent knows, and its node at it. Another node crashes a few blocks
-    before, and its agent has noted the plan for it."""
+def crash_hosts_before_height(fleet, height):
+    """One agent stops some blocks before the height, and its node dies at it. A different node crashes a few blocks before, after
+    its agent has recorded the plan."""
     deaf, host = fleet.hosts[1:3]
     poll(lambda: fleet.net.height() >= height - 12, "the height comes", fleet.patience_s)
     host.wanted = False
@@ -163,12 +167,12 @@ def main():
     print(f"seed {options.seed}", flush=True)
     with Place(options.validators, cables=False) as place, HeightFleet(place, "500ms", ["v2"]) as fleet:
         fleet.wait_all_sign()
-        height = schedule(fleet, "v2")
-        is_announced(fleet, height)
+        height = schedule_upgrade(fleet, "v2")
+        assert_upgrade_announced(fleet, height)
         if not options.kills:
-            boot(fleet, height)
+            crash_hosts_before_height(fleet, height)
         else:
-            hit(fleet, random.Random(options.seed), options.kills, height)
+            kill_around_height(fleet, random.Random(options.seed), options.kills, height)
         for host in fleet.hosts:
             poll(lambda host=host: host.version() == "v2", f"node {host.number} runs v2", fleet.patience_s, 0.2)
         poll(lambda: fleet.net.height() > height + 3, "the chain goes on", fleet.patience_s, 0.2)

@@ -1,7 +1,7 @@
-"""What runs the nodes of fork.py's network: the agent itself, containers of a dockerd of the test's own, units of a stand-in for
-systemd, or an operator's commands.
+"""Mixins that run the nodes of fork.py's network under other runtime drivers: containers of the test's own dockerd, units of a
+mock systemd, or an operator's commands.
 
-    class DockerHost(Docked, ForkHost): ...
+    class DockerHost(DockerDriverMixin, ForkHost): ...
 """
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from docker_engine import Engine, Missing
 from test_runtime_systemd import STANDIN, Bus
 
-__all__ = ["Commanded", "Docked", "EngineFleet", "Missing", "United"]
+__all__ = ["CommandDriverMixin", "DockerDriverMixin", "EngineFleet", "Missing", "SystemdDriverMixin"]
 
-# One script for all of an operator's commands. What was installed last, and what before it, stand in two files.
+# One script for all of an operator's commands. The files `now` and `before` hold the installed and the previous version.
 COMMANDS = """here={here}; tree={tree}; now=$(cat $here/now)
 case "$1" in
 stop) kill $(cat $here/pid) 2>/dev/null; while kill -0 $(cat $here/pid) 2>/dev/null; do sleep 0.05; done ;;
@@ -34,8 +34,8 @@ esac
 """
 
 
-class Commanded:
-    """The driver `command`."""
+class CommandDriverMixin:
+    """Runs a host's node with the driver `command`."""
 
     def runtime(self: Any) -> list[str]:
         script = self.dir / "node.sh"
@@ -50,8 +50,8 @@ class Commanded:
         super().start()  # type: ignore[misc]
 
 
-class Unit:
-    """systemd's part in a unit with Restart=always, for the stand-in."""
+class MockUnit:
+    """Does for the mock systemd what systemd does for a unit with Restart=always."""
 
     def __init__(self, folder: Path, words: list[str]) -> None:
         self.bus, self.words = Bus(str(folder)), words
@@ -64,6 +64,7 @@ class Unit:
         threading.Thread(target=self.keep, daemon=True).start()
 
     def say(self, *lines: str) -> None:
+        """Sends commands to the mock systemd."""
         self.bus.standin.stdin.write("".join(f"{line}\n" for line in lines))
         self.bus.standin.stdin.flush()
 
@@ -72,6 +73,7 @@ class Unit:
             self.process = subprocess.Popen(self.words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def serve(self) -> None:
+        """Starts and stops the node when the mock systemd reports StartUnit or StopUnit."""
         for line in self.bus.standin.stdout:
             if line.startswith("called StartUnit"):
                 with self.lock:
@@ -88,6 +90,7 @@ class Unit:
                     self.say("finish done")
 
     def keep(self) -> None:
+        """Restarts the node whenever it exits while the unit is started."""
         while self.bus.standin:
             with self.lock:
                 if self.wanted and self.process and self.process.poll() is not None:
@@ -104,15 +107,15 @@ class Unit:
                 self.process.kill()
 
 
-class United:
-    """The driver `systemd`."""
+class SystemdDriverMixin:
+    """Runs a host's node with the driver `systemd`."""
 
     def runtime(self: Any) -> list[str]:
         if not STANDIN or not shutil.which("dbus-daemon"):
             raise Missing("$SYSTEMD_STANDIN is not set, or there is no dbus-daemon")
         current = self.tree / "cosmovisor" / "current"
         current.symlink_to(self.tree / "cosmovisor" / "genesis")
-        self.unit = Unit(self.dir, [str(current / "bin" / "node"), "start", "--home", str(self.tree)])
+        self.unit = MockUnit(self.dir, [str(current / "bin" / "node"), "start", "--home", str(self.tree)])
         return ["driver = systemd", "[systemd]", "unit = node", f"bus = {self.unit.bus.address}",
                 "[process]", f"home = {self.tree}", "name = node", "[upgrade]", "mode = auto"]
 
@@ -127,12 +130,13 @@ class United:
         self.unit.end()
 
 
-class Docked:
-    """The driver `docker`. The images hold the program and nothing else; what it needs is this host's."""
+class DockerDriverMixin:
+    """Runs a host's node with the driver `docker`. The images hold only the binary; its libraries are mounted from this
+    machine."""
 
     def make_binary(self: Any, folder: Path, version: str) -> None:
         if self.number > 0:
-            return  # the images are everybody's
+            return  # all hosts share the images
         with tempfile.TemporaryDirectory() as place:
             super().make_binary(Path(place) / "bin", version)  # type: ignore[misc]
             script = (Path(place) / "bin" / "node").read_bytes()
@@ -160,7 +164,7 @@ class Docked:
 
 
 class EngineFleet:
-    """Its hosts share a dockerd."""
+    """A mixin that gives a fleet one dockerd for all its hosts."""
 
     engine: Engine
 

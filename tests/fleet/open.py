@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A network that can pause nobody, and an agent without a key beside some of its nodes: each is rebooted in its turn, and never so
-many at once that one more loss would stop the chain.
+"""Tests turns on a network that cannot pause validators, with keyless agents next to its nodes. Each node restarts in its turn,
+and never so many at once that one more failure would stop the chain.
 
     STAGGER=build/dev/stagger python3 tests/fleet/open.py [--validators N] [--agents N]
 """
@@ -16,7 +16,7 @@ from net import Devnet, need_stagger, poll
 from place import Place, own_world
 
 VERSION = "v2"
-ERA = 256  # blocks that say how fast the chain is
+ERA = 256  # blocks from which the agents measure the block time
 SILENT_BLOCKS = 10
 
 
@@ -42,8 +42,9 @@ class OpenFleet(Fleet):
         return Devnet("cosmos", count, *kept, "--timeout-propose", "300ms")
 
 
-def silent_at_once(fleet: Fleet, first: int) -> int:
-    """The most validators that sign nothing for a while; single commits lack somebody on any busy machine."""
+def count_most_validators_down(fleet: Fleet, first: int) -> int:
+    """Returns the most validators that had missed SILENT_BLOCKS blocks in a row at one time. Single misses are normal on a busy
+    machine."""
     runs, most = [0] * fleet.count, 0
     for height in range(first, fleet.net.height()):
         signatures = fleet.net.call(0, "block", height=str(height))["block"]["last_commit"]["signatures"]
@@ -69,7 +70,7 @@ def main() -> None:
         poll(lambda: fleet.net.height() > 2 * ERA, "the first turns are drawn", fleet.patience_s, 0.5)
         fleet.wait_done(VERSION)
         print(f"all are upgraded in {time.monotonic() - begin:.0f} s", flush=True)
-        most = silent_at_once(fleet, first)
+        most = count_most_validators_down(fleet, first)
         assert most == 1, most
         fleet.quiet()
         fleet.replay()

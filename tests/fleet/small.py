@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Four validators, the fewest that can take turns, and their agents: every node is upgraded once, each by a permit of its
-own, and all are back. Only what holds however slow the machine is; reboot.py judges signatures and the floor as well.
+"""Tests four validators, the fewest that can take turns: every node is upgraded once, under its own permit, and all return. It
+checks only what holds on a machine of any speed; reboot.py also checks signatures and the floor.
 
     STAGGER=build/dev/stagger python3 tests/fleet/small.py
 """

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Upgrades of a KIRA network while everything goes wrong that an operator's host can do: agents, nodes and whole hosts are killed,
-disks fill up, downloads break off, gossip falls apart into two halves, one host makes another genesis, and one agent lies.
+"""Tests upgrades of a KIRA network under every fault of a host: agents, nodes and whole hosts are killed, disks fill up,
+downloads break off, gossip splits in two, one host builds a different genesis, and one agent lies.
 
     STAGGER=build/dev/stagger LIAR=build/dev/tests/liar python3 tests/fleet/storm.py [--seed S] [--upgrades N] [--validators N]
 
@@ -24,7 +24,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fork import AHEAD_S, ForkFleet, ForkHost, Page, Release
+from fork import AHEAD_S, ForkFleet, ForkHost, QuietFileHandler, Release
 from net import STAGGER, Devnet, need_stagger, poll, skip
 from place import Place, own_world
 
@@ -32,17 +32,17 @@ LIAR = os.environ.get("LIAR", "")
 DISK = "1100m"  # the agent wants 1000 free
 LONG_S = (3, 20)  # how long a fault may last
 THREADS = 64  # each fault has one while it lasts
-LATE_S = 45  # after the halt, the last one begins
+LATE_S = 45  # the latest start of a fault, in seconds after the halt
 
 
-class Torn(Page):
-    """A server that ends some answers half way."""
+class TruncatingFileHandler(QuietFileHandler):
+    """Cuts off as many responses as the class's `torn` says."""
 
     torn = 0
 
     def copyfile(self, source, outputfile):  # type: ignore[no-untyped-def]
-        if Torn.torn > 0:
-            Torn.torn -= 1
+        if TruncatingFileHandler.torn > 0:
+            TruncatingFileHandler.torn -= 1
             outputfile.write(source.read(40))
             outputfile.flush()
             self.connection.close()
@@ -51,7 +51,7 @@ class Torn(Page):
 
 
 class StormNet(Devnet):  # type: ignore[misc]
-    """The hosts' disks go when no process uses them any more."""
+    """A devnet that unmounts the hosts' disks once its processes have exited."""
 
     def __exit__(self, *_: object) -> None:
         self.stop()
@@ -75,13 +75,14 @@ class StormHost(ForkHost):
         super().make(versions)
 
     def runtime(self) -> list[str]:
-        """Its operator is told, and keeps what kinds of news there were."""
+        """Adds a notify command that records the kind of each message."""
         told = self.dir / "told"
         told.write_text('#!/bin/sh\necho "$STAGGER_NEWS_KIND" >>"$0.kinds"\n')
         told.chmod(0o700)
         return [*super().runtime(), "[notify]", f"command = {told}"]
 
     def was_told(self, kind: str) -> bool:
+        """Returns whether the operator was sent a message of this kind."""
         kinds = self.dir / "told.kinds"
         return kinds.exists() and kind in kinds.read_text().split()
 
@@ -91,7 +92,7 @@ class StormFleet(ForkFleet):
 
 
 class Storm:
-    """What happens to the fleet around the time of one plan."""
+    """The random faults around the time of one plan."""
 
     def __init__(self, fleet: StormFleet, rng: random.Random) -> None:
         self.fleet, self.rng = fleet, rng
@@ -99,12 +100,14 @@ class Storm:
         self.pool, self.begun = ThreadPoolExecutor(THREADS), collections.deque[Future[None]]()
 
     def later(self, delay_s: float, what: Callable[[], object]) -> None:
+        """Runs `what` in a thread after this delay, or earlier if the fleet ends."""
         def run() -> None:
             self.fleet.ending.wait(max(delay_s, 0))
             what()
         self.begun.append(self.pool.submit(run))
 
     def end(self) -> None:
+        """Waits until all scheduled faults and their repairs have run."""
         while self.begun:  # grows meanwhile
             self.begun.popleft().result()
         self.pool.shutdown()
@@ -132,6 +135,7 @@ class Storm:
         self.later(self.rng.uniform(*LONG_S), lambda: filler.unlink(missing_ok=True))
 
     def halve(self, _: StormHost) -> None:
+        """Splits the network into two random halves for a while."""
         everybody = [host.number for host in self.fleet.hosts]
         self.rng.shuffle(everybody)
         some, others = everybody[::2], everybody[1::2]
@@ -139,10 +143,11 @@ class Storm:
         self.later(self.rng.uniform(*LONG_S), lambda: self.fleet.place.unite(some, others))
 
     def tear(self, _: StormHost) -> None:
-        Torn.torn += self.rng.randint(1, len(self.fleet.hosts))
+        """Makes the release's server cut off some downloads."""
+        TruncatingFileHandler.torn += self.rng.randint(1, len(self.fleet.hosts))
 
     def strike(self, when: float) -> None:
-        """From the vote to some time after the halt."""
+        """Schedules random faults from 40 s before the halt at `when` until LATE_S after it."""
         faults = [self.kill_agent, self.kill_node, self.kill_host, self.fill_disk, self.tear]
         if self.fleet.place.cables:
             faults.append(self.halve)
@@ -157,10 +162,10 @@ class Storm:
             self.done[fault.__name__] += 1
             self.later(when + moment - time.time(), lambda fault=fault, host=host: fault(host))
 
-    # --- who makes another genesis ---
+    # --- a host that builds a different genesis ---
 
     def alter(self, host: StormHost) -> Callable[[], None]:
-        """Its program exports what the others do not have. Returns what mends that."""
+        """Makes this host's binary export a different state. Returns a function that fixes it and retries the upgrade."""
         path = host.old_program().resolve()
         text = path.read_text()
         start, run = text.rsplit("exec ", 1)
@@ -175,8 +180,8 @@ class Storm:
         return mend
 
 
-def judge_votes(fleet: StormFleet) -> int:
-    """Nobody has given two blocks a vote in one round of one chain."""
+def assert_no_double_signing(fleet: StormFleet) -> int:
+    """Asserts that no validator has signed two blocks in one round of one chain, and returns the number of votes."""
     given: dict[tuple[str, ...], str] = {}
     lines = (fleet.net.dir / "chain" / "signed").read_text().splitlines()
     for line in lines:
@@ -187,13 +192,15 @@ def judge_votes(fleet: StormFleet) -> int:
 
 
 def is_over(host: StormHost) -> bool:
-    """A host whose disk was full at the halt gets its version in a turn of its own."""
+    """Returns whether the agent has no upgrade and no turn in progress. One whose disk was full at the halt needs a turn
+    first."""
     status = host.talk({"command": "status"})
     return status.get("state") in ("IDLE", "DONE") and status["upgrade"] is None
 
 
-def settle(fleet: StormFleet) -> tuple[str, int]:
-    """The chain on which all of them go on. Who hears from a liar that it is behind waits five minutes for it."""
+def wait_for_common_chain(fleet: StormFleet) -> tuple[str, int]:
+    """Waits until all nodes continue on one chain, and returns its id and a height. An agent that a liar tells it is behind waits
+    five minutes."""
     for host in fleet.hosts:
         poll(lambda host=host: is_over(host), f"agent {host.number} is through the upgrade", fleet.patience_s + 300, 0.5)
     # A node that is restarted once more after the trial names no chain for a moment.
@@ -205,7 +212,7 @@ def settle(fleet: StormFleet) -> tuple[str, int]:
 
 
 def upgrade(fleet: StormFleet, number: int, rng: random.Random) -> str:
-    """One plan, whatever comes of it."""
+    """Plays one random plan under faults, checks the outcome, and returns a summary."""
     storm, good, fork = Storm(fleet, rng), rng.random() < 0.6, rng.random() < 0.6
     before, chain = fleet.hosts[0].version(), fleet.hosts[0].seen()[0]
     version = f"v0.4.{13 + number}" + ("" if good else "-no-start")
@@ -216,7 +223,7 @@ def upgrade(fleet: StormFleet, number: int, rng: random.Random) -> str:
         storm.done["a liar"] += 1
         liar.program = LIAR
         liar.restart()
-    words = Release(fleet, version, Torn).words + ([] if fork else ["--instate"])
+    words = Release(fleet, version, TruncatingFileHandler).words + ([] if fork else ["--instate"])
     when = fleet.propose(version, number, f"storm-{number}" if fork else chain, *words)
     mend = storm.alter(odd) if other else None
     storm.strike(when)
@@ -226,7 +233,7 @@ def upgrade(fleet: StormFleet, number: int, rng: random.Random) -> str:
         poll(lambda: odd.was_told("digest"), f"the operator of agent {odd.number} hears of another genesis", fleet.patience_s, 0.5)
         mend()
     try:
-        now, height = settle(fleet)
+        now, height = wait_for_common_chain(fleet)
     finally:
         liar.program = STAGGER
     versions = {host.version() for host in fleet.hosts}
@@ -235,7 +242,7 @@ def upgrade(fleet: StormFleet, number: int, rng: random.Random) -> str:
     assert went or versions == {before}, versions
     assert went == good or "a liar" in storm.done, f"{version} was {'kept' if went else 'left'}"
     assert now == (f"storm-{number}" if went and fork else chain), now
-    votes = judge_votes(fleet)
+    votes = assert_no_double_signing(fleet)
     fleet.wait_all_sign()
     if storm.done["a liar"]:
         liar.restart()

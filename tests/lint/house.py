@@ -83,7 +83,7 @@ def find_matching_lines(paths: Iterable[str], text_of: Read, pattern: re.Pattern
 def uncaught(text: str) -> list[str]:
     """Returns the broken variants of turns that no unit test has to catch; test_broken_units tries the others."""
     return [variant.name for variant in variants.read(text)
-            if catch.is_of_turns(variant) and "units" not in catch.list_catchers(variant)]
+            if catch.is_of_turns(variant) and "units" not in catch.catchers_of(variant)]
 
 
 def wrong_doors(readme: str, text_of: Read) -> list[str]:

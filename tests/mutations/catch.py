@@ -113,7 +113,7 @@ def is_of_turns(variant: variants.Variant) -> bool:
     return variant.number > 0 and not {"worlds", "host", "chaos"} & {line.split()[0] for line in variant.catchers}
 
 
-def list_catchers(variant: variants.Variant) -> list[str]:
+def catchers_of(variant: variants.Variant) -> list[str]:
     """Returns the catchers that the variant names. A variant of turns must also be caught by a unit test."""
     return [*variant.catchers, *([] if not is_of_turns(variant) else ["units"])]
 
@@ -128,7 +128,7 @@ def main(catcher: str, program: str, names: list[str]) -> int:
     tried = missed = 0
     sound = set()  # options that must find nothing without a variant; the other catchers have their own tests for that
     for variant in variants.read((variants.ROOT / variants.LIST).read_text(encoding="utf-8")):
-        for word, _, options in (line.partition(" ") for line in list_catchers(variant)):
+        for word, _, options in (line.partition(" ") for line in catchers_of(variant)):
             if word != catcher or (names and variant.name not in names):
                 continue
             found = CATCHERS[catcher](program, variant.number, options)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""For every concern that `stagger status` can show: a fault that raises it, and an operator who types exactly what is shown until the
-validator signs again. The rules are in world.py.
+"""Tests the advice of `stagger status`. For every concern, a scene causes a fault, and a simulated operator runs exactly the
+commands that are shown until the validator signs again. The rules are in world.py.
 
     STAGGER=build/dev/stagger python3 tests/obedient/obey.py [--jobs N] [SCENE|care|network|upgrade|validator ...]       by default all
 """
@@ -22,10 +22,11 @@ import of_upgrade  # noqa: F401
 import of_validator  # noqa: F401
 from net import SKIP, need_stagger
 from place import INSIDE, own_world, run
-from world import SCENES, Scene, World, Wrong, repeat
+from world import SCENES, BadAdvice, Scene, World, format_repeat_command
 
 
-def play(it: Scene) -> int:
+def play_scene(it: Scene) -> int:
+    """Plays one scene in separate namespaces, prints the outcome, and returns the exit status."""
     own_world(("unshare", "ip"))
     if os.environ.get(INSIDE):
         run("ip", "link", "set", "lo", "up")
@@ -33,15 +34,15 @@ def play(it: Scene) -> int:
     with World(it.chain) as world:
         try:
             world.obey(it)
-        except (Wrong, AssertionError, OSError) as error:
-            print(f"{it.name}: {error}\n{world.explain()}\nagain: {repeat(it.name)}", flush=True)
+        except (BadAdvice, AssertionError, OSError) as error:
+            print(f"{it.name}: {error}\n{world.explain()}\nagain: {format_repeat_command(it.name)}", flush=True)
             return 1
         print(f"{it.name}: well after {time.monotonic() - began:.0f} s\n{''.join(world.typed)}", flush=True)
     return 0
 
 
-def play_apart(name: str) -> int:
-    """In a process of its own, which says all of it at once."""
+def play_in_subprocess(name: str) -> int:
+    """Plays a scene in a separate process, prints its output in one piece, and returns its exit status."""
     done = subprocess.run([sys.executable, "-B", __file__, name], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True, start_new_session=True, check=False)
     print(done.stdout, flush=True)
@@ -59,12 +60,12 @@ def main() -> None:
         return
     need_stagger()
     if len(options.scenes) == 1 and options.scenes[0] in SCENES:
-        sys.exit(play(SCENES[options.scenes[0]]))
+        sys.exit(play_scene(SCENES[options.scenes[0]]))
     names = [name for name, it in SCENES.items() if not options.scenes or {name, it.play.__module__.removeprefix("of_")} & set(options.scenes)]
     if not names:
         sys.exit(f"there are no such scenes; these are: {' '.join(SCENES)}")
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        ends = dict(zip(names, pool.map(play_apart, names), strict=True))
+        ends = dict(zip(names, pool.map(play_in_subprocess, names), strict=True))
     failed = [name for name, status in ends.items() if status not in (0, SKIP)]
     skipped = [name for name, status in ends.items() if status == SKIP]
     print(f"{len(names) - len(failed) - len(skipped)} of {len(names)} scenes end well" +

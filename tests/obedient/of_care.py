@@ -1,4 +1,4 @@
-"""What can wait for the morning."""
+"""Scenes for concerns that are not urgent."""
 from __future__ import annotations
 
 import http.server
@@ -16,8 +16,8 @@ from wire import Account, any_of, balance_of, field
 from world import Acts, World, scene
 
 
-def listening(port: int = 0) -> socket.socket:
-    """Takes the port."""
+def occupy_port(port: int = 0) -> socket.socket:
+    """Returns a socket that listens on this port of loopback; 0 chooses a free one."""
     taken = socket.socket()
     taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     taken.bind(("127.0.0.1", port))
@@ -25,8 +25,9 @@ def listening(port: int = 0) -> socket.socket:
     return taken
 
 
-def eleven_minutes(world: World, *options: str) -> Callable[[], None]:
-    """A chain whose clock can be set: what is overdue after ten minutes is so at once."""
+def start_devnet_with_clock(world: World, *options: str) -> Callable[[], None]:
+    """Starts a KIRA devnet with a fake clock. Returns a function that advances it by eleven minutes, past all ten-minute
+    limits."""
     if not FAKETIME:
         skip("no libfaketime here (Debian's package faketime)")
     file = Path(tempfile.mkdtemp(prefix="stagger-clock-")) / "clock"
@@ -36,14 +37,14 @@ def eleven_minutes(world: World, *options: str) -> Callable[[], None]:
     CLEAN.update(clock)
     world.devnet("kira", 5, *options)
 
-    def later() -> None:
+    def advance_clock() -> None:
         new = file.with_name("new")
         new.write_text("+660\n")
         new.rename(file)
-    return later
+    return advance_clock
 
 
-def send(source: Account, target: Account, amount: int) -> None:
+def send_coins(source: Account, target: Account, amount: int) -> None:
     coin = field(1, "ukex") + field(2, str(amount))
     done = source.run(any_of("/cosmos.bank.v1beta1.MsgSend", field(1, source.address) + field(2, target.address) + field(3, coin)))
     assert done["tx_result"]["code"] == 0, done
@@ -72,14 +73,15 @@ def clock_off(world: World) -> None:
 
 @scene("look_care", "web.listen: the page cannot be served")
 def page_taken(world: World) -> Acts:
-    """Somebody else has the page's port."""
+    """A different process uses the page's port."""
     world.devnet()
-    taken = listening()
+    taken = occupy_port()
     world.ready(0, {"web.listen": f"127.0.0.1:{taken.getsockname()[1]}"})
     return {"web.listen": taken.close}
 
 
 class Receiver(http.server.BaseHTTPRequestHandler):
+    """A webhook that counts requests and answers with the class's `status`."""
     status, asked = 503, 0
 
     def do_POST(self) -> None:
@@ -108,7 +110,7 @@ def messages_refused(world: World) -> Acts:
 
 @scene("look_care", '"host"', "although this host has rebooted for it")
 def boot_file(world: World) -> Acts:
-    """A file that asks for a boot stays when the host has booted."""
+    """The file that requests a reboot is still there after the reboot."""
     net = world.devnet()
     wanted = net.home / "reboot-required"
     world.ready(0, {"agent.reboot_required": wanted, "agent.reboot_command": world.tools / "reboot"})
@@ -120,7 +122,7 @@ def boot_file(world: World) -> Acts:
 
 @scene("look_care", '"host"', "requests a second reboot within a day")
 def second_boot(world: World) -> None:
-    """The file is written again after the boot for which it had asked. It lies in /run, which no boot leaves as it is."""
+    """The file that requests a reboot is written again after that reboot. It is in /run, which each boot empties."""
     world.devnet()
     wanted = world.run_dir / "reboot-required"
     world.ready(0, {"agent.reboot_required": wanted, "agent.reboot_command": world.tools / "reboot"})
@@ -136,14 +138,14 @@ def poor(world: World) -> Acts:
     """The account is almost empty."""
     net = world.devnet()
     ours, others = Account(net, 0), Account(net, 1)
-    send(ours, others, balance_of(net, ours.address) - 150)
+    send_coins(ours, others, balance_of(net, ours.address) - 150)
     world.ready()
-    return {"sends what is missing": lambda: send(others, ours, 100000)}
+    return {"sends what is missing": lambda: send_coins(others, ours, 100000)}
 
 
 @scene("look_gossip", "is not this agent's")
 def other_charter(world: World) -> Acts:
-    """Two agents keep to different rules."""
+    """Two agents have different [charter] settings."""
     world.devnet()
     second = gossiping(world, 1, [])
     world.agents[1].write(charter__joins_max="19")
@@ -165,7 +167,7 @@ def alone(world: World) -> Acts:
 
 
 def gossiping(world: World, number: int, seeds: list[str], above: int = 50) -> str:
-    """An agent that hears others; how these name it."""
+    """Creates an agent, not yet started, that gossips on its RPC port plus `above`. Returns its entry for gossip.seeds."""
     port = int(world.net.urls[number].rsplit(":", 1)[1]) + above
     listen = f"tcp://127.0.0.1:{port}"
     agent = world.agent(number, {"gossip.off": None, "gossip.listen": listen, "gossip.advertise": listen,

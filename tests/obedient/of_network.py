@@ -1,11 +1,11 @@
-"""The chain and the others."""
+"""Scenes for concerns about the chain and the other validators."""
 from __future__ import annotations
 
 from collections.abc import Callable
 
 from agent_case import Proxy
 from net import Devnet
-from of_care import eleven_minutes, gossiping
+from of_care import gossiping, start_devnet_with_clock
 from world import QUICK, Acts, World, scene
 
 
@@ -38,6 +38,7 @@ def behind_its_peers(world: World) -> Acts:
 
 
 def halted(net: Devnet) -> Acts:
+    """Kills two of the four nodes, and returns the action that starts them again."""
     for node in (1, 2):
         net.node("kill", node)
     return {"contact the other operators": lambda: [net.node("start", node) for node in (1, 2)]}
@@ -69,7 +70,7 @@ def no_other_node(world: World) -> Acts:
 
 @scene("look_few", "low-validator state")
 def low(world: World) -> Acts:
-    """Fewer validators than the chain wants."""
+    """The set has fewer validators than the chain's minimum."""
     net = world.devnet("kira", 5, *QUICK, "--seats", "4", "--min-validators", "5")
     world.ready()
     return {"until others join": lambda: net.node("claim", 4)}
@@ -77,28 +78,28 @@ def low(world: World) -> Acts:
 
 @scene("look_few", "no turn starts", informs=True)
 def below_floor(world: World) -> None:
-    """One is down, and all are needed."""
+    """One validator is down, and the chain's minimum needs all of them."""
     net = world.devnet("kira", 5, *QUICK, "--min-validators", "5")
     world.ready()
     net.node("kill", 1)
 
 
-def stays_away(world: World, later: Callable[[], None]) -> None:
-    """A neighbour's turn, which does not end."""
+def make_neighbour_overdue(world: World, later: Callable[[], None]) -> None:
+    """Pauses a different validator, and advances the clock with `later` until it is overdue."""
     world.ready(1).command("pause", "--reason", "a disk", "--expected", "1s", "--wait")
     later()
 
 
 @scene("look_overdue", "is overdue from its turn", informs=True)
 def overdue(world: World) -> None:
-    later = eleven_minutes(world)
+    later = start_devnet_with_clock(world)
     world.ready()
-    stays_away(world, later)
+    make_neighbour_overdue(world, later)
 
 
 @scene("look_few", "REASON_FROZEN", "stagger unfreeze")
 def frozen(world: World) -> None:
-    """One that is overdue is enough for this operator."""
-    later = eleven_minutes(world)
+    """One overdue validator is enough to freeze turns, by this operator's limit."""
+    later = start_devnet_with_clock(world)
     world.ready(0, {"limits.freeze": "1"})
-    stays_away(world, later)
+    make_neighbour_overdue(world, later)

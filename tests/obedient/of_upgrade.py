@@ -1,4 +1,4 @@
-"""The next upgrade: the vote, what is missing, the halt, and how it ends."""
+"""Scenes for concerns about an upgrade: the vote, missing preparations, the halt, and the outcome."""
 from __future__ import annotations
 
 import signal
@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from agent_case import Agent
 from net import poll
-from of_care import eleven_minutes, gossiping
+from of_care import gossiping, start_devnet_with_clock
 from wire import Account, upgrade
 from world import QUICK, Acts, World, scene
 
@@ -17,19 +17,20 @@ SOON_S = 40  # the agents look at the plan every 30 s
 VOTES = (*QUICK, "--proposal-time", "6s", "--enactment-time", "1s")
 
 
-def propose(world: World, name: str, *words: str, ahead_s: int = SOON_S, votes: Iterable[int] | None = None) -> None:
+def propose_upgrade(world: World, name: str, *words: str, ahead_s: int = SOON_S, votes: Iterable[int] | None = None) -> None:
+    """Submits a KIRA plan, and votes yes with the validators `votes` (by default all)."""
     world.tx([0], "submit-upgrade", "--name", name, "--upgrade-time", str(int(time.time()) + ahead_s), *words)
     world.tx(range(world.net.count) if votes is None else votes, "vote", "--proposal", "1", "--option", "yes")
 
 
-def alone(world: World, *versions: str, **settings: str) -> Agent:
-    """One validator, which is the whole network."""
+def start_single_validator(world: World, *versions: str, **settings: str) -> Agent:
+    """Starts a network of one validator, whose agent runs the node and has these versions."""
     world.devnet("kira", 1, *VOTES)
     return world.ready(0, world.in_its_hands(0, *versions, limits__window_margin="1s", **{"upgrade__mode": "auto", **settings}))
 
 
-def agents_everywhere(world: World, version: str = GOOD, **settings: str) -> None:
-    """Each runs its node, has the new version, and hears the others."""
+def start_all_agents(world: World, version: str = GOOD, **settings: str) -> None:
+    """Starts an agent for each validator that runs its node, has the new version and gossips with the others."""
     seeds: list[str] = []
     for number in reversed(range(world.net.count)):
         seeds.append(gossiping(world, number, seeds))
@@ -44,53 +45,53 @@ def agents_everywhere(world: World, version: str = GOOD, **settings: str) -> Non
 
 @scene("look_vote", "plan->name, plan", "has not voted YES")
 def not_voted(world: World) -> None:
-    """An upgrade is voted upon."""
+    """An upgrade is in its voting period, and this validator has not voted."""
     world.devnet("kira", 4, *QUICK, "--proposal-time", "60s")
     world.ready()
-    propose(world, GOOD, "--instate", "--skip-handler", ahead_s=900, votes=())
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=900, votes=())
 
 
 @scene("look_vote", "&cancel->plan", "has not voted on it")
 def called_off(world: World) -> None:
-    """It has all votes, and somebody proposes to cancel it."""
+    """The upgrade has all votes, and a different validator proposes to cancel it."""
     world.devnet("kira", 4, *QUICK, "--proposal-time", "60s")
     world.ready()
-    propose(world, GOOD, "--instate", "--skip-handler", ahead_s=900)
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=900)
     world.tx([1], "cancel-upgrade", "--name", GOOD)
 
 
-# --- what is missing ---
+# --- missing preparations ---
 
 @scene("tell_unready", "our node is not ready for upgrade")
 def no_program(world: World) -> Acts:
-    """Nobody has brought the new version."""
+    """The new binary has not been installed."""
     world.devnet("kira", 4, *VOTES)
     world.ready(0, world.in_its_hands())
-    propose(world, GOOD, "--instate", "--skip-handler", ahead_s=900)
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=900)
     return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
 
 
 @scene("tell_unready", "until you confirm it", limit_s=150)
 def waits_for_word(world: World) -> None:
-    """All is there, and nothing happens before the operator says so."""
-    alone(world, GOOD, upgrade__mode="ask")
-    propose(world, GOOD, "--instate")
+    """Everything is ready, but the upgrade needs the operator's confirmation."""
+    start_single_validator(world, GOOD, upgrade__mode="ask")
+    propose_upgrade(world, GOOD, "--instate")
 
 
 @scene("look_ready", says="requires a reboot of this host", limit_s=150)
 def wants_a_boot(world: World) -> None:
-    """A plan that asks for a boot of all hosts."""
+    """The plan requires a reboot of all hosts."""
     world.devnet("kira", 4, *VOTES)
     world.ready(0, world.in_its_hands(0, GOOD, upgrade__mode="auto"))
-    propose(world, GOOD, "--instate", "--skip-handler", "--reboot-required", ahead_s=900)
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", "--reboot-required", ahead_s=900)
 
 
 @scene("look_others", "voting power is ready for upgrade", limit_s=150)
 def few_ready(world: World) -> Acts:
     """The other operators have not confirmed the upgrade."""
     world.devnet("kira", 4, *VOTES)
-    agents_everywhere(world, upgrade__mode="ask")
-    propose(world, GOOD, "--instate", ahead_s=120)
+    start_all_agents(world, upgrade__mode="ask")
+    propose_upgrade(world, GOOD, "--instate", ahead_s=120)
     return {"which operators to call": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
 
 
@@ -99,13 +100,13 @@ def few_ready(world: World) -> Acts:
 @scene("tell_stuck", "is stuck in upgrade", limit_s=200)
 def halts_without(world: World) -> Acts:
     """The chain has halted for it, and the binary is missing."""
-    alone(world)
-    propose(world, GOOD, "--instate")
+    start_single_validator(world)
+    propose_upgrade(world, GOOD, "--instate")
     return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
 
 
-def by_height(world: World) -> int:
-    """A plan for this height."""
+def schedule_upgrade_at_height(world: World) -> int:
+    """Starts a devnet and an agent, approves an upgrade at a height, and returns that height."""
     net = world.devnet()
     world.ready(0, world.in_its_hands())
     height = net.height(1) + (200 if net.chain == "cosmos" else 100)  # the agents look at the plan every 30 s
@@ -120,14 +121,14 @@ def by_height(world: World) -> int:
 
 @scene("tell_unready", "our node is not ready for upgrade", "there is no such file|no program", limit_s=150, chains=("dcl", "cosmos"))
 def no_program_for_height(world: World) -> Acts:
-    by_height(world)
+    schedule_upgrade_at_height(world)
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
 @scene("tell_stuck", "is stuck in upgrade", limit_s=200, chains=("dcl", "cosmos"))
 def fails_at_height(world: World) -> Acts:
-    """The new version ends at each start, and a better one is there when it is asked for."""
-    height = by_height(world)
+    """The new version exits at each start. The operator supplies a working one when status asks for it."""
+    height = schedule_upgrade_at_height(world)
     program = world.program_of(0, NEXT)
     program.parent.mkdir(parents=True)
     program.write_text(f'#!/bin/sh\n[ "$1" = version ] && echo {NEXT} && exit\necho "panic: wrong Block.Header.AppHash" >&2\nexit 2\n')
@@ -140,22 +141,22 @@ def fails_at_height(world: World) -> Acts:
 
 @scene("look_halt", "goes as planned", informs=True, limit_s=150)
 def as_planned(world: World) -> None:
-    alone(world, GOOD)
-    propose(world, GOOD, "--new-chain-id", "next-1")
+    start_single_validator(world, GOOD)
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
 @scene("tell_stuck", "needs your confirmation", "has halted for upgrade", limit_s=150)
 def halted_without_a_word(world: World) -> None:
-    """All is there, and the operator has slept until the halt."""
-    alone(world, GOOD, upgrade__mode="ask")
-    propose(world, GOOD, "--instate")
+    """Everything is ready, but the operator has not confirmed the upgrade by the halt."""
+    start_single_validator(world, GOOD, upgrade__mode="ask")
+    propose_upgrade(world, GOOD, "--instate")
 
 
-def without_us(world: World, mode: str) -> None:
-    """The chain halts for a plan, and the others change their nodes by hand."""
+def upgrade_only_the_others(world: World, mode: str) -> None:
+    """Halts the chain for a plan, and upgrades the other nodes by hand. This agent has upgrade.mode `mode`."""
     net = world.net
     world.ready(0, world.in_its_hands(0, GOOD, upgrade__mode=mode))
-    propose(world, GOOD, "--instate")
+    propose_upgrade(world, GOOD, "--instate")
     poll(lambda: "Handler for" in net.log(1), "the chain has halted", 2 * SOON_S, 0.3)
     for number in range(1, net.count):
         world.by_hand(number, GOOD)
@@ -163,18 +164,18 @@ def without_us(world: World, mode: str) -> None:
 
 @scene("look_away", "it is not in the set", "the others continue without it", limit_s=200)
 def slept_long(world: World) -> None:
-    """The chain has made the validator INACTIVE since."""
-    later = eleven_minutes(world, *VOTES)
-    without_us(world, "ask")
+    """The others have upgraded, and the chain has since made this validator INACTIVE."""
+    later = start_devnet_with_clock(world, *VOTES)
+    upgrade_only_the_others(world, "ask")
     world.wait_for("not in the set", 150)
     later()
 
 
 @scene("look_slept", says="the others have continued", limit_s=200)
 def slept_by_hand(world: World) -> None:
-    """Its operator leads the node through upgrades, and has forgotten this one."""
+    """The operator upgrades the node by hand, and has forgotten this upgrade."""
     world.devnet("kira", 4, *VOTES)
-    without_us(world, "off")
+    upgrade_only_the_others(world, "off")
 
 
 @scene("look_slept", says="the others have continued", limit_s=200)
@@ -182,7 +183,7 @@ def down_at_the_halt(world: World) -> Acts:
     """The host was down, and has no new version."""
     net = world.devnet("kira", 4, *VOTES)
     agent = world.ready(0, world.in_its_hands(0, upgrade__mode="ask"))
-    propose(world, GOOD, "--instate")
+    propose_upgrade(world, GOOD, "--instate")
     agent.kill()
     world.signal(0, signal.SIGKILL)
     poll(lambda: "Handler for" in net.log(1), "the chain has halted", 2 * SOON_S, 0.3)
@@ -196,54 +197,54 @@ def down_at_the_halt(world: World) -> Acts:
 def slept(world: World) -> None:
     """The operator has not confirmed it."""
     world.devnet("kira", 4, *VOTES)
-    without_us(world, "ask")
+    upgrade_only_the_others(world, "ask")
 
 
 @scene("tell_few", says="voting power is continuing", limit_s=200)
 def few_go(world: World) -> Acts:
-    """The others sleep through the halt."""
+    """The other operators have not confirmed the upgrade by the halt."""
     world.devnet("kira", 4, *VOTES)
-    agents_everywhere(world, upgrade__mode="ask")
-    propose(world, GOOD, "--instate")
+    start_all_agents(world, upgrade__mode="ask")
+    propose_upgrade(world, GOOD, "--instate")
     world.until(lambda: "comes at" in world.run(0, "stagger upgrade go").stdout, "our agent has the plan")
     return {"; call ": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
 
 
 @scene("look_digest", "has a different genesis", limit_s=200)
 def other_genesis(world: World) -> Acts:
-    """A neighbour's program exports something else."""
+    """A different validator's binary exports a different state."""
     world.devnet("kira", 2, *VOTES)
-    agents_everywhere(world, upgrade__mode="auto")
+    start_all_agents(world, upgrade__mode="auto")
     program = world.program_of(1)
     text = program.read_text()
     spoils = "s/\"max_memo_characters\":\"256\"/\"max_memo_characters\":\"255\"/"
     command = text.split("\nexec ")[1].strip()
     program.write_text(text.replace("\nexec ", f"\n[ \"$1\" = export ] && {{ {command} | sed '{spoils}'; exit; }}\nexec ", 1))
-    propose(world, GOOD, "--new-chain-id", "next-1")
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
-    def compare() -> None:
+    def fix_export_and_retry() -> None:
         program.write_text(text)
         world.run(1, "stagger upgrade retry")
-    return {"compare the exports": compare}
+    return {"compare the exports": fix_export_and_retry}
 
 
 @scene("look_trial", says="can be rolled back until block", informs=True, limit_s=150)
 def on_trial(world: World) -> None:
-    alone(world, GOOD)
-    propose(world, GOOD, "--instate")
+    start_single_validator(world, GOOD)
+    propose_upgrade(world, GOOD, "--instate")
 
 
 @scene("look_verdict", "MESSAGE_WARNING, about", "You need to do nothing", informs=True, limit_s=200)
 def proven(world: World) -> None:
-    alone(world, GOOD)
-    propose(world, GOOD, "--instate")
+    start_single_validator(world, GOOD)
+    propose_upgrade(world, GOOD, "--instate")
 
 
 @scene("look_verdict", "MESSAGE_ERROR, about", "has failed, and the network", informs=True, limit_s=200)
 def fails(world: World) -> None:
     """The new version does not start."""
-    alone(world, BAD)
-    propose(world, BAD, "--instate")
+    start_single_validator(world, BAD)
+    propose_upgrade(world, BAD, "--instate")
 
 
 @scene("look_away", "it is not in the set", "paused this validator at an upgrade", limit_s=150)
@@ -251,13 +252,13 @@ def paused_at_upgrade(world: World) -> None:
     """It has not voted, and the others have."""
     world.devnet("kira", 4, *VOTES)
     world.ready(0, world.in_its_hands(0, GOOD))
-    propose(world, GOOD, "--instate", "--skip-handler", votes=(1, 2, 3))
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", votes=(1, 2, 3))
 
 
 @scene("look_halt", "goes as planned", says="is stuck", limit_s=200)
 def makes_no_blocks(world: World) -> Acts:
     """The new version starts everywhere, and signs nothing."""
     world.devnet("kira", 4, *VOTES)
-    agents_everywhere(world, NO_BLOCKS, upgrade__mode="auto")
-    propose(world, NO_BLOCKS, "--instate")
+    start_all_agents(world, NO_BLOCKS, upgrade__mode="auto")
+    propose_upgrade(world, NO_BLOCKS, "--instate")
     return {"; call ": lambda: [world.run(number, "stagger upgrade give-up") for number in (1, 2, 3)]}

@@ -1,4 +1,4 @@
-"""Faults of a validator: its node, its place in the set, its signatures, its turn."""
+"""Scenes for concerns about this validator: its node, its membership in the set, its signatures and its turn."""
 from __future__ import annotations
 
 import os
@@ -8,16 +8,16 @@ import socket
 import subprocess
 
 from net import STAGGER, Devnet, poll
-from of_care import eleven_minutes, gossiping, listening, send
+from of_care import gossiping, occupy_port, send_coins, start_devnet_with_clock
 from wire import Account, balance_of, disable, enable, record_of, trustee
-from world import QUICK, Acts, Door, World, scene
+from world import QUICK, Acts, SwitchableProxy, World, scene
 
 # --- its node ---
 
 
 @scene("concerns_of_node", "gone_since(agent)", "its node does not answer", chains=("kira", "dcl", "cosmos"))
 def killed(world: World) -> Acts:
-    """A node that the agent does not start."""
+    """A node that the agent does not supervise is killed."""
     net = world.devnet()
     world.ready()
     net.node("kill", 0)
@@ -26,7 +26,7 @@ def killed(world: World) -> Acts:
 
 @scene("", says=".", informs=True)
 def started_by_command(world: World) -> None:
-    """Commands of the operator start and stop it, and the agent runs them by itself."""
+    """The node is killed, and the agent restarts it by itself with the operator's commands."""
     net = world.devnet()
     node = f"{STAGGER} devnet node %s 0 --dir {net.dir}"
     world.ready(0, {"runtime.driver": "command", "command.stop": node % "stop", "command.start": node % "start", "command.reinit": "true",
@@ -36,26 +36,26 @@ def started_by_command(world: World) -> None:
 
 @scene("concerns_of_node", "gone_since(agent)", "its node is down")
 def port_taken(world: World) -> Acts:
-    """The agent starts the node again and again, and somebody else has its port."""
+    """The agent keeps restarting the node, whose port a different process uses."""
     net = world.devnet()
     agent = world.ready(0, world.in_its_hands())
     port = int(net.urls[0].rsplit(":", 1)[1])
 
-    def take() -> socket.socket | None:
+    def try_to_occupy_port() -> socket.socket | None:
         try:
-            return listening(port)
+            return occupy_port(port)
         except OSError:  # the node is just ending
             return None
     agent.signal(signal.SIGSTOP)
     world.signal(0, signal.SIGKILL)
-    taken: socket.socket = poll(take, "the port is free")
+    taken: socket.socket = poll(try_to_occupy_port, "the port is free")
     agent.signal(signal.SIGCONT)
     return {"used by another program": taken.close}
 
 
 @scene("concerns_of_node", "gone_since(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
 def frozen_node(world: World) -> None:
-    """It is there, and does nothing any more."""
+    """The node's process is suspended."""
     world.devnet()
     world.ready(0, world.in_its_hands())
     world.signal(0, signal.SIGSTOP)
@@ -63,7 +63,7 @@ def frozen_node(world: World) -> None:
 
 @scene("concerns_of_node", "gone_since(agent)", "neither answers nor signs")
 def frozen_node_alone(world: World) -> None:
-    """The same, and the agent knows no other node."""
+    """The node's process is suspended, and the agent knows no other node."""
     world.devnet()
     world.ready(0, {**world.in_its_hands(), "chain.others": None})
     world.signal(0, signal.SIGSTOP)
@@ -71,9 +71,9 @@ def frozen_node_alone(world: World) -> None:
 
 @scene("concerns_of_node", "its node signs, but does not answer")
 def deaf_rpc(world: World) -> Acts:
-    """The validator signs, and whatever stands between the agent and its node answers nothing."""
+    """The validator signs, but the proxy between the agent and its node does not answer."""
     net = world.devnet()
-    door = Door(net.urls[0])
+    door = SwitchableProxy(net.urls[0])
     world.ready(0, {"chain.node": door.url})
     door.leads_to("")
     return {"check chain.node": lambda: door.leads_to(net.urls[0])}
@@ -81,7 +81,7 @@ def deaf_rpc(world: World) -> Acts:
 
 @scene("tell_lag", "is not catching up", chains=("kira", "dcl", "cosmos"))
 def hangs(world: World) -> Acts:
-    """It answers, and takes in no block any more."""
+    """The node answers, but accepts no more blocks."""
     world.devnet()
     world.ready(0)
     world.by_hand(0, "v0.4.13-stops-after-20")
@@ -90,7 +90,7 @@ def hangs(world: World) -> Acts:
 
 @scene("look_lag", "halted", "halt-height")
 def told_to_halt(world: World) -> Acts:
-    """Its settings have stopped it, and the process is still there."""
+    """The node has stopped at its halt-height, and its process still runs."""
     world.devnet()
     hands = world.in_its_hands()
     program, settings = world.program_of(0), world.net.home_of(0) / "config" / "app.toml"
@@ -99,10 +99,10 @@ def told_to_halt(world: World) -> Acts:
     settings.write_text("halt-height = 20\n")
     world.ready(0, hands)
 
-    def corrected() -> None:
+    def remove_halt_height() -> None:
         program.write_text(good)
         settings.write_text("halt-height = 0\n")
-    return {"take that out of": corrected}
+    return {"take that out of": remove_halt_height}
 
 
 @scene("tell_choice", says="its signing state is lower than before", chains=("kira", "cosmos"))
@@ -121,7 +121,7 @@ def old_signing_state(world: World) -> None:
 
 @scene("tell_cause", says="its node's disk is full", chains=("cosmos",))
 def node_without_room(world: World) -> Acts:
-    """It panics some seconds after each start."""
+    """The node panics with a full disk some seconds after each start."""
     world.devnet()
     world.ready(0, world.in_its_hands())
     program = world.program_of(0)
@@ -153,7 +153,7 @@ def new_key(world: World) -> None:
 
 @scene("look_key", "signs for a different validator", chains=("kira", "dcl"))
 def neighbour(world: World) -> Acts:
-    """The settings name the node of somebody else."""
+    """chain.node points to a different validator's node."""
     net = world.devnet()
     world.agent(0, {"chain.node": net.urls[1]}).start()
     return {"set chain.node to this validator's own node": lambda: world.change(chain__node=net.urls[0])}
@@ -167,7 +167,7 @@ def fork(world: World) -> Acts:
     other.wait_height(4)
     for node in (1, 2):
         other.node("stop", node)
-    door = Door(net.urls[0])
+    door = SwitchableProxy(net.urls[0])
     world.ready(0, {"chain.node": door.url})
     net.node("stop", 0)
     net.wait_height(other.height() + 10, 1)
@@ -181,7 +181,7 @@ def fork(world: World) -> Acts:
 
 @scene("look_disk", '"%s", store', "disk|journal")
 def disk_full(world: World) -> Acts:
-    """Not one byte more."""
+    """The agent's disk has no free byte."""
     world.devnet()
     world.agent()
     folder = world.small_disk()
@@ -220,7 +220,7 @@ def wrong_key(world: World) -> Acts:
 
 @scene("concerns_of_node", '"%s", waits', "round_blocks")
 def wrong_charter(world: World) -> Acts:
-    """Two settings that do not fit."""
+    """Two [charter] settings contradict each other."""
     world.devnet()
     world.agent(0, {"charter.round_blocks": "40"}).start()
     return {"raise L": lambda: world.change(charter__round_blocks="120")}
@@ -253,7 +253,7 @@ def paused_close_to_jail(world: World) -> None:
 
 @scene("look_unpaused", says="the chain makes blocks again", limit_s=120)
 def paused_in_a_halt(world: World) -> Acts:
-    """Nobody misses a validator while the chain has halted, so none was paused; then it continues."""
+    """A maintenance during a halt needs no pause, so none was sent; then the chain continues."""
     net = world.devnet()
     agent = world.ready()
     for number in (1, 2):
@@ -268,7 +268,7 @@ def paused_in_a_halt(world: World) -> Acts:
 
 @scene("tell_overrun", "its turn is taking longer than")
 def slow_hook(world: World) -> None:
-    """What is to be done during the turn hangs."""
+    """A hook hangs during the turn."""
     world.devnet()
     agent = world.ready(0, world.in_its_hands(hooks__pre_reinit="sleep 1000", agent__expected="2s"))
     agent.command("reboot")
@@ -276,7 +276,7 @@ def slow_hook(world: World) -> None:
 
 @scene("look_away", "it is not in the set", chains=("kira", "dcl"))
 def paused_elsewhere(world: World) -> None:
-    """Somebody has paused it without its agent."""
+    """The validator was paused with `stagger tx`, not through its agent."""
     world.devnet()
     world.ready().command("tx", "pause", "--wait", "--force")
 
@@ -287,9 +287,9 @@ def stranded(world: World) -> Acts:
     net = world.devnet()
     world.ready().command("pause", "--reason", "a disk", "--wait")
     ours, others = Account(net, 0), Account(net, 1)
-    send(ours, others, balance_of(net, ours.address) - 150)
+    send_coins(ours, others, balance_of(net, ours.address) - 150)
     world.run(0, "stagger unpause")
-    return {"sends what is missing|send it": lambda: send(others, ours, 100000)}
+    return {"sends what is missing|send it": lambda: send_coins(others, ours, 100000)}
 
 
 @scene("look_away", "voice.waiting_for", "signs for no validator")
@@ -305,7 +305,7 @@ def no_validator(world: World) -> Acts:
 
 @scene("look_away", "it is not in the set", "trustees have disabled")
 def by_trustees(world: World) -> Acts:
-    """They have agreed on it."""
+    """DCL's trustees have disabled the validator."""
     net = world.devnet("dcl")
     world.ready()
     for number, what in ((1, "Propose"), (2, "Approve")):
@@ -316,8 +316,8 @@ def by_trustees(world: World) -> Acts:
 
 @scene("look_away", "it is not in the set", "INACTIVE", limit_s=200)
 def inactive(world: World) -> None:
-    """Down for too many blocks: the chain takes it back after ten minutes."""
-    later = eleven_minutes(world)
+    """The validator has missed too many blocks, and can return only after ten minutes."""
+    later = start_devnet_with_clock(world)
     net = world.net
     world.ready()
     net.node("kill", 0)
@@ -341,7 +341,7 @@ def repaired(world: World) -> None:
 
 @scene("tell_silent", says="has signed nothing since", chains=("kira", "dcl", "cosmos"))
 def signs_nothing(world: World) -> Acts:
-    """The node follows the chain, and whatever signs for it does not."""
+    """The node follows the chain, but its signer does not sign."""
     world.devnet()
     world.ready()
     world.by_hand(0, "v0.4.13-no-blocks")
@@ -350,7 +350,7 @@ def signs_nothing(world: World) -> Acts:
 
 @scene("look_share", "it has missed", informs=True)
 def now_and_then(world: World) -> None:
-    """A node that comes and goes."""
+    """The node goes down and returns several times."""
     net = world.devnet()
     world.ready()
     for _ in range(3):
@@ -373,7 +373,7 @@ def others_sign(world: World) -> Acts:
 
 @scene("tell_tries", "has failed", informs=True)
 def does_not_start(world: World) -> None:
-    """The new version ends at each start."""
+    """The new version exits at each start."""
     world.devnet()
     agent = world.ready(0, {**world.in_its_hands(0, "v0.4.14-no-start"), "limits.retry": "4s"})
     agent.command("reboot", "--to", "v0.4.14-no-start")
@@ -381,7 +381,7 @@ def does_not_start(world: World) -> None:
 
 @scene("tell_failed", "its last turn failed", informs=True, chains=("kira", "dcl"))
 def turn_failed(world: World) -> None:
-    """After its tries the old version runs again."""
+    """After its retries have failed, the previous version runs again."""
     world.devnet()
     agent = world.ready(0, {**world.in_its_hands(0, "v0.4.14-no-start"), "limits.attempts": "1"})
     agent.command("reboot", "--to", "v0.4.14-no-start")
@@ -389,7 +389,7 @@ def turn_failed(world: World) -> None:
 
 @scene("tell_failed", "its last turn failed", informs=True)
 def dies_after_signing(world: World) -> None:
-    """The new version signs some blocks before it ends, each time."""
+    """After each start, the new version signs some blocks and then exits."""
     world.devnet()
     agent = world.ready(0, {**world.in_its_hands(0, "v0.4.14"), "limits.attempts": "2"})
     program = world.program_of(0, "v0.4.14")
@@ -410,7 +410,7 @@ exit 2
 
 @scene("tell_failed", "its last turn failed", informs=True, limit_s=150)
 def dies_without_supervisor(world: World) -> None:
-    """The same, where the operator's commands start the node and nothing starts it again."""
+    """The new version signs some blocks and exits. The operator's commands start the node, and no supervisor restarts it."""
     net = world.devnet()
     settings, home, node = world.in_its_hands(0, "v0.4.14"), net.home_of(0), net.home / "by-command"
     node.mkdir()
@@ -440,7 +440,7 @@ def deaf(world: World) -> None:
 
 @scene("tell_tries", "has failed", informs=True, limit_s=200)
 def dies_later(world: World) -> None:
-    """The new version ends some seconds after each start."""
+    """The new version exits some seconds after each start."""
     world.devnet()
     agent = world.ready(0, {**world.in_its_hands(0, "v2"), "limits.attempts": "6"})  # each is a moment to see it in
     world.program_of(0, "v2").write_text('#!/bin/sh\n[ "$1" = version ] && echo v2 && exit\nsleep 3\necho "panic: made-up reason" >&2\nexit 2\n')

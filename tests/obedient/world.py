@@ -1,4 +1,4 @@
-"""A devnet with agents, and an operator who believes `stagger status`.
+"""A devnet with agents, and a simulated operator who follows the advice of `stagger status` literally.
 
     @scene("tell_overrun", "it has been paused by hand for longer than")
     def forgotten(world: World) -> None:
@@ -35,13 +35,13 @@ from agent_case import CLEAN, Agent
 from net import GONE, STAGGER, Devnet, Refused, poll, skip
 from place import INSIDE
 
-SIGNED = 2  # as commits have it
-BLOCKS = 3  # with its signature, one after the other
-LINE_S = 20  # for a line that is typed
-LOOKS = 3  # that find it well, one after the other
+SIGNED = 2  # block_id_flag of a signature
+BLOCKS = 3  # consecutive blocks that must have the validator's signature
+LINE_S = 20  # how long to wait for a typed command
+LOOKS = 3  # consecutive checks that must find the problem solved
 REFUSED = (1, 2)  # exit statuses: a usage error, a guard or the agent
 AGAIN_S = 0.3
-HOST = ("docker", "journalctl", "reboot", "systemctl", "timedatectl")  # nothing here is to be changed by what is typed
+HOST = ("docker", "journalctl", "reboot", "systemctl", "timedatectl")  # mocked, so that advice cannot change this machine
 QUICK = ("--block-time", "400ms", "--timeout-propose", "400ms")
 PACE = {"kira": QUICK, "dcl": (*QUICK, "--empty-blocks", "400ms"), "cosmos": ("--timeout-propose", "300ms")}
 
@@ -52,8 +52,8 @@ class Scene(NamedTuple):
     name: str
     function: str  # of node/stand/, which raises the concern,
     piece: str  # and a piece of that call
-    says: str  # what status shows then
-    informs: bool  # nothing has to be typed, and it may still be true in the end
+    says: str  # a pattern for the text that status then shows
+    informs: bool  # no command is needed, and the concern may still be shown at the end
     limit_s: int
     chain: str
     play: Callable[[World], Acts | None]
@@ -64,30 +64,31 @@ SCENES: dict[str, Scene] = {}
 
 def scene(function: str, piece: str = "", says: str = "", *, informs: bool = False, limit_s: int = 90,
           chains: tuple[str, ...] = ("kira",)) -> Callable[[Callable[[World], Acts | None]], Callable[[World], Acts | None]]:
-    """The concern is named by the function that raises it and, where that raises several, by a piece of the call. With several kinds
-    of chain it is played on each."""
-    def kept(play: Callable[[World], Acts | None]) -> Callable[[World], Acts | None]:
+    """Registers a function as a scene, once for each of `chains`. `function` is the C function that raises the concern; if it
+    raises several, `piece` is a part of the call."""
+    def register_scene(play: Callable[[World], Acts | None]) -> Callable[[World], Acts | None]:
         for chain in chains:
             name = play.__name__ + (f"_{chain}" if chain != chains[0] else "")
             assert name not in SCENES, name
             SCENES[name] = Scene(name, function, piece, says or piece, informs, limit_s, chain, play)
         return play
-    return kept
+    return register_scene
 
 
-class Wrong(Exception):
-    """What status advises does not help."""
+class BadAdvice(Exception):
+    """The advice of `stagger status` is missing, harmful or does not help."""
 
 
-def to_type(status: dict[str, Any]) -> str:
+def find_advised_command(status: dict[str, Any]) -> str:
+    """Returns the remedy of the worst concern, or else the command that the headline quotes, or ""."""
     if status["concerns"]:
         return str(status["concerns"][0].get("remedy", ""))
     found = re.search(r"`([^`]+)`", status["headline"])
     return found[1] if found else ""
 
 
-class Door:
-    """A port that forwards to a node, which can be changed."""
+class SwitchableProxy:
+    """A TCP proxy to a node, whose target can be changed."""
 
     def __init__(self, url: str) -> None:
         self.server, self.open = socket.create_server(("127.0.0.1", 0)), []
@@ -96,7 +97,7 @@ class Door:
         threading.Thread(target=self.serve, daemon=True).start()
 
     def leads_to(self, url: str) -> None:
-        """"" is nowhere."""
+        """Forwards to this URL from now on, or nowhere if it is empty, and cuts the open connections."""
         self.port = int(url.rsplit(":", 1)[1]) if url else 0
         for one in self.open:
             with suppress(OSError):
@@ -112,7 +113,7 @@ class Door:
                 client.close()
                 continue
             self.open = [*self.open[-200:], client, node]
-            if port != self.port:  # it leads elsewhere since
+            if port != self.port:  # the target has changed in the meantime
                 with suppress(OSError):
                     client.shutdown(socket.SHUT_RDWR)
             for pair in ((client, node), (node, client)):
@@ -133,7 +134,7 @@ class World:
         self.net: Devnet
         self.agents: dict[int, Agent] = {}
         self.hands: dict[int, subprocess.Popen[bytes]] = {}
-        self.typed: list[str] = []  # with what came back
+        self.typed: list[str] = []  # the typed commands with their output
         self.never = ""  # a line that would do harm
 
     def __enter__(self) -> Self:
@@ -142,9 +143,10 @@ class World:
     def __exit__(self, *how: object) -> None:
         self.stack.close()
 
-    # --- what a scene is made of ---
+    # --- building blocks of scenes ---
 
     def devnet(self, chain: str = "", validators: int = 4, *options: str) -> Devnet:
+        """Starts a devnet, and creates the mocks of the host's commands and boot id."""
         chain = chain or self.chain
         self.net = self.stack.enter_context(Devnet(chain, validators, *(options or PACE[chain])))
         self.net.wait_height(4)
@@ -162,7 +164,7 @@ class World:
         return self.net
 
     def boot(self) -> None:
-        """The host goes down, and comes up with its node and agent."""
+        """Simulates a reboot of host 0: kills its agent and node, changes the boot id, and starts them again."""
         for file in (self.booting, *self.run_dir.iterdir()):
             file.unlink()
         self.agents[0].kill()
@@ -175,13 +177,13 @@ class World:
         self.agents[0].start()
 
     def tool(self, name: str, script: str) -> None:
-        """A command that would change the machine, as this operator has it."""
+        """Puts a shell script with this name on the operator's PATH, in place of a command that would change the machine."""
         path = self.tools / name
         path.write_text(f"#!/bin/sh\n{script}\n")
         path.chmod(0o755)
 
     def agent(self, number: int = 0, settings: dict[str, Any] | None = None, **env: str) -> Agent:
-        """Not started yet. It knows the nodes of two others."""
+        """Creates an agent, not yet started, with two other nodes in chain.others."""
         others = [self.net.urls[(number + i) % self.net.count] for i in (1, 2)] if self.net.count > 2 else []
         usual = {"charter.block_time": None, "account.key_file": None} if self.net.chain == "cosmos" else {"charter.block_time": "400ms"}
         agent = self.stack.enter_context(Agent(self.net, number, {**usual, "chain.others": ", ".join(others) or None, **(settings or {})},
@@ -190,7 +192,7 @@ class World:
         return agent
 
     def ready(self, number: int = 0, settings: dict[str, Any] | None = None, **env: str) -> Agent:
-        """An agent whose validator signs, and that knows it."""
+        """Creates and starts the agent if needed, and waits until it reports that its validator signs."""
         agent = self.agents.get(number) or self.agent(number, settings, **env)
         if not agent.process:
             agent.start()
@@ -199,30 +201,31 @@ class World:
         return agent
 
     def change(self, number: int = 0, **settings: Any) -> None:
-        """As people do who edit the file: names have __ for the dot, None takes one out."""
+        """Restarts the agent with changed settings. Names have __ for the dot, and None removes a setting."""
         agent = self.agents[number]
         agent.stop()
         agent.write(**settings)
         agent.start()
 
     def program_of(self, number: int, version: str = "") -> Path:
-        """Where cosmovisor has it."""
+        """Returns the path of a version's binary in the node's cosmovisor folder; "" is the first version."""
         return self.net.home_of(number) / "cosmovisor" / (f"upgrades/{version}" if version else "genesis") / "bin" / "node"
 
     def bring(self, number: int, version: str) -> None:
+        """Installs the devnet's binary of this version in the node's cosmovisor folder."""
         program = self.program_of(number, version)
         program.parent.mkdir(parents=True, exist_ok=True)
         self.net.hand("program", str(program), *(["--software", version] if version else []))
 
     def tx(self, numbers: Iterable[int], *words: str) -> None:
-        """By the operators of these validators, all at once."""
+        """Sends a transaction from each of these validators at once, and asserts that all succeed."""
         sent = [subprocess.Popen([STAGGER, "tx", *words, "--wait", "--config", self.net.dir / "agents" / f"{number}.conf"], env=CLEAN,
                                  stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) for number in numbers]
         said = [one.communicate()[0] for one in sent]
         assert not any(one.returncode for one in sent), f"tx {words}: {said}"
 
     def small_disk(self, number: int = 0, size: str = "16m") -> Path:
-        """What this agent writes lies on a disk of its own."""
+        """Mounts a small tmpfs as the agent's folder, and returns its path."""
         folder = self.agents[number].dir
         folder.mkdir(mode=0o700, exist_ok=True)
         if not os.environ.get(INSIDE):
@@ -242,16 +245,17 @@ class World:
         self.hands[number] = node
 
     def signal(self, number: int, what: signal.Signals) -> None:
-        """To the node; waits while it is being restarted."""
+        """Sends a signal to the node, after waiting for it if it is being restarted."""
         os.kill(poll(lambda: self.net.pid(number), f"node {number} runs"), what)
 
     def take_back(self, number: int) -> None:
+        """Stops the node that by_hand() started, and lets the devnet run it again."""
         self.hands[number].terminate()
         self.hands[number].wait()
         self.net.node("start", number)
 
     def in_its_hands(self, number: int = 0, *versions: str, **settings: Any) -> dict[str, Any]:
-        """The settings of an agent that runs the node itself, with programs as cosmovisor has them."""
+        """Installs these versions and stops the node. Returns the settings with which an agent runs it, by the process driver."""
         home = self.net.home_of(number)
         for version in ("", *versions):
             self.bring(number, version)
@@ -259,13 +263,13 @@ class World:
         return {"runtime.driver": "process", "process.home": home, "process.name": "node", "process.args": f"start --home {home}",
                 "process.restart": "200ms", "process.backups": "0", **{name.replace("__", "."): value for name, value in settings.items()}}
 
-    # --- whether it signs ---
+    # --- checks that the validator signs ---
 
     def until(self, question: Callable[[], object], what: str) -> None:
         poll(question, what, again_s=AGAIN_S)
 
     def head(self, number: int = 0) -> int:
-        """The highest block that others have."""
+        """Returns the highest block that the other nodes have."""
         return max([0, *self.heads(number)])
 
     def heads(self, number: int) -> Iterator[int]:
@@ -277,7 +281,8 @@ class World:
                     continue
 
     def signs(self, since: int, number: int = 0) -> bool:
-        """Others have its signature on their latest blocks, which are later than this one."""
+        """Returns whether a different node's latest BLOCKS blocks are after the height `since` and have this validator's
+        signature."""
         for other in range(self.net.count):
             if other == number and self.net.count > 1:
                 continue
@@ -296,7 +301,7 @@ class World:
     # --- the operator ---
 
     def status(self, number: int = 0) -> dict[str, Any]:
-        """What `stagger status` shows; if no agent runs, its error message."""
+        """Returns the JSON of `stagger status`; if no agent runs, its error message is the headline."""
         done = self.run(number, "stagger status --json")
         try:
             told: dict[str, Any] = json.loads(done.stdout)
@@ -305,7 +310,7 @@ class World:
         return told
 
     def run(self, number: int, line: str) -> subprocess.CompletedProcess[str]:
-        """A command that takes long keeps running, as in a second terminal."""
+        """Runs a shell line as this validator's operator. After LINE_S it returns and lets the command keep running."""
         agent = self.agents[number]
         env = {**CLEAN, "STAGGER_CONFIG": str(agent.conf), "PATH": f"{self.tools}:{os.environ['PATH']}"}
         with tempfile.TemporaryFile("w+") as out, tempfile.TemporaryFile("w+") as err:
@@ -321,7 +326,7 @@ class World:
             return subprocess.CompletedProcess(line, shell.poll(), out.read(), err.read())
 
     def type(self, line: str) -> tuple[str, bool]:
-        """What it says, and whether stagger refuses it though nothing had to be filled in."""
+        """Runs and records an advised line. Returns its output, and whether stagger refused it although it has no placeholder."""
         done = self.run(0, line)
         said = (done.stdout + done.stderr).strip()
         self.typed.append(f"$ {line}\n" + "".join(f"    {one[:300]}\n" for one in said.splitlines()[-12:]) +
@@ -329,7 +334,7 @@ class World:
         return said, done.returncode in REFUSED and line.startswith("stagger ") and not re.search(r"\b[A-Z]{3,}\b", line)
 
     def obey(self, it: Scene) -> None:
-        """Until the validator signs."""
+        """Plays the scene, and follows the advice of status until the validator signs. Raises BadAdvice if that fails."""
         acts = it.play(self) or {}
         shown = self.wait_for(it.says, it.limit_s)
         end = time.monotonic() + it.limit_s
@@ -338,14 +343,14 @@ class World:
             status = self.status()
             texts = [status["headline"], *[one["text"] for one in status["concerns"]]]
             if " " not in status["headline"]:
-                raise Wrong(f"the headline is only a name: {status['headline']!r}")
-            line, text = to_type(status), "\n".join(texts)
+                raise BadAdvice(f"the headline is only a name: {status['headline']!r}")
+            line, text = find_advised_command(status), "\n".join(texts)
             if line and line != last:
                 if line == self.never:
-                    raise Wrong(f"this would do harm: {line}; it is shown by: {text}")
+                    raise BadAdvice(f"this would do harm: {line}; it is shown by: {text}")
                 said, refused = self.type(line)
                 if refused and line in "\n".join(one["text"] for one in self.status()["concerns"]):
-                    raise Wrong(f"what is shown is refused: {line}")
+                    raise BadAdvice(f"what is shown is refused: {line}")
                 text, last = text + said, line
                 if self.booting.exists():
                     self.boot()
@@ -359,22 +364,23 @@ class World:
             if looks == LOOKS:
                 return
             time.sleep(AGAIN_S)
-        raise Wrong(f"it does not sign {it.limit_s} s after: {shown}" if not self.signs(since) else
-                    f"it was not asked for: {set(acts) - done}" if done != set(acts) else f"it still shows: {shown}")
+        raise BadAdvice(f"it does not sign {it.limit_s} s after: {shown}" if not self.signs(since) else
+                        f"it was not asked for: {set(acts) - done}" if done != set(acts) else f"it still shows: {shown}")
 
     def wait_for(self, words: str, limit_s: int) -> str:
-        """The sentence with these words."""
+        """Waits until status shows a text that matches the pattern `words`, and returns that text."""
         try:
             return str(poll(lambda: self.shows(words), f"status shows: {words}", limit_s, AGAIN_S / 2))
         except AssertionError as error:
-            raise Wrong(f"{error}; it shows: {self.brief()}") from None
+            raise BadAdvice(f"{error}; it shows: {self.brief()}") from None
 
     def shows(self, words: str) -> str:
+        """Returns the first concern or headline that matches the pattern `words`, or ""."""
         status = self.status()
         return next((text for text in [*(one["text"] for one in status["concerns"]), status["headline"]] if re.search(words, text)), "")
 
     def is_over(self, it: Scene) -> bool:
-        """An agent answers, and says nothing of it any more."""
+        """Returns whether an agent answers and no longer shows the scene's concern, unless that only informs."""
         status = self.status()
         return bool(status.get("ok")) and (it.informs or not any(re.search(it.says, one["text"]) for one in status["concerns"]))
 
@@ -383,11 +389,11 @@ class World:
         return json.dumps([status["headline"], *[one["text"] for one in status["concerns"]]])
 
     def explain(self) -> str:
-        """What was typed, what came back, and what it looks like now."""
+        """Returns a report for a failure: the typed commands with their output, the present status, and the agent's log."""
         if 0 not in self.agents:
             return "".join(self.typed)
         return f"{''.join(self.typed)}now: {self.run(0, 'stagger status').stdout}its agent:\n{self.agents[0].tail()}\n"
 
 
-def repeat(name: str) -> str:
+def format_repeat_command(name: str) -> str:
     return f"STAGGER={shlex.quote(STAGGER)} python3 tests/obedient/obey.py {name}"

@@ -1,5 +1,5 @@
-"""The packages on a fresh Debian 11, 12 and 13 with nothing but its required packages, and on one of another architecture: `stagger demo`
-runs as an ordinary user, `stagger setup` writes a configuration, and a purge leaves nothing. Debian 11 has the glibc of Ubuntu 20.04.
+"""Tests the packages on minimal Debian 11, 12 and 13, and on a different architecture: `stagger demo` runs as an ordinary user,
+`stagger setup` writes a configuration, and a purge leaves nothing. Debian 11 has the glibc of Ubuntu 20.04.
 """
 import platform
 import shutil
@@ -32,6 +32,7 @@ FILES = "find / -xdev ! -path '/tmp/*' ! -path '/var/cache/*' ! -path '/var/log/
 
 class Clean(unittest.TestCase):
     def check(self, release, architecture=""):
+        """Installs, uses and purges both the package and the archive on a fresh Debian of this release."""
         machine = self.enterContext(Machine(release=release, architecture=architecture))
         for package in packages(architecture or "amd64"):
             self.assertLess(package.stat().st_size, LIMIT)
@@ -57,7 +58,7 @@ class Clean(unittest.TestCase):
         self.check("trixie")
 
     def test_another_architecture(self):
-        """By qemu, which the kernel starts for each program of that architecture."""
+        """Runs arm64 binaries through qemu, registered with binfmt_misc."""
         if platform.machine() != "x86_64" or not FOREIGN.exists():
             self.skipTest("it takes an amd64 machine with qemu-user-static")
         if not (BINFMT / "register").exists():

@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
-from released import build
+from released import build_release
 from scratch import SOURCE
 
 sys.path.insert(0, str(SOURCE / "tests" / "devnet"))
@@ -43,8 +43,8 @@ ACCEPTED = {
 
 
 class Comparison(NamedTuple):
-    words: str  # behind "python3 -B", or "bash"
-    expected: tuple[str, ...] = ()  # each in a line of its own
+    words: str  # the script and its arguments
+    expected: tuple[str, ...] = ()  # patterns that must each match a separate line of its output
 
 
 UNPAUSE = r"tx unpause (?:while the own node is down, new: 2|through the node of somebody else, ours runs, new: 0) "
@@ -73,9 +73,11 @@ COMPARISONS = {
 }
 
 
-def faults(comparison: Comparison, said: str) -> list[str]:
+def find_faults(comparison: Comparison, said: str) -> list[str]:
+    """Returns the lines of a comparison's output that report a difference not in ACCEPTED, and the expected lines that are
+    missing."""
     lines = said.splitlines()
-    empty = tuple(re.findall(r"^(GONE +json .*?\[\]) \[", said, re.MULTILINE))  # lists: of what is in them nothing could be seen
+    empty = tuple(re.findall(r"^(GONE +json .*?\[\]) \[", said, re.MULTILINE))  # lists that were empty, so their fields could not be seen
     wrong = [line for line in lines if FAULT.match(line) and not any(re.match(known, line) for known in ACCEPTED)
              and not (empty and line.startswith(empty))]
     left = list(lines)
@@ -88,8 +90,8 @@ def faults(comparison: Comparison, said: str) -> list[str]:
     return wrong
 
 
-def compare(comparison: Comparison, release: Path, folder: Path) -> list[str]:
-    """What is wrong. The release's source is in `release`/source."""
+def run_comparison(comparison: Comparison, release: Path, folder: Path) -> list[str]:
+    """Runs one comparison against the release that is built in `release`, and returns its faults."""
     places = {"OLD_SOURCE": release / "source", "NEW_SOURCE": SOURCE, "OLD": release / "build" / "stagger", "NEW": STAGGER}
     words = re.sub("|".join(places), lambda name: str(places[name[0]]), comparison.words).split()
     shell = ["bash"] if words[0].endswith(".sh") else [sys.executable, "-B"]
@@ -98,7 +100,7 @@ def compare(comparison: Comparison, release: Path, folder: Path) -> list[str]:
                           stderr=subprocess.STDOUT, text=True) as process:
         signal.signal(signal.SIGTERM, lambda *_: process.kill())  # and the namespace with it
         said, _ = process.communicate(timeout=PATIENCE_S)
-    return faults(comparison, said)
+    return find_faults(comparison, said)
 
 
 def main() -> None:
@@ -111,10 +113,10 @@ def main() -> None:
     bad = 0
     with tempfile.TemporaryDirectory(prefix="compared-") as place:
         release = Path(place)
-        build(commit, release, False)
+        build_release(commit, release, False)
         for name in names or COMPARISONS:
             (release / name).mkdir()
-            wrong = compare(COMPARISONS[name], release, release / name)
+            wrong = run_comparison(COMPARISONS[name], release, release / name)
             print(f"{name}: {len(wrong)} faults", *wrong, sep="\n    ", flush=True)
             if wrong:
                 print(f"    again: STAGGER={STAGGER} python3 -B {__file__} {commit} {name}")

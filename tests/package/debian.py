@@ -1,4 +1,4 @@
-"""The Debian package of this build, installed and purged in a scratch copy of this machine."""
+"""Installs and purges this build's Debian package in a scratch copy of this machine."""
 import re
 import shutil
 import subprocess
@@ -13,8 +13,8 @@ KEPT = ("/var/lib/dpkg", "/var/lib/man-db", "/var/cache", "/var/log", "/etc/pass
         "/etc/subuid", "/etc/subgid", "/etc/.pwd.lock", "/tmp", "/usr/share/info", "/usr/share/mime")
 
 
-def left(root):
-    """The files that are there, or are missing, when all is over."""
+def list_leftover_files(root):
+    """Returns the files that differ from this machine's, except those in KEPT."""
     return sorted(path for path, kind in root.changed().items() if kind != "d" and not path.startswith(KEPT))
 
 
@@ -39,11 +39,11 @@ class Debian(unittest.TestCase):
             self.assertEqual(root.run("cat", "/etc/stagger/agent.conf"), (SOURCE / "node/agent.conf").read_text())
             root.run("dpkg", "-i", self.deb)  # over itself, as an update
             root.run("dpkg", "-P", "stagger")
-            self.assertEqual(left(root), [])
+            self.assertEqual(list_leftover_files(root), [])
             root.run("id", "stagger", status=1)
 
     def test_what_an_agent_wrote_goes(self):
-        """Each file that the manual knows."""
+        """A purge removes every file of agent.dir that the manual lists."""
         table = (SOURCE / "node/guide/AGENT.md").read_text().partition("## Files in `agent.dir`")[2].partition("\n## ")[0]
         names = [name.replace("*", "1") for row in re.findall(r"^\| (`.*?) \|", table, re.MULTILINE) for name in re.findall(r"`(.+?)`", row)]
         self.assertIn("upgrades.json", names)
@@ -55,7 +55,7 @@ class Debian(unittest.TestCase):
             root.run("sh", "-ec", 'cd /var/lib/stagger; runuser -u stagger -- touch "$@"', "sh", *files)
             root.run("touch", "/etc/stagger/agent.conf.before-2026-12-18T150402Z")  # by `stagger setup`
             root.run("dpkg", "-P", "stagger")
-            self.assertEqual(left(root), [])
+            self.assertEqual(list_leftover_files(root), [])
             root.run("id", "stagger", status=1)
 
     def test_what_an_operator_wrote_stays(self):
@@ -75,9 +75,9 @@ class Debian(unittest.TestCase):
             self.assertEqual(root.run("cat", "/etc/stagger/agent.conf"), own)
             root.run("dpkg", "-i", self.deb)
             root.run("dpkg", "-P", "stagger")
-            keys = [path for path in left(root) if path.startswith("/var/lib/stagger/keys/")]
+            keys = [path for path in list_leftover_files(root) if path.startswith("/var/lib/stagger/keys/")]
             self.assertEqual(len(keys), 1)
-            self.assertEqual(left(root), ["/etc/stagger/key", "/etc/stagger/passphrase", *keys])
+            self.assertEqual(list_leftover_files(root), ["/etc/stagger/key", "/etc/stagger/passphrase", *keys])
             root.run("id", "stagger")
 
 

@@ -1,5 +1,5 @@
-"""The image of the archive, as its compose.yaml runs it beside a node in another container: `stagger setup` writes a configuration there,
-and the node is rebooted. Docker and Compose are the real ones; the node is a devnet's.
+"""Tests the archive's image, run by its compose.yaml next to a node in a different container: `stagger setup` writes a
+configuration there, and the node is restarted. Docker and Compose are real; the node is a devnet's.
 """
 import os
 import shutil
@@ -39,15 +39,18 @@ class Image(unittest.TestCase):
         self.words = ["docker-compose", "-p", "test", "-f", self.archive / "compose.yaml", "-f", folder / "here.yaml"]
 
     def ask(self, *words, **more):
+        """Runs docker-compose against the test's engine, and returns the finished process."""
         return subprocess.run([*self.words, *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
                               env={**os.environ, "DOCKER_HOST": f"unix://{self.engine.path}"}, **more)
 
     def compose(self, *words, **more):
+        """Runs docker-compose, asserts that it succeeds, and returns its output."""
         done = self.ask(*words, **more)
         self.assertEqual(done.returncode, 0, done.stdout)
         return done.stdout
 
     def stagger(self, *words):
+        """Runs a stagger command in the agent's container."""
         return self.compose("exec", "-T", "stagger", "/usr/bin/stagger", *words)
 
     def test_it_has_the_notices(self):

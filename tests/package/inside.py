@@ -1,4 +1,6 @@
-"""What is in the packages' program: its own list, the SBOM and what the linker took agree; what Debian has fixed since is told."""
+"""Checks that the packaged program's list of libraries, the SBOM and the linker's map agree, and that newer Debian security fixes
+are reported.
+"""
 import json
 import re
 import subprocess
@@ -44,18 +46,18 @@ class Inside(unittest.TestCase):
     def test_what_debian_has_fixed_since(self):
         ours = {one["name"]: one["version"] for one in self.told["libraries"]}
 
-        def look(**state):
+        def run_security_check(**state):
             with tempfile.TemporaryDirectory() as folder:
                 tracker = Path(folder) / "tracker.json"
                 tracker.write_text(json.dumps({"openssl": {"CVE-2026-1": {"releases": {"bookworm": state}}}}))
                 done = subprocess.run([sys.executable, SECURITY, tracker, BUILD / "sbom.json"], stdout=subprocess.PIPE, text=True, check=False)
             return done.returncode, done.stdout
-        self.assertEqual(look(status="resolved", fixed_version=ours["openssl"]), (0, "no new build is needed\n"))
-        self.assertEqual(look(status="resolved", fixed_version="0")[0], 0)
-        status, text = look(status="resolved", fixed_version=ours["openssl"] + "+1")
+        self.assertEqual(run_security_check(status="resolved", fixed_version=ours["openssl"]), (0, "no new build is needed\n"))
+        self.assertEqual(run_security_check(status="resolved", fixed_version="0")[0], 0)
+        status, text = run_security_check(status="resolved", fixed_version=ours["openssl"] + "+1")
         self.assertEqual(status, 1)
         self.assertRegex(text, r"^openssl .*: CVE-2026-1 \(.*\)\na new build is needed\n$")
-        status, text = look(status="open")
+        status, text = run_security_check(status="open")
         self.assertEqual(status, 0)
         self.assertIn("1 not fixed by Debian yet", text)
 

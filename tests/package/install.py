@@ -1,4 +1,4 @@
-"""`cmake --install` to any prefix, and the core as a library of another program, built with it or installed."""
+"""Tests `cmake --install` to any prefix, and the core as a library of a different program, built with it or installed."""
 import os
 import re
 import shutil
@@ -14,7 +14,8 @@ EXAMPLE = SOURCE / "coord" / "example"
 TURN = "from block 7 on: validator 3 may pause\n"
 
 
-def run(*words, **more):
+def run_checked(*words, **more):
+    """Runs a command, which must succeed, and returns its output."""
     done = subprocess.run([str(word) for word in words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False, **more)
     if done.returncode:
         raise AssertionError(f"{' '.join(map(str, words))}: status {done.returncode}\n{done.stdout}")
@@ -28,11 +29,13 @@ class Case(unittest.TestCase):
         self.folder = Path(folder.name)
 
     def install(self, prefix, stage=""):
-        run("cmake", "--install", BUILD, "--prefix", prefix, env={**os.environ, "DESTDIR": str(stage)})
+        run_checked("cmake", "--install", BUILD, "--prefix", prefix, env={**os.environ, "DESTDIR": str(stage)})
 
 
 class Install(Case):
     def check_unit(self, unit, command, config):
+        """Asserts that an installed unit equals node/stagger.service, except that ExecStart has this command and
+        configuration."""
         text = unit.read_text()
         self.assertIn(f"\nExecStart={command} run --config {config}\n", text)
         for line in re.findall(r"^\w+=.*$", (SOURCE / "node/stagger.service").read_text(), re.MULTILINE):
@@ -42,7 +45,7 @@ class Install(Case):
     def test_a_prefix_holds_everything(self):
         prefix = self.folder / "opt"
         self.install(prefix)
-        self.assertEqual(run(prefix / "bin/stagger", "--version"), run(STAGGER, "--version"))
+        self.assertEqual(run_checked(prefix / "bin/stagger", "--version"), run_checked(STAGGER, "--version"))
         self.check_unit(prefix / "lib/systemd/system/stagger.service", prefix / "bin/stagger", prefix / "etc/stagger/agent.conf")
         further = (prefix / "lib/systemd/system/stagger@.service").read_text()
         for line in (f"ExecStart={prefix}/bin/stagger run --config {prefix}/etc/stagger/%i.conf", "StateDirectory=stagger-%i", "User=stagger"):
@@ -70,37 +73,38 @@ class Library(Case):
         if not (SOURCE / ".git").exists():
             self.skipTest("this is no clone")
         build = self.folder / "build"
-        run("cmake", "-S", EXAMPLE, "-B", build, "-G", "Ninja", f"-DSTAGGER_GIT=file://{SOURCE}")
-        run("cmake", "--build", build)
-        self.assertEqual(run(build / "draw"), TURN)
+        run_checked("cmake", "-S", EXAMPLE, "-B", build, "-G", "Ninja", f"-DSTAGGER_GIT=file://{SOURCE}")
+        run_checked("cmake", "--build", build)
+        self.assertEqual(run_checked(build / "draw"), TURN)
         cache = re.findall(r"^(\w+):", (build / "CMakeCache.txt").read_text(), re.MULTILINE)
         ours = [name for name in cache if not re.match(r"CMAKE_|_CMAKE|FETCHCONTENT_|GIT_EXECUTABLE|draw_|STAGGER_GIT$", name)]
         self.assertEqual(sorted(ours), ["stagger_BINARY_DIR", "stagger_IS_TOP_LEVEL", "stagger_SOURCE_DIR"])
         self.assertIn('CMAKE_BUILD_TYPE:STRING=\n', (build / "CMakeCache.txt").read_text())
-        self.assertIsNone(re.search(r"^(test|stagger_node|package)\b", run("cmake", "--build", build, "--target", "help"), re.MULTILINE))
+        self.assertIsNone(re.search(r"^(test|stagger_node|package)\b", run_checked("cmake", "--build", build, "--target", "help"), re.MULTILINE))
 
     def test_installed(self):
         prefix, build = self.folder / "opt", self.folder / "build"
         self.install(prefix)
-        run("cmake", "-S", EXAMPLE, "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={prefix}")
-        run("cmake", "--build", build)
-        self.assertEqual(run(build / "draw"), TURN)
+        run_checked("cmake", "-S", EXAMPLE, "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={prefix}")
+        run_checked("cmake", "--build", build)
+        self.assertEqual(run_checked(build / "draw"), TURN)
         path = next(prefix.glob("lib/**/pkgconfig"))
-        flags = run("pkg-config", "--cflags", "--libs", "stagger-coord", env={**os.environ, "PKG_CONFIG_PATH": str(path)}).split()
-        run("cc", *os.environ.get("CFLAGS", "").split(), EXAMPLE / "draw.c", "-o", self.folder / "draw", *flags)
-        self.assertEqual(run(self.folder / "draw"), TURN)
+        flags = run_checked("pkg-config", "--cflags", "--libs", "stagger-coord", env={**os.environ, "PKG_CONFIG_PATH": str(path)}).split()
+        run_checked("cc", *os.environ.get("CFLAGS", "").split(), EXAMPLE / "draw.c", "-o", self.folder / "draw", *flags)
+        self.assertEqual(run_checked(self.folder / "draw"), TURN)
 
 
 class Version(Case):
-    """`--version` names the commit; programs read the version itself as the second word."""
+    """`--version` shows the commit; scripts read the version itself as the second word."""
 
     def commit(self, source):
+        """Returns the commit that commit.cmake determines for this source tree."""
         out = self.folder / "commit.c"
-        run("cmake", f"-DSOURCE={source}", f"-DOUT={out}", "-P", source / "node/package/commit.cmake")
+        run_checked("cmake", f"-DSOURCE={source}", f"-DOUT={out}", "-P", source / "node/package/commit.cmake")
         return re.search(r'"(.*)"', out.read_text())[1]
 
     def test_what_is_built(self):
-        self.assertRegex(run(STAGGER, "--version"), r"^stagger \d+\.\d+\.\d+ \(commit (?:[0-9a-f]{12}(?:-changed)?|unknown)\)\n$")
+        self.assertRegex(run_checked(STAGGER, "--version"), r"^stagger \d+\.\d+\.\d+ \(commit (?:[0-9a-f]{12}(?:-changed)?|unknown)\)\n$")
 
     def test_without_git(self):
         bare = self.folder / "bare"
@@ -112,8 +116,8 @@ class Version(Case):
     def test_an_archive(self):
         if not (SOURCE / ".git").exists():
             self.skipTest("this is no clone")
-        run("sh", "-c", f"git -C '{SOURCE}' archive HEAD node/package .gitattributes | tar -x -C '{self.folder}'")
-        self.assertEqual(self.commit(self.folder), run("git", "-C", SOURCE, "rev-parse", "HEAD")[:12])
+        run_checked("sh", "-c", f"git -C '{SOURCE}' archive HEAD node/package .gitattributes | tar -x -C '{self.folder}'")
+        self.assertEqual(self.commit(self.folder), run_checked("git", "-C", SOURCE, "rev-parse", "HEAD")[:12])
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
-"""A Debian with nothing but its required packages and those that are named, and systemd as its first process once it is booted.
+"""A minimal Debian for tests, with only its required packages and the given ones. Once booted, it runs systemd as its first
+process.
 
     with Machine("systemd-sysv", "polkitd") as machine:     # release="trixie", architecture="arm64"
         machine.run("apt-get", "install", ...)  # as root, in its files; the status must be 0
@@ -67,12 +68,12 @@ for name in audit_write chown dac_override dac_read_search fowner fsetid ipc_own
 done
 exec env -i container=test PATH=/usr/sbin:/usr/bin:/sbin:/bin setpriv --bounding-set $caps /lib/systemd/systemd --log-target=journal
 """
-# Once its processes are gone.
+# Removes the machine's cgroups, which works only after its processes have exited.
 FORGET = 'mount -t cgroup2 cgroup2 mnt && [ ! -e "mnt/$1" ] || find "mnt/$1" -depth -type d -exec rmdir {} +'
 
 
-def private(*words):
-    """Mounts that nobody else sees."""
+def wrap_in_mount_namespace(*words):
+    """Returns an unshare command line that runs `words` with private mounts."""
     return ["unshare", "--mount", "--propagation", "private", *words]
 
 
@@ -90,7 +91,7 @@ class Machine:
         words = ["mmdebstrap", "--variant=minbase", f"--include={','.join(['apt', *self.packages])}", self.release, self.tree]
         words += SOURCES[:1] if self.release == "bookworm" else [DEBIAN]
         words += [f"--architectures={self.architecture}"] if self.architecture else []
-        # as its installer leaves it; the next release cannot merge them on an overlay
+        # merge /usr as Debian's installer does, because the upgrade to the next release cannot do it on an overlay
         words += ["--setup-hook=/usr/share/mmdebstrap/hooks/merged-usr/setup00.sh \"$1\""] if self.release == "bullseye" else []
         done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         if done.returncode:
@@ -103,26 +104,28 @@ class Machine:
         self.folder.cleanup()
 
     def boot(self, changes="", shared=""):
-        """`shared`: a folder of this machine, as its /srv/net; and then the network is that of the caller."""
-        self.holder = subprocess.Popen(private("sh", "-ec", BOOT, "sh", self.group, FIRST), cwd=self.tree, stdin=subprocess.DEVNULL,
+        """Boots systemd. Changes persist in the folder `changes`, if given. With `shared`, that folder becomes /srv/net and the
+        machine uses the caller's network."""
+        self.holder = subprocess.Popen(wrap_in_mount_namespace("sh", "-ec", BOOT, "sh", self.group, FIRST), cwd=self.tree, stdin=subprocess.DEVNULL,
                                        stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
                                        env={**os.environ, "CHANGES": str(changes), "SHARED": str(shared),
                                             "NETWORK": "" if shared else "--net"})
         poll(self.is_up, "systemd is up", 300, 0.5)
 
     def halt(self):
-        """As if its power had failed."""
+        """Kills the machine, as a power failure would, and removes its cgroups."""
         if self.first:
             os.kill(self.first, signal.SIGKILL)  # and with it all of its processes
         if self.holder:
             self.holder.kill()
             self.holder.communicate()
-            forget = private("sh", "-ec", FORGET, "sh", self.group)
+            forget = wrap_in_mount_namespace("sh", "-ec", FORGET, "sh", self.group)
             poll(lambda: subprocess.run(forget, cwd=self.tree, stderr=subprocess.DEVNULL, check=False).returncode == 0,
                  "its cgroups are gone", again_s=0.2)
         self.root, self.holder, self.first = self.tree, None, 0
 
     def is_up(self):
+        """Returns whether systemd has finished booting. Skips the test if it cannot boot here."""
         if self.holder.poll() is not None:
             raise SkipTest(f"systemd cannot be booted here: {self.holder.stderr.read()}")
         children = Path(f"/proc/{self.holder.pid}/task/{self.holder.pid}/children").read_text().split()
@@ -133,8 +136,9 @@ class Machine:
         return self.ask("systemctl", "is-system-running").stdout in ("running\n", "degraded\n")
 
     def ask(self, *words, network=""):
-        """`network`: the file of a namespace other than its own."""
-        inside = private("--pid", "--fork", "--kill-child", "sh", "-ec", CHROOT, self.root)
+        """Runs a command as root in the machine, and returns the finished process. `network` is the file of a different network
+        namespace to use."""
+        inside = wrap_in_mount_namespace("--pid", "--fork", "--kill-child", "sh", "-ec", CHROOT, self.root)
         if self.first:
             inside = ["nsenter", "--target", self.first, "--mount", "--pid", f"--net={network}" if network else "--net", "--uts", "--ipc", "--cgroup",
                       "--root", "--wd"]
@@ -142,6 +146,7 @@ class Machine:
                               stderr=subprocess.STDOUT, text=True, check=False)
 
     def run(self, *words, network=""):
+        """Runs a command like ask(), fails unless it succeeds, and returns its output."""
         done = self.ask(*words, network=network)
         if done.returncode:
             raise AssertionError(f"{words}: status {done.returncode}\n{done.stdout[-3000:]}")

@@ -1,6 +1,6 @@
-"""The package is installed over an agent that stands there by hand, as the pages of a release say it, or by the package of that release, and
-is in the middle of a turn: the turn goes on, and nothing of the agent's is lost. Each release of $STAGGER_SHARED/released is built from
-its commit.
+"""Installs the package over an agent of an earlier release that is in the middle of a turn. That agent was installed by hand, as
+its release's pages describe, or from its package. The turn must continue, and none of the agent's files may be lost. Each release
+in $STAGGER_SHARED/released is built from its commit.
 """
 import signal
 import subprocess
@@ -29,28 +29,29 @@ stagger keys import validator --file "$3" --keys-dir /var/lib/stagger/keys --pas
 KEPT = "cd /var/lib/stagger && sha256sum agent.json gossip.key keys/* /etc/stagger/agent.conf /etc/stagger/passphrase"
 
 
-def run(*words):
+def run_checked(*words):
     done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if done.returncode:
         raise AssertionError(done.stdout[-3000:])
 
 
-def build(commit, folder, packaged):
-    """The program of that release, or its package."""
+def build_release(commit, folder, packaged):
+    """Builds the release at this commit in `folder`, and returns the path of its program, or of its package if `packaged`."""
     source, made = Path(folder) / "source", Path(folder) / "build"
     source.mkdir()
     with subprocess.Popen(["git", "-C", SOURCE, "archive", commit], stdout=subprocess.PIPE) as archive:
         subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
     options = ["-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF"]
-    run("cmake", "-S", source, "-B", made, "-G", "Ninja", *options)
-    run("cmake", "--build", made, "--target", "all" if packaged else "stagger")
+    run_checked("cmake", "-S", source, "-B", made, "-G", "Ninja", *options)
+    run_checked("cmake", "--build", made, "--target", "all" if packaged else "stagger")
     if not packaged:
         return made / "stagger"
-    run("cpack", "--config", made / "CPackConfig.cmake", "-B", folder)
+    run_checked("cpack", "--config", made / "CPackConfig.cmake", "-B", folder)
     return next(Path(folder).glob("stagger_*.deb"))
 
 
 class Before(turns.Agent):
+    """Base class for an agent of an earlier release; load_tests() derives a class for each release."""
     commit, packaged = "", False  # of the release
     account = "key = validator\nkeys_dir = /var/lib/stagger/keys\npassphrase_file = /etc/stagger/passphrase"
 
@@ -58,7 +59,7 @@ class Before(turns.Agent):
     def setUpClass(cls):
         super().setUpClass()
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="stagger-released-"))
-        cls.program = build(cls.commit, folder, cls.packaged)
+        cls.program = build_release(cls.commit, folder, cls.packaged)
 
     def install(self, settings, key):
         self.root.run("sh", "-ec", INSTALL, "sh", self.program, settings, key)
@@ -68,7 +69,7 @@ class Before(turns.Agent):
         before = self.root.run("sh", "-ec", KEPT)
         self.root.run("dpkg", "-i", self.deb)
         self.assertEqual(self.root.run("sh", "-ec", KEPT), before)
-        self.assertEqual(self.status()["state"], "OFFLINE")  # the agent of before answers the new command
+        self.assertEqual(self.status()["state"], "OFFLINE")  # the old agent answers the new command
         self.end_agent(signal.SIGTERM)
         self.start_agent()
         self.assertEqual(self.status()["runtime"]["target"], "v2")
@@ -81,7 +82,7 @@ class Before(turns.Agent):
 
 
 def load_tests(loader, _tests, _pattern):
-    """Each release in turn, by hand and by its package."""
+    """Creates the tests for each release: installed by hand, and from its package if it has one."""
     suite = unittest.TestSuite()
     for commit in RELEASES:
         has_package = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}:node/package"], check=False).returncode == 0

@@ -39,10 +39,10 @@ def skip(why):
 
 
 def packages(architecture="amd64"):
-    """The Debian package and the archive of this tree, made anew where something has changed."""
+    """Returns copies of this tree's Debian package and archive, after rebuilding them if needed."""
     preset = {"amd64": "package", "arm64": "package-arm64"}[architecture]
     (SOURCE / "build").mkdir(exist_ok=True)
-    with open(SOURCE / "build/packages.lock", "w", encoding="ascii") as lock:  # tests run beside one another
+    with open(SOURCE / "build/packages.lock", "w", encoding="ascii") as lock:  # tests run in parallel
         fcntl.flock(lock, fcntl.LOCK_EX)
         done = subprocess.run(["cmake", "--workflow", "--preset", preset], cwd=SOURCE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               text=True, check=False)
@@ -74,12 +74,13 @@ class Scratch:
         self.folder.cleanup()
 
     def words(self, words):
+        """Returns the command line that runs `words` in the scratch copy."""
         inside = ["nsenter", "--target", self.holder.pid, "--mount", "chroot", self.root]
         return [str(word) for word in [*inside, "env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive",
                                        *words]]
 
     def run(self, *words, status=0):
-        """What a command prints; whoever asks a question gets no answer."""
+        """Runs a command without input, asserts its exit status, and returns its output."""
         done = subprocess.run(self.words(words), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               check=False)
         if done.returncode != status:
@@ -90,7 +91,7 @@ class Scratch:
         return subprocess.Popen(self.words(words), stdin=subprocess.DEVNULL, **more)
 
     def changed(self):
-        """path -> kind (f, d, l; c: deleted) of what was written since."""
+        """Returns {path: kind} for everything written in the copy. The kind is f, d or l as in find(1), or c for deleted."""
         changes = self.root.parent / "changes"
         words = ["nsenter", "--target", str(self.holder.pid), "--mount", "find", str(changes), "-printf", "%y /%P\n"]
         lines = subprocess.run(words, stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()

@@ -1,4 +1,4 @@
-"""The package is updated and removed in the middle of turns, on a devnet: nobody stays paused, and no node stays down.
+"""Updates and removes the package in the middle of turns on a devnet: no validator may stay paused, and no node down.
 
 The agent is that of the package, in a scratch copy of this machine without systemd: what the unit would do, the test does. The work
 of a turn lasts until a file appears, so nothing depends on the pace.
@@ -34,7 +34,7 @@ start = {stagger} devnet node start 0 --dir {net}
 
 
 class Agent(unittest.TestCase):
-    """One beside the first of four validators."""
+    """Base class: the packaged agent, next to the first of four validators."""
     account = "key_file = /etc/stagger/key"
 
     @classmethod
@@ -57,12 +57,12 @@ class Agent(unittest.TestCase):
         self.root.run("sh", "-ec", f'printf "%s" "$1" > {CONFIG}; install -m 0600 "$2" /etc/stagger/key', "sh", settings, key)
 
     def start_agent(self):
-        """As the unit's ExecStart."""
+        """Starts the agent as the unit's ExecStart would, and waits until it runs."""
         self.agent = self.root.start("stagger", "run", "--config", CONFIG)
         poll(lambda: self.status().get("stage") == "running", "the agent runs", 300, 0.2)
 
     def end_agent(self, number):
-        """The process itself, behind nsenter, which is replaced by what it runs."""
+        """Sends the agent this signal and waits for its exit. The pid is the agent's own, as nsenter execs its command."""
         if self.agent and self.agent.poll() is None:
             os.kill(self.agent.pid, number)
             self.agent.wait()
@@ -73,14 +73,15 @@ class Agent(unittest.TestCase):
     def status(self):
         try:
             return json.loads(self.stagger("status", "--json"))
-        except AssertionError:  # nobody answers
+        except AssertionError:  # no agent answers
             return {}
 
     def active(self):
-        """The validators that the chain has in its set."""
+        """Returns the size of the validator set."""
         return len(self.net.call(1, "validators")["validators"])
 
     def reboot_until_work(self):
+        """Requests a turn, and waits until it blocks in the reinit step with the validator out of the set."""
         self.gate.unlink(missing_ok=True)
         self.stagger("reboot", "--to", "v2")
         poll(lambda: (self.status().get("runtime") or {}).get("step") == "reinitialise", "the node is being worked on", 300, 0.2)
@@ -91,7 +92,7 @@ class Turns(Agent):
     def test_updated_in_a_turn(self):
         self.reboot_until_work()
         self.root.run("dpkg", "-i", self.deb)
-        self.assertEqual(self.status()["state"], "OFFLINE")  # the old program is still there to talk to
+        self.assertEqual(self.status()["state"], "OFFLINE")  # the old agent still runs and answers
         self.end_agent(signal.SIGTERM)
         self.start_agent()
         self.gate.touch()

@@ -21,7 +21,15 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "fleet"), str(HERE)]
-from fork import TRIAL, ForkFleet, ForkHost, hit, moves_again, nothing_moves, wait_open
+from fork import (
+    TRIAL,
+    ForkFleet,
+    ForkHost,
+    assert_transfers_accepted,
+    assert_transfers_refused,
+    kill_at_random,
+    wait_for_open_mempools,
+)
 from net import GONE, ask, need_stagger, poll
 from network import RealNet
 from peers import HANDLER, peer
@@ -78,7 +86,7 @@ class RealForkFleet(ForkFleet):
         self.wait_on(chain_id, next_one)
         print(f"{chain_id} goes on with block {next_one} after {time.monotonic() - began:.1f} s, on {version}", flush=True)
         self.wait_on(chain_id, next_one + TRIAL + 5)
-        wait_open(self.hosts)
+        wait_for_open_mempools(self.hosts)
         for host in self.hosts:
             assert int(ask(self.url(host.number), "status")["sync_info"]["earliest_block_height"]) == first
             assert host.version() == version, f"node {host.number} runs {host.version()}"
@@ -90,17 +98,17 @@ class RealForkFleet(ForkFleet):
 def fork(fleet: RealForkFleet, kills: int) -> None:
     """Forks to a new chain id, then under the same id, then to a binary that does not start and is rolled back."""
     fleet.plan(NEXT, 1, "fork-2")
-    hit(fleet, kills)
+    kill_at_random(fleet, kills)
     fleet.wait_on("fork-2", 1)
-    nothing_moves(fleet, "fork-2")
+    assert_transfers_refused(fleet, "fork-2")
     fleet.goes_on("fork-2", 1, NEXT)
-    moves_again(fleet, "fork-2", ROUNDS_S)
+    assert_transfers_accepted(fleet, "fork-2", ROUNDS_S)
     fleet.plan(AGAIN, 2, "fork-2")
-    hit(fleet, kills)
+    kill_at_random(fleet, kills)
     last = fleet.stands(AGAIN)
     fleet.goes_on("fork-2", last + 1, AGAIN)
     fleet.plan(BROKEN, 3, "fork-3")
-    hit(fleet, kills)
+    kill_at_random(fleet, kills)
     last = fleet.stands(BROKEN)
     fleet.goes_on("fork-2", last + 1, AGAIN)
 
@@ -110,7 +118,7 @@ def switch(fleet: RealForkFleet, kills: int) -> None:
     silent = fleet.hosts[-1]
     everybody = set(fleet.net.members(1))
     fleet.plan(HANDLER, 1, "fork-1", "--instate", silent=[silent.number])
-    hit(fleet, kills)
+    kill_at_random(fleet, kills)
     last = fleet.stands(HANDLER)
     fleet.goes_on("fork-1", 1, HANDLER, last + 1)
     out = everybody - set(fleet.net.members(last + 3))
@@ -122,7 +130,7 @@ def play_public_fork(fleet: RealForkFleet, kills: int) -> None:
     """Forks a network that was started from the exported state of testnet-9."""
     governance = json.loads((fleet.net.dir / "genesis.json").read_text())["app_state"]["customgov"]
     fleet.plan(NEXT, int(governance["starting_proposal_id"]), "fork-2")
-    hit(fleet, kills)
+    kill_at_random(fleet, kills)
     fleet.goes_on("fork-2", 1, NEXT)
 
 

@@ -15,7 +15,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "fleet"), str(HERE.parent / "devnet"), str(HERE.parent)]
 from fleet import Fleet
-from fork import ForkFleet, ForkHost, wait_open
+from fork import ForkFleet, ForkHost, wait_for_open_mempools
 from net import STAGGER, Devnet
 from place import Place
 
@@ -56,7 +56,7 @@ class Neighbours(ForkFleet):
         """Proposes and approves an upgrade to this version, without the first validator's vote."""
         self.proposals += 1
         if self.chain == "kira":
-            wait_open(self.hosts[1:])
+            wait_for_open_mempools(self.hosts[1:])
             self.propose(version, self.proposals, f"street-{self.proposals}", ahead_s=AHEAD["kira"], silent={0})
             return
         height = self.net.height(1) + AHEAD["dcl"]
