@@ -39,16 +39,18 @@ class Node(Host):
         self.give(path)
 
     def give(self, path, uid=NODE):
+        """Gives `path` and everything below it to this user, if the test runs as root."""
         if os.geteuid() == 0:
             subprocess.run(["chown", "-hR", f"{uid}:{uid}", self.root / path], check=True)
 
     def link(self, path, target):
-        """The node's user puts a link there."""
+        """Replaces `path` with a symbolic link that belongs to the node's user."""
         (self.root / path).unlink(missing_ok=True)
         (self.root / path).symlink_to(target)
         self.give(path)
 
     def start(self, words, *variables, uid=NODE, pid=77):
+        """Fakes a running process with this command line and environment in the tree's /proc."""
         self.put(f"proc/{pid}/cmdline", "\0".join([*words, ""]))
         self.put(f"proc/{pid}/environ", "\0".join([*variables, ""]))
         self.put(f"proc/{pid}/status", f"Uid:\t{uid}\t{uid}\t{uid}\t{uid}\n")
@@ -63,11 +65,12 @@ class Node(Host):
         return (self.root / DROPIN).with_name(name).read_text()
 
     def written(self):
-        """Everything that setup can have written."""
+        """Returns the joined text of all files that setup can have written."""
         return "".join(path.read_text(errors="replace") for folder in ("etc", HOME) for path in (self.root / folder).rglob("*")
                        if path.is_file() and not path.is_symlink())
 
     def allows(self, uid, test, path):
+        """Returns whether test(1) with this operator succeeds on `path` for this user."""
         return subprocess.run(["test", test, self.root / path], user=uid, group=uid, extra_groups=[], check=False).returncode == 0
 
     def forget_setup(self):
@@ -202,6 +205,7 @@ class Links(Node):
                 for about in [path.lstat()]}
 
     def check_setup(self, *words):
+        """Runs setup, and asserts that it neither leaks nor changes root's files."""
         done = self.run_setup(*words)
         self.assertIn("Found: ", done.out, done)
         self.assertNotIn(SECRET, done.out + done.err + self.written())
@@ -307,7 +311,7 @@ class Users(Node):
 
 class Confinement(Node):
     def rate(self):
-        """The exposure of the service, from 0 to 10."""
+        """Returns the service's exposure level from systemd-analyze, from 0 to 10."""
         if not shutil.which("systemd-analyze"):
             self.skipTest("systemd-analyze is not installed")
         done = subprocess.run(["systemd-analyze", "security", "--offline=true", f"--root={self.root}", "stagger.service"],
@@ -385,7 +389,7 @@ class Earlier(Node):
         self.give(CONF)
 
     def check_config(self):
-        """The advice of `run --check-config` on a host with this /etc."""
+        """Returns the advice on permissions that `run --check-config` gives with this tree's /etc."""
         if subprocess.run(["unshare", "--mount", "true"], check=False).returncode:
             self.skipTest("it takes a mount namespace")
         script = 'mount --bind "$0/etc" /etc && exec "$1" run --check-config --config /etc/stagger/agent.conf'

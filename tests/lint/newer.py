@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The usual linters, over every file that older.txt does not name: clang-tidy over C, ruff over Python, mypy over Python
-that is no test. The files in older.txt were there before the linters were; they get no pass for its sake, and a file
-that is moved keeps its place there under its new name.
+"""Runs the linters on every file that older.txt does not list: clang-tidy on C, ruff on Python, and mypy on Python that is not a
+test. The files in older.txt predate the linters and are not changed for their sake; a file that moves stays in that list under
+its new name.
 
 Versions of clang-tidy differ in what they find, so only version 14 counts, that of Debian 12; ruff and mypy are those of
 requirements.txt, in an environment of their own in BUILD/lint-tools.
@@ -30,16 +30,17 @@ TESTS = ("tests/bench/", "tests/devnet/", "tests/fleet/", "tests/obedient/", "te
 
 
 def newer(tracked: list[str], older: set[str], ending: str) -> list[str]:
+    """Returns the tracked files with this ending that older.txt does not list."""
     return [path for path in tracked if path.endswith(ending) and path not in older]
 
 
 def gone(tracked: list[str], older: set[str]) -> list[str]:
-    """What older.txt names, and the tree does not have."""
+    """Returns a complaint for each file that older.txt lists but the tree does not have."""
     return [f"tests/lint/older.txt: there is no {path}" for path in sorted(older - set(tracked))]
 
 
-def python_tools(build: Path) -> Path:
-    """The folder of ruff and mypy, installed when they are missing or others are asked for."""
+def install_python_tools(build: Path) -> Path:
+    """Returns the folder of ruff and mypy, after installing them if they are missing or requirements.txt has changed."""
     folder, wanted = build / "lint-tools", HERE / "requirements.txt"
     stamp = folder / wanted.name
     if not stamp.exists() or stamp.read_bytes() != wanted.read_bytes():
@@ -50,8 +51,8 @@ def python_tools(build: Path) -> Path:
     return folder / "bin"
 
 
-def run(root: str, *words: str | Path) -> str:
-    """What a linter says, "" when it has no complaint."""
+def run_linter(root: str, *words: str | Path) -> str:
+    """Returns a linter's output, or "" if it has no complaint."""
     done = subprocess.run(words, cwd=root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     return done.stdout if done.returncode else ""
 
@@ -66,16 +67,16 @@ def find_tidy() -> str | None:
 
 def lint_c(root: str, build: Path, tidy: str, files: list[str]) -> list[str]:
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        return list(pool.map(lambda file: run(root, tidy, "-p", build, "--quiet", "--warnings-as-errors=*", *DEPTH, file), files))
+        return list(pool.map(lambda file: run_linter(root, tidy, "-p", build, "--quiet", "--warnings-as-errors=*", *DEPTH, file), files))
 
 
 def lint_python(root: str, build: Path, files: list[str]) -> list[str]:
     if not files:
         return []
-    tools = python_tools(build)
+    tools = install_python_tools(build)
     source = [file for file in files if not file.startswith(TESTS)]
-    return [run(root, tools / "ruff", "check", "--no-cache", *files),
-            run(root, tools / "mypy", "--disallow-untyped-defs", "--follow-imports=silent", "--cache-dir", os.devnull, *source) if source else ""]
+    return [run_linter(root, tools / "ruff", "check", "--no-cache", *files),
+            run_linter(root, tools / "mypy", "--disallow-untyped-defs", "--follow-imports=silent", "--cache-dir", os.devnull, *source) if source else ""]
 
 
 def main() -> None:
