@@ -973,7 +973,7 @@ class FirstTurn(Host):
 def load_tests(loader, tests, pattern):
     """Selects the default tests, which need no devnet."""
     del tests, pattern
-    return unittest.TestSuite(map(loader.loadTestsFromTestCase, (Found, Odd, Kept, Asked)))
+    return unittest.TestSuite(map(loader.loadTestsFromTestCase, (Found, Written, Odd, Kept, Asked)))
 
 
 if __name__ == "__main__":

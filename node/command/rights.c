@@ -65,7 +65,7 @@ static bool change_rights(const struct settings *settings, enum command_rights r
     if (rights == COMMAND_AS_PROGRAM_OWNER)
         return become_program_owner(needs.program, fault);
     if (rights == COMMAND_AS_AGENT && !needs.root &&
-        !rights_drop(rights_find_agent(settings_text(settings, SETTING_AGENT_DIR)), fault))
+        !rights_drop(rights_find_agent(settings_find_agent_dir(settings)), fault))
         return false;
     needs.root = needs.root || rights != COMMAND_AS_HOME_OWNER;
     return become_home_owner(settings, needs, fault);

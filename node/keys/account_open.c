@@ -81,7 +81,7 @@ static struct signer *command_open(const struct settings *settings, struct fault
     }
     /* The agent's signer runs as the agent would run it, whoever asks. */
     bool is_agents = settings_source(settings, SETTING_ACCOUNT_SIGNER) < SETTING_FROM_ENVIRONMENT;
-    RIGHTS_OF_AGENT(is_agents ? settings_text(settings, SETTING_AGENT_DIR) : NULL);
+    RIGHTS_OF_AGENT(is_agents ? settings_find_agent_dir(settings) : NULL);
     struct signer *signer =
         signer_from_command(words, settings_ms(settings, SETTING_ACCOUNT_SIGNER_TIMEOUT), fault);
     free(words);

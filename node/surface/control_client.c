@@ -130,6 +130,7 @@ static bool is_agents_user(const struct settings *settings, const char *path, ui
 /* Nothing is sent to a stranger either. */
 static int connect_to_agent(const struct settings *settings, const char *path, struct fault *fault)
 {
+    RIGHTS_AS(0); /* the node's user must not pass for the one who asks */
     struct ucred who = {.uid = (uid_t)-1};
     socklen_t size = sizeof who;
     int descriptor = connect_to(path, fault);
