@@ -303,6 +303,16 @@ class Users(Node):
         self.start(["noded", "start", "--home", f"/{HOME}"], uid=OTHER)
         self.assertEqual(self.setup_host("--dry-run")["node"]["user"], "dcl")
 
+    def test_a_users_variables_do_not_steer_root(self):
+        self.put(f"{HOME}/variables", "NODED_DB_DIR=/fast\nLD_PRELOAD=/srv/node/x.so\n")
+        self.give(HOME)
+        self.unit("node.service", COSMOVISOR + f"EnvironmentFile=/{HOME}/variables\n")
+        self.assertIn("EnvironmentFile=", " ".join(self.setup_host("--user", "root")["notes"]))
+        self.assertNotRegex(self.dropin(), "EnvironmentFile|LD_PRELOAD")
+        self.assertIn("NODED_DB_DIR=/fast", self.dropin())
+        self.put(DROPIN, f"[Service]\nUser=root\nEnvironmentFile=/{HOME}/variables\n")
+        self.assertIn("another user can change its EnvironmentFile=", " ".join(self.setup_host()["notes"]))
+
     def test_the_way_back_is_the_users(self):
         self.unit("node.service", COSMOVISOR)
         lines = [line for line in self.run_setup().out.splitlines() if "stagger.pid" in line]

@@ -158,7 +158,7 @@ static bool is_harmless(const struct setup *setup, enum setting setting, uid_t u
 }
 
 /* An earlier release gave a configuration with a secret to the agent's user. As root's it would be obeyed as root, so one to which that
- * user may have added a command or a path stays the user's until the operator has read it and says --tighten. */
+ * user may have added a command or a path stays the user's until the operator has read it and passes --tighten. */
 static struct rights_owner find_config_user(const struct setup *setup)
 {
     const struct rights_owner root = {.uid = 0};
@@ -231,7 +231,7 @@ static bool key_write(struct setup *setup, struct fault *fault)
 
 /* --- files --- */
 
-/* Who can write the configuration names the commands that run, and the unit that the agent may stop and start. */
+/* Who can write the configuration names the commands that run, and the unit that the agent can stop and start. */
 static struct conf_owner choose_config_rights(const struct setup *setup)
 {
     struct conf_owner owner = {geteuid(), getegid(), 0644, 0};

@@ -76,7 +76,10 @@ static void add_process_lines(const struct service_plan *plan, json_t *lines, js
         words_add(lines, "# " SERVICE_MARK ": the agent starts the node, as its user.");
         words_add(lines, SECTION);
     }
-    copy_node_variables(plan, unit.environment, lines, secrets);
+    bool has_all = true;
+    for (size_t i = 0; i < json_array_size(unit.lines); i++)
+        has_all = has_all && !old_unit_would_steer_root(plan, in_list(unit.lines, i));
+    copy_node_variables(plan, has_all ? unit.environment : NULL, lines, secrets);
     unit_clear(&unit);
     if (!words_find_key(lines, "ProtectHome="))
         words_add(lines, "ProtectHome=no");

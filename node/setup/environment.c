@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "node/setup/service.h"
+#include "node/setup/way.h"
 #include "node/setup/words.h"
 
 #define KEY "Environment="
@@ -56,6 +57,14 @@ json_t *environment_read_line(const char *line)
     words_assign_all(variables, words);
     json_decref(words);
     return variables;
+}
+
+struct rights_owner environment_find_writer(const struct host *host, const char *line)
+{
+    static const char key[] = "EnvironmentFile=";
+    if (strncmp(line, key, strlen(key)) != 0)
+        return (struct rights_owner){.uid = 0};
+    return way_find_controller(host, line + strlen(key) + (line[strlen(key)] == '-'));
 }
 
 const char *environment_find_secret(const json_t *variables)

@@ -18,6 +18,9 @@ bool environment_add(const char *name, const char *value, json_t *lines, json_t 
 /* Returns a new object with the variables of a line Environment=, which is empty for any other line. */
 json_t *environment_read_line(const char *line);
 
+/* Returns the user who can change the file of a line EnvironmentFile=; root for any other line. */
+struct rights_owner environment_find_writer(const struct host *host, const char *line);
+
 /* Returns the name of a variable in this object that not everyone may see, or NULL. */
 const char *environment_find_secret(const json_t *variables);
 

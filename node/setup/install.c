@@ -226,7 +226,7 @@ static bool copy_binary(const struct host *host, int from, const char *path,
     return false;
 }
 
-/* The link is the user's, so that whoever follows it does so with the user's rights. */
+/* The link is the user's, so that anyone who follows it does so with the user's rights. */
 static bool link_tree(const struct host *host, const char *tree, const char *path,
                       const struct conf_owner *owner, struct fault *fault)
 {

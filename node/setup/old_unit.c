@@ -78,7 +78,7 @@ static const struct rule line_rules[] = {
     {"Memory*", FATE_STAYS, BOTH},
     {"Tasks*", FATE_STAYS, BOTH},
 
-    {"PrivateTmp=*", FATE_LOST, "lost: that folder would end with the agent, and the node goes on"},
+    {"PrivateTmp=*", FATE_LOST, "lost: that folder would end with the agent, while the node runs"},
     {"ProcSubset=*", FATE_LOST, "lost: the agent reads the boot's id and the locks in /proc"},
     {"PrivateDevices=*", FATE_CONFINES, WITH_HOOKS},
     {"PrivateIPC=*", FATE_CONFINES, WITH_HOOKS},
@@ -177,6 +177,13 @@ static const char *find_obstacle(const struct service_plan *plan, const char *li
     return NULL;
 }
 
+bool old_unit_would_steer_root(const struct service_plan *plan, const char *line)
+{
+    const char *user = plan->node->user;
+    return strcmp(plan->user, "root") == 0 && *user && strcmp(user, "root") != 0 &&
+           environment_find_writer(plan->host, line).uid != 0;
+}
+
 static struct rule judge_line(const struct service_plan *plan, const char *line)
 {
     static const char *const switched_off[] = {"*=no", "*=false", "*=off", "*=0", NULL};
@@ -184,6 +191,8 @@ static struct rule judge_line(const struct service_plan *plan, const char *line)
     bool continues = rule.fate == FATE_STAYS || rule.fate == FATE_CONFINES;
     if (continues && (!words_can_show(line) || line[strlen(line) - 1] == '\\'))
         return (struct rule){NULL, FATE_LOST, "lost: it has characters that cannot be copied"};
+    if (old_unit_would_steer_root(plan, line))
+        return (struct rule){NULL, FATE_LOST, "lost: another user could steer root with that file"};
     if (rule.fate != FATE_CONFINES && rule.fate != FATE_LOST)
         return rule;
     if (words_match_pattern(line, switched_off))

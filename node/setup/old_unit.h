@@ -13,6 +13,9 @@ void old_unit_copy_settings(const struct service_plan *plan, const struct unit *
 void old_unit_copy_confinement(const struct service_plan *plan, const struct unit *unit,
                                json_t *lines);
 
+/* Returns whether the line names a user's file of variables, which has applied to that user so far and would now apply to root. */
+bool old_unit_would_steer_root(const struct service_plan *plan, const char *line);
+
 /* Adds a line that lets the service write to this path, if a line can hold it. */
 void old_unit_allow_writing(const char *path, json_t *lines);
 

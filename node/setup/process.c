@@ -9,9 +9,9 @@
 
 #include "node/base/disk.h"
 #include "node/base/launch.h"
+#include "node/setup/environment.h"
 #include "node/setup/program.h"
 #include "node/setup/unit.h"
-#include "node/setup/way.h"
 #include "node/setup/words.h"
 #include "proto/base/process.h"
 
@@ -263,15 +263,11 @@ static void log_read(const struct unit *unit, char log[HOST_PATH_MAX])
 /* Returns the user who can change the unit's command through a file of variables; root: none can. */
 static struct rights_owner find_command_writer(const struct host *host, const struct unit *unit)
 {
-    static const char key[] = "EnvironmentFile=";
     struct rights_owner writer = {.uid = 0};
     if (!strchr(unit_value(unit, "ExecStart"), '$'))
         return writer;
-    for (size_t i = 0; writer.uid == 0 && i < json_array_size(unit->lines); i++) {
-        const char *line = in_list(unit->lines, i);
-        if (strncmp(line, key, strlen(key)) == 0)
-            writer = way_find_controller(host, line + strlen(key) + (line[strlen(key)] == '-'));
-    }
+    for (size_t i = 0; writer.uid == 0 && i < json_array_size(unit->lines); i++)
+        writer = environment_find_writer(host, in_list(unit->lines, i));
     return writer;
 }
 

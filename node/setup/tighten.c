@@ -110,6 +110,12 @@ static void review_confinement(struct review *review)
                        "%s is less confined than that of a new installation: `%s` confines it from "
                        "its next start on, with its hooks",
                        name, review->setup);
+    for (size_t i = 0; strcmp(plan->user, "root") == 0 && i < json_array_size(lines); i++)
+        if (environment_find_writer(plan->host, in_list(lines, i)).uid != 0)
+            words_add_once(plan->notes,
+                           "%s runs as root, and another user can change its %s: move that file to "
+                           "/etc, as root's",
+                           name, in_list(lines, i));
     plan->user = NULL;
     unit_clear(&unit);
     json_decref(lines);
