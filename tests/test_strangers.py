@@ -276,17 +276,25 @@ class Urls(Home):
             self.assertIn("only https:// is trusted", said)
         self.assertEqual(self.server.asked, [])
 
-    def test_only_other_nodes_go_through_the_proxy(self):
+    def read_proxy_requests(self, *options):
         """The proxy answers nothing, and a request to it says which host it is for."""
         with socket.create_server(("127.0.0.1", 0)) as proxy:
-            port = self.server.server.server_port
-            self.ask("chain", "status", "--node", f"http://own.localhost:{port}", "--others", f"http://other.localhost:{port}",
-                     "--timeout", "1s", env={"http_proxy": f"http://127.0.0.1:{proxy.getsockname()[1]}"})
+            address = f"http://127.0.0.1:{proxy.getsockname()[1]}"
+            self.ask("chain", "status", *options, "--timeout", "1s", env={"http_proxy": address, "https_proxy": address})
             requests = b""
             while select.select([proxy], [], [], 0)[0]:
                 with proxy.accept()[0] as one:
                     requests += one.recv(4096)
+        return requests
+
+    def test_only_other_nodes_go_through_the_proxy(self):
+        port = self.server.server.server_port
+        requests = self.read_proxy_requests("--node", f"http://own.localhost:{port}", "--others", f"http://other.localhost:{port}")
         self.assertEqual((b"other.localhost" in requests, b"own.localhost" in requests), (True, False))
+
+    def test_a_public_node_is_reached_through_the_proxy_without_its_password(self):
+        requests = self.read_proxy_requests("--node", f"https://me:word@public.localhost:{self.server.server.server_port}")
+        self.assertEqual((b"CONNECT public.localhost" in requests, b"uthorization" in requests), (True, False))
 
     def test_a_plan_is_shown_without_secrets_and_commands(self):
         plan = kira_plan(sekai=("https://me:marker@example.org/x?token=marker", "$(reboot) `reboot`\033[2J", "0" * 64))

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "node/base/wake.h"
 #include "node/chain/internal.h"
@@ -45,13 +46,21 @@ static void session_run(struct session *session)
 
 /* --- opening --- */
 
+/* Returns whether --node names what is usually a public RPC. A proxy can be the only way to it, and sees nothing but its host's name. */
+static bool is_public_node(const struct settings *settings)
+{
+    return settings_source(settings, SETTING_CHAIN_NODE) == SETTING_FROM_FLAG &&
+           strncasecmp(settings_text(settings, SETTING_CHAIN_NODE), "https://",
+                       strlen("https://")) == 0;
+}
+
 struct rpc *session_rpc(const struct settings *settings, zloop_t *loop, struct fault *fault)
 {
     const char *urls[SETTINGS_LIST_MAX + 1];
     struct rpc_config config = {
         .urls = urls,
         .url_count = settings_urls(settings, urls),
-        .begins_with_own = true,
+        .begins_with_own = !is_public_node(settings),
         .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
         .timeout_ms = settings_ms(settings, SETTING_CHAIN_TIMEOUT),
         .in_flight_max = (uint32_t)settings_whole(settings, SETTING_CHAIN_IN_FLIGHT),
