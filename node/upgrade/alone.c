@@ -1,6 +1,7 @@
-/* At a height the program that runs can go no further, and the next one has to take over, everywhere at once (height.h decides).
- * It does what cosmovisor does, in cosmovisor's tree, so that either can go on where the other has stopped. That is the part of the
- * driver `process`; operators with another one change the program themselves, and are told so. */
+/* Switches the node to the next binary at an upgrade's height, where the old one cannot continue
+ * (height.h decides when). It works like cosmovisor and in cosmovisor's tree, so either can
+ * continue where the other has stopped. Only the driver `process` does this; with other drivers,
+ * operators are told to change the binary themselves. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -16,26 +17,27 @@
 #define NEAR_BLOCKS 10
 #define RESTS_MS 5000 /* without a new block: its own settings may have stopped it */
 
-/* No version: what is current stays so. */
-static const struct height_plan again = {.height = 1};
+/* This plan has no version: it restarts the node with the current binary. */
+static const struct height_plan restart_only = {.height = 1};
 
-/* --- our node --- */
+/* --- the node --- */
 
-static bool answers(const struct agent *agent)
+static bool has_recent_answer(const struct agent *agent)
 {
     return zclock_mono() - agent->upgrade->node.answered_ms < NODE_FRESH_MS;
 }
 
-/* The whole chain stands from now on, and waits for us. */
-static void on_asked(void *owner)
+/* Reacts at once to a change of upgrade-info.json, because the whole chain has halted and waits. */
+static void on_upgrade_info_changed(void *owner)
 {
     node_forget(owner);
     alone_look(owner);
 }
 
-/* --- what is so --- */
+/* --- facts about the plan and the node --- */
 
-static struct height_plan planned(const struct agent *agent)
+/* Returns the plan with a height that the chain has scheduled; its height is 0 if there is none. */
+static struct height_plan get_scheduled_plan(const struct agent *agent)
 {
     const struct query_plan *next = plan_next(agent, WAY_ALONE);
     struct height_plan plan = {.height = 0};
@@ -46,9 +48,9 @@ static struct height_plan planned(const struct agent *agent)
     return plan;
 }
 
-/* The chain's blocks since the last one that the journal has, by the clock, while no node has told this agent of any: ours may have
- * reached the height while nobody looked. */
-static uint64_t unheard(const struct agent *agent, struct height head)
+/* Estimates by the clock how many blocks followed the journal's last one, while no node has
+ * reported any to this agent. The node might have reached the height unobserved. */
+static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height head)
 {
     const struct view_pulse *pulse = head.n > 0 ? view_pulse(agent_view(agent), head) : NULL;
     int64_t block_ms = agent_block_ms(agent);
@@ -58,16 +60,18 @@ static uint64_t unheard(const struct agent *agent, struct height head)
     return since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0;
 }
 
-/* Of the chain, as far as anybody knows; our node may have said more before it ended than anybody has read of its blocks. */
-static uint64_t head_of(const struct agent *agent)
+/* Returns the best known height of the chain. Before it exited, the node might have reported a
+ * later block than the feed has read. */
+static uint64_t estimate_chain_height(const struct agent *agent)
 {
     struct height read = agent->feed ? feed_head(agent->feed) : HEIGHT_NONE;
-    uint64_t head = read.n + unheard(agent, read), stored = agent->upgrade->node.stored;
+    uint64_t head = read.n + estimate_unseen_blocks(agent, read),
+             stored = agent->upgrade->node.stored;
     return head > 0 && head < stored ? stored : head;
 }
 
-/* Not known without blocks. */
-static bool is_alone(const struct agent *agent)
+/* Returns false while no blocks are known. */
+static bool is_only_validator(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
     uint32_t members = 0;
@@ -76,28 +80,31 @@ static bool is_alone(const struct agent *agent)
     return members == 1;
 }
 
-static enum height_node node_of(const struct agent *agent, bool ours)
+/* Returns whether the node answers or keeps exiting. `ours` means that no turn is using the
+ * node; otherwise its state is unknown. */
+static enum height_node classify_node(const struct agent *agent, bool ours)
 {
     enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
-    bool up = health == RUNTIME_UP && answers(agent);
+    bool up = health == RUNTIME_UP && has_recent_answer(agent);
     if (ours &&
         (health == RUNTIME_STARTING || (health == RUNTIME_DOWN && agent_turn_cannot_start(agent))))
         return HEIGHT_NODE_ENDS;
     return ours && up ? HEIGHT_NODE_ANSWERS : HEIGHT_NODE_UNKNOWN;
 }
 
-static bool fails(const struct upgrade_alone *alone)
+static bool has_failed(const struct upgrade_alone *alone)
 {
     return *alone->failure.text != '\0';
 }
 
-/* What the chain has named and names no more, before its height. The history has it as well, once the agent knows its validator. */
-static void look_named(const struct agent *agent, const struct height_plan *next)
+/* Remembers a plan that the chain has withdrawn before its height. The history has it too, once
+ * the agent knows its validator. */
+static void track_withdrawn_plan(const struct agent *agent, const struct height_plan *next)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     const struct chain_facts *facts = agent_facts(agent);
     const struct height_plan *named = &alone->named;
-    uint64_t told = (uint64_t)facts->plan_at.height, head = head_of(agent);
+    uint64_t told = (uint64_t)facts->plan_at.height, head = estimate_chain_height(agent);
     if (told == 0) /* not every node says of which height its answer is */
         told = head > 0 ? head : agent->upgrade->node.stored;
     if (next->height > 0)
@@ -106,34 +113,43 @@ static void look_named(const struct agent *agent, const struct height_plan *next
         alone->gone = *named;
 }
 
-/* A file that was written before the height outlives a plan that the chain has cancelled or postponed since. */
-static bool is_off(const struct agent *agent)
+/* Returns whether the chain has cancelled or postponed the upgrade in upgrade-info.json. A file
+ * that was written before the height outlives its plan. */
+static bool is_upgrade_info_withdrawn(const struct agent *agent)
 {
     const struct height_plan *asked = &agent->upgrade->alone.facts.asked;
-    const struct height_plan *gone = &agent->upgrade->alone.gone, next = planned(agent);
-    look_named(agent, &next);
+    const struct height_plan *gone = &agent->upgrade->alone.gone, next = get_scheduled_plan(agent);
+    track_withdrawn_plan(agent, &next);
     if (asked->height == 0 || strcmp(next.name, asked->name) == 0)
         return next.height != asked->height;
     return (gone->height == asked->height && strcmp(gone->name, asked->name) == 0) ||
            history_is_off(agent_dir(agent), asked->name, asked->height);
 }
 
-/* What the node's file has before its height, from whomever. */
-static void look_noted(struct upgrade_alone *alone)
+/* A file that exists before its height was not written by a halted node, so it does not prove
+ * that the upgrade is due. */
+static void remember_early_upgrade_info(struct upgrade_alone *alone)
 {
     struct height_facts *facts = &alone->facts;
     uint64_t asked = facts->off ? 0 : facts->asked.height;
     bool before = asked > 0 && facts->node == HEIGHT_NODE_ANSWERS && facts->stored < asked;
     bool early = before && height_is_by_hand(facts);
-    alone->noted = before ? asked : alone->noted == asked ? asked : 0;
+    if (before)
+        alone->noted = asked;
+    else if (alone->noted != asked)
+        alone->noted = 0;
     facts->noted = alone->noted > 0;
-    alone->by_hand = early ? asked : alone->by_hand == asked ? asked : 0;
+    if (early)
+        alone->by_hand = asked;
+    else if (alone->by_hand != asked)
+        alone->by_hand = 0;
     facts->by_hand = alone->by_hand > 0;
 }
 
-/* A node that its settings have stopped and that still answers has read them at its start: what is taken out of them counts after
- * the next one. One that has exited is started by its driver. */
-static void look_halted(struct agent *agent, bool ours)
+/* Checks whether the node's own settings have halted it, and whether it needs a restart. A node
+ * that still answers read them at its start, so removing them takes effect only at the next one.
+ * A node that has exited is started by its driver. */
+static void check_halt_settings(struct agent *agent, bool ours)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     struct height_facts *facts = &alone->facts;
@@ -149,15 +165,16 @@ static void look_halted(struct agent *agent, bool ours)
     bool ends = facts->node == HEIGHT_NODE_ENDS;
     facts->halted = (lives || ends) && halted_now(agent->settings, alone->shown, text, sizeof text);
     if (agent->node.halted && lives && !ends && !facts->halted)
-        facts->anew = &again;
+        facts->anew = &restart_only;
     agent->node.halted = facts->halted || facts->anew;
-    if (!facts->anew && fresh_is_due(agent))
+    if (!facts->anew && fresh_needs_restart(agent))
         facts->anew = &alone->fresh.plan;
 }
 
-/* Data of after an upgrade, as a snapshot has them, or a new program that was started by hand: the old one ends there and writes nothing
- * into them. What the chain asked for last may be among them, and is past. */
-static void look_snapshot(struct agent *agent)
+/* Writes upgrade-info.json if the node's log says that its data are from after an upgrade, as
+ * with a snapshot or a new binary that was started by hand. The old binary exits on such data
+ * and writes nothing. The data might still hold an older request, which is past. */
+static void recover_upgrade_info_from_log(struct agent *agent)
 {
     static const char before[] = "upgrade handler is missing for ", behind[] = " upgrade plan";
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
@@ -183,23 +200,24 @@ static void look_snapshot(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
-static void take_facts(struct agent *agent, bool ours)
+/* Collects the facts for height_look(), and chooses the upgrade that is due or comes next. */
+static void gather_facts(struct agent *agent, bool ours)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     struct height_facts *facts = &alone->facts;
     const struct feed_own *own = agent_own(agent);
-    if (answers(agent) || alone->heard_ms == 0)
+    if (has_recent_answer(agent) || alone->heard_ms == 0)
         alone->heard_ms = zclock_mono();
     if (ours && own->ours)
         asked_next(tree, own->latest.n);
     *facts = (struct height_facts){.now = {zclock_mono()},
                                    .asked = asked_read(tree),
-                                   .planned = planned(agent),
+                                   .planned = get_scheduled_plan(agent),
                                    .elsewhere = asked_elsewhere(tree),
-                                   .node = node_of(agent, ours),
-                                   .head = head_of(agent),
-                                   .alone = is_alone(agent),
+                                   .node = classify_node(agent, ours),
+                                   .head = estimate_chain_height(agent),
+                                   .alone = is_only_validator(agent),
                                    .silent_ms = zclock_mono() - alone->heard_ms,
                                    .stored = agent->upgrade->node.stored,
                                    .applied = agent->upgrade->node.applied};
@@ -209,34 +227,39 @@ static void take_facts(struct agent *agent, bool ours)
         facts->planned.height = 0;
     facts->skipped =
         facts->asked.height > 0 && halted_is_skipped(agent->settings, facts->asked.height);
-    facts->off = is_off(agent);
+    facts->off = is_upgrade_info_withdrawn(agent);
     facts->there = facts->asked.height > 0 && ready_to_switch(tree, facts->asked.name);
-    look_noted(alone);
-    look_halted(agent, ours);
-    look_snapshot(agent);
+    remember_early_upgrade_info(alone);
+    check_halt_settings(agent, ours);
+    recover_upgrade_info_from_log(agent);
     facts->signed_to = facts->node == HEIGHT_NODE_ENDS ? place_signed_height(tree->home) : 0;
     facts->says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
                      strstr(agent->node.trouble, "\" NEEDED at height");
     struct height_plan due = height_due(facts);
     if (!height_works(&alone->machine))
-        fresh_look(agent);
+        fresh_check_trial(agent);
     if (alone->fresh.plan.height == 0 &&
         (facts->asked.height != alone->machine.plan.height || facts->skipped))
         alone->failure.text[0] = '\0';
-    if (!height_works(&alone->machine))
-        alone->plan = due.height > 0                 ? due
-                      : alone->fresh.plan.height > 0 ? alone->fresh.plan
-                      : fails(alone)                 ? alone->machine.plan
-                      : facts->by_hand               ? facts->asked
-                                                     : facts->planned;
+    if (!height_works(&alone->machine)) {
+        if (due.height > 0)
+            alone->plan = due;
+        else if (alone->fresh.plan.height > 0)
+            alone->plan = alone->fresh.plan;
+        else if (has_failed(alone))
+            alone->plan = alone->machine.plan;
+        else
+            alone->plan = facts->by_hand ? facts->asked : facts->planned;
+    }
     facts->there = alone->plan.height > 0 && ready_to_switch(tree, alone->plan.name);
     if (facts->asked.height > 0 || agent->node.halted || alone->fresh.plan.height > 0 ||
         (facts->planned.height > 0 && facts->head + 1 >= facts->planned.height))
-        node_ask(agent);
+        node_request_heights(agent);
 }
 
-/* The program, and what has to come before it: what can be known before the height. */
-static void look_program(struct agent *agent)
+/* Checks what can be known before the height: the binary, the pre-upgrade script and the space
+ * for the backup. */
+static void check_upgrade_readiness(struct agent *agent)
 {
     static char info[QUERY_INFO_MAX];
     struct upgrade_alone *alone = &agent->upgrade->alone;
@@ -248,7 +271,7 @@ static void look_program(struct agent *agent)
     snprintf(info, sizeof info, "%s", scheduled ? next->info : "");
     if (!scheduled || alone->facts.asked.height == plan->height)
         asked_info(tree, info, sizeof info);
-    next_look(agent, plan->height > 0 ? plan->name : "", info);
+    next_prepare_binary(agent, plan->height > 0 ? plan->name : "", info);
     if (plan->height > 0)
         room_look(&agent->upgrade->room, agent->loop, agent->settings);
     if (plan->height > 0 && preupgrade_check(tree, &now))
@@ -259,9 +282,9 @@ static void look_program(struct agent *agent)
     alone->hindrance = now;
 }
 
-/* --- what is done --- */
+/* --- actions --- */
 
-static void step(struct agent *agent, enum coord_step_kind kind)
+static void start_node_step(struct agent *agent, enum coord_step_kind kind)
 {
     struct fault fault;
     const struct height_plan *plan = &agent->upgrade->alone.machine.plan;
@@ -274,7 +297,8 @@ static void step(struct agent *agent, enum coord_step_kind kind)
     alone_ended(agent, kind, false, fault.text);
 }
 
-static void write_asked(struct agent *agent)
+/* Writes upgrade-info.json from the chain's plan, where the node has not written it. */
+static void write_upgrade_info(struct agent *agent)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     const struct query_plan *next = plan_next(agent, WAY_ALONE);
@@ -296,7 +320,9 @@ static void write_asked(struct agent *agent)
                   plan->height, plan->name);
 }
 
-static void pass(struct agent *agent)
+/* Records in the tree that the node has passed the height in upgrade-info.json without that
+ * upgrade. */
+static void record_passed_upgrade(struct agent *agent)
 {
     const struct height_plan *asked = &agent->upgrade->alone.facts.asked;
     struct fault fault;
@@ -307,7 +333,7 @@ static void pass(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
-static void tell_begun(struct agent *agent)
+static void log_stop_reason(struct agent *agent)
 {
     const struct upgrade_alone *alone = &agent->upgrade->alone;
     const struct height_plan *plan = &alone->machine.plan;
@@ -324,43 +350,47 @@ static void tell_begun(struct agent *agent)
                   plan->height, plan->name);
 }
 
-static void perform(struct agent *agent, enum height_effect effect)
+static void perform_effect(struct agent *agent, enum height_effect effect)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     enum coord_step_kind next = alone->machine.change.step;
     if (effect == HEIGHT_WRITE)
-        write_asked(agent);
+        write_upgrade_info(agent);
     if (effect == HEIGHT_PASS)
-        pass(agent);
+        record_passed_upgrade(agent);
     if (effect != HEIGHT_STEP)
         return;
     if (next == STEP_STOP)
-        tell_begun(agent);
+        log_stop_reason(agent);
     if (next == STEP_START) {
         agent->node.halted = false;
         fresh_start(agent);
     }
-    step(agent, next);
+    start_node_step(agent, next);
 }
 
-/* Whose the node is. Also between two tries, and while the program is missing: then it is not the core's to start. */
-static void tell_holder(struct agent *agent)
+/* Records whether the upgrade or the turns control the node. The upgrade keeps it between
+ * retries and while the binary is missing, so that the core does not start it. */
+static void update_node_holder(struct agent *agent)
 {
     const struct upgrade_alone *alone = &agent->upgrade->alone;
     enum node_holder *holder = &agent->node.holder;
     bool turns = agent->node.step != STEP_NONE; /* and nothing is known of the node */
-    bool waits = fails(alone) || alone->fresh.plan.height > 0 ||
+    bool waits = has_failed(alone) || alone->fresh.plan.height > 0 ||
                  height_due(&alone->facts).height > 0 || (turns && *holder == HELD_FOR_UPGRADE);
-    if (!agent->life.rests)
-        *holder = height_works(&alone->machine) ? HELD_BY_UPGRADE
-                  : waits                       ? HELD_FOR_UPGRADE
-                                                : HELD_BY_TURN;
+    if (!agent->life.rests) {
+        if (height_works(&alone->machine))
+            *holder = HELD_BY_UPGRADE;
+        else
+            *holder = waits ? HELD_FOR_UPGRADE : HELD_BY_TURN;
+    }
     agent->node.fails = alone_fails(agent) != NULL;
     upgrade_tell_halt(agent);
 }
 
-/* The whole chain will wait for us: what can be done before is done now. */
-static void look_near(struct agent *agent, bool ours)
+/* Lets the runtime do what it can in the last blocks before the height, because the whole chain
+ * will wait during the switch. */
+static void prepare_near_height(struct agent *agent, bool ours)
 {
     const struct height_facts *facts = &agent->upgrade->alone.facts;
     const struct height_plan *next = facts->by_hand ? &facts->asked : &facts->planned;
@@ -378,28 +408,28 @@ void alone_look(void *owner)
     if (agent->upgrade->halt.reopen.change.step != STEP_NONE)
         return;
     if (!alone->manages) {
-        alone->plan = planned(agent);
-        alone->facts.head = head_of(agent);
-        look_halted(agent, ours);
+        alone->plan = get_scheduled_plan(agent);
+        alone->facts.head = estimate_chain_height(agent);
+        check_halt_settings(agent, ours);
         upgrade_tell_halt(agent);
         return;
     }
     asked_watch(&agent->upgrade->program.tree, alone->asked);
-    take_facts(agent, ours);
+    gather_facts(agent, ours);
     if (ours || height_works(&alone->machine)) {
         enum height_effect effect = height_look(&alone->machine, &alone->facts);
-        tell_holder(agent);
-        perform(agent, effect);
+        update_node_holder(agent);
+        perform_effect(agent, effect);
     }
-    tell_holder(agent);
+    update_node_holder(agent);
     int64_t again_ms = instant_since(alone->machine.again, alone->facts.now);
     if (again_ms > 0)
         wake_set(alone->soon, again_ms);
     if (height_works(&alone->machine))
         return; /* nothing else is to be run beside the switch */
     if (!agent->upgrade->timed || alone->plan.height > 0)
-        look_program(agent);
-    look_near(agent, ours);
+        check_upgrade_readiness(agent);
+    prepare_near_height(agent, ours);
 }
 
 void alone_ended(struct agent *agent, enum coord_step_kind kind, bool ok, const char *text)
@@ -411,7 +441,7 @@ void alone_ended(struct agent *agent, enum coord_step_kind kind, bool ok, const 
     enum height_effect next = height_ended(&alone->machine, now, ok);
     node_forget(agent); /* that was the old program */
     if (ok && kind == STEP_REINIT && *name)
-        fresh_begin(agent, &alone->machine.plan);
+        fresh_begin_trial(agent, &alone->machine.plan);
     if (!ok) {
         (void)fault_set(&alone->failure, "%s", text);
         input_duration_text(instant_since(alone->machine.again, now), pause);
@@ -423,11 +453,11 @@ void alone_ended(struct agent *agent, enum coord_step_kind kind, bool ok, const 
             "upgrade %.60s: the new version is installed; it counts as good when this validator signs with it",
             name);
     }
-    tell_holder(agent);
-    perform(agent, next);
+    update_node_holder(agent);
+    perform_effect(agent, next);
 }
 
-/* --- what is told --- */
+/* --- status --- */
 
 bool alone_stands(const struct agent *agent)
 {
@@ -438,14 +468,14 @@ bool alone_stands(const struct agent *agent)
     /* the others do not run it yet either */
     bool first = alone->fresh.plan.height > 0 && alone->facts.head <= alone->fresh.plan.height &&
                  !agent->node.halted;
-    return alone->early || height_works(&alone->machine) || fails(alone) || first ||
+    return alone->early || height_works(&alone->machine) || has_failed(alone) || first ||
            height_due(&alone->facts).height > 0 || alone->machine.stands.ms > 0;
 }
 
 const char *alone_fails(const struct agent *agent)
 {
     const struct upgrade_alone *alone = &agent->upgrade->alone;
-    return fails(alone) && alone->plan.height > 0 ? alone->plan.name : NULL;
+    return has_failed(alone) && alone->plan.height > 0 ? alone->plan.name : NULL;
 }
 
 enum ready_state alone_ready(const struct agent *agent, const char **text)
@@ -461,7 +491,7 @@ enum ready_state alone_ready(const struct agent *agent, const char **text)
     return hindered ? READY_UNFIT : ready_state(ready);
 }
 
-static const char *doing(const struct upgrade_alone *alone)
+static const char *describe_current_step(const struct upgrade_alone *alone)
 {
     static const char *const steps[] = {
         [STEP_NONE] = "it cannot continue without the new version",
@@ -499,14 +529,14 @@ bool alone_sentence(const struct agent *agent, char *text, size_t size)
                  "%" PRIu64 ": make the previous version current again (HOME/cosmovisor/current), "
                  "and restart the node",
                  plan->name, plan->height);
-    else if (fails(alone) && plan->height == alone->fresh.plan.height && !works)
+    else if (has_failed(alone) && plan->height == alone->fresh.plan.height && !works)
         snprintf(
             text, size,
             "upgrade %.60s at height %" PRIu64
             " does not work here: %.200s; bring a binary that works, and it is used at once: `stagger upgrade "
             "prepare --name %s --file FILE` (the previous one cannot follow this chain any more)",
             plan->name, plan->height, alone->failure.text, shell_quote_word(plan->name, quoted));
-    else if (fails(alone))
+    else if (has_failed(alone))
         snprintf(text, size,
                  "the node has halted at height %" PRIu64 " for upgrade %.60s: the last try "
                  "failed, and the next one follows: %.200s",
@@ -525,7 +555,8 @@ bool alone_sentence(const struct agent *agent, char *text, size_t size)
         snprintf(text, size,
                  "the node has halted at height %" PRIu64 " for upgrade %.60s: "
                  "%s%s%.200s",
-                 plan->height, plan->name, doing(alone), works ? "" : ": ", works ? "" : program);
+                 plan->height, plan->name, describe_current_step(alone), works ? "" : ": ",
+                 works ? "" : program);
     else
         snprintf(text, size, "upgrade %.60s comes at height %" PRIu64 "%s: %.250s", plan->name,
                  plan->height,
@@ -536,15 +567,15 @@ bool alone_sentence(const struct agent *agent, char *text, size_t size)
     return true;
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 bool alone_open(struct agent *agent, struct fault *fault)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     alone->manages = runtime_driver(agent->settings)->keeps_tree;
     if (alone->manages) {
-        alone->asked = watch_create(agent->loop, ASKED_NAME, on_asked, agent);
-        fresh_find(agent);
+        alone->asked = watch_create(agent->loop, ASKED_NAME, on_upgrade_info_changed, agent);
+        fresh_resume_trial(agent);
     }
     return wake_open(&alone->soon, agent->loop, alone_look, agent, fault);
 }

@@ -1,3 +1,5 @@
+/* Builds and installs the data of an upgrade's attempt, and protects the signing state
+ * (attempt.h). */
 #include "node/upgrade/attempt.h"
 
 #include <errno.h>
@@ -32,7 +34,7 @@
 #define ROOM_MIN (1000 * MEGABYTE)
 #define ROOM_TIMES 4 /* of the present genesis */
 
-/* --- where things are --- */
+/* --- the upgrade's folder (the store), next to the node's data --- */
 
 bool attempt_give(const struct attempt_work *work, const char *path)
 {
@@ -40,20 +42,21 @@ bool attempt_give(const struct attempt_work *work, const char *path)
            disk_fault(path, work->fault);
 }
 
-static bool folder_add(const struct attempt_work *work, const char *path)
+static bool create_owned_folder(const struct attempt_work *work, const char *path)
 {
     return mkdir(path, S_IRWXU) == 0 ? attempt_give(work, path) : disk_fault(path, work->fault);
 }
 
-static bool text_put(const struct attempt_work *work, const char *folder, const char *name,
-                     const char *text)
+static bool write_text_file(const struct attempt_work *work, const char *folder, const char *name,
+                            const char *text)
 {
     int OPENED fd = disk_folder(folder, work->fault);
     return fd >= 0 && file_put(fd, name, text, strlen(text), true, work->fault) == FILE_PUT;
 }
 
-/* What a file says behind the plan; false: it is of no plan, or of another one. */
-static bool note_read(const char *folder, const char *name, const char *plan, char note[SMALL])
+/* Reads the text that follows the plan's id in the file's first line. Returns false if the file
+ * is not for this plan. */
+static bool read_plan_note(const char *folder, const char *name, const char *plan, char note[SMALL])
 {
     char path[COSMOVISOR_PATH_MAX], line[SMALL];
     size_t size = strlen(plan);
@@ -64,43 +67,45 @@ static bool note_read(const char *folder, const char *name, const char *plan, ch
     return ours;
 }
 
-/* Whether these data were made for an attempt of this plan: which one, or -1. */
-static int made_for(const char *plan, const char *data)
+/* Returns the attempt of this plan for which the data were made, or -1. */
+static int read_attempt_number(const char *plan, const char *data)
 {
     char number[SMALL];
-    return note_read(data, MARK, plan, number) ? (int)strtol(number, NULL, 10) : -1;
+    return read_plan_note(data, MARK, plan, number) ? (int)strtol(number, NULL, 10) : -1;
 }
 
 /* The same file where the disk is the same. */
-static bool genesis_bring(int from, int to, struct fault *fault)
+static bool link_or_copy_genesis(int from, int to, struct fault *fault)
 {
     return linkat(from, GENESIS, to, GENESIS, 0) == 0 || tree_copy_file(from, to, GENESIS, fault);
 }
 
 /* Removes an entry of the folder for upgrades, or all of it if `within` is NULL. */
-static bool store_remove(const struct attempt_work *work, const char *within)
+static bool remove_from_store(const struct attempt_work *work, const char *within)
 {
     return marked_remove(AT_FDCWD, work->store, within, &(struct mark_owner){.data = work->data},
                          work->fault);
 }
 
-/* The folder of this upgrade, made with what must be known of before when it is missing. That of an earlier one makes room. */
-static bool store_begin(const struct attempt_work *work)
+/* Creates this upgrade's folder with the present genesis and the previous version. Removes the
+ * folder of an earlier upgrade first. */
+static bool create_store(const struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;
     char config[COSMOVISOR_PATH_MAX], line[SMALL];
     snprintf(config, sizeof config, "%s/config", attempt->home);
     snprintf(line, sizeof line, "%s %s\n", attempt->plan, attempt->before);
     int OPENED from = disk_folder(config, work->fault);
-    if (from < 0 || !store_remove(work, NULL))
+    if (from < 0 || !remove_from_store(work, NULL))
         return false;
     int OPENED to = marked_create(AT_FDCWD, work->store, "upgrade", work->data, work->fault);
-    return to >= 0 && attempt_give(work, work->store) && genesis_bring(from, to, work->fault) &&
-           text_put(work, work->store, PLAN, line);
+    return to >= 0 && attempt_give(work, work->store) &&
+           link_or_copy_genesis(from, to, work->fault) &&
+           write_text_file(work, work->store, PLAN, line);
 }
 
 /* Marks a folder for upgrades that an earlier release has made. Its file PLAN shows that: the plan's id in hex, and a blank. */
-static void store_adopt(const char *data)
+static void mark_legacy_store(const char *data)
 {
     char store[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX + sizeof PLAN], line[SMALL];
     struct mark mark;
@@ -115,11 +120,12 @@ static void store_adopt(const char *data)
         (void)!marked_write(folder, "upgrade", data, NULL);
 }
 
-static bool store_find(const char *home, struct attempt_work *work)
+/* Sets the paths of the node's data and of the upgrade's folder in `work`. */
+static bool locate_store(const char *home, struct attempt_work *work)
 {
     if (!place_data(home, work->data, sizeof work->data, work->fault))
         return false;
-    store_adopt(work->data);
+    mark_legacy_store(work->data);
     place_next_to_data(work->data, STORE_END, work->store, sizeof work->store);
     return true;
 }
@@ -129,29 +135,33 @@ bool attempt_before(const char *home, const char *plan, char before[RUNTIME_TARG
     struct fault ignored;
     struct attempt_work work = {.fault = &ignored};
     char note[SMALL];
-    bool good = store_find(home, &work) && note_read(work.store, PLAN, plan, note);
+    bool good = locate_store(home, &work) && read_plan_note(work.store, PLAN, plan, note);
     snprintf(before, RUNTIME_TARGET_MAX, "%.199s", good ? note : "");
     return good;
 }
 
-static bool work_open(struct attempt_work *work)
+/* Fills in the paths and the owner of the data, and creates the upgrade's folder if this plan
+ * has none. */
+static bool open_attempt_work(struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;
     char before[SMALL];
     struct stat about;
-    if (!place_signed_check(attempt->home, work->fault) || !store_find(attempt->home, work))
+    if (!place_signed_check(attempt->home, work->fault) || !locate_store(attempt->home, work))
         return false;
-    bool aside = made_for(attempt->plan, work->data) >= 0 || access(work->data, F_OK) != 0;
+    bool aside =
+        read_attempt_number(attempt->plan, work->data) >= 0 || access(work->data, F_OK) != 0;
     snprintf(work->halt, sizeof work->halt, "%s%s", aside ? work->store : work->data,
              aside ? "/halt" : "");
     if (stat(work->halt, &about) != 0)
         return disk_fault(work->halt, work->fault);
     work->uid = about.st_uid;
     work->gid = about.st_gid;
-    return note_read(work->store, PLAN, attempt->plan, before) || store_begin(work);
+    return read_plan_note(work->store, PLAN, attempt->plan, before) || create_store(work);
 }
 
-static int lock_take(const struct attempt_work *work, struct fault *fault)
+/* Returns the descriptor that holds the lock, or -1, as when the node runs. */
+static int lock_node_data(const struct attempt_work *work, struct fault *fault)
 {
     struct backup backup = {.data = ""};
     snprintf(backup.tree.home, sizeof backup.tree.home, "%s", work->attempt->home);
@@ -161,7 +171,7 @@ static int lock_take(const struct attempt_work *work, struct fault *fault)
 
 /* --- the signing state --- */
 
-static bool file_read(const char *data, const char *name, struct ladder_signed *own)
+static bool read_signing_file(const char *data, const char *name, struct ladder_signed *own)
 {
     char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], *text;
     const char *height = NULL;
@@ -183,18 +193,20 @@ static bool file_read(const char *data, const char *name, struct ladder_signed *
     return good;
 }
 
-/* Under whichever name. False when there is none. */
-static bool state_read(const char *data, struct ladder_signed *own)
+/* Reads the signing state under its normal or its held name, whichever is later. Returns false
+ * if there is none. */
+static bool read_signing_state(const char *data, struct ladder_signed *own)
 {
     struct ladder_signed held;
-    bool good = file_read(data, STATE, own), is_held = file_read(data, HELD, &held);
+    bool good = read_signing_file(data, STATE, own), is_held = read_signing_file(data, HELD, &held);
     if (is_held && (!good || ladder_signed_after(held, *own)))
         *own = held;
     return good || is_held;
 }
 
-/* The one of the two that says more gets the name. */
-static bool state_name(const char *home, const char *name, const char *other, struct fault *fault)
+/* Renames the file `other` to `name`. If both exist, the later signing state is kept. */
+static bool rename_signing_state(const char *home, const char *name, const char *other,
+                                 struct fault *fault)
 {
     struct ladder_signed one, two;
     char data[2100];
@@ -203,35 +215,36 @@ static bool state_name(const char *home, const char *name, const char *other, st
     int OPENED fd = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || faccessat(fd, other, F_OK, 0) != 0)
         return true;
-    bool keep = file_read(data, name, &one) &&
-                !(file_read(data, other, &two) && ladder_signed_after(two, one));
+    bool keep = read_signing_file(data, name, &one) &&
+                !(read_signing_file(data, other, &two) && ladder_signed_after(two, one));
     int status = keep ? unlinkat(fd, other, 0) : renameat(fd, other, fd, name);
     return (status == 0 && fsync(fd) == 0) || disk_fault(data, fault);
 }
 
 bool attempt_hold(const char *home, struct fault *fault)
 {
-    return state_name(home, HELD, STATE, fault);
+    return rename_signing_state(home, HELD, STATE, fault);
 }
 
 bool attempt_release(const char *home, struct fault *fault)
 {
-    return state_name(home, STATE, HELD, fault);
+    return rename_signing_state(home, STATE, HELD, fault);
 }
 
-/* One that says as much already stays: it holds the signature too. */
-static bool state_raise(const struct attempt_work *work, const char *data)
+/* Raises the signing state in `data` to what the validator has signed last. A state that is that
+ * far already stays, because it also holds the signature. */
+static bool raise_signing_state(const struct attempt_work *work, const char *data)
 {
     const struct ladder_signed *own = &work->attempt->own;
     char text[160];
     struct ladder_signed now;
-    if (state_read(data, &now) && !ladder_signed_after(*own, now))
+    if (read_signing_state(data, &now) && !ladder_signed_after(*own, now))
         return true;
     snprintf(text, sizeof text,
              "{\n  \"height\": \"%" PRIu64 "\",\n  \"round\": %" PRIu32 ",\n  \"step\": %" PRIu32
              "\n}",
              own->height.n, own->round, own->step);
-    return text_put(work, data, HELD, text);
+    return write_text_file(work, data, HELD, text);
 }
 
 bool attempt_signed(const char *home, const char *plan, int *attempt, struct ladder_signed *own,
@@ -242,14 +255,16 @@ bool attempt_signed(const char *home, const char *plan, int *attempt, struct lad
         return fault_set(fault, "a remote signer has the signing state");
     if (!place_signed_check(home, fault) || !place_data(home, data, sizeof data, fault))
         return false;
-    *attempt = made_for(plan, data);
-    return state_read(data, own) || fault_set(fault, "%.200s/" STATE " cannot be read", data);
+    *attempt = read_attempt_number(plan, data);
+    return read_signing_state(data, own) ||
+           fault_set(fault, "%.200s/" STATE " cannot be read", data);
 }
 
-/* --- whether it can be done --- */
+/* --- checks before the halt --- */
 
-/* The folders in which names change. */
-static bool rights_check(const char *home, const char *data, struct fault *fault)
+/* Checks that the agent can change the folders in which it renames entries, and owns the data or
+ * is root. */
+static bool check_folder_rights(const char *home, const char *data, struct fault *fault)
 {
     char above[2100], config[2100];
     struct stat about;
@@ -269,8 +284,9 @@ static bool rights_check(const char *home, const char *data, struct fault *fault
                      data);
 }
 
-/* The export, the genesis, and what the new program makes of it; how large a state is shows when it is exported. */
-static bool room_check(const char *home, const char *data, struct fault *fault)
+/* Checks the space for the export, the genesis and the new data. It is an estimate: the state's
+ * size is known only after the export. */
+static bool check_disk_space(const char *home, const char *data, struct fault *fault)
 {
     char path[2100];
     struct stat genesis = {0};
@@ -290,13 +306,14 @@ bool attempt_fits(const char *home, struct fault *fault)
 {
     char data[2100];
     return place_signed_check(home, fault) && place_data(home, data, sizeof data, fault) &&
-           rights_check(home, data, fault) && places_together(home, data, fault) &&
-           room_check(home, data, fault);
+           check_folder_rights(home, data, fault) && places_together(home, data, fault) &&
+           check_disk_space(home, data, fault);
 }
 
-/* --- making --- */
+/* --- building an attempt --- */
 
-static bool data_copy(const struct attempt_work *work, const char *data)
+/* Copies the data of the halt to `data`, without signing state and mark. */
+static bool copy_halt_data(const struct attempt_work *work, const char *data)
 {
     static const char *const without[] = {STATE, HELD, MARK, NULL};
     int OPENED from = disk_folder(work->halt, work->fault);
@@ -305,16 +322,18 @@ static bool data_copy(const struct attempt_work *work, const char *data)
     return to >= 0 && tree_copy(&copy, work->fault);
 }
 
-static bool make(const struct attempt_work *work, const char *part, uint8_t genesis[HASH_SIZE])
+/* Creates the folder `part` with the attempt's data or genesis, its signing state and its mark. */
+static bool build_attempt_folder(const struct attempt_work *work, const char *part,
+                                 uint8_t genesis[HASH_SIZE])
 {
     const struct attempt *attempt = work->attempt;
     char data[COSMOVISOR_PATH_MAX], line[SMALL];
     snprintf(data, sizeof data, "%.4000s/data", part);
     snprintf(line, sizeof line, "%s %" PRIu32 "\n", attempt->plan, attempt->rung.attempt);
-    return folder_add(work, part) && folder_add(work, data) &&
-           (attempt->rung.form == FORM_DATA ? data_copy(work, data)
+    return create_owned_folder(work, part) && create_owned_folder(work, data) &&
+           (attempt->rung.form == FORM_DATA ? copy_halt_data(work, data)
                                             : attempt_genesis(work, part, genesis)) &&
-           state_raise(work, data) && text_put(work, data, MARK, line);
+           raise_signing_state(work, data) && write_text_file(work, data, MARK, line);
 }
 
 bool attempt_make(const struct attempt *attempt, const char *scratch, uint8_t genesis[HASH_SIZE],
@@ -323,45 +342,46 @@ bool attempt_make(const struct attempt *attempt, const char *scratch, uint8_t ge
     struct attempt_work work = {.attempt = attempt, .scratch = scratch, .fault = fault};
     char name[16], part[24], path[COSMOVISOR_PATH_MAX];
     memset(genesis, 0, HASH_SIZE);
-    if (!attempt_fits(attempt->home, fault) || !work_open(&work))
+    if (!attempt_fits(attempt->home, fault) || !open_attempt_work(&work))
         return false;
-    int OPENED lock = lock_take(&work, fault);
+    int OPENED lock = lock_node_data(&work, fault);
     int OPENED store = lock < 0 ? -1 : disk_folder(work.store, fault);
     snprintf(name, sizeof name, "%" PRIu32, attempt->rung.attempt);
     snprintf(part, sizeof part, "%s.part", name);
     snprintf(path, sizeof path, "%s/%s", work.store, part);
-    return store >= 0 && store_remove(&work, part) && make(&work, path, genesis) &&
-           store_remove(&work, name) &&
+    return store >= 0 && remove_from_store(&work, part) &&
+           build_attempt_folder(&work, path, genesis) && remove_from_store(&work, name) &&
            ((renameat(store, part, store, name) == 0 && fsync(store) == 0) ||
             disk_fault(path, fault));
 }
 
 /* --- installing --- */
 
-/* Names that were changed in a folder are so for good. */
-static bool settle(int beside, const char *name, struct fault *fault)
+/* Syncs the folder `name`, relative to `beside`, so that renames in it are durable. */
+static bool sync_folder(int beside, const char *name, struct fault *fault)
 {
     int OPENED fd = openat(beside, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return (fd >= 0 && fsync(fd) == 0) || disk_fault("its folder", fault);
 }
 
-/* What stands in HOME/data makes room: the data of the halt are kept, those of a failed attempt are not. */
-static bool put_aside(const struct attempt_work *work, int store)
+/* Clears HOME/data. The data of the halt move into the store; those of a failed attempt are
+ * removed. */
+static bool move_data_aside(const struct attempt_work *work, int store)
 {
-    const char *name = made_for(work->attempt->plan, work->data) >= 0 ? "left" : "halt";
+    const char *name = read_attempt_number(work->attempt->plan, work->data) >= 0 ? "left" : "halt";
     if (access(work->data, F_OK) == 0 &&
-        (!store_remove(work, name) || renameat(AT_FDCWD, work->data, store, name) != 0))
+        (!remove_from_store(work, name) || renameat(AT_FDCWD, work->data, store, name) != 0))
         return disk_fault(work->data, work->fault);
-    return store_remove(work, "left") && store_remove(work, "halt/" STATE) &&
-           store_remove(work, "halt/" HELD);
+    return remove_from_store(work, "left") && remove_from_store(work, "halt/" STATE) &&
+           remove_from_store(work, "halt/" HELD);
 }
 
 static bool is_installed(const struct attempt_work *work)
 {
-    return made_for(work->attempt->plan, work->data) == (int)work->attempt->rung.attempt;
+    return read_attempt_number(work->attempt->plan, work->data) == (int)work->attempt->rung.attempt;
 }
 
-static bool data_install(const struct attempt_work *work)
+static bool install_attempt_data(const struct attempt_work *work)
 {
     char from[COSMOVISOR_PATH_MAX];
     int OPENED store = disk_folder(work->store, work->fault);
@@ -370,13 +390,14 @@ static bool data_install(const struct attempt_work *work)
     snprintf(from, sizeof from, "%s/%" PRIu32 "/data", work->store, work->attempt->rung.attempt);
     if (access(from, F_OK) != 0)
         return disk_fault(from, work->fault);
-    return put_aside(work, store) &&
+    return move_data_aside(work, store) &&
            (rename(from, work->data) == 0 || disk_fault(from, work->fault)) &&
-           settle(store, "..", work->fault) && settle(store, ".", work->fault);
+           sync_folder(store, "..", work->fault) && sync_folder(store, ".", work->fault);
 }
 
-/* The file in its place is never written to: the store holds it too. */
-static bool genesis_install(const struct attempt_work *work)
+/* Replaces config/genesis.json by a rename. The old file is never written to, because the store
+ * links to it too. */
+static bool install_attempt_genesis(const struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;
     const struct mark_owner owner = {.data = work->data};
@@ -389,10 +410,10 @@ static bool genesis_install(const struct attempt_work *work)
     int OPENED config = from < 0 ? -1 : disk_folder(path, work->fault);
     snprintf(path, sizeof path, "%s/config/" DRAFT, attempt->home);
     if (config < 0 || !marked_remove(config, DRAFT, NULL, &owner, work->fault) ||
-        !folder_add(work, path))
+        !create_owned_folder(work, path))
         return false;
     int OPENED draft = disk_folder(path, work->fault);
-    return draft >= 0 && genesis_bring(from, draft, work->fault) &&
+    return draft >= 0 && link_or_copy_genesis(from, draft, work->fault) &&
            ((renameat(draft, GENESIS, config, GENESIS) == 0 && fsync(config) == 0) ||
             disk_fault(path, work->fault)) &&
            marked_remove(config, DRAFT, NULL, &owner, work->fault);
@@ -402,11 +423,11 @@ bool attempt_install(const struct attempt *attempt, struct fault *fault)
 {
     struct attempt_work work = {.attempt = attempt, .fault = fault};
     struct fault runs;
-    if (!work_open(&work))
+    if (!open_attempt_work(&work))
         return false;
-    int OPENED lock = lock_take(&work, &runs);
+    int OPENED lock = lock_node_data(&work, &runs);
     if (lock < 0 && !is_installed(&work))
         return fault_set(fault, "%s", runs.text);
-    return lock < 0 ||
-           (data_install(&work) && state_raise(&work, work.data) && genesis_install(&work));
+    return lock < 0 || (install_attempt_data(&work) && raise_signing_state(&work, work.data) &&
+                        install_attempt_genesis(&work));
 }

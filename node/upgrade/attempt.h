@@ -36,38 +36,45 @@
 
 struct attempt {
     char home[2048];
-    char plan[ATTEMPT_PLAN_MAX];     /* hex digits that tell plans apart */
-    char before[RUNTIME_TARGET_MAX]; /* the version that ran: noted with the first attempt */
+    char plan[ATTEMPT_PLAN_MAX];     /* the plan's id in hex */
+    char before[RUNTIME_TARGET_MAX]; /* the previous version, saved at the first attempt */
     char chain_id[CHAIN_ID_MAX];     /* of the chain that it makes */
-    char **program, **next;          /* how it is run, and the new one; only to make a genesis */
+    char **program, **next;          /* commands of the old and new binary, to make a genesis */
     bool programs_need_root;         /* as in struct runtime_beside */
     struct ladder_rung rung;
-    struct height last; /* the block at which the old chain stands */
+    struct height last; /* the block at which the old chain has halted */
     uint64_t time;      /* of the plan, Unix */
     struct ladder_signed own;
     /* chain.node and chain.others: nodes of others, of which one runs the attempt's genesis when our own data do not reach to that block. */
     const struct settings *settings;
 };
 
-/* Whether all this can be done in the home, asked before the halt: what is in the way, and the remedy. */
+/* Checks before the halt that the home has the rights, layout and disk space for an attempt. The
+ * fault gives the obstacle and its remedy. */
 MUST_CHECK bool attempt_fits(const char *home, struct fault *fault);
 
-/* The version that ran before this plan's first attempt. False: there was none yet. */
+/* Reads the version that ran before this plan's first attempt. Returns false if there was no
+ * attempt yet. */
 bool attempt_before(const char *home, const char *plan, char before[RUNTIME_TARGET_MAX]);
 
-/* genesis: its SHA-256; zeros for data without one. scratch: a folder for programs (node/genesis/scratch.h). */
+/* Builds the attempt's data, and its genesis if it needs one, next to the node's data. `genesis`
+ * receives its SHA-256, or zeros if there is none. `scratch` is a working folder for the
+ * binaries (node/genesis/scratch.h). */
 MUST_CHECK bool attempt_make(const struct attempt *attempt, const char *scratch,
                              uint8_t genesis[HASH_SIZE], struct fault *fault);
 
-/* Nothing is left to do when the node runs on it already. */
+/* Makes the attempt's data and genesis the node's own. Does nothing if the node already runs on
+ * them. */
 MUST_CHECK bool attempt_install(const struct attempt *attempt, struct fault *fault);
 
-/* What the node's key has signed last, by HOME/data, and for which attempt of the plan these were made, -1: they are the chain's
- * own. False with a fault: it cannot be read, a remote signer's above all. */
+/* Reads from HOME/data what the node's key has signed last, and for which attempt these data
+ * were made (-1 for the chain's original data). Fails if the signing state cannot be read, above
+ * all with a remote signer. */
 MUST_CHECK bool attempt_signed(const char *home, const char *plan, int *attempt,
                                struct ladder_signed *own, struct fault *fault);
 
-/* The node has stopped for the upgrade; it is about to be started again. May be repeated. */
+/* attempt_hold() renames the signing state of the stopped node, so that nothing can start it
+ * (A4); attempt_release() restores the name before the start. Both can be repeated. */
 MUST_CHECK bool attempt_hold(const char *home, struct fault *fault);
 MUST_CHECK bool attempt_release(const char *home, struct fault *fault);
 
@@ -79,15 +86,16 @@ struct attempt_work {
     char data[2100];  /* HOME/data without links */
     char store[2140]; /* HOME/data-upgrade */
     char halt[2160];  /* where the data of the halt are now */
-    uid_t uid;        /* whose they are */
+    uid_t uid;        /* the owner of the node's data */
     gid_t gid;
     struct fault *fault;
 };
 
-/* To whom the data belong. */
+/* Gives `path` to the owner of the node's data, if this process runs as root. */
 MUST_CHECK bool attempt_give(const struct attempt_work *work, const char *path);
 
-/* FOLDER/genesis.json from the state of the halt, or from a node that runs it. */
+/* Writes FOLDER/genesis.json from the state at the halt, or downloads it from a node that runs
+ * it. `genesis` receives its SHA-256. */
 MUST_CHECK bool attempt_genesis(const struct attempt_work *work, const char *folder,
                                 uint8_t genesis[HASH_SIZE]);
 

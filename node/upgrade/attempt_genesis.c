@@ -1,5 +1,6 @@
-/* The genesis of an attempt: from the state of the halt, or from a node that runs it. The agents' digests tell whether that is the right
- * one: it is written here as they all write it, so that the same genesis has the same digest. */
+/* Makes the genesis of an attempt from the state at the halt, or downloads it from a node that
+ * runs it. The agents compare digests to check it, so all of them must write the same genesis as
+ * the same bytes. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,8 +26,9 @@
 
 /* --- the export --- */
 
-/* The old program finds its home as it was at the halt, whatever stands in HOME now. */
-static bool home_make(const struct attempt_work *work, const char *home)
+/* Builds from links a home that looks as it did at the halt, for the old binary's export,
+ * whatever HOME holds now. */
+static bool create_export_home(const struct attempt_work *work, const char *home)
 {
     char config[COSMOVISOR_PATH_MAX], from[COSMOVISOR_PATH_MAX], to[COSMOVISOR_PATH_MAX];
     snprintf(config, sizeof config, "%.3000s/config", home);
@@ -50,8 +52,9 @@ static bool home_make(const struct attempt_work *work, const char *home)
     return (good && symlink(work->halt, to) == 0) || disk_fault(home, work->fault);
 }
 
-/* An export names the block that its node has stored and not executed. Whose data end before that would make another genesis. */
-static bool is_whole(const struct attempt_work *work, struct state *export)
+/* Checks that the export is of the chain's last block, which its node has stored and not
+ * executed. Data that end earlier would give a different genesis. */
+static bool check_export_height(const struct attempt_work *work, struct state *export)
 {
     const struct attempt *attempt = work->attempt;
     const struct update_wishes wishes = {.chain_id = attempt->chain_id};
@@ -65,7 +68,8 @@ static bool is_whole(const struct attempt_work *work, struct state *export)
 
 /* --- the genesis --- */
 
-/* A program that has run as root leaves a folder that the node's user cannot read or remove. */
+/* Has the binary create an example genesis. If it ran as root, it leaves a folder that the
+ * node's user cannot read or remove, so that is reclaimed. */
 static bool make_example(const struct attempt_work *work, char *const *program,
                          char path[PROGRAM_PATH_MAX])
 {
@@ -74,24 +78,32 @@ static bool make_example(const struct attempt_work *work, char *const *program,
     return good;
 }
 
-/* The returned one of an export; or one that nodes show: they leave out what they do not know, and that are the times of the plans that
- * were given up. */
-static bool save(const struct attempt_work *work, struct state *state, struct rollback *rollback,
-                 const char *path, uint8_t genesis[HASH_SIZE])
+/* Writes `state` to `path` and returns its digest in `genesis`. With `rollback`, an export
+ * becomes the rollback genesis. Without, `state` was downloaded: nodes leave out what they do
+ * not know, namely the times of abandoned plans. */
+static bool write_genesis(const struct attempt_work *work, struct state *state,
+                          struct rollback *rollback, const char *path, uint8_t genesis[HASH_SIZE])
 {
     const struct genesis_plan_file plan = {.time = work->attempt->time};
     struct output *output = output_begin(path, work->fault);
     const struct state_sink sink = output_sink(output);
-    bool good = !output    ? false
-                : rollback ? rollback_write(state, rollback, &sink, work->fault)
-                : work->attempt->rung.form == FORM_RETURNED
-                    ? rollback_announce(state, &plan, &sink, work->fault)
-                    : edit_write(state, NULL, 0, &sink, work->fault) && output_text(output, "\n");
+    bool good;
+
+    if (!output)
+        good = false;
+    else if (rollback)
+        good = rollback_write(state, rollback, &sink, work->fault);
+    else if (work->attempt->rung.form == FORM_RETURNED)
+        good = rollback_announce(state, &plan, &sink, work->fault);
+    else
+        good = edit_write(state, NULL, 0, &sink, work->fault) && output_text(output, "\n");
     return output_end(&output, good, genesis, NULL, work->fault);
 }
 
-static bool save_updated(const struct attempt_work *work, struct state *export,
-                         struct state *example, const char *path, uint8_t genesis[HASH_SIZE])
+/* Converts the export into a genesis for the new binary, whose format `example` shows. */
+static bool write_updated_genesis(const struct attempt_work *work, struct state *export,
+                                  struct state *example, const char *path,
+                                  uint8_t genesis[HASH_SIZE])
 {
     const struct update_wishes wishes = {.chain_id = work->attempt->chain_id,
                                          .initial_height = work->attempt->rung.first.n};
@@ -102,9 +114,11 @@ static bool save_updated(const struct attempt_work *work, struct state *export,
     return good;
 }
 
-/* KIRA's programs refuse a state that names another version than theirs, and their exports do. */
-static bool save_returned(const struct attempt_work *work, struct state *export,
-                          struct state *example, const char *path, uint8_t genesis[HASH_SIZE])
+/* Writes the rollback genesis with the version that `example` has. KIRA's binaries refuse a
+ * state that specifies a different version, as their exports do. */
+static bool write_rollback_genesis(const struct attempt_work *work, struct state *export,
+                                   struct state *example, const char *path,
+                                   uint8_t genesis[HASH_SIZE])
 {
     const struct state_part *modules = state_find(state_root(example), "app_state");
     const struct state_part *part = state_find(state_find(modules, "upgrade"), "version");
@@ -117,14 +131,15 @@ static bool save_returned(const struct attempt_work *work, struct state *export,
         rollback.version = version + 1;
     }
     bool good = (version || !part) && update_plan(export, &plan, work->fault) &&
-                save(work, export, &rollback, path, genesis);
+                write_genesis(work, export, &rollback, path, genesis);
     free(version);
     return good;
 }
 
-/* The program of the attempt says what a genesis of its own looks like. */
-static bool convert(const struct attempt_work *work, struct state *export, const char *path,
-                    uint8_t genesis[HASH_SIZE])
+/* Converts the export into the attempt's genesis, in the format of an example that the attempt's
+ * binary creates. */
+static bool convert_export(const struct attempt_work *work, struct state *export, const char *path,
+                           uint8_t genesis[HASH_SIZE])
 {
     const struct attempt *attempt = work->attempt;
     char *const *program = attempt->rung.new_program ? attempt->next : attempt->program;
@@ -132,16 +147,18 @@ static bool convert(const struct attempt_work *work, struct state *export, const
     struct state *example = NULL;
     bool good = make_example(work, program, example_path) &&
                 (example = state_open(example_path, work->fault)) &&
-                (attempt->rung.form == FORM_UPDATED ? save_updated : save_returned)(
-                    work, export, example, path, genesis);
+                (attempt->rung.form == FORM_UPDATED
+                     ? write_updated_genesis
+                     : write_rollback_genesis)(work, export, example, path, genesis);
     state_close(&example);
     return good;
 }
 
-/* --- that of others --- */
+/* --- downloading the genesis from other nodes --- */
 
-/* One part of the text, in base64. */
-static bool chunk_take(const json_t *part, FILE *file, uint64_t *count, struct fault *fault)
+/* Decodes one answer of genesis_chunked into `file`. `count` receives the number of chunks. */
+static bool append_genesis_chunk(const json_t *part, FILE *file, uint64_t *count,
+                                 struct fault *fault)
 {
     const char *total = json_string_value(json_object_get(part, "total"));
     const char *data = json_string_value(json_object_get(part, "data"));
@@ -158,9 +175,9 @@ static bool chunk_take(const json_t *part, FILE *file, uint64_t *count, struct f
     return good;
 }
 
-/* What a node has for its genesis, into a file. */
-static bool genesis_get(struct session *session, uint32_t node, const char *path,
-                        struct fault *fault)
+/* Downloads the genesis of endpoint `node` to `path`. */
+static bool download_genesis(struct session *session, uint32_t node, const char *path,
+                             struct fault *fault)
 {
     FILE *file = fopen(path, "we");
     uint64_t count = 1;
@@ -170,7 +187,7 @@ static bool genesis_get(struct session *session, uint32_t node, const char *path
         snprintf(number, sizeof number, "%" PRIu64, i);
         json_t *part = session_call(session, "genesis_chunked", json_pack("{s:s}", "chunk", number),
                                     node, NULL, fault);
-        good = part && chunk_take(part, file, &count, fault);
+        good = part && append_genesis_chunk(part, file, &count, fault);
         json_decref(part);
     }
     if (file && fclose(file) != 0 && good)
@@ -178,8 +195,8 @@ static bool genesis_get(struct session *session, uint32_t node, const char *path
     return good;
 }
 
-/* Whether it is one of this attempt. */
-static bool is_wanted(const struct attempt_work *work, struct state *state)
+/* Checks that the genesis has this attempt's chain id and first height. */
+static bool check_genesis_matches(const struct attempt_work *work, struct state *state)
 {
     const struct attempt *attempt = work->attempt;
     const struct update_wishes wishes = {.chain_id = attempt->chain_id};
@@ -190,22 +207,25 @@ static bool is_wanted(const struct attempt_work *work, struct state *state)
             fault_set(work->fault, "it is not on the new chain yet"));
 }
 
-static bool borrow_from(const struct attempt_work *work, struct session *session, uint32_t node,
-                        const char *path, uint8_t genesis[HASH_SIZE])
+/* Downloads one node's genesis, checks it, and writes it to `path` as all agents write it. */
+static bool fetch_genesis_from_node(const struct attempt_work *work, struct session *session,
+                                    uint32_t node, const char *path, uint8_t genesis[HASH_SIZE])
 {
     char theirs[COSMOVISOR_PATH_MAX];
     struct state *state = NULL;
     snprintf(theirs, sizeof theirs, "%.3000s/theirs.json", work->scratch);
-    bool good = genesis_get(session, node, theirs, work->fault) &&
-                (state = state_open(theirs, work->fault)) && is_wanted(work, state) &&
-                save(work, state, NULL, path, genesis);
+    bool good = download_genesis(session, node, theirs, work->fault) &&
+                (state = state_open(theirs, work->fault)) && check_genesis_matches(work, state) &&
+                write_genesis(work, state, NULL, path, genesis);
     state_close(&state);
     return good ||
            fault_within(work->fault, rpc_endpoint_url(chain_rpc(session_chain(session)), node));
 }
 
-/* A fault says why the others' is needed, and why it cannot be had. */
-static bool borrow(const struct attempt_work *work, const char *path, uint8_t genesis[HASH_SIZE])
+/* Tries each node until one provides the attempt's genesis. The fault says both why it was
+ * needed and why it is not available. */
+static bool fetch_genesis_from_others(const struct attempt_work *work, const char *path,
+                                      uint8_t genesis[HASH_SIZE])
 {
     const struct settings *settings = work->attempt->settings;
     const struct fault why = *work->fault;
@@ -216,14 +236,14 @@ static bool borrow(const struct attempt_work *work, const char *path, uint8_t ge
                                   : NULL;
     uint32_t count = session ? rpc_endpoint_count(chain_rpc(session_chain(session))) : 0;
     for (uint32_t i = 0; !good && i < count; i++)
-        good = borrow_from(work, session, i, path, genesis);
+        good = fetch_genesis_from_node(work, session, i, path, genesis);
     session_close(&session);
     const struct fault other = *work->fault;
     return good ||
            fault_set(work->fault, "%.170s; the others' genesis: %.190s", why.text, other.text);
 }
 
-/* --- all of it --- */
+/* --- the entry point --- */
 
 bool attempt_genesis(const struct attempt_work *work, const char *folder,
                      uint8_t genesis[HASH_SIZE])
@@ -237,11 +257,12 @@ bool attempt_genesis(const struct attempt_work *work, const char *folder,
     snprintf(home, sizeof home, "%.3000s/home", work->scratch);
     snprintf(out, sizeof out, "%.3000s/export", folder);
     snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
-    if (!home_make(work, home))
+    if (!create_export_home(work, home))
         return false;
     bool whole = program_run_with(attempt->program, words, home, out, EXPORT_MS, work->fault) &&
-                 (export = state_open(out, work->fault)) && is_whole(work, export);
-    bool good = (whole ? convert(work, export, path, genesis) : borrow(work, path, genesis)) &&
+                 (export = state_open(out, work->fault)) && check_export_height(work, export);
+    bool good = (whole ? convert_export(work, export, path, genesis)
+                       : fetch_genesis_from_others(work, path, genesis)) &&
                 attempt_give(work, path);
     state_close(&export);
     return good;

@@ -1,5 +1,7 @@
-/* What a plan names beside the node (runtime/services.h), from when it is scheduled on. It is installed with the node; before a halt in a
- * turn of its own, so that no two hosts are away for it at once. Where that does not come in time the halt does it, and nothing waits. */
+/* Follows the other services that a scheduled plan lists (runtime/services.h). They are
+ * installed with the node or, before a halt, in a separate turn, so that no two hosts are down
+ * for them at once. If that turn does not come in time, the halt installs them, and nothing
+ * waits. */
 #include "node/base/json_value.h"
 #include "node/upgrade/internal.h"
 
@@ -7,15 +9,17 @@
 
 /* --- a turn before the halt --- */
 
-/* No turn begins any more that would end in time. */
-static bool is_late(const struct agent *agent, const struct query_plan *plan)
+/* Returns whether a turn that began now would not end before the halt. */
+static bool is_too_late_for_turn(const struct agent *agent, const struct query_plan *plan)
 {
     int64_t left_ms = chain_upgrade_time(plan).ms - upgrade_now(agent).ms;
     return left_ms < settings_ms(agent->settings, SETTING_AGENT_EXPECTED) +
                          settings_ms(agent->settings, SETTING_LIMITS_WINDOW_MARGIN);
 }
 
-static void order(struct agent *agent, const char *version)
+/* Requests a turn that installs `version`. "" keeps the node's version, and NULL cancels the
+ * request. */
+static void request_turn(struct agent *agent, const char *version)
 {
     struct fault fault;
     if (!agent->ways.turn(agent, version, &fault))
@@ -23,17 +27,19 @@ static void order(struct agent *agent, const char *version)
                   "no turn is requested for the other parts of the plan: %.250s", fault.text);
 }
 
-static void look_turn(struct agent *agent, const struct query_plan *plan)
+/* Requests a turn for the services that are due, and cancels it if the halt is too near. */
+static void schedule_services_turn(struct agent *agent, const struct query_plan *plan)
 {
     struct upgrade_beside *beside = &agent->upgrade->beside;
     struct services *services = agent->node.services;
     const struct coord_memory *m = &agent->core.memory;
     bool wanted = m->errand == ERRAND_REBOOT && !*runtime_target(agent->runtime);
-    if (beside->ordered && wanted && is_late(agent, plan) && m->state < COORD_PAUSING) {
+    if (beside->ordered && wanted && is_too_late_for_turn(agent, plan) &&
+        m->state < COORD_PAUSING) {
         beside->ordered = false;
-        order(agent, NULL);
+        request_turn(agent, NULL);
     }
-    if (!services_due(services) || is_late(agent, plan))
+    if (!services_due(services) || is_too_late_for_turn(agent, plan))
         return;
     if (wanted) {
         services_asked(services);
@@ -41,14 +47,15 @@ static void look_turn(struct agent *agent, const struct query_plan *plan)
                zclock_mono() >= beside->again_ms) {
         beside->again_ms = zclock_mono() + AGAIN_MS;
         beside->ordered = true;
-        order(agent, "");
+        request_turn(agent, "");
     }
 }
 
 /* --- the plan --- */
 
-/* A host that the operator's own command boots is booted by that. */
-static bool boots(const struct agent *agent, const struct query_plan *plan)
+/* Returns whether the agent must reboot the host for the plan. It need not if the operator's own
+ * command does. */
+static bool needs_host_reboot(const struct agent *agent, const struct query_plan *plan)
 {
     return plan->reboot_required && !(runtime_traits(agent->runtime)->runs_commands &&
                                       settings_bool(agent->settings, SETTING_COMMAND_REBOOTS_HOST));
@@ -58,7 +65,8 @@ bool beside_has_work(const struct agent *agent, const struct query_plan *plan)
 {
     struct services_plan found;
     resource_beside(plan, &chain_facts(agent->chain)->current, agent->settings, &found);
-    return found.count > 0 || (boots(agent, plan) && services_may_boot(agent->settings));
+    return found.count > 0 ||
+           (needs_host_reboot(agent, plan) && services_may_boot(agent->settings));
 }
 
 void beside_look(struct agent *agent)
@@ -74,22 +82,25 @@ void beside_look(struct agent *agent)
     if (plan) {
         resource_beside(plan, &chain_facts(agent->chain)->current, agent->settings, &found);
         found.name = plan->name;
-        found.target = turns ? rolling_target(agent) : agent->upgrade->halt.asks ? NULL : "";
+        if (turns)
+            found.target = rolling_target(agent);
+        else
+            found.target = agent->upgrade->halt.asks ? NULL : "";
         if (turns && !*found.target && !agent->upgrade->program.unneeded)
             found.target = NULL; /* nobody knows yet what the node is to become */
-        found.boots = boots(agent, plan);
+        found.boots = needs_host_reboot(agent, plan);
         found.trial = agent->core.memory.trial;
     }
     services_plan(services, plan ? &found : NULL);
     if (plan)
         services_look(services);
     if (halt && found.target)
-        look_turn(agent, halt);
+        schedule_services_turn(agent, halt);
 }
 
-/* --- what is told --- */
+/* --- status --- */
 
-static json_t *proposed(const struct agent *agent, const struct query_plan *plan)
+static json_t *list_proposed_services(const struct agent *agent, const struct query_plan *plan)
 {
     struct services_plan found;
     json_t *list = json_array();
@@ -109,7 +120,8 @@ static json_t *proposed(const struct agent *agent, const struct query_plan *plan
 
 json_t *beside_json(const struct agent *agent, const struct query_plan *plan)
 {
-    return plan                                            ? proposed(agent, plan)
-           : agent->node.services && agent->upgrade->timed ? services_json(agent->node.services)
-                                                           : json_array();
+    if (plan)
+        return list_proposed_services(agent, plan);
+    return agent->node.services && agent->upgrade->timed ? services_json(agent->node.services)
+                                                         : json_array();
 }

@@ -1,5 +1,6 @@
-/* What `stagger upgrade go` was said for. Governance can replace a plan by one with the same name and time and another binary, and all agents
- * take that for the same upgrade. The operator has not accepted that binary, so the confirmation ends. */
+/* Remembers which plan `stagger upgrade go` has confirmed. Governance can replace a plan by one
+ * with the same name and time and a different binary, which all agents take for the same
+ * upgrade. The operator has not accepted that binary, so the confirmation ends. */
 #include <string.h>
 
 #include "coord/digest.h"

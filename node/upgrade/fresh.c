@@ -1,6 +1,7 @@
-/* The program that a height has installed, until the validator signs with it. The chain has moved to its rules, so no way leads back: it is
- * started again and again, and one that the operator puts in its place is taken at once. A node that changes its stores for an hour
- * neither answers nor ends, and is left alone. */
+/* Watches the binary that was installed at an upgrade's height, until the validator signs with
+ * it. The chain follows its rules now, so there is no rollback: it is restarted as often as
+ * needed, and a replacement is used at once. A node that migrates its stores for an hour neither
+ * answers nor exits, and is left alone. */
 #include <sys/stat.h>
 
 #include "node/runtime/asked.h"
@@ -9,12 +10,12 @@
 
 #define PROOF_BLOCKS                                                                               \
     2 /* what the program has made of the upgrade's own block is signed in the one after it */
-#define WELL_MS 60000    /* whoever answers for so long does not end again at once */
-#define WRITTEN_MS 1500  /* in which nobody writes to a file that is whole */
+#define WELL_MS 60000    /* a node that answers this long counts as stable */
+#define WRITTEN_MS 1500  /* a file unchanged for this long counts as complete */
 #define IN_SYNC_BLOCKS 2 /* behind the others */
 
-/* Of the current program's file; 0: there is none. */
-static uint64_t mark(const struct cosmovisor *tree)
+/* Returns a number that changes when the current binary's file does, or 0 if there is no file. */
+static uint64_t fingerprint_binary(const struct cosmovisor *tree)
 {
     char path[COSMOVISOR_PATH_MAX];
     struct stat about;
@@ -24,7 +25,7 @@ static uint64_t mark(const struct cosmovisor *tree)
     return (uint64_t)about.st_ino * 31 + time + (uint64_t)about.st_size;
 }
 
-void fresh_begin(struct agent *agent, const struct height_plan *plan)
+void fresh_begin_trial(struct agent *agent, const struct height_plan *plan)
 {
     struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
     uint64_t signed_to = place_signed_height(agent->upgrade->program.tree.home);
@@ -35,25 +36,26 @@ void fresh_begin(struct agent *agent, const struct height_plan *plan)
 void fresh_start(struct agent *agent)
 {
     struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
-    fresh->began = fresh->seen = mark(&agent->upgrade->program.tree);
+    fresh->began = fresh->seen = fingerprint_binary(&agent->upgrade->program.tree);
     fresh->hangs = false;
     fresh->life = (struct fresh_life){.shown = 0};
 }
 
-/* That of an agent before us. Where another program signs, the node's own file says nothing, and a trial is not taken up again. */
-void fresh_find(struct agent *agent)
+/* With a remote signer the node's own signing state shows nothing, so the trial is not resumed. */
+void fresh_resume_trial(struct agent *agent)
 {
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     const struct height_plan plan = asked_installed(tree);
     uint64_t signed_to = place_signed_height(tree->home);
     if (plan.height == 0 || signed_to == 0 || signed_to >= plan.height + PROOF_BLOCKS)
         return;
-    fresh_begin(agent, &plan);
+    fresh_begin_trial(agent, &plan);
     fresh_start(agent);
 }
 
-/* Out of the set nobody sees a signature. */
-static bool is_through(const struct agent *agent)
+/* Returns whether the validator signs with the new binary. Out of the set there is no signature,
+ * so being in sync is enough. */
+static bool has_upgrade_succeeded(const struct agent *agent)
 {
     const struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
     const struct view *view = agent_view(agent);
@@ -89,8 +91,8 @@ static bool is_stalled(struct agent *agent, bool in_sync)
     return trial_is_stalled(&life->trial, &known);
 }
 
-/* Why it fails here; NULL: it does not, "": nobody knows yet. */
-static const char *failure_of(struct agent *agent)
+/* Returns why the new binary fails here, NULL if it works, or "" if that is not known yet. */
+static const char *diagnose_failure(struct agent *agent)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     struct upgrade_fresh *fresh = &alone->fresh;
@@ -110,13 +112,13 @@ static const char *failure_of(struct agent *agent)
     return fresh->life.well_ms > 0 && zclock_mono() - fresh->life.well_ms >= WELL_MS ? NULL : "";
 }
 
-void fresh_look(struct agent *agent)
+void fresh_check_trial(struct agent *agent)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     struct upgrade_fresh *fresh = &alone->fresh;
     if (fresh->plan.height == 0)
         return;
-    if (is_through(agent)) {
+    if (has_upgrade_succeeded(agent)) {
         agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: this validator %s",
                   fresh->plan.name,
                   agent_is_ready(agent) && !agent_in_set(agent)
@@ -126,22 +128,23 @@ void fresh_look(struct agent *agent)
         fresh->plan.height = 0;
         return;
     }
-    uint64_t now = mark(&agent->upgrade->program.tree);
+    uint64_t now = fingerprint_binary(&agent->upgrade->program.tree);
     if (now != fresh->seen)
         fresh->seen_ms = zclock_mono();
     fresh->seen = now;
     bool answers = agent_own(agent)->answers;
-    fresh->life.well_ms = !answers                  ? 0
-                          : fresh->life.well_ms > 0 ? fresh->life.well_ms
-                                                    : zclock_mono();
-    const char *failure = failure_of(agent);
+    if (!answers)
+        fresh->life.well_ms = 0;
+    else if (fresh->life.well_ms <= 0)
+        fresh->life.well_ms = zclock_mono();
+    const char *failure = diagnose_failure(agent);
     if (!failure)
         alone->failure.text[0] = '\0';
     else if (*failure)
         (void)fault_set(&alone->failure, "%.300s", failure);
 }
 
-bool fresh_is_due(const struct agent *agent)
+bool fresh_needs_restart(const struct agent *agent)
 {
     const struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
     bool replaced = fresh->seen != fresh->began && fresh->seen > 0 &&

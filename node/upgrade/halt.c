@@ -1,4 +1,5 @@
-/* Events into ladder_step(), its effects out: the one place that calls it. */
+/* Drives the state machine of an upgrade with a halt: passes events to ladder_step() and
+ * performs its effects. No other file calls it. */
 #include <assert.h>
 #include <string.h>
 
@@ -7,17 +8,18 @@
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 
-#define HOME_MS 10000  /* between two looks at it */
+#define HOME_MS 10000  /* between two checks of the node's home */
 #define ALONE_MS 10000 /* without a chain that answers */
 #define YEAR_S ((int64_t)365 * 86400)
-/* Whoever is behind hears us for a while: what we have seen is their proof. As long at least: whoever goes before the others have
- * heard that it is through makes them wait for all of that. */
+/* After the upgrade the agent stays for up to LINGER_MS, because what it has seen is the proof
+ * for agents that lag. It stays at least TOLD_MS: if it left before the others heard that it is
+ * through, they would wait for all of LINGER_MS. */
 #define LINGER_MS 300000
 #define TOLD_MS 5000
 
 /* --- effects --- */
 
-static void say(struct halt *halt, const struct ladder_say *what)
+static void log_ladder_message(struct halt *halt, const struct ladder_say *what)
 {
     static const enum coord_level levels[] = {[LADDER_INFO] = LEVEL_INFO,
                                               [LADDER_UNUSUAL] = LEVEL_UNUSUAL,
@@ -27,9 +29,10 @@ static void say(struct halt *halt, const struct ladder_say *what)
               ladder_sentence(what, text, sizeof text));
 }
 
-/* Who says STALLED now has said so for good, for us and for whom we pass it on to; also while the journal cannot be written,
- * since the memory that rests on it is written later. */
-static void keep_words(struct halt *halt, const struct ladder_effects *effects)
+/* Makes the present STALLED records final, for this agent and those that it relays them to. It
+ * does so even while the journal cannot be written, because the memory that depends on them is
+ * written later. */
+static void keep_stalled_records(struct halt *halt, const struct ladder_effects *effects)
 {
     if (effects->count == 0 || effects->list[0].kind != LADDER_PERSIST || !effects->list[0].keep)
         return;
@@ -40,30 +43,32 @@ static void keep_words(struct halt *halt, const struct ladder_effects *effects)
         roll_keep(&halt->voices.roll, attempt, halt->voices.self);
 }
 
-static bool persist(struct halt *halt)
+/* Writes the state machine's memory and the voters to the journal, and syncs it. Sets `broken`
+ * on failure. */
+static bool persist_state(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     const struct ladder_memory before = halt->kept.memory;
     voices_save(halt);
-    verdict_note(halt, &before);
+    verdict_record_attempt(halt, &before);
     halt->kept.memory = halt->core.memory;
     halt->kept.charter = agent->charter.id;
     journal_append_upgrade(agent->journal, &halt->kept);
-    voices_note(halt);
+    voices_save_final_records(halt);
     halt->broken = !agent_sync(agent);
     if (halt->broken)
         halt->kept.memory = before; /* the history has had no room either */
     return !halt->broken;
 }
 
-/* False: nothing that follows may be carried out. */
-static bool perform(struct halt *halt, const struct ladder_effect *effect)
+/* Returns false if the effects that follow must not be performed. */
+static bool perform_effect(struct halt *halt, const struct ladder_effect *effect)
 {
     switch (effect->kind) {
     case LADDER_PERSIST:
-        return persist(halt);
-    case LADDER_PREPARE: /* look_prepared() says when it is */
-    case LADDER_READ:    /* event_step(), behind all other effects */
+        return persist_state(halt);
+    case LADDER_PREPARE: /* report_if_prepared() says when it is */
+    case LADDER_READ:    /* dispatch_event(), behind all other effects */
         return true;
     case LADDER_STOP:
         work_want(halt, WANT_STOPPED, effect);
@@ -78,7 +83,7 @@ static bool perform(struct halt *halt, const struct ladder_effect *effect)
         halt->agent->ways.announce(halt->agent);
         return true;
     case LADDER_SAY:
-        say(halt, &effect->say);
+        log_ladder_message(halt, &effect->say);
         return true;
     }
     assert(!(bool)"an effect that upgrade.h does not name");
@@ -87,14 +92,15 @@ static bool perform(struct halt *halt, const struct ladder_effect *effect)
 
 /* --- events --- */
 
-static void event_step(struct halt *halt, struct ladder_event event);
+static void dispatch_event(struct halt *halt, struct ladder_event event);
 
-static void on_time(void *owner)
+static void on_deadline(void *owner)
 {
-    event_step(owner, (struct ladder_event){.kind = LADDER_TIME});
+    dispatch_event(owner, (struct ladder_event){.kind = LADDER_TIME});
 }
 
-static void tell_signed(struct halt *halt)
+/* Reads what the validator has signed last, and passes it to the state machine. */
+static void report_signing_state(struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
     struct ladder_event event = {.kind = LADDER_SIGNED};
@@ -109,10 +115,12 @@ static void tell_signed(struct halt *halt)
         event.signing.own[attempt == 0 && m->plan.kind == LADDER_FORK_ID] = own;
     else
         agent_say(halt->agent, LEVEL_UNUSUAL, "%s", fault.text);
-    event_step(halt, event);
+    dispatch_event(halt, event);
 }
 
-static void event_step(struct halt *halt, struct ladder_event event)
+/* Passes an event to the state machine and performs its effects, as long as the journal can be
+ * written. */
+static void dispatch_event(struct halt *halt, struct ladder_event event)
 {
     struct agent *agent = halt->agent;
     struct ladder_effects effects;
@@ -129,31 +137,33 @@ static void event_step(struct halt *halt, struct ladder_event event)
     upgrade_tell_halt(agent);
     /* of the end nobody would hear at the next look: another agent follows */
     agent->voice.urgent += m->state != state || m->attempt != attempt;
-    keep_words(halt, &effects);
+    keep_stalled_records(halt, &effects);
     bool durable = !halt->broken, reads = false;
     for (uint32_t i = 0; durable && i < effects.count; i++) {
         agent_point(agent);
-        durable = perform(halt, &effects.list[i]);
+        durable = perform_effect(halt, &effects.list[i]);
         reads |= effects.list[i].kind == LADDER_READ;
     }
     agent_wake_at(agent, halt->time, ladder_deadline(&halt->core));
-    node_look_soon(agent);
+    node_schedule_poll(agent);
     agent_changed(agent);
     if (durable && reads)
-        tell_signed(halt);
+        report_signing_state(halt);
 }
 
-/* --- the beginning --- */
+/* --- starting the state machine --- */
 
-static void follow_plan(const struct halt *halt)
+/* Tells gossip which plan's records to follow. */
+static void set_gossip_plan(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
     if (halt->agent->gossip)
         gossip_follow(halt->agent->gossip, m->state == LADDER_NONE ? NULL : m->plan.id);
 }
 
-/* As after a crash: everything that was not carried out is asked for again. */
-static void begin(struct halt *halt)
+/* Starts from the saved memory, as after a crash: every effect that was not performed is
+ * requested again. */
+static void start_state_machine(struct halt *halt)
 {
     struct ladder_event event = {.kind = LADDER_START};
     event.start.kept = true;
@@ -162,13 +172,13 @@ static void begin(struct halt *halt)
     ladder_init(&halt->core, &halt->policy);
     if (halt->kept.memory.state == LADDER_NONE)
         return;
-    event_step(halt, event);
-    follow_plan(halt);
-    voices_hear(halt);
+    dispatch_event(halt, event);
+    set_gossip_plan(halt);
+    voices_read_gossip(halt);
 }
 
 /* Whether our node belongs to an attempt, or to the chain that the upgrade has made and that we do not follow yet. */
-static bool is_away(const struct halt *halt, const struct ladder_memory *m)
+static bool has_node_left_chain(const struct halt *halt, const struct ladder_memory *m)
 {
     bool new_id = ladder_rung(m->plan.kind, m->last, halt->policy.trial, m->attempt).new_id;
     return (m->state > LADDER_HALTED && m->state != LADDER_PROVEN) ||
@@ -176,8 +186,9 @@ static bool is_away(const struct halt *halt, const struct ladder_memory *m)
             strcmp(halt->kept.chain_id, halt->agent->self.chain_id) != 0);
 }
 
-/* For an agent that starts when no chain tells it any more. */
-static void recall_program(struct halt *halt)
+/* Restores the binary's URL, checksum and version from the journal, for an agent that starts
+ * when no chain reports the plan any more. */
+static void restore_binary_source(struct halt *halt)
 {
     const struct journal_upgrade *kept = &halt->kept;
     struct resource *source = &halt->program->source;
@@ -187,16 +198,16 @@ static void recall_program(struct halt *halt)
     snprintf(source->version, sizeof source->version, "%s", kept->program.version);
 }
 
-void halt_found(struct halt *halt)
+void halt_restore_state(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     uint32_t count;
     if (!halt->on || !agent->found.upgraded)
         return;
     halt->kept = agent->found.upgrade;
-    recall_program(halt);
+    restore_binary_source(halt);
     const struct ladder_memory *m = &halt->kept.memory;
-    bool away = is_away(halt, m);
+    bool away = has_node_left_chain(halt, m);
     if (m->state == LADDER_PROVEN && !away)
         halt->kept = (struct journal_upgrade){.go = false};
     if (m->state == LADDER_NONE)
@@ -209,7 +220,7 @@ void halt_found(struct halt *halt)
     node_take(agent);
     agent->charter.id = halt->kept.charter;
     if (noted)
-        begin(halt);
+        start_state_machine(halt);
     else
         agent_wait_for(agent,
                        "the journal no longer shows who takes part in upgrade %.60s: start the "
@@ -217,10 +228,10 @@ void halt_found(struct halt *halt)
                        halt->kept.name);
 }
 
-/* The old program ends at each start and no chain that we know answers: the others may have gone on. What they say leads us after
- * them; should a chain answer after all, the agent begins as always. A large node takes its time to end, and the core has begun
- * blindly by then. */
-static void begin_alone(struct halt *halt)
+/* Starts from the other agents' records if the old binary exits at each start and no known chain
+ * answers: the others might have continued. If a chain answers after all, the agent begins as
+ * usual. A large node takes long to exit, so the core might have begun blind by then. */
+static void start_without_chain(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     const struct ladder_memory *m = &halt->kept.memory;
@@ -236,14 +247,14 @@ static void begin_alone(struct halt *halt)
               "upgrade %.60s is due, and no node of the chain answers: asking the other agents",
               halt->kept.name);
     agent->charter.id = halt->kept.charter;
-    begin(halt);
+    start_state_machine(halt);
     if (!agent->ways.talk(agent, &fault))
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
 /* --- the plan --- */
 
-static void keep_program(struct halt *halt)
+static void remember_binary_source(struct halt *halt)
 {
     const struct resource *from = &halt->program->source;
     struct journal_upgrade *kept = &halt->kept;
@@ -253,7 +264,8 @@ static void keep_program(struct halt *halt)
              from->form == RESOURCE_SOURCES ? from->version : "");
 }
 
-static void take_plan(struct halt *halt, const struct query_plan *plan, enum ladder_kind kind)
+static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
+                              enum ladder_kind kind)
 {
     struct journal_upgrade *kept = &halt->kept;
     snprintf(kept->name, sizeof kept->name, "%s", plan->name);
@@ -263,7 +275,7 @@ static void take_plan(struct halt *halt, const struct query_plan *plan, enum lad
     kept->placed = 0;
 }
 
-static struct ladder_plan plan_of(const struct halt *halt, const struct query_plan *plan)
+static struct ladder_plan make_ladder_plan(const struct halt *halt, const struct query_plan *plan)
 {
     struct ladder_plan told = {.kind = plan_kind(halt->agent, plan),
                                .time = chain_upgrade_time(plan)};
@@ -272,7 +284,8 @@ static struct ladder_plan plan_of(const struct halt *halt, const struct query_pl
     return told;
 }
 
-static void look_plan(struct halt *halt)
+/* Tells the state machine when the chain schedules, replaces or cancels a plan with a halt. */
+static void follow_scheduled_plan(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     const struct chain_facts *facts = chain_facts(agent->chain);
@@ -284,28 +297,29 @@ static void look_plan(struct halt *halt)
         return;
     plan = past ? NULL : plan;
     if (plan)
-        event.plan.plan = plan_of(halt, plan);
+        event.plan.plan = make_ladder_plan(halt, plan);
     else if (!past && facts->plan_at.endpoint > 0 && upgrade_now(agent).ms >= m->plan.time.ms)
         return; /* the others have gone on, and our own node has not said so */
     bool same = memcmp(m->plan.id, event.plan.plan.id, HASH_SIZE) == 0;
     bool none = m->state == LADDER_NONE, planned = halt_is_planned(halt);
     bool news = plan ? (none || planned || m->state == LADDER_PROVEN) && (none || !same) : planned;
     if (plan && news)
-        take_plan(halt, plan, event.plan.plan.kind);
+        remember_new_plan(halt, plan, event.plan.plan.kind);
     if (plan && (news || planned)) { /* the chain may stand before the next look */
-        next_read(agent, plan);
-        keep_program(halt);
+        next_read_plan(agent, plan);
+        remember_binary_source(halt);
     }
     if (!news)
         return;
-    event_step(halt, event);
-    follow_plan(halt);
+    dispatch_event(halt, event);
+    set_gossip_plan(halt);
     if (!plan)
         halt->kept = (struct journal_upgrade){.go = false};
 }
 
-/* The old program is needed as well: its export becomes the genesis. */
-static void look_home(struct halt *halt)
+/* Checks periodically that the home is fit for an attempt, and that the old binary can be run:
+ * its export becomes the genesis. */
+static void check_node_home(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     char signer[NODE_CONFIG_VALUE_MAX];
@@ -324,16 +338,17 @@ static void look_home(struct halt *halt)
     text_fit(halt->hindrance, sizeof halt->hindrance, "%s", fits ? "" : fault.text);
 }
 
-static void look_prepared(struct halt *halt)
+/* Tells the state machine once the binary is there and the home is fit. */
+static void report_if_prepared(struct halt *halt)
 {
     if (halt->core.memory.state == LADDER_PREPARING && !*halt->hindrance &&
         ready_state(halt->program->ready) == READY_THERE)
-        event_step(halt, (struct ladder_event){.kind = LADDER_PREPARED, .ok = true});
+        dispatch_event(halt, (struct ladder_event){.kind = LADDER_PREPARED, .ok = true});
 }
 
-/* The operator's word is needed once for each plan, unless the settings have given it. Where the home is in the way the node stays
- * as it is: stopped, it could not be started again. */
-static void look_asks(struct halt *halt)
+/* The operator confirms each plan once, unless upgrade.mode does. An unfit home also keeps the
+ * node as it is: once stopped, it could not be started again. */
+static void update_confirmation_need(struct halt *halt)
 {
     halt->asks = upgrade_mode(halt->agent) != UPGRADE_AUTO && !halt->kept.go;
     halt->policy.asks = halt->asks || *halt->hindrance;
@@ -349,13 +364,15 @@ bool halt_go(struct halt *halt, struct fault *fault)
         journal_append_upgrade(halt->agent->journal, &halt->kept);
         return false;
     }
-    look_asks(halt);
+    update_confirmation_need(halt);
     return true;
 }
 
 /* --- the end --- */
 
-static bool everybody_is_through(const struct halt *halt)
+/* Returns whether every other agent that was heard has seen the block that makes the upgrade
+ * final. */
+static bool have_all_seen_final_block(const struct halt *halt)
 {
     const struct roll_question heard = {.ask = ROLL_HEARD, .except = halt->voices.self};
     const struct ladder_rung attempt = halt_attempt(halt);
@@ -366,7 +383,9 @@ static bool everybody_is_through(const struct halt *halt)
     return roll_power(&halt->voices.roll, seen) >= roll_power(&halt->voices.roll, heard);
 }
 
-static void look_at_end(struct halt *halt)
+/* Restarts the agent on the chain that continues, once the upgrade is final and the others have
+ * had time to hear it. */
+static void finish_if_final(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     struct fault fault;
@@ -375,7 +394,7 @@ static void look_at_end(struct halt *halt)
     if (!halt->through_ms)
         halt->through_ms = zclock_mono();
     int64_t since_ms = zclock_mono() - halt->through_ms;
-    if (since_ms < TOLD_MS || (since_ms < LINGER_MS && !everybody_is_through(halt)))
+    if (since_ms < TOLD_MS || (since_ms < LINGER_MS && !have_all_seen_final_block(halt)))
         return;
     if (halt_attempt(halt).new_id && !agent_file_renew(agent, halt->kept.chain_id, &fault)) {
         agent_wait_for(agent, "%s", fault.text);
@@ -385,33 +404,33 @@ static void look_at_end(struct halt *halt)
     agent_anew(agent);
 }
 
-/* --- its turn --- */
+/* --- periodic work and gossip --- */
 
 void halt_look(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     if (!halt->on)
         return;
-    if (halt->broken && !agent->voice.unwritten && persist(halt))
-        begin(halt);
-    voices_follow(halt);
-    begin_alone(halt);
+    if (halt->broken && !agent->voice.unwritten && persist_state(halt))
+        start_state_machine(halt);
+    voices_follow_set(halt);
+    start_without_chain(halt);
     if (!halt->begun && !agent->life.rests && halt->voices.roll.count > 0 && agent->turn.started &&
         !agent->follow.blind)
-        begin(halt);
+        start_state_machine(halt);
     if (halt->begun) {
         if (!agent->life.rests)
-            look_plan(halt);
-        look_home(halt);
+            follow_scheduled_plan(halt);
+        check_node_home(halt);
         if (halt_is_planned(halt))
-            announced_look(halt);
-        look_prepared(halt);
+            rehearse_compute_checksum(halt);
+        report_if_prepared(halt);
     }
     if (halt->begun && !agent->life.rests) {
-        look_asks(halt);
-        rehearse_look(halt);
+        update_confirmation_need(halt);
+        rehearse_if_due(halt);
     }
-    look_at_end(halt);
+    finish_if_final(halt);
 }
 
 void halt_heard(struct halt *halt, bool first)
@@ -419,22 +438,22 @@ void halt_heard(struct halt *halt, bool first)
     if (!halt->begun)
         return;
     if (first) {
-        follow_plan(halt);
+        set_gossip_plan(halt);
         if (halt->agent->life.rests)
-            voices_recall(halt);
+            voices_restore_final_records(halt);
     }
-    voices_hear(halt);
-    event_step(halt, (struct ladder_event){.kind = LADDER_HEARD});
+    voices_read_gossip(halt);
+    dispatch_event(halt, (struct ladder_event){.kind = LADDER_HEARD});
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 bool halt_open(struct halt *halt, struct fault *fault)
 {
     struct agent *agent = halt->agent;
     const char *home = place_home(agent->settings);
     halt->voices.self = VALIDATOR_NONE;
-    halt->event = event_step;
+    halt->event = dispatch_event;
     if (!settings_chain(agent->settings)->plans_have_time ||
         !runtime_driver(agent->settings)->starts)
         return true;
@@ -446,7 +465,7 @@ bool halt_open(struct halt *halt, struct fault *fault)
     halt->policy.vouches = agent->config.vouches;
     halt->asks = halt->policy.asks = true;
     ladder_init(&halt->core, &halt->policy);
-    return wake_open(&halt->time, agent->loop, on_time, halt, fault) && work_open(halt, fault);
+    return wake_open(&halt->time, agent->loop, on_deadline, halt, fault) && work_open(halt, fault);
 }
 
 void halt_close(struct halt *halt)

@@ -7,7 +7,7 @@
 #include "node/parts/parts.h"
 #include "proto/gossip/statement.h"
 
-/* Pointers hold until the loop goes on. */
+/* A summary of the upgrade. Its pointers are valid until the event loop continues. */
 struct halt_told {
     /* NULL: there is none, or our node has just started and asks where the chain stands. */
     const struct ladder *ladder;
@@ -16,11 +16,12 @@ struct halt_told {
     bool stops;               /* it makes no blocks, or no more */
     struct shell_line remedy; /* for what it waits for */
     const struct roll *roll;
-    const struct journal_voter *voters; /* whose voices they are */
-    uint32_t self;                      /* among them */
+    const struct journal_voter *voters; /* the validators that `roll` counts */
+    uint32_t self;                      /* this validator's index in `voters` */
     struct statement statement;         /* for our record */
 };
 
+/* Returns the summary of the upgrade with a halt; its `ladder` is NULL if there is none. */
 struct halt_told halt_told(const struct agent *agent);
 
 #endif

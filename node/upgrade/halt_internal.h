@@ -28,13 +28,13 @@
 
 #define HALT_HOMELESS "process.home is not set: expected where this host has the node's home"
 
-/* What the node is to become. */
+/* The next goal of the work on the node. */
 enum work_want {
     WANT_NOTHING,
     WANT_STOPPED,
-    WANT_MADE,      /* the attempt's data are to be there */
-    WANT_INSTALLED, /* and to be the node's */
-    WANT_PLACED,    /* and so is the program */
+    WANT_MADE,      /* the attempt's data and genesis are built */
+    WANT_INSTALLED, /* they have replaced the node's */
+    WANT_PLACED,    /* the attempt's binary is installed too */
     WANT_STARTED,
 };
 
@@ -45,7 +45,7 @@ struct halt_voices {
     struct roll_sums sums;
     struct roll roll;
     uint32_t self;
-    bool noted; /* the journal has them */
+    bool noted; /* the voters are saved in the journal */
 };
 
 struct halt_rehearsal {
@@ -53,7 +53,7 @@ struct halt_rehearsal {
     bool interrupted;
     bool awaits_go;             /* it has not passed in the sandbox, and is repeated outside */
     uint8_t program[HASH_SIZE]; /* that it was tried with */
-    char text[ERRAND_LINE_MAX]; /* what came of it, "" before */
+    char text[ERRAND_LINE_MAX]; /* its result, "" until there is one */
 };
 
 /* The rollback_checksum that the plan should name. */
@@ -68,13 +68,13 @@ struct halt_work {
     enum work_want want;
     struct ladder_effect wish; /* BUILD or LAUNCH: what for */
     struct errand *errand;
-    bool down; /* the node is, by our doing */
+    bool down; /* the agent has stopped the node */
     struct {
         enum work_want want;
         struct ladder_rung attempt;
     } served;                   /* what the node's latest step was for */
     bool hooked;                /* a hook of the export runs */
-    bool stale;                 /* something else is wished for since it began */
+    bool stale;                 /* the goal has changed since the step began */
     char line[ERRAND_LINE_MAX]; /* the last one that it printed */
     struct wake *soon;
 };
@@ -82,25 +82,25 @@ struct halt_work {
 struct halt_reopen {
     struct change change;            /* the restart that opens it, in progress */
     char target[RUNTIME_TARGET_MAX]; /* of a reboot that waits meanwhile */
-    bool told;                       /* that the file cannot be changed */
+    bool told;                       /* the failure to change config.toml was logged */
 };
 
 struct halt {
     struct agent *agent;             /* whose node it is, and whose log, journal and gossip */
-    struct upgrade_program *program; /* that the next one needs */
-    bool on;                         /* this chain, driver and operator want it */
+    struct upgrade_program *program; /* the binary that the next upgrade needs */
+    bool on;                         /* chain, driver and settings allow such upgrades */
     struct ladder_policy policy;
     struct ladder core;
-    struct journal_upgrade kept; /* what the journal has, or is to have */
-    bool begun;                  /* the machine runs */
+    struct journal_upgrade kept; /* the state as saved in the journal, or about to be */
+    bool begun;                  /* the state machine has been started */
     bool broken;                 /* the journal cannot be written */
-    bool asks;                   /* the operator's word is missing */
+    bool asks;                   /* the operator has not confirmed the upgrade */
     int64_t through_ms;          /* since when our node has the block that proves the upgrade */
     struct wake *time;           /* at ladder_deadline() */
-    char home[2048];             /* of the node; "": nobody says */
+    char home[2048];             /* the node's home; "" if it is not set */
     bool remote;                 /* another program signs, and knows what was signed last */
-    int64_t home_at_ms;          /* when it is looked at again */
-    char hindrance[FAULT_MAX];   /* what it lacks, and the remedy; "" for nothing */
+    int64_t home_at_ms;          /* when the home is checked again */
+    char hindrance[FAULT_MAX];   /* what the home lacks, with the remedy; or "" */
     void (*event)(struct halt *halt, struct ladder_event event); /* the way back up to halt.c */
     struct halt_voices voices;
     struct halt_rehearsal rehearsal;
@@ -109,13 +109,13 @@ struct halt {
     struct halt_reopen reopen;
 };
 
-/* Whether one is before its halt, and prepared for. */
+/* Returns whether an upgrade is scheduled and the chain has not halted for it yet. */
 static inline bool halt_is_planned(const struct halt *halt)
 {
     return halt->core.memory.state == LADDER_PREPARING || halt->core.memory.state == LADDER_READY;
 }
 
-/* One is to come or in progress. */
+/* Returns whether an upgrade with a halt is scheduled or in progress. */
 static inline bool halt_is_open(const struct halt *halt)
 {
     enum ladder_state state = halt->core.memory.state;
@@ -123,7 +123,7 @@ static inline bool halt_is_open(const struct halt *halt)
            (state != LADDER_PROVEN || halt->agent->life.rests);
 }
 
-/* The chain has halted for it, and our node has not slept through that. */
+/* Returns whether the chain has halted for the upgrade, and this node has not missed the halt. */
 static inline bool halt_stands(const struct halt *halt)
 {
     enum ladder_state state = halt->core.memory.state;
@@ -131,7 +131,7 @@ static inline bool halt_stands(const struct halt *halt)
            state != LADDER_PROVEN && (halt->core.behind.n > 0 || state >= LADDER_HALTED);
 }
 
-/* The attempt that we are in. */
+/* Returns the current attempt. */
 static inline struct ladder_rung halt_attempt(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
@@ -142,41 +142,60 @@ static inline struct ladder_rung halt_attempt(const struct halt *halt)
 
 MUST_CHECK bool halt_open(struct halt *halt, struct fault *fault);
 void halt_close(struct halt *halt);
-void halt_found(struct halt *halt);
+/* Restores from the journal the upgrade that an earlier run of the agent has left. */
+void halt_restore_state(struct halt *halt);
+/* Does the periodic work: follows the plan and the validator set, checks readiness, and finishes
+ * an upgrade that is final. */
 void halt_look(struct halt *halt);
-void halt_heard(struct halt *halt, bool first); /* first: gossip has just begun */
-/* The operator lets it begin. */
+/* Passes the other agents' records to the state machine; `first` means that gossip has just
+ * begun. */
+void halt_heard(struct halt *halt, bool first);
+/* Saves the operator's confirmation of the upgrade durably. */
 MUST_CHECK bool halt_go(struct halt *halt, struct fault *fault);
 
 /* --- work.c --- */
 
 MUST_CHECK bool work_open(struct halt *halt, struct fault *fault);
 void work_close(struct halt *halt);
+/* Sets the next goal for the node. The work begins from a timer, after any step in progress. */
 void work_want(struct halt *halt, enum work_want want, const struct ladder_effect *wish);
+/* Handles the end of a step of the node. `late` means that the journal could not be written for
+ * it. */
 void work_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late);
 
 /* --- voices.c --- */
 
-/* The set behind the chain's head, while no halt has fixed it. */
-void voices_follow(struct halt *halt);
+/* Updates the voters to the validator set after the latest block, until a halt fixes the set. */
+void voices_follow_set(struct halt *halt);
 MUST_CHECK bool voices_set(struct halt *halt, struct journal_voter *voters, uint32_t count);
-void voices_hear(struct halt *halt);
-void voices_save(struct halt *halt); /* into the journal, unless it has them; */
-void voices_note(struct halt *halt); /* and what is final */
-void voices_recall(struct halt *halt);
+/* Copies what gossip has received from the voters into the roll. */
+void voices_read_gossip(struct halt *halt);
+void voices_save(struct halt *halt); /* appends the voters to the journal, unless it has them */
+void voices_save_final_records(
+    struct halt *halt); /* appends the voters' new final records to the journal */
+/* Gives the final records of the journal back to gossip. */
+void voices_restore_final_records(struct halt *halt);
 void voices_close(struct halt_voices *voices);
 
 /* --- rehearse.c, reopen.c --- */
 
-void rehearse_look(struct halt *halt);
-void announced_look(struct halt *halt); /* while a plan is to come */
+/* Starts a rehearsal of a fork once for each binary, and stops it at the halt. */
+void rehearse_if_due(struct halt *halt);
+/* Computes the rollback_checksum that the scheduled plan should have. */
+void rehearse_compute_checksum(struct halt *halt);
 
-void reopen_found(struct halt *halt);
-void reopen_prepare(struct halt *halt, const struct ladder_rung *attempt); /* before its launch */
-void reopen_pass(struct halt *halt); /* what is known of it, to the agent behind the trial */
-void reopen_look(struct halt *halt);
+/* Reads from config.toml whether the mempool is closed, and until which block. */
+void reopen_restore_state(struct halt *halt);
+/* Closes the mempool before a new binary's launch, or else opens it. */
+void reopen_prepare(struct halt *halt, const struct ladder_rung *attempt);
+/* Writes the closed mempool to config.toml again, for the agent that runs after the trial. */
+void reopen_pass(struct halt *halt);
+/* Begins the restart that opens the mempool, if it is this validator's turn. */
+void reopen_restart_if_due(struct halt *halt);
+/* Continues that restart after one of its steps has ended. */
 void reopen_ended(struct halt *halt, bool ok);
-/* What becomes of transactions now; false: nothing out of the ordinary. */
+/* Describes whether the node accepts transactions. Returns false if there is nothing unusual to
+ * report. */
 MUST_CHECK bool reopen_sentence(const struct halt *halt, char *text, size_t size);
 
 /* --- halt_told.c --- */
@@ -187,14 +206,18 @@ struct halt_count {
     int64_t halted, genesis, launched, enrolled;
 };
 
+/* Sums the voting power that has reached each stage of the upgrade. */
 struct halt_count halt_count(const struct halt *halt);
-bool halt_is_ready(const struct halt *halt); /* before its time: nothing is missing here */
+bool halt_is_ready(const struct halt *halt); /* it is scheduled, and this node lacks nothing */
+/* Describes the upgrade's state, and what it waits for, in one sentence. */
 void halt_sentence(const struct halt *halt, char *text, size_t size);
 json_t *halt_json(const struct halt *halt); /* NULL: there is none */
 
-/* What is told of every upgrade; height: null where it comes at a time. Takes it. */
-json_t *told_brief(const char *name, json_t *height, enum ready_state program, bool stands,
-                   const char *text);
-json_t *told_with(json_t *object, json_t *more); /* takes both */
+/* Builds the JSON fields that all kinds of upgrade have. Takes ownership of `height`, which is
+ * null for a plan with a time. */
+json_t *told_build_common_json(const char *name, json_t *height, enum ready_state program,
+                               bool stands, const char *text);
+/* Adds the keys of `more` to `object` and returns it; takes ownership of both. */
+json_t *told_merge_json(json_t *object, json_t *more);
 
 #endif

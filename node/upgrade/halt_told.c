@@ -1,4 +1,5 @@
-/* What an upgrade with a halt tells: who of the others is how far, and with which program; in a sentence and as JSON. */
+/* Reports an upgrade with a halt, as a sentence and as JSON: how far the validators are, and
+ * which binaries they have. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -9,50 +10,54 @@
 #include "coord/upgrade_say.h"
 
 #define LISTED_MAX 100
-#define PROGRAMS_MAX 16 /* whoever has a rarer one is not told of */
+#define PROGRAMS_MAX 16 /* further distinct binaries are not reported */
 
-/* Our own record comes from the machine: gossip may be off. */
-static struct roll_record record_of(const struct halt *halt, uint32_t who)
+/* This validator's own record comes from the state machine, because gossip might be off. */
+static struct roll_record get_voter_record(const struct halt *halt, uint32_t who)
 {
     return who == halt->voices.self ? ladder_record(&halt->core) : halt->voices.voices[who].record;
 }
 
-/* --- how many --- */
+/* --- sums of voting power --- */
 
-static bool is_at(const struct halt *halt, const struct roll_record *record, enum roll_word word)
+/* Returns whether the record is at least at the current attempt and at the stage `word`. */
+static bool has_reached_stage(const struct halt *halt, const struct roll_record *record,
+                              enum roll_word word)
 {
     return record->attempt >= halt->core.memory.attempt && record->word >= word;
 }
 
-static void count_attempt(const struct halt *halt, const struct roll_record *record, int64_t power,
-                          struct halt_count *count)
+/* Adds `power` to each stage of the current attempt that the record has reached. */
+static void add_attempt_power(const struct halt *halt, const struct roll_record *record,
+                              int64_t power, struct halt_count *count)
 {
     const uint8_t *genesis = halt->core.memory.genesis;
     bool same = roll_hash_set(genesis) && memcmp(record->genesis, genesis, HASH_SIZE) == 0;
-    count->halted += is_at(halt, record, ROLL_HALTED) ? power : 0;
-    count->genesis += same && is_at(halt, record, ROLL_WAITING) ? power : 0;
-    count->launched += is_at(halt, record, ROLL_LAUNCHED) ? power : 0;
-    count->enrolled += record->seen.n > 0 && is_at(halt, record, ROLL_ENROLLED) ? power : 0;
+    count->halted += has_reached_stage(halt, record, ROLL_HALTED) ? power : 0;
+    count->genesis += same && has_reached_stage(halt, record, ROLL_WAITING) ? power : 0;
+    count->launched += has_reached_stage(halt, record, ROLL_LAUNCHED) ? power : 0;
+    count->enrolled +=
+        record->seen.n > 0 && has_reached_stage(halt, record, ROLL_ENROLLED) ? power : 0;
 }
 
-/* Ready are those who could go on now, or have. */
+/* A validator counts as ready if it could continue now, or has continued. */
 struct halt_count halt_count(const struct halt *halt)
 {
     const struct roll *roll = &halt->voices.roll;
     struct halt_count count = {.total = roll->total, .needed = 2 * roll->total / 3 + 1};
     for (uint32_t i = 0; i < roll->count; i++) {
-        const struct roll_record record = record_of(halt, i);
+        const struct roll_record record = get_voter_record(halt, i);
         int64_t power = halt->voices.voices[i].power;
         count.heard += record.word != ROLL_SILENT ? power : 0;
         count.ready += record.word >= ROLL_READY ? power : 0;
-        count_attempt(halt, &record, power, &count);
+        add_attempt_power(halt, &record, power, &count);
     }
     return count;
 }
 
-/* --- who --- */
+/* --- the validators that are waited for --- */
 
-static json_t *who_json(const struct halt *halt, uint32_t who)
+static json_t *build_voter_json(const struct halt *halt, uint32_t who)
 {
     const struct halt_voices *voices = &halt->voices;
     const struct query_record *record =
@@ -61,25 +66,29 @@ static json_t *who_json(const struct halt *halt, uint32_t who)
                      json_hex(voices->voters[who].validator, ADDRESS_SIZE));
 }
 
-/* In an attempt that enough have not begun it is they who are missing; then those who do not say what is waited for. */
-static bool is_missing(const struct halt *halt, uint32_t who, const struct ladder_wait *wait)
+/* Returns whether the upgrade waits for this voter. With `wait`, it does if the voter's record
+ * does not answer that question; without, if the voter is not ready, or has not halted or
+ * launched yet. */
+static bool is_voter_awaited(const struct halt *halt, uint32_t who, const struct ladder_wait *wait)
 {
-    const struct roll_record record = record_of(halt, who);
+    const struct roll_record record = get_voter_record(halt, who);
     if (halt_is_planned(halt))
         return record.word < ROLL_READY;
-    return who != halt->voices.self &&
-           (wait ? !roll_says(&halt->voices.roll, who, &wait->question)
-                 : !is_at(halt, &record,
-                          halt->core.memory.state < LADDER_LAUNCHED ? ROLL_HALTED : ROLL_LAUNCHED));
+    if (who == halt->voices.self)
+        return false;
+    if (wait)
+        return !roll_says(&halt->voices.roll, who, &wait->question);
+    return !has_reached_stage(
+        halt, &record, halt->core.memory.state < LADDER_LAUNCHED ? ROLL_HALTED : ROLL_LAUNCHED);
 }
 
 /* For blocks that do not come. */
-static bool is_stopped(const struct ladder_wait *w)
+static bool is_waiting_for_blocks(const struct ladder_wait *w)
 {
     return w->question.ask == ROLL_STOPPED || w->question.ask == ROLL_SEEN;
 }
 
-/* Whom it waits for now. */
+/* Finds what the state machine waits for now. Returns false if it waits for nothing. */
 static bool find_wait(const struct halt *halt, struct ladder_wait *wait)
 {
     struct ladder core = halt->core;
@@ -92,28 +101,28 @@ static bool find_wait(const struct halt *halt, struct ladder_wait *wait)
     return waits;
 }
 
-static json_t *missing_json(const struct halt *halt)
+static json_t *list_awaited_voters(const struct halt *halt)
 {
     const struct halt_voices *voices = &halt->voices;
     const struct halt_count count = halt_count(halt);
     struct ladder_wait wait;
     json_t *list = json_array();
     bool waits = find_wait(halt, &wait);
-    bool few = waits && is_stopped(&wait) && count.launched < count.needed;
+    bool few = waits && is_waiting_for_blocks(&wait) && count.launched < count.needed;
     bool over = !waits && halt->core.memory.state >= LADDER_ENROLLED;
     for (uint32_t i = 0; !over && i < voices->roll.count && json_array_size(list) < LISTED_MAX;
          i++) {
-        if (!is_missing(halt, i, waits && !few ? &wait : NULL))
+        if (!is_voter_awaited(halt, i, waits && !few ? &wait : NULL))
             continue;
-        json_t *who = who_json(halt, i);
+        json_t *who = build_voter_json(halt, i);
         (void)json_object_set_new(who, "agent",
-                                  json_boolean(record_of(halt, i).word != ROLL_SILENT));
+                                  json_boolean(get_voter_record(halt, i).word != ROLL_SILENT));
         (void)json_array_append_new(list, who);
     }
     return list;
 }
 
-/* --- with which program: two builds that differ may part long after a good start --- */
+/* --- the validators' binaries: different builds can diverge long after a good start --- */
 
 struct programs {
     uint32_t count;
@@ -124,8 +133,10 @@ struct programs {
     } list[PROGRAMS_MAX];
 };
 
-/* What this one's record says that it has for this plan; false: nothing. */
-static bool digest_of(const struct halt *halt, uint32_t who, uint8_t digest[STATEMENT_PROGRAM_SIZE])
+/* Copies the digest of the binary that the voter reports for this plan. Returns false if it
+ * reports none. */
+static bool get_voter_binary_digest(const struct halt *halt, uint32_t who,
+                                    uint8_t digest[STATEMENT_PROGRAM_SIZE])
 {
     static const uint8_t none[STATEMENT_PROGRAM_SIZE];
     struct record record;
@@ -146,8 +157,9 @@ static bool digest_of(const struct halt *halt, uint32_t who, uint8_t digest[STAT
     return memcmp(digest, none, sizeof none) != 0;
 }
 
-static struct one *program_find(struct programs *programs,
-                                const uint8_t digest[STATEMENT_PROGRAM_SIZE])
+/* Returns NULL if the digest is new and the list is full. */
+static struct one *find_or_add_binary(struct programs *programs,
+                                      const uint8_t digest[STATEMENT_PROGRAM_SIZE])
 {
     for (uint32_t i = 0; i < programs->count; i++)
         if (memcmp(programs->list[i].digest, digest, STATEMENT_PROGRAM_SIZE) == 0)
@@ -160,8 +172,8 @@ static struct one *program_find(struct programs *programs,
     return program;
 }
 
-/* The most power first. */
-static json_t *programs_json(const struct programs *programs, const uint8_t *ours)
+/* Returns the binaries as a JSON array, the one with the most voting power first. */
+static json_t *list_binaries_by_power(const struct programs *programs, const uint8_t *ours)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < programs->count; i++) {
@@ -181,34 +193,37 @@ static json_t *programs_json(const struct programs *programs, const uint8_t *our
     return list;
 }
 
-static json_t *programs_told(const struct halt *halt)
+/* Groups the voters by their binary, and returns the groups as JSON. */
+static json_t *list_voter_binaries(const struct halt *halt)
 {
     const struct halt_voices *voices = &halt->voices;
     struct programs programs = {.count = 0};
     uint8_t digest[STATEMENT_PROGRAM_SIZE];
     for (uint32_t i = 0; i < voices->roll.count; i++) {
-        struct one *program = digest_of(halt, i, digest) ? program_find(&programs, digest) : NULL;
+        struct one *program =
+            get_voter_binary_digest(halt, i, digest) ? find_or_add_binary(&programs, digest) : NULL;
         if (!program)
             continue;
         program->power += voices->voices[i].power;
         program->count++;
         if (json_array_size(program->validators) < LISTED_MAX)
-            (void)json_array_append_new(program->validators, who_json(halt, i));
+            (void)json_array_append_new(program->validators, build_voter_json(halt, i));
     }
-    return programs_json(&programs, ready_digest(halt->program->ready));
+    return list_binaries_by_power(&programs, ready_digest(halt->program->ready));
 }
 
-/* --- for our record, and for who shows it --- */
+/* --- this agent's record, and its status --- */
 
-/* An agent that has just started has the upgrade from its journal, and learns first where the chain stands. */
-static bool is_found(const struct halt *halt)
+/* Returns whether the agent has the upgrade from its journal, and is still asking where the
+ * chain is. */
+static bool is_restored_but_not_started(const struct halt *halt)
 {
     enum ladder_state state = halt->kept.memory.state;
     return halt->on && !halt->begun && state != LADDER_NONE && state != LADDER_PROVEN;
 }
 
-/* What is missing for the new program to be started, and the remedy; "" for nothing. */
-static const char *needs_of(const struct halt *halt)
+/* Returns what is missing to start the new binary, with the remedy, or "". */
+static const char *describe_missing_needs(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
     enum ready_state program = ready_state(halt->program->ready);
@@ -217,18 +232,19 @@ static const char *needs_of(const struct halt *halt)
         return absent && m->attempt == 0 && m->state < LADDER_AGREEING
                    ? ready_text(halt->program->ready)
                    : "";
-    return *halt->hindrance         ? halt->hindrance
-           : program != READY_THERE ? ready_text(halt->program->ready)
-                                    : "";
+    if (*halt->hindrance)
+        return halt->hindrance;
+    return program != READY_THERE ? ready_text(halt->program->ready) : "";
 }
 
 bool halt_is_ready(const struct halt *halt)
 {
-    return halt_is_planned(halt) && !*needs_of(halt);
+    return halt_is_planned(halt) && !*describe_missing_needs(halt);
 }
 
-/* What our record says; before the halt with what is missing. */
-static struct statement statement_now(const struct halt *halt)
+/* Builds what this agent's gossip record says about the upgrade. Before the halt that includes
+ * what is missing. */
+static struct statement build_own_statement(const struct halt *halt)
 {
     const struct upgrade_program *program = halt->program;
     struct statement statement = statement_of(&halt->core);
@@ -279,15 +295,15 @@ struct halt_told halt_told(const struct agent *agent)
         .ladder = &halt->core,
         .name = halt->kept.name,
         .attempt = halt_attempt(halt),
-        .stops = halt->core.memory.begun && waits && is_stopped(&wait),
+        .stops = halt->core.memory.begun && waits && is_waiting_for_blocks(&wait),
         .roll = &halt->voices.roll,
         .voters = halt->voices.voters,
         .self = halt->voices.self,
-        .statement = statement_now(halt),
+        .statement = build_own_statement(halt),
     };
 }
 
-static const char *doing(enum ladder_state state)
+static const char *describe_ladder_state(enum ladder_state state)
 {
     static const char *const words[LADDER_STATE_COUNT] = {
         [LADDER_NONE] = "",
@@ -311,7 +327,8 @@ void halt_sentence(const struct halt *halt, char *text, size_t size)
     const struct halt_count count = halt_count(halt);
     char when[TURNS_TIME_MAX], network[160] = "", trial[100] = "", waiting[300] = "";
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
-    const char *why = *needs_of(halt) ? needs_of(halt) : ready_text(halt->program->ready);
+    const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
+                                                    : ready_text(halt->program->ready);
     const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
     if (find_wait(halt, &wait))
         ladder_sentence(&wait.say, waiting, sizeof waiting);
@@ -329,54 +346,56 @@ void halt_sentence(const struct halt *halt, char *text, size_t size)
                  halt_attempt(halt).first.n + halt->policy.trial);
     if (halt_is_planned(halt))
         snprintf(text, size, "upgrade %.60s comes at %s: %s%s%s%s%s%s%s", halt->kept.name,
-                 turns_time(m->plan.time, when), doing(m->state), *why ? ": " : "", why, network,
+                 turns_time(m->plan.time, when), describe_ladder_state(m->state), *why ? ": " : "",
+                 why, network,
                  halt->asks ? "; it needs your confirmation: `stagger upgrade go`" : "",
                  *waiting ? "; " : "", waiting);
-    else if (is_stopped(&wait))
+    else if (is_waiting_for_blocks(&wait))
         snprintf(text, size, "upgrade %.60s: %s%s%.200s", halt->kept.name, waiting,
                  *fell ? "; " : "", fell);
     else
         snprintf(text, size, "upgrade %.60s, attempt %" PRIu32 ": %s%s%s%s", halt->kept.name,
-                 m->attempt, doing(m->state), trial, *waiting ? "; " : "", waiting);
+                 m->attempt, describe_ladder_state(m->state), trial, *waiting ? "; " : "", waiting);
 }
 
-/* What is told of every one; time: NULL where it comes at a height. Takes `height`. */
-json_t *told_brief(const char *name, json_t *height, enum ready_state program, bool stands,
-                   const char *text)
+json_t *told_build_common_json(const char *name, json_t *height, enum ready_state program,
+                               bool stands, const char *text)
 {
     return json_pack("{s:o, s:o, s:s, s:b, s:o}", "name", json_text(name), "height", height,
                      "program", ready_state_name(program), "stands", stands, "text",
                      json_hide_secrets(text));
 }
 
-json_t *told_with(json_t *object, json_t *more)
+json_t *told_merge_json(json_t *object, json_t *more)
 {
     json_object_update_new(object, more);
     return object;
 }
 
-static json_t *state_json(const struct halt *halt, const struct ladder_memory *m,
-                          enum ready_state program, const char *text)
+static json_t *build_state_json(const struct halt *halt, const struct ladder_memory *m,
+                                enum ready_state program, const char *text)
 {
     char when[TURNS_TIME_MAX];
-    return told_with(told_brief(halt->kept.name,
-                                m->last.n > 0 ? json_number(m->last.n) : json_null(), program,
-                                m->state >= LADDER_HALTED, text),
-                     json_pack("{s:s, s:s}", "time", turns_time(m->plan.time, when), "state",
-                               ladder_state_name(m->state)));
+    return told_merge_json(
+        told_build_common_json(halt->kept.name,
+                               m->last.n > 0 ? json_number(m->last.n) : json_null(), program,
+                               m->state >= LADDER_HALTED, text),
+        json_pack("{s:s, s:s}", "time", turns_time(m->plan.time, when), "state",
+                  ladder_state_name(m->state)));
 }
 
-static json_t *found_json(const struct halt *halt)
+/* Describes an upgrade that is so far known only from the journal. */
+static json_t *build_starting_json(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->kept.memory;
     char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     snprintf(text, sizeof text,
              "upgrade %.60s of %s: this agent has just started, and is asking where the chain is",
              halt->kept.name, turns_time(m->plan.time, when));
-    return state_json(halt, m, READY_NOTHING, text);
+    return build_state_json(halt, m, READY_NOTHING, text);
 }
 
-static json_t *power_json(const struct halt *halt)
+static json_t *build_power_json(const struct halt *halt)
 {
     const struct halt_count count = halt_count(halt);
     return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total", (json_int_t)count.total,
@@ -386,7 +405,7 @@ static json_t *power_json(const struct halt *halt)
                      (json_int_t)count.enrolled);
 }
 
-static json_t *attempt_json(const struct halt *halt)
+static json_t *build_attempt_json(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
     const struct ladder_rung attempt = halt_attempt(halt);
@@ -399,12 +418,12 @@ static json_t *attempt_json(const struct halt *halt)
                      m->begun ? json_number(attempt.first.n) : json_null(), "seen",
                      m->seen.n > 0 ? json_number(m->seen.n) : json_null(), "proof",
                      m->begun ? json_number(attempt.first.n + halt->policy.trial) : json_null(),
-                     "power", power_json(halt), "missing", missing_json(halt), "genesis",
-                     named ? json_hex(m->genesis, HASH_SIZE) : json_null(), "transactions",
-                     json_some(transactions));
+                     "power", build_power_json(halt), "missing", list_awaited_voters(halt),
+                     "genesis", named ? json_hex(m->genesis, HASH_SIZE) : json_null(),
+                     "transactions", json_some(transactions));
 }
 
-static json_t *node_json(const struct halt *halt)
+static json_t *build_readiness_json(const struct halt *halt)
 {
     const struct query_plan *plan =
         halt_is_planned(halt) ? plan_next(halt->agent, WAY_TOGETHER) : NULL;
@@ -412,16 +431,17 @@ static json_t *node_json(const struct halt *halt)
     const uint8_t *digest = ready_digest(halt->program->ready);
     return json_pack(
         "{s:b, s:o, s:o, s:b, s:o, s:o, s:I, s:o, s:o}", "remote_signer", halt->remote, "needs",
-        json_some(needs_of(halt)), "sha256", digest ? json_hex(digest, HASH_SIZE) : json_null(),
-        "verified", *program->source.checksum != '\0', "services", json_some(program->services),
-        "rehearsal", json_some(halt->rehearsal.errand ? "under way" : halt->rehearsal.text),
-        "left_ms", (json_int_t)(halt->core.memory.plan.time.ms - agent_now().ms), "programs",
-        programs_told(halt), "rollback",
+        json_some(describe_missing_needs(halt)), "sha256",
+        digest ? json_hex(digest, HASH_SIZE) : json_null(), "verified",
+        *program->source.checksum != '\0', "services", json_some(program->services), "rehearsal",
+        json_some(halt->rehearsal.errand ? "under way" : halt->rehearsal.text), "left_ms",
+        (json_int_t)(halt->core.memory.plan.time.ms - agent_now().ms), "programs",
+        list_voter_binaries(halt), "rollback",
         plan ? rollback_compare(plan->rollback_checksum, halt->announced.text) : json_null());
 }
 
-/* By the wall's clock; the core has its own. */
-static json_t *patience_json(const struct halt *halt)
+/* Reports until when the state machine waits, converted from its own clock to wall time. */
+static json_t *build_deadline_json(const struct halt *halt)
 {
     const struct ladder *core = &halt->core;
     const struct instant until = ladder_patience(core);
@@ -434,18 +454,20 @@ static json_t *patience_json(const struct halt *halt)
                      (json_int_t)left_ms);
 }
 
-static json_t *carried_json(const struct halt *halt)
+static json_t *build_full_json(const struct halt *halt)
 {
     char text[UPGRADE_TEXT_MAX];
     halt_sentence(halt, text, sizeof text);
-    json_t *object = state_json(halt, &halt->core.memory, ready_state(halt->program->ready), text);
-    return told_with(told_with(told_with(object, attempt_json(halt)), node_json(halt)),
-                     patience_json(halt));
+    json_t *object =
+        build_state_json(halt, &halt->core.memory, ready_state(halt->program->ready), text);
+    return told_merge_json(told_merge_json(told_merge_json(object, build_attempt_json(halt)),
+                                           build_readiness_json(halt)),
+                           build_deadline_json(halt));
 }
 
 json_t *halt_json(const struct halt *halt)
 {
-    return is_found(halt)                                     ? found_json(halt)
-           : halt_is_open(halt) && !*halt->agent->node.missed ? carried_json(halt)
-                                                              : NULL;
+    if (is_restored_but_not_started(halt))
+        return build_starting_json(halt);
+    return halt_is_open(halt) && !*halt->agent->node.missed ? build_full_json(halt) : NULL;
 }

@@ -1,3 +1,4 @@
+/* Decides when to switch the binary at an upgrade's height, and when to retry (height.h). */
 #include "node/upgrade/height.h"
 
 #include "coord/upgrade.h"
@@ -13,15 +14,15 @@
 static const struct height_plan nothing = {.height = 0};
 
 /* Whether the node has stored block `height` and cannot execute it. */
-static bool stands_at(const struct height_facts *facts, uint64_t height)
+static bool is_stuck_at_height(const struct height_facts *facts, uint64_t height)
 {
     const struct ladder_plan plan = {.height = height_at(height)};
     return facts->node == HEIGHT_NODE_ANSWERS &&
            ladder_stands(&plan, height_at(facts->stored), height_at(facts->applied), INSTANT_NEVER);
 }
 
-/* Where the node was told to stop, and so far. */
-static bool halted_at(const struct height_facts *facts, uint64_t height)
+/* Returns whether the node's own settings have halted it, at most one block before `height`. */
+static bool is_halted_by_settings(const struct height_facts *facts, uint64_t height)
 {
     uint64_t last = facts->stored > facts->signed_to ? facts->stored : facts->signed_to;
     last = facts->shown > last ? facts->shown : last;
@@ -45,30 +46,36 @@ struct height_plan height_due(const struct height_facts *facts)
     bool ends = facts->node == HEIGHT_NODE_ENDS && (facts->signed_to <= height || facts->says_so) &&
                 (!early || facts->silent_ms >= SILENT_MS) &&
                 (facts->head == 0 || facts->head + 1 >= height || facts->signed_to + 1 >= height);
-    int64_t least_ms = facts->off ? STANDS_MS : facts->noted ? EXECUTES_MS : 0;
-    bool stands = stands_at(facts, height) && facts->rests_ms >= least_ms;
-    bool due = ends || stands || halted_at(facts, height) ||
+    int64_t least_ms = 0;
+
+    if (facts->off)
+        least_ms = STANDS_MS;
+    else if (facts->noted)
+        least_ms = EXECUTES_MS;
+    bool stands = is_stuck_at_height(facts, height) && facts->rests_ms >= least_ms;
+    bool due = ends || stands || is_halted_by_settings(facts, height) ||
                (facts->by_hand && answers && facts->applied >= height);
     return height > 0 && !facts->skipped && due ? facts->asked : nothing;
 }
 
-static enum height_effect write_plan(struct height_machine *machine,
-                                     const struct height_facts *facts)
+static enum height_effect request_upgrade_info(struct height_machine *machine,
+                                               const struct height_facts *facts)
 {
     machine->plan = facts->planned;
     machine->again = instant_after(facts->now, NOTE_AGAIN_MS);
     return HEIGHT_WRITE;
 }
 
-/* A node that was not allowed to write into its data has told nobody what it needs. Of one with its data elsewhere that is
- * known before; at the height it may be too late to ask, since the chain goes on and forgets its plan. */
-static enum height_effect look_unasked(struct height_machine *machine,
-                                       const struct height_facts *facts)
+/* Requests that upgrade-info.json be written if the node has not done so, as when it cannot
+ * write to its data. If its data are elsewhere, that is done ahead: at the height it might be
+ * too late, because the chain continues and forgets its plan. */
+static enum height_effect check_missing_upgrade_info(struct height_machine *machine,
+                                                     const struct height_facts *facts)
 {
     uint64_t height = facts->planned.height;
     if (height > 0 && facts->elsewhere && facts->head < height && facts->asked.height != height)
-        return write_plan(machine, facts);
-    if (height == 0 || facts->asked.height == height || !stands_at(facts, height)) {
+        return request_upgrade_info(machine, facts);
+    if (height == 0 || facts->asked.height == height || !is_stuck_at_height(facts, height)) {
         machine->stands.ms = 0;
         return HEIGHT_NOTHING;
     }
@@ -76,11 +83,12 @@ static enum height_effect look_unasked(struct height_machine *machine,
         machine->stands = facts->now;
     if (instant_since(facts->now, machine->stands) < STANDS_MS)
         return HEIGHT_NOTHING;
-    return write_plan(machine, facts);
+    return request_upgrade_info(machine, facts);
 }
 
-/* Whether the others are to be told first. */
-static bool tells(struct height_machine *machine, const struct height_facts *facts)
+/* Delays the stop once, so that the node can send the last block to its peers. Returns true if
+ * it does. */
+static bool delay_stop_for_peers(struct height_machine *machine, const struct height_facts *facts)
 {
     bool first = !machine->tells && !facts->alone && facts->node == HEIGHT_NODE_ANSWERS;
     machine->tells = first;
@@ -89,7 +97,8 @@ static bool tells(struct height_machine *machine, const struct height_facts *fac
     return first;
 }
 
-static enum height_effect begin(struct height_machine *machine, const struct height_plan *plan)
+static enum height_effect begin_switch(struct height_machine *machine,
+                                       const struct height_plan *plan)
 {
     machine->plan = *plan;
     machine->change.step = STEP_STOP;
@@ -103,18 +112,19 @@ enum height_effect height_look(struct height_machine *machine, const struct heig
     struct height_plan due = height_due(facts);
     uint64_t asked = facts->asked.height;
     if (due.height > 0 && facts->there)
-        return tells(machine, facts) ? HEIGHT_NOTHING : begin(machine, &due);
+        return delay_stop_for_peers(machine, facts) ? HEIGHT_NOTHING : begin_switch(machine, &due);
     if (facts->anew)
-        return begin(machine, facts->anew);
+        return begin_switch(machine, facts->anew);
     if (asked > 0 && due.height == 0 && facts->node == HEIGHT_NODE_ANSWERS &&
         facts->applied >= asked) {
         machine->again = instant_after(facts->now, NOTE_AGAIN_MS);
         return HEIGHT_PASS;
     }
-    return due.height > 0 ? HEIGHT_NOTHING : look_unasked(machine, facts);
+    return due.height > 0 ? HEIGHT_NOTHING : check_missing_upgrade_info(machine, facts);
 }
 
-static void put_off(struct height_machine *machine, struct instant now)
+/* Doubles the pause before the next retry, up to AGAIN_MAX_MS. */
+static void schedule_retry(struct height_machine *machine, struct instant now)
 {
     int64_t pause_ms = machine->pause_ms > 0 ? 2 * machine->pause_ms : AGAIN_FIRST_MS;
     machine->pause_ms = pause_ms < AGAIN_MAX_MS ? pause_ms : AGAIN_MAX_MS;
@@ -130,7 +140,7 @@ enum height_effect height_ended(struct height_machine *machine, struct instant n
     if (next == CHANGE_RESTS)
         machine->pause_ms = 0;
     else /* what is due then may be something else */
-        put_off(machine, now);
+        schedule_retry(machine, now);
     return HEIGHT_NOTHING;
 }
 

@@ -1,4 +1,5 @@
-/* What is done when the chain stands at the height of a plan: decisions only, no clock, nothing opened.
+/* Decides what to do when the chain has halted at the height of an upgrade plan. It reads no
+ * clock and opens nothing.
  *
  *     block H is stored, the old program cannot execute it    data/upgrade-info.json names the upgrade and H
  *       |
@@ -87,16 +88,17 @@ enum height_effect {
  * next version in it (Celestia's) writes the same file one block before, and goes on by itself. */
 bool height_is_by_hand(const struct height_facts *facts);
 
-/* What is due now; a plan with height 0: nothing. */
+/* Returns the upgrade that must be installed now, or a plan with height 0 if there is none. */
 struct height_plan height_due(const struct height_facts *facts);
 
-/* To be called whenever something may have changed, each second or so, and at machine->again. */
+/* Decides the next action. Call it whenever a fact might have changed, about once a second, and
+ * at machine->again. */
 enum height_effect height_look(struct height_machine *machine, const struct height_facts *facts);
 
-/* The step has ended. HEIGHT_STEP: the next one follows. */
+/* Records the end of a step. Returns HEIGHT_STEP if another step follows. */
 enum height_effect height_ended(struct height_machine *machine, struct instant now, bool ok);
 
-/* Whether a step of ours is under way, or the next one is about to come: nobody else may touch the node. */
+/* Returns whether a step is in progress or about to begin. Nothing else may touch the node then. */
 bool height_works(const struct height_machine *machine);
 
 #endif

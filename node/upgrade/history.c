@@ -1,3 +1,4 @@
+/* Reads and writes the history of upgrades (history.h). */
 #include "node/upgrade/history.h"
 
 #include <stdio.h>
@@ -14,7 +15,7 @@
 #define SIZE_LIMIT ((size_t)4 << 20)
 #define ASIDE HISTORY_NAME ".damaged"
 
-static bool is_list(const json_t *list)
+static bool is_upgrade_list(const json_t *list)
 {
     const json_t *entry;
     size_t i;
@@ -23,21 +24,25 @@ static bool is_list(const json_t *list)
     return json_is_array(list);
 }
 
-/* The whole file; NULL with a fault. *damaged: nobody can read it. */
-static json_t *file_read(const char *dir, bool *damaged, struct fault *fault)
+/* Returns the whole file as JSON, an empty history if it is missing, or NULL with a fault. Sets
+ * *damaged if no release could read it. */
+static json_t *load_history_file(const char *dir, bool *damaged, struct fault *fault)
 {
     size_t size = 0;
     bool missing = false;
     char *text = malloc(SIZE_LIMIT);
     bool good = text && file_load(dir, HISTORY_NAME, text, SIZE_LIMIT, &size, &missing, fault);
-    json_t *file = good      ? json_loadb(text, size, JSON_REJECT_DUPLICATES, NULL)
-                   : missing ? json_pack("{s:i, s:[]}", "version", VERSION, "upgrades")
-                             : NULL;
+    json_t *file = NULL;
+
+    if (good)
+        file = json_loadb(text, size, JSON_REJECT_DUPLICATES, NULL);
+    else if (missing)
+        file = json_pack("{s:i, s:[]}", "version", VERSION, "upgrades");
     free(text);
     if (!good && !missing)
         return NULL;
     json_int_t version = in_number(file, "version");
-    *damaged = version <= VERSION && !is_list(json_object_get(file, "upgrades"));
+    *damaged = version <= VERSION && !is_upgrade_list(json_object_get(file, "upgrades"));
     if (version <= VERSION && !*damaged)
         return file;
     json_decref(file);
@@ -49,7 +54,7 @@ static json_t *file_read(const char *dir, bool *damaged, struct fault *fault)
 json_t *history_read(const char *dir, struct fault *fault)
 {
     bool damaged = false;
-    json_t *file = file_read(dir, &damaged, fault);
+    json_t *file = load_history_file(dir, &damaged, fault);
     json_t *list = json_incref(json_object_get(file, "upgrades"));
     json_decref(file);
     if (!list)
@@ -57,7 +62,7 @@ json_t *history_read(const char *dir, struct fault *fault)
     return list;
 }
 
-static bool says(const json_t *entry, const char *key, const char *text)
+static bool has_text_value(const json_t *entry, const char *key, const char *text)
 {
     return strcmp(in_text(entry, key), text) == 0;
 }
@@ -70,7 +75,7 @@ bool history_is_off(const char *dir, const char *name, uint64_t height)
     size_t i;
     json_array_foreach(list, i, entry)
     {
-        off |= says(entry, "verdict", "off") && says(entry, "name", name) &&
+        off |= has_text_value(entry, "verdict", "off") && has_text_value(entry, "name", name) &&
                (uint64_t)in_number(entry, "height") == height;
     }
     json_decref(list);
@@ -84,11 +89,11 @@ bool history_is_past(const char *dir, const char *version, char *since, size_t s
     bool past = false, known = false;
     for (size_t i = json_array_size(list); i-- > 0 && !known;) {
         const json_t *entry = json_array_get(list, i);
-        if (!says(entry, "verdict", "pass") || says(entry, "kind", "rolling"))
+        if (!has_text_value(entry, "verdict", "pass") || has_text_value(entry, "kind", "rolling"))
             continue;
-        past = says(entry, "from", version);
-        known = past || says(entry, "name", version) || says(entry, "version", version) ||
-                says(entry, "runs", version);
+        past = has_text_value(entry, "from", version);
+        known = past || has_text_value(entry, "name", version) ||
+                has_text_value(entry, "version", version) || has_text_value(entry, "runs", version);
         if (past)
             snprintf(since, size, "%s", json_string_value(json_object_get(entry, "name")));
     }
@@ -98,7 +103,7 @@ bool history_is_past(const char *dir, const char *version, char *since, size_t s
 
 /* --- writing --- */
 
-static bool is_same(const json_t *one, const json_t *other)
+static bool is_same_upgrade(const json_t *one, const json_t *other)
 {
     const json_t *time = json_object_get(one, "time");
     const char *way = json_is_string(time) ? "time" : "height";
@@ -106,12 +111,13 @@ static bool is_same(const json_t *one, const json_t *other)
            json_equal(json_object_get(one, way), json_object_get(other, way));
 }
 
-/* False: it says so already. */
-static bool merge(json_t *list, json_t *entry)
+/* Updates the list's entry for the same upgrade, or appends `entry`. Returns whether the list
+ * has changed. */
+static bool merge_entry(json_t *list, json_t *entry)
 {
     for (size_t i = json_array_size(list); i-- > 0;) {
         json_t *known = json_array_get(list, i);
-        if (!is_same(known, entry))
+        if (!is_same_upgrade(known, entry))
             continue;
         json_t *before = json_copy(known);
         (void)json_object_update(known, entry);
@@ -129,11 +135,11 @@ bool history_put(const char *dir, json_t *entry, struct fault *fault)
 {
     RIGHTS_OF_AGENT(dir);
     bool missing = false, damaged = false;
-    json_t *file = file_read(dir, &damaged, fault);
+    json_t *file = load_history_file(dir, &damaged, fault);
     int OPENED folder = damaged ? folder_open(dir, &missing, fault) : -1;
     if (folder >= 0 && renameat(folder, HISTORY_NAME, folder, ASIDE) == 0)
-        file = file_read(dir, &damaged, fault);
-    bool good = file && (!merge(json_object_get(file, "upgrades"), entry) ||
+        file = load_history_file(dir, &damaged, fault);
+    bool good = file && (!merge_entry(json_object_get(file, "upgrades"), entry) ||
                          json_save(dir, HISTORY_NAME, json_incref(file), fault));
     json_decref(file);
     json_decref(entry);

@@ -1,4 +1,5 @@
-/* What has become of each upgrade that this agent has seen: `upgrades.json` in its folder, oldest first.
+/* Keeps the outcome of each upgrade that this agent has seen, in `upgrades.json` in its folder,
+ * oldest first.
  *
  *     {"version":1,"upgrades":[
  *       {"name":"v2","kind":"fork","chain_id":"net-1","next_chain_id":"net-2","time":"2026-12-24T18:00:00Z","height":500,
@@ -21,7 +22,8 @@
 #define HISTORY_NAME "upgrades.json"
 #define HISTORY_MAX 500 /* entries; the oldest ones go */
 
-/* The list, a new reference; empty when there is no file. NULL with a fault. */
+/* Returns a new reference to the list of upgrades, which is empty if there is no file. Returns
+ * NULL with a fault. */
 json_t *history_read(const char *dir, struct fault *fault);
 
 /* Whether the chain has cancelled or postponed this one before its height. */
@@ -30,7 +32,8 @@ bool history_is_off(const char *dir, const char *name, uint64_t height);
 /* Whether the chain has left this version behind in an upgrade, whose name goes to `since`. */
 bool history_is_past(const char *dir, const char *version, char *since, size_t size);
 
-/* Takes `entry`: its keys go into the upgrade of the same name and time, which without a time is told by its height, or make a new one. */
+/* Merges `entry` into the upgrade with the same name and time (or height, if it has no time), or
+ * appends it. Takes ownership of `entry`. */
 MUST_CHECK bool history_put(const char *dir, json_t *entry, struct fault *fault);
 
 #endif

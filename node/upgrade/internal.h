@@ -1,4 +1,5 @@
-/* The upgrade from within. Calls go down this list.
+/* Declares what the files of this folder share. Each file calls only those below it in this
+ * list.
  *
  *     upgrade.c    life; each file's turn; the operator's words
  *     told.c       what is so, in a sentence and as JSON
@@ -30,17 +31,21 @@
 
 enum upgrade_way { WAY_NONE, WAY_ALONE, WAY_TURNS, WAY_TOGETHER };
 
-/* Who acts for this plan. */
+/* Returns how the plan is carried out: by each node at a height, in turns, or by all nodes
+ * together at a halt. */
 enum upgrade_way plan_way(const struct query_plan *plan);
 enum ladder_kind plan_kind(const struct agent *agent, const struct query_plan *plan);
-/* It names others alone, such as infra: the node stays as it is. */
+/* Returns whether the plan lists only other components, such as infra, so that the node does not
+ * change. */
 bool plan_spares_node(const struct agent *agent, const struct query_plan *plan);
-/* What all agents call it by (proto/GOSSIP.md, section 5). */
+/* Computes the id by which all agents refer to the plan (proto/GOSSIP.md, section 5). */
 void plan_id(const struct query_plan *plan, uint8_t id[HASH_SIZE]);
-/* The chain has halted for it and gone on: blocks of the new program follow on the two at which every node halts. What a node tells of
- * its plan may be older. */
+/* Returns whether the chain has halted for the plan and continued: blocks of the new binary
+ * follow the two at which every node halts. The plan that a node reports might be older than
+ * that. */
 bool plan_is_past(const struct agent *agent, const struct query_plan *plan);
-/* The one that is scheduled, if it is of this way; NULL: none, or nobody has told yet. */
+/* Returns the scheduled plan if it is carried out in this way. Returns NULL otherwise, or if the
+ * plan is not known yet. */
 const struct query_plan *plan_next(const struct agent *agent, enum upgrade_way way);
 
 /* --- next.c --- */
@@ -58,36 +63,40 @@ struct upgrade_program {
 };
 
 MUST_CHECK bool next_open(struct agent *agent, struct fault *fault);
-/* What a plan with a time says of it. */
-void next_read(struct agent *agent, const struct query_plan *plan);
-/* name: of the upgrade, "" for none; info: as a plan by height says it, or NULL. Not while a turn has the node down. */
-void next_look(struct agent *agent, const char *name, const char *info);
+/* Reads from a plan with a time where its binary comes from and what else it lists. */
+void next_read_plan(struct agent *agent, const struct query_plan *plan);
+/* Finds, downloads and tests the binary of upgrade `name` ("" for none). `info` is the text of a
+ * plan with a height, or NULL. Does nothing while a turn has the node down. */
+void next_prepare_binary(struct agent *agent, const char *name, const char *info);
 
 /* --- node.c --- */
 
-#define NODE_FRESH_MS 5000 /* as long an answer of the node's is good for */
+#define NODE_FRESH_MS 5000 /* how long an answer of the node counts as current */
 
 struct upgrade_node {
     struct wake *look;
     int64_t looked_ms; /* zclock_mono() of the latest look or answer */
     uint64_t ticket;
-    uint64_t applied, stored; /* as it has said last, */
-    int64_t stored_ms;        /* header time, */
-    char version[64];         /* of its program, "": not told */
-    int64_t answered_ms;      /* then */
-    uint32_t falls;           /* ends by itself since then, with a plan due */
+    uint64_t applied, stored; /* heights of its application and its block store */
+    int64_t stored_ms;        /* header time of the latest stored block */
+    char version[64];         /* of its binary; "" if not reported */
+    int64_t answered_ms;      /* when it answered last */
+    uint32_t falls;           /* exits since then, while a plan was due */
 };
 
 MUST_CHECK bool node_open(struct agent *agent, struct fault *fault);
 void node_close(struct agent *agent);
-void node_ask(struct agent *agent); /* alone_look() and the core hear of it */
-void node_look_soon(struct agent *agent);
-void node_forget(struct agent *agent); /* what it has said, and what it was asked, is of before */
-/* From here on the agent does nothing else, until another one follows. */
+/* Requests the node's heights; the answer goes to alone_look() or to the state machine. */
+void node_request_heights(struct agent *agent);
+/* Sets the timer for the next poll of the node. */
+void node_schedule_poll(struct agent *agent);
+void node_forget(struct agent *agent); /* discards its last answer and any open request */
+/* Reserves the node for the upgrade. The agent does nothing else until it restarts. */
 void node_take(struct agent *agent);
-void node_fell(struct agent *agent); /* by itself */
-/* Stands at a plan of that time, as its latest answer has it; or has ended at each start since then. */
+void node_record_exit(struct agent *agent); /* records that the node has exited by itself */
+/* Returns whether the node's latest answer shows that it has halted for a plan with this time. */
 bool node_stands(const struct agent *agent, struct instant time);
+/* Returns whether the node has exited repeatedly since the plan became due. */
 bool node_is_fallen(const struct agent *agent);
 
 /* --- verdict.c --- */
@@ -101,11 +110,15 @@ struct upgrade_open {
     bool unnamed;           /* the version before it is not known yet */
 };
 
-void verdict_found(struct agent *agent); /* what the agent before us has left open */
-void verdict_look(struct agent *agent);  /* by what the chain has scheduled */
-void verdict_name(struct agent *agent); /* the node has told its version: that before the upgrade */
-/* To be called before the journal has the new memory: what is repeated after a crash changes nothing. */
-void verdict_note(struct halt *halt, const struct ladder_memory *before);
+/* Restores the upgrade that the history has without a verdict. */
+void verdict_restore_open(struct agent *agent);
+/* Updates the history when the chain schedules a plan or drops one. */
+void verdict_follow_plans(struct agent *agent);
+/* Records the version that the node reports as the one before the upgrade. */
+void verdict_name(struct agent *agent);
+/* Records in the history that an attempt has failed or become final. Call it before the journal
+ * gets the new memory: repeating it after a crash changes nothing. */
+void verdict_record_attempt(struct halt *halt, const struct ladder_memory *before);
 
 /* --- fresh.c --- */
 
@@ -117,23 +130,26 @@ struct fresh_life {
     int64_t well_ms; /* since when it answers; 0: it does not */
 };
 
-/* A program that a height has installed. */
+/* The binary that was installed at an upgrade's height, while it is on trial. */
 struct upgrade_fresh {
     struct height_plan plan; /* height 0: there is none */
     uint64_t from;           /* a signature for this block or a later one proves it */
-    uint64_t began, seen;    /* marks of its file: as it was started, and as it is */
+    uint64_t began, seen;    /* fingerprints of its file at the start, and now */
     int64_t seen_ms;         /* zclock_mono() since when it is so */
     bool hangs;              /* it is to be started again */
     struct fresh_life life;  /* since its start; well_ms: since when the node answers */
 };
 
-void fresh_find(struct agent *agent); /* what an agent before us has left */
-void fresh_begin(struct agent *agent, const struct height_plan *plan); /* it is current now, */
-void fresh_start(struct agent *agent);                                 /* and is started */
-/* By the facts of alone.c. */
-void fresh_look(struct agent *agent);
-/* Whether it is to be started again at once: another file is in its place, or it hangs. */
-bool fresh_is_due(const struct agent *agent);
+void fresh_resume_trial(struct agent *agent); /* resumes a trial that an earlier run has left */
+/* Begins the trial of the binary that has just become current. */
+void fresh_begin_trial(struct agent *agent, const struct height_plan *plan);
+/* Resets the trial's observations when the node is started. */
+void fresh_start(struct agent *agent);
+/* Checks whether the binary on trial has succeeded, fails or was replaced, from the facts of
+ * alone.c. */
+void fresh_check_trial(struct agent *agent);
+/* Returns whether the node must be restarted at once, because its binary was replaced or hangs. */
+bool fresh_needs_restart(const struct agent *agent);
 
 /* --- alone.c --- */
 
@@ -160,12 +176,17 @@ struct upgrade_alone {
 
 MUST_CHECK bool alone_open(struct agent *agent, struct fault *fault);
 void alone_close(struct agent *agent);
-void alone_look(void *agent); /* each second, and when `soon` is due */
+/* Checks whether an upgrade at a height is due, and acts; runs each second and when `soon`
+ * fires. */
+void alone_look(void *agent);
+/* Handles the end of a step of the switch: begins the next one, or schedules a retry. */
 void alone_ended(struct agent *agent, enum coord_step_kind step, bool ok, const char *text);
+/* Returns whether the node has halted for an upgrade at a height. */
 bool alone_stands(const struct agent *agent);
-/* Whose program does not work here, and is tried again; NULL: none is. */
+/* Returns the name of the upgrade that has failed here and is being retried, or NULL. */
 const char *alone_fails(const struct agent *agent);
-/* Of its program, and of what has to run before it. */
+/* Returns whether the upgrade's binary, and what must run before it, are ready. `text` receives
+ * the explanation. */
 enum ready_state alone_ready(const struct agent *agent, const char **text);
 MUST_CHECK bool alone_sentence(const struct agent *agent, char *text, size_t size);
 
@@ -184,16 +205,22 @@ struct upgrade_rolling {
     int64_t again_ms;
 };
 
+/* Restores the rolling upgrade and its stage from the journal. */
 void rolling_found(struct agent *agent);
-void rolling_wake(struct agent *agent);        /* whether our node has slept through a halt; */
-void rolling_prepare(struct agent *agent);     /* the plan, and what it needs; */
-void rolling_look(struct agent *agent);        /* then its turn */
-bool rolling_open(const struct agent *agent);  /* one is still to be installed, */
-bool rolling_looks(const struct agent *agent); /* and what it needs is looked at by next.c */
-/* Whether it can be installed now; needs: what is missing for that, "" for nothing. */
+/* Updates node.missed: the upgrade whose halt this node has missed. */
+void rolling_detect_missed_halt(struct agent *agent);
+/* Follows the plan, and checks the space for the backup. */
+void rolling_prepare(struct agent *agent);
+/* Requests the turn once it is confirmed and ready. */
+void rolling_request_if_due(struct agent *agent);
+bool rolling_is_pending(const struct agent *agent); /* a rolling upgrade is still to be installed */
+bool rolling_needs_binary(const struct agent *agent); /* next.c has to prepare its binary */
+/* Returns whether the upgrade can be installed now. `needs` receives what is missing, or "". */
 bool rolling_ready(const struct agent *agent, const char **needs);
+/* Returns whether the operator or upgrade.mode allows the turn to be requested. */
 bool rolling_allowed(const struct agent *agent);
-const char *rolling_target(const struct agent *agent); /* of its turn */
+/* Returns the version or image that the turn installs; "" only restarts the node. */
+const char *rolling_target(const struct agent *agent);
 MUST_CHECK bool rolling_go(struct agent *agent, struct fault *fault);
 void rolling_withdraw_go(struct agent *agent);
 
@@ -211,16 +238,19 @@ struct upgrade_beside {
     bool ordered; /* the turn that is asked for is of our own */
 };
 
+/* Passes the plan's other services to the runtime, and requests a turn for them before a halt. */
 void beside_look(struct agent *agent);
-/* Whether the agent has something to install or to boot for this plan, beside the node. */
+/* Returns whether the plan makes the agent install other services or reboot the host. */
 bool beside_has_work(const struct agent *agent, const struct query_plan *plan);
-/* plan: one that is voted upon, or NULL for what is scheduled. A list, as services_json() has it. */
+/* Lists the other services of a proposed plan, or of the scheduled one if `plan` is NULL, in the
+ * form of services_json(). */
 json_t *beside_json(const struct agent *agent, const struct query_plan *plan);
 
 /* --- told.c --- */
 
-/* A halt keeps all turns from beginning: the refusal, with what can be typed instead. NULL: it does not. */
-json_t *told_barred(const struct agent *agent);
+/* Returns the refusal for a turn while a halt prevents all turns, with a command to run instead.
+ * Returns NULL if none does. */
+json_t *told_refuse_turn(const struct agent *agent);
 
 struct upgrade {
     bool timed; /* the chain's plans name a time */
@@ -234,14 +264,16 @@ struct upgrade {
     struct halt halt; /* halt_internal.h */
 };
 
-/* To be called by whoever may have changed what halt_stands() or alone_stands() says. */
+/* Updates follow.halted. Call it after anything that might change halt_stands() or
+ * alone_stands(). */
 static inline void upgrade_tell_halt(struct agent *agent)
 {
     agent->follow.halted = halt_stands(&agent->upgrade->halt) ||
                            (agent->upgrade->alone.plan.height > 0 && alone_stands(agent));
 }
 
-/* By our clock or the chain's, whichever is ahead: a halt is not missed because ours is behind. */
+/* Returns the later of the local time and the chain's, so that a slow clock does not miss a
+ * halt. */
 static inline struct instant upgrade_now(const struct agent *agent)
 {
     struct instant ours = agent_now(), chain = agent_chain_time(agent);

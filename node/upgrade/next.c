@@ -1,24 +1,27 @@
-/* The program that an upgrade needs, found, fetched and tried (program/ready.h), whoever acts. */
+/* Has the binary of the next upgrade found, downloaded and tested (program/ready.h), for all
+ * kinds of upgrade. */
 
 #include "node/runtime/beside.h"
 #include "node/upgrade/internal.h"
 
-static void on_ready(void *owner, bool well, const char *text)
+static void on_readiness_changed(void *owner, bool well, const char *text)
 {
     struct agent *agent = owner;
     agent_say(agent, well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %.60s: %s",
               agent->upgrade->program.name, text);
 }
 
-static bool on_beside(void *owner, const char *name, struct runtime_beside *beside,
-                      struct fault *fault)
+/* Asks the driver how to run the binary of version `name` next to the node. */
+static bool on_command_needed(void *owner, const char *name, struct runtime_beside *beside,
+                              struct fault *fault)
 {
     const struct agent *agent = owner;
     return agent->runtime ? runtime_beside(agent->runtime, name, beside, fault)
                           : fault_set(fault, "the node has not been looked at yet");
 }
 
-/* A driver without a tree brings what it runs, and tells how; one that takes no part has nothing to be looked at. */
+/* Sets up the preparation of binaries. A driver without a tree provides its own and says how to
+ * run them; a driver that takes no part needs none. */
 bool next_open(struct agent *agent, struct fault *fault)
 {
     const struct settings *settings = agent->settings;
@@ -38,15 +41,15 @@ bool next_open(struct agent *agent, struct fault *fault)
                                         .settings = settings,
                                         .tree = found ? &program->tree : NULL,
                                         .asks = timed,
-                                        .beside = in_tree ? NULL : on_beside,
+                                        .beside = in_tree ? NULL : on_command_needed,
                                         .download = agent->upgrade->timed,
                                         .owner = agent,
-                                        .changed = on_ready};
+                                        .changed = on_readiness_changed};
     program->ready = ready_create(&config, fault);
     return program->ready != NULL;
 }
 
-void next_read(struct agent *agent, const struct query_plan *plan)
+void next_read_plan(struct agent *agent, const struct query_plan *plan)
 {
     struct upgrade_program *program = &agent->upgrade->program;
     struct fault fault = {""};
@@ -69,7 +72,7 @@ static bool is_confirmed(const struct agent *agent, const char *name, const char
 }
 
 /* No binary is tried while a turn has the node down: a wrapper may start a node whatever it is told, and would hold the data. */
-void next_look(struct agent *agent, const char *name, const char *info)
+void next_prepare_binary(struct agent *agent, const char *name, const char *info)
 {
     struct upgrade_program *program = &agent->upgrade->program;
     const struct coord_memory *m = &agent->core.memory;

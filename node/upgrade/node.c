@@ -1,4 +1,5 @@
-/* Our node, asked what it has stored and what its program has executed: whether it stands at a plan, and what it shows of an attempt. */
+/* Polls the node for the blocks that it has stored and executed, to detect a halt and to follow
+ * an attempt's progress. */
 #include <string.h>
 
 #include "node/rpc/reply.h"
@@ -9,21 +10,23 @@
 #include "proto/block/header.h"
 
 #define EARLY_MS 1000   /* before the plan's time */
-#define HASTE_MS 100    /* between two looks while every moment counts */
-#define CALM_MS 1000    /* and while none does */
+#define HASTE_MS 100    /* between two polls while every moment counts */
+#define CALM_MS 1000    /* between two polls otherwise */
 #define RESTING_MS 5000 /* before its time, which our clock may not know */
 #define ASLEEP_MS 3600000
 #define FALLS_MIN 2 /* one may be a kill, after which it has blocks to execute still */
 #define SIGNED_MAX 65536
 
-/* --- looking --- */
+/* --- detecting the halt and new blocks --- */
 
-static bool is_awaited(enum ladder_state state)
+/* Returns whether an upgrade is scheduled or has halted the chain, and the node has not been
+ * stopped for it. */
+static bool is_before_node_stop(enum ladder_state state)
 {
     return state == LADDER_PREPARING || state == LADDER_READY || state == LADDER_HALTED;
 }
 
-static bool is_launched(const struct halt *halt)
+static bool is_attempt_launched(const struct halt *halt)
 {
     enum ladder_state state = halt->core.memory.state;
     return halt->agent->life.rests &&
@@ -31,13 +34,13 @@ static bool is_launched(const struct halt *halt)
            (halt->work.want == WANT_NOTHING || halt->work.want == WANT_STARTED);
 }
 
-/* How long until our node is looked at; at most ASLEEP_MS. */
-static int64_t pause_ms(const struct halt *halt)
+/* Returns the milliseconds between two polls of the node, at most ASLEEP_MS. */
+static int64_t choose_poll_interval(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    if (is_launched(halt))
+    if (is_attempt_launched(halt))
         return m->answered ? CALM_MS / 2 : HASTE_MS;
-    if (halt->agent->life.rests || !is_awaited(m->state))
+    if (halt->agent->life.rests || !is_before_node_stop(m->state))
         return ASLEEP_MS;
     int64_t left_ms = m->plan.time.ms - EARLY_MS - upgrade_now(halt->agent).ms;
     if (left_ms > 0)
@@ -45,25 +48,27 @@ static int64_t pause_ms(const struct halt *halt)
     return m->state == LADDER_HALTED || halt->policy.asks ? CALM_MS : HASTE_MS;
 }
 
-/* Asked for at every event. The time runs from the latest look: or the others' words, which come all the time, would put it off. */
-void node_look_soon(struct agent *agent)
+/* This is called at every event. The interval runs from the latest poll, or constant gossip
+ * would keep postponing the next one. */
+void node_schedule_poll(struct agent *agent)
 {
     const struct upgrade_node *node = &agent->upgrade->node;
-    int64_t left_ms = node->looked_ms + pause_ms(&agent->upgrade->halt) - zclock_mono();
+    int64_t left_ms = node->looked_ms + choose_poll_interval(&agent->upgrade->halt) - zclock_mono();
     if (node->ticket == 0)
         wake_set(node->look, left_ms > 0 ? left_ms : 0);
 }
 
-static void looked(struct agent *agent)
+static void schedule_next_poll(struct agent *agent)
 {
     agent->upgrade->node.looked_ms = zclock_mono();
-    node_look_soon(agent);
+    node_schedule_poll(agent);
 }
 
-/* KIRA's chain executes the first block that is due, and never the next one. So a node whose state has come to a block that
- * was due, and whose store is one further, stands for good, however slow it is; nothing has to be waited for. The set behind
- * that block is U, so the block must have been read. */
-static void tell_halt(struct halt *halt, const struct reply_status *status)
+/* Passes the node's heights to the state machine, which detects the halt. KIRA's chain executes
+ * the first block that is due, and never the next one. So a node that has executed a due block
+ * and stored one more has halted for good, however slow it is. The set after that block is U, so
+ * the block must have been read. */
+static void report_node_heights(struct halt *halt, const struct reply_status *status)
 {
     struct agent *agent = halt->agent;
     const struct view *view = agent_view(agent);
@@ -80,14 +85,15 @@ static void tell_halt(struct halt *halt, const struct reply_status *status)
     event.node.applied = height_at(agent->upgrade->node.applied);
     event.node.time = pulse ? pulse->time : (struct instant){0};
     memcpy(event.node.hash, status->latest_hash, HASH_SIZE);
-    voices_follow(halt);
+    voices_follow_set(halt);
     halt->event(halt, event);
 }
 
-/* The chain stands behind the first block that was due, and nowhere else. Where the others have gone on, that is a while ago. NULL:
- * it is not among those that we know. */
-static const struct view_pulse *halt_find(const struct view *view, struct instant due,
-                                          struct height *executed)
+/* Returns the first block at or after `due`, after which the chain halts, and sets its height in
+ * `executed`. It might be old if the others have continued. Returns NULL if the view does not
+ * have it. */
+static const struct view_pulse *find_first_due_block(const struct view *view, struct instant due,
+                                                     struct height *executed)
 {
     struct height h = height_before(view_head(view), 1);
     const struct view_pulse *pulse = view_pulse(view, h), *early = NULL;
@@ -102,14 +108,15 @@ static const struct view_pulse *halt_find(const struct view *view, struct instan
     return NULL;
 }
 
-/* By the blocks that others or our node have shown before. */
-static bool halt_seen(const struct halt *halt, struct ladder_event *event)
+/* Fills the event from blocks that were read earlier. Returns false if they do not show the
+ * halt. */
+static bool infer_halt_from_blocks(const struct halt *halt, struct ladder_event *event)
 {
     const struct view *view = agent_view(halt->agent);
     struct instant due = halt->core.memory.plan.time;
     struct height executed;
     const struct view_pulse *pulse =
-        view && halt->agent->follow.ready ? halt_find(view, due, &executed) : NULL;
+        view && halt->agent->follow.ready ? find_first_due_block(view, due, &executed) : NULL;
     if (!pulse)
         return false;
     event->node.stored = height_after(executed, 1);
@@ -119,8 +126,9 @@ static bool halt_seen(const struct halt *halt, struct ladder_event *event)
     return true;
 }
 
-/* What our node's key has signed last; false without a file of its own. */
-static bool vote_find(const struct halt *halt, struct vote *vote)
+/* Reads the last vote from the node's signing state. Returns false if there is no such file or
+ * vote. */
+static bool read_last_vote(const struct halt *halt, struct vote *vote)
 {
     char path[PLACE_MAX], error[INPUT_ERROR_MAX];
     uint8_t bytes[COMMIT_VOTE_MAX];
@@ -134,12 +142,13 @@ static bool vote_find(const struct halt *halt, struct vote *vote)
     return good;
 }
 
-/* All hosts may have lost their power before any agent had seen the last block. The validators' precommits for it are on their
- * disks, and two thirds that name its hash by them are what has committed it. */
-static bool halt_signed(const struct halt *halt, struct ladder_event *event)
+/* Fills the event from this validator's last precommit. All hosts might have lost power before
+ * any agent saw the last block, but the precommits are on their disks, and two thirds of them
+ * for one hash have committed it. */
+static bool infer_halt_from_precommit(const struct halt *halt, struct ladder_event *event)
 {
     struct vote vote;
-    if (!vote_find(halt, &vote) || !vote.precommit || vote.block.none || vote.height < 2 ||
+    if (!read_last_vote(halt, &vote) || !vote.precommit || vote.block.none || vote.height < 2 ||
         strcmp(vote.chain_id, halt->agent->self.chain_id) != 0)
         return false;
     event->node.stored = height_at((uint64_t)vote.height);
@@ -163,18 +172,21 @@ bool node_is_fallen(const struct agent *agent)
     return agent->upgrade->node.falls >= FALLS_MIN;
 }
 
-/* Started again where it stands, the old program ends at once and tells nothing. */
-static void tell_fallen(struct halt *halt)
+/* Reports the halt from other evidence, because an old binary that is restarted at the halt
+ * exits at once and answers nothing. */
+static void report_halt_of_exiting_node(struct halt *halt)
 {
     struct ladder_event event = {.kind = LADDER_NODE};
-    if (!node_is_fallen(halt->agent) || (!halt_seen(halt, &event) && !halt_signed(halt, &event)))
+    if (!node_is_fallen(halt->agent) ||
+        (!infer_halt_from_blocks(halt, &event) && !infer_halt_from_precommit(halt, &event)))
         return;
-    voices_follow(halt);
+    voices_follow_set(halt);
     halt->event(halt, event);
 }
 
-/* What our own node shows of the attempt it has verified itself. */
-static void tell_block(struct halt *halt, const struct reply_status *status)
+/* Tells the state machine that the node answers and which block of the attempt it has. The node
+ * has verified that block itself. */
+static void report_attempt_progress(struct halt *halt, const struct reply_status *status)
 {
     const struct ladder_memory *m = &halt->core.memory;
     struct ladder_rung attempt = halt_attempt(halt);
@@ -190,9 +202,9 @@ static void tell_block(struct halt *halt, const struct reply_status *status)
         halt->event(halt, event);
 }
 
-/* --- asking --- */
+/* --- requests to the node --- */
 
-static void on_status(void *owner, const struct rpc_answer *answer)
+static void on_status_answered(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
     struct upgrade_node *node = &agent->upgrade->node;
@@ -205,23 +217,25 @@ static void on_status(void *owner, const struct rpc_answer *answer)
         node->stored = (uint64_t)status.latest_height;
         node->stored_ms = status.latest_time_ms;
         node->answered_ms = zclock_mono();
-        if (is_launched(&agent->upgrade->halt))
-            tell_block(&agent->upgrade->halt, &status);
-        else if (is_awaited(agent->upgrade->halt.core.memory.state))
-            tell_halt(&agent->upgrade->halt, &status);
+        if (is_attempt_launched(&agent->upgrade->halt))
+            report_attempt_progress(&agent->upgrade->halt, &status);
+        else if (is_before_node_stop(agent->upgrade->halt.core.memory.state))
+            report_node_heights(&agent->upgrade->halt, &status);
         else if (first)
             wake_set(agent->upgrade->alone.soon, 0);
     }
-    looked(agent);
+    schedule_next_poll(agent);
 }
 
 static void ask_status(struct agent *agent)
 {
-    agent->upgrade->node.ticket = rpc_call(agent->rpc, "status", NULL, 0, on_status, agent);
+    agent->upgrade->node.ticket =
+        rpc_call(agent->rpc, "status", NULL, 0, on_status_answered, agent);
 }
 
-/* The application first: whatever the store has gained since, it is not behind by more. */
-static void on_info(void *owner, const struct rpc_answer *answer)
+/* Records the application's height, and then asks for the store's. In this order the application
+ * lags by no more than the difference, whatever the store has gained since. */
+static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
     struct upgrade_node *node = &agent->upgrade->node;
@@ -236,27 +250,28 @@ static void on_info(void *owner, const struct rpc_answer *answer)
         node->falls = 0;
         ask_status(agent);
     }
-    looked(agent);
+    schedule_next_poll(agent);
 }
 
-void node_ask(struct agent *agent)
+void node_request_heights(struct agent *agent)
 {
     if (agent->upgrade->node.ticket == 0)
-        agent->upgrade->node.ticket = rpc_call(agent->rpc, "abci_info", NULL, 0, on_info, agent);
+        agent->upgrade->node.ticket =
+            rpc_call(agent->rpc, "abci_info", NULL, 0, on_abci_info_answered, agent);
 }
 
-static void on_look(void *owner)
+static void on_poll_due(void *owner)
 {
     struct agent *agent = owner;
-    bool due = !agent->life.rests && is_awaited(agent->upgrade->halt.core.memory.state) &&
-               pause_ms(&agent->upgrade->halt) <= CALM_MS;
-    if (is_launched(&agent->upgrade->halt))
+    bool due = !agent->life.rests && is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
+               choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
+    if (is_attempt_launched(&agent->upgrade->halt))
         ask_status(agent);
     else if (due && agent->runtime && runtime_health(agent->runtime) == RUNTIME_STARTING)
-        tell_fallen(&agent->upgrade->halt);
+        report_halt_of_exiting_node(&agent->upgrade->halt);
     else if (due)
-        node_ask(agent);
-    looked(agent);
+        node_request_heights(agent);
+    schedule_next_poll(agent);
 }
 
 void node_forget(struct agent *agent)
@@ -274,22 +289,22 @@ void node_take(struct agent *agent)
     agent->life.rests = true;
 }
 
-void node_fell(struct agent *agent)
+void node_record_exit(struct agent *agent)
 {
     struct halt *halt = &agent->upgrade->halt;
     if (upgrade_now(agent).ms >= halt->kept.memory.plan.time.ms)
         agent->upgrade->node.falls++;
-    if (is_launched(&agent->upgrade->halt))
+    if (is_attempt_launched(&agent->upgrade->halt))
         halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 bool node_open(struct agent *agent, struct fault *fault)
 {
     struct upgrade_node *node = &agent->upgrade->node;
     node->answered_ms = -NODE_FRESH_MS;
-    return wake_open(&node->look, agent->loop, on_look, agent, fault);
+    return wake_open(&node->look, agent->loop, on_poll_due, agent, fault);
 }
 
 void node_close(struct agent *agent)

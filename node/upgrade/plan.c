@@ -1,4 +1,4 @@
-/* Which plan it is, and who acts for it. */
+/* Classifies upgrade plans, and computes their ids. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -14,7 +14,8 @@ enum upgrade_way plan_way(const struct query_plan *plan)
     return plan->instate && plan->skip_handler ? WAY_TURNS : WAY_TOGETHER;
 }
 
-/* The chain stands for a plan whatever id it names as the old one. */
+/* Returns whether the plan keeps the data, forks, or forks with a new chain id. The chain halts
+ * whatever the plan gives as the old id. */
 enum ladder_kind plan_kind(const struct agent *agent, const struct query_plan *plan)
 {
     if (plan->instate)

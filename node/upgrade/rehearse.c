@@ -1,4 +1,5 @@
-/* What commands of ours find out beside the node, days before a halt. */
+/* Runs stagger's own commands in the background, days before a halt: the rehearsal, and the
+ * computation of the rollback checksum. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,9 +11,11 @@
 #define CHECKSUM_MS 600000
 #define AGAIN_MS 300000
 
-/* Its last line says what came of it. `done` comes in any case. */
-static void run(struct halt *halt, struct errand **errand, char *const *words, int64_t timeout_ms,
-                char last[ERRAND_LINE_MAX], void (*done)(void *owner, bool ok, const char *text))
+/* Starts a child process whose last line of output goes to `last`. `done` is called even if it
+ * cannot be started. */
+static void start_child_command(struct halt *halt, struct errand **errand, char *const *words,
+                                int64_t timeout_ms, char last[ERRAND_LINE_MAX],
+                                void (*done)(void *owner, bool ok, const char *text))
 {
     const struct errand_config config = {.argv = words,
                                          .timeout_ms = timeout_ms,
@@ -28,7 +31,7 @@ static void run(struct halt *halt, struct errand **errand, char *const *words, i
 
 /* --- the next genesis tried on today's state: `stagger upgrade rehearse`, once for each program --- */
 
-static void on_done(void *owner, bool ok, const char *text)
+static void on_rehearsal_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
@@ -43,7 +46,7 @@ static void on_done(void *owner, bool ok, const char *text)
     agent_changed(halt->agent);
 }
 
-static void begin(struct halt *halt)
+static void start_rehearsal(struct halt *halt)
 {
     const struct cosmovisor *tree = &halt->program->tree;
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
@@ -54,11 +57,12 @@ static void begin(struct halt *halt)
     argv_add(&words, "--name=%s", halt->kept.name);
     argv_add(&words, "--upgrade-mode=%s", halt->asks ? "ask" : "auto");
     rehearsal->awaits_go = halt->asks && fetch_is_from_plan(tree, halt->kept.name);
-    run(halt, &rehearsal->errand, words.list, REHEARSE_MS, rehearsal->text, on_done);
+    start_child_command(halt, &rehearsal->errand, words.list, REHEARSE_MS, rehearsal->text,
+                        on_rehearsal_ended);
 }
 
-/* The halt needs the machine for itself. */
-void rehearse_look(struct halt *halt)
+/* A rehearsal must not run near the halt, which needs the whole machine. */
+void rehearse_if_due(struct halt *halt)
 {
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
     const struct ladder_memory *m = &halt->core.memory;
@@ -76,13 +80,14 @@ void rehearse_look(struct halt *halt)
         m->plan.time.ms - upgrade_now(halt->agent).ms < LAST_MS)
         return;
     memcpy(rehearsal->program, program, HASH_SIZE);
-    begin(halt);
+    start_rehearsal(halt);
 }
 
 /* --- the rollback_checksum that the plan should name --- */
 
-/* As this node's own genesis gives it: KIP_65 wants that of the genesis with which the old chain would go on. */
-static void on_announced(void *owner, bool ok, const char *text)
+/* Records the checksum that this node's own genesis gives. KIP_65 wants that of the genesis with
+ * which the old chain would continue. */
+static void on_checksum_computed(void *owner, bool ok, const char *text)
 {
     struct halt_announced *announced = &((struct halt *)owner)->announced;
     announced->errand = NULL;
@@ -91,7 +96,7 @@ static void on_announced(void *owner, bool ok, const char *text)
         text_fit(announced->text, sizeof announced->text, "%s", text);
 }
 
-void announced_look(struct halt *halt)
+void rehearse_compute_checksum(struct halt *halt)
 {
     struct halt_announced *announced = &halt->announced;
     int64_t time_s = halt->core.memory.plan.time.ms / 1000;
@@ -101,11 +106,12 @@ void announced_look(struct halt *halt)
     announced->time_s = time_s;
     announced->text[0] = '\0';
     if (!*halt->home) {
-        on_announced(halt, false, HALT_HOMELESS);
+        on_checksum_computed(halt, false, HALT_HOMELESS);
         return;
     }
     argv_begin(&words, "genesis", "rollback");
     argv_add(&words, "--upgrade-time=%" PRId64, time_s);
     argv_add(&words, "--announce=%s/config/genesis.json", halt->home);
-    run(halt, &announced->errand, words.list, CHECKSUM_MS, announced->text, on_announced);
+    start_child_command(halt, &announced->errand, words.list, CHECKSUM_MS, announced->text,
+                        on_checksum_computed);
 }

@@ -1,5 +1,6 @@
-/* While a new chain is on trial its nodes take no transactions: what they did would be lost on the way back. Behind its proof each is
- * started once more, when coord/reopen.h says that it is its turn.
+/* Keeps the mempool closed while a new chain is on trial, because a rollback would lose its
+ * transactions. Once the chain is final, each node is restarted to open it, when coord/reopen.h
+ * says that it is its turn.
  *
  *     launch of the new program --> mempool_close() --> trial --> proof --> [ reopen_turn() ] --> STOP, mempool_open(), START
  *
@@ -16,8 +17,9 @@
 
 /* --- at a launch --- */
 
-/* Whether the others could go on while our node is started once more. Who leads an upgrade by hand may not be there then. */
-static bool may_close(const struct halt *halt)
+/* Returns whether the mempool may be closed, which needs that the others can continue while this
+ * node restarts later. An operator who leads an upgrade by hand might not be there then. */
+static bool may_close_mempool(const struct halt *halt)
 {
     const struct halt_voices *voices = &halt->voices;
     int64_t own = voices->self == VALIDATOR_NONE ? 0 : voices->voices[voices->self].power;
@@ -29,7 +31,7 @@ void reopen_prepare(struct halt *halt, const struct ladder_rung *attempt)
 {
     struct height proof = height_after(attempt->first, halt->policy.trial);
     struct fault fault;
-    bool closes = attempt->new_program && may_close(halt);
+    bool closes = attempt->new_program && may_close_mempool(halt);
     bool good =
         closes ? mempool_close(halt->home, proof, &fault) : mempool_open(halt->home, &fault);
     if (!good)
@@ -50,17 +52,18 @@ void reopen_pass(struct halt *halt)
                   "%s: the node accepts no transactions until you restart it", fault.text);
 }
 
-/* --- behind the proof --- */
+/* --- after the chain is final --- */
 
-static int by_address(const void *a, const void *b)
+static int compare_addresses(const void *a, const void *b)
 {
     const struct reopen_member *one = a, *two = b;
     return memcmp(one->address, two->address, ADDRESS_SIZE);
 }
 
-/* V(slot). NULL when memory is short. */
-static struct reopen_member *members_read(const struct view *view, struct height slot,
-                                          uint32_t *count)
+/* Returns the validator set at height `slot`, sorted by address, or NULL if memory is short. The
+ * caller frees it. */
+static struct reopen_member *list_members_at(const struct view *view, struct height slot,
+                                             uint32_t *count)
 {
     struct reopen_member *members = calloc(view_count(view) + 1, sizeof *members);
     *count = 0;
@@ -73,19 +76,20 @@ static struct reopen_member *members_read(const struct view *view, struct height
         memcpy(members[(*count)++].address, v->address, ADDRESS_SIZE);
     }
     if (members)
-        qsort(members, *count, sizeof *members, by_address);
+        qsort(members, *count, sizeof *members, compare_addresses);
     return members;
 }
 
-/* Who is in no set is missed by nobody. */
-static bool is_due(const struct agent *agent, struct height proof)
+/* Returns whether it is this node's turn to restart. A validator that is out of the set need not
+ * wait. */
+static bool is_own_restart_due(const struct agent *agent, struct height proof)
 {
     const struct view *view = agent_view(agent);
     struct height slot = reopen_slot(proof, view_head(view));
     uint32_t count, self = 0;
     if (slot.n == 0 || !view_pulse(view, slot))
         return false;
-    struct reopen_member *members = members_read(view, slot, &count);
+    struct reopen_member *members = list_members_at(view, slot, &count);
     const struct reopen_turn turn =
         members ? reopen_turn(members, count, proof, view_head(view)) : (struct reopen_turn){0, 0};
     while (members && self < count &&
@@ -96,7 +100,7 @@ static bool is_due(const struct agent *agent, struct height proof)
     return out || (self >= turn.first && self < turn.end);
 }
 
-static void step(struct halt *halt)
+static void start_restart_step(struct halt *halt)
 {
     const struct node_step next = {.kind = halt->reopen.change.step, .version = ""};
     struct fault fault;
@@ -105,15 +109,16 @@ static void step(struct halt *halt)
         reopen_ended(halt, false);
 }
 
-void reopen_found(struct halt *halt)
+void reopen_restore_state(struct halt *halt)
 {
     const char *home = place_home(halt->agent->settings);
     if (settings_chain(halt->agent->settings)->plans_have_time && home)
         halt->agent->send.opens = mempool_closed(home);
 }
 
-/* Whether the start would help. A line of the operator's stays, but the node has not read it yet. */
-static bool can_open(struct halt *halt)
+/* Returns whether a restart would open the mempool. A line that the operator has edited stays,
+ * but the node has not read it yet. */
+static bool can_open_mempool(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     struct halt_reopen *reopen = &halt->reopen;
@@ -127,12 +132,13 @@ static bool can_open(struct halt *halt)
     return can;
 }
 
-void reopen_look(struct halt *halt)
+void reopen_restart_if_due(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     struct halt_reopen *reopen = &halt->reopen;
     if (agent->send.opens.n == 0 || reopen->change.step != STEP_NONE || !agent_follows(agent) ||
-        !agent_node_is_free(agent) || !is_due(agent, agent->send.opens) || !can_open(halt))
+        !agent_node_is_free(agent) || !is_own_restart_due(agent, agent->send.opens) ||
+        !can_open_mempool(halt))
         return;
     agent_say(agent, LEVEL_INFO,
               "block %" PRIu64 " has made the new chain final: restarting the node once more, so "
@@ -140,11 +146,11 @@ void reopen_look(struct halt *halt)
               agent->send.opens.n);
     snprintf(reopen->target, sizeof reopen->target, "%s", runtime_target(agent->runtime));
     reopen->change.step = STEP_STOP;
-    step(halt);
+    start_restart_step(halt);
 }
 
-/* A reboot that waits for its turn keeps its version. */
-static void leave(struct halt *halt)
+/* Gives the node back to the turns. A reboot that waits for its turn keeps its version. */
+static void finish_restart(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     struct halt_reopen *reopen = &halt->reopen;
@@ -164,20 +170,22 @@ void reopen_ended(struct halt *halt, bool ok)
     if (reopen->change.step == STEP_START)
         agent->send.opens = mempool_closed(home);
     if (change_ended(&reopen->change, ok, CHANGE_NO_WAY_BACK) != CHANGE_STEPS) {
-        leave(halt);
+        finish_restart(halt);
         return;
     }
     if (!mempool_open(home, &fault)) /* which is all that there is to install */
         agent_say(agent, LEVEL_UNUSUAL, "%s: the node accepts no transactions until its next turn",
                   fault.text);
     (void)change_ended(&reopen->change, true, CHANGE_NO_WAY_BACK);
-    step(halt);
+    start_restart_step(halt);
 }
 
-/* --- what is told --- */
+/* --- status --- */
 
-/* Who proposes a block without an agent beside its node still puts into it what it is given. */
-static void write_trial(const struct halt *halt, struct height proof, char *text, size_t size)
+/* Also warns of validators without an agent, which still put transactions into the blocks that
+ * they propose. */
+static void describe_closed_mempool(const struct halt *halt, struct height proof, char *text,
+                                    size_t size)
 {
     const struct halt_count count = halt_count(halt);
     size_t used = (size_t)snprintf(text, size, "refused until block %" PRIu64, proof.n);
@@ -195,7 +203,7 @@ bool reopen_sentence(const struct halt *halt, char *text, size_t size)
     bool trial = halt->begun && (m->state == LADDER_LAUNCHED || m->state == LADDER_ENROLLED) &&
                  halt_attempt(halt).new_program;
     if (trial && until.n > 0)
-        write_trial(halt, until, text, size);
+        describe_closed_mempool(halt, until, text, size);
     else if (trial)
         snprintf(text, size, "taken by this node");
     else if (until.n > 0)

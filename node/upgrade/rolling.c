@@ -1,4 +1,5 @@
-/* A plan for which no chain stops: what it names is installed in turns, as PROTOCOL.md has them, from when it is scheduled on.
+/* Installs an upgrade for which the chain does not halt. That happens in turns (PROTOCOL.md), as
+ * soon as the plan is scheduled.
  *
  *     plan --> SEEN --(upgrade.mode = auto, or `stagger upgrade go`)--> a turn is asked for --> ASKED
  *
@@ -13,9 +14,9 @@
 static const char *const stages[] = {
     [ROLLING_SEEN] = "seen", [ROLLING_GO] = "go", [ROLLING_ASKED] = "asked", [ROLLING_OFF] = "off"};
 
-/* --- what is known again after a crash --- */
+/* --- the state in the journal --- */
 
-static void keep(struct agent *agent)
+static void save_rolling_state(struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     char text[JOURNAL_NOTE_MAX] = "";
@@ -44,25 +45,25 @@ void rolling_found(struct agent *agent)
 
 /* --- the plan --- */
 
-static const struct query_plan *plan_latest(const struct agent *agent)
+static const struct query_plan *get_latest_plan(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     return facts->next.present ? &facts->next : &facts->current;
 }
 
-/* A plan that halts the chain, on the same data: the others have changed their programs and gone on, and our node has slept. It
- * needs its program and nobody's word. */
-static bool is_missed(struct agent *agent)
+/* Returns whether the others have continued on the same data after a halt, while this node still
+ * has the old binary. It then needs only the new binary, and no agreement with them. */
+static bool has_missed_halt(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    const struct query_plan *plan = plan_latest(agent);
+    const struct query_plan *plan = get_latest_plan(agent);
     rolling->fallen = false;
     if (!plan_is_past(agent, plan) || !agent->runtime || agent->node.holder != HELD_BY_TURN ||
         strcmp(runtime_version(agent->runtime), plan->name) == 0)
         return false;
     const struct journal_upgrade *kept = &agent->upgrade->halt.kept;
     rolling->go |= kept->go && strcmp(kept->name, plan->name) == 0; /* said before the halt */
-    node_ask(agent);
+    node_request_heights(agent);
     if (node_stands(agent, chain_upgrade_time(plan)) &&
         agent->upgrade->node.stored + 1 < view_head(agent_view(agent)).n)
         return true;
@@ -70,15 +71,16 @@ static bool is_missed(struct agent *agent)
     return rolling->fallen;
 }
 
-void rolling_wake(struct agent *agent)
+void rolling_detect_missed_halt(struct agent *agent)
 {
     snprintf(agent->node.missed, sizeof agent->node.missed, "%s",
-             is_missed(agent) ? plan_latest(agent)->name : "");
+             has_missed_halt(agent) ? get_latest_plan(agent)->name : "");
     upgrade_tell_halt(agent);
 }
 
-/* One that is no longer scheduled has come, or was called off before its time. */
-static void look_plan(struct agent *agent)
+/* Takes up a new plan, or drops a cancelled one. A plan that is no longer scheduled has either
+ * come or was cancelled before its time. */
+static void follow_rolling_plan(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const struct chain_facts *facts = chain_facts(agent->chain);
@@ -88,11 +90,11 @@ static void look_plan(struct agent *agent)
     if (!plan && agent->core.told == REASON_BY_UPGRADE && plan_way(&facts->current) == WAY_TURNS)
         plan = &facts->current; /* it came while we were away, and keeps us out */
     if (!plan && *agent->node.missed)
-        plan = plan_latest(agent);
+        plan = get_latest_plan(agent);
     bool same =
         plan && strcmp(rolling->name, plan->name) == 0 && rolling->time_s == plan->upgrade_time_s;
     if (plan)
-        next_read(agent, plan);
+        next_read_plan(agent, plan);
     if (plan && agent->upgrade->program.unneeded && !beside_has_work(agent, plan))
         return; /* it is all the operator's to change */
     if (plan && !same && runtime_target_is_valid(plan->name) &&
@@ -106,38 +108,42 @@ static void look_plan(struct agent *agent)
                       ? "the others continued after the halt for upgrade %.60s without this node"
                       : "upgrade %.60s is planned, and the chain does not halt for it",
                   plan->name);
-        keep(agent);
-    } else if (rolling_open(agent) && !facts->next.present &&
+        save_rolling_state(agent);
+    } else if (rolling_is_pending(agent) && !facts->next.present &&
                agent_chain_time(agent).ms < rolling->time_s * 1000) {
         agent_say(agent, LEVEL_INFO, "upgrade %.60s was cancelled", rolling->name);
         rolling->name[0] = '\0';
-        keep(agent);
+        save_rolling_state(agent);
     }
 }
 
 /* --- what is to be installed --- */
 
-/* An image out of its sources has the name that an upgrade gives it. */
-static bool is_built(const struct agent *agent)
+/* Returns whether the node's image is built from sources, and so has the name that an upgrade
+ * gives it. */
+static bool is_image_built_here(const struct agent *agent)
 {
     return runtime_traits(agent->runtime)->takes_image &&
            (*agent->node.missed || agent->upgrade->program.source.form == RESOURCE_SOURCES);
 }
 
-bool rolling_looks(const struct agent *agent)
+bool rolling_needs_binary(const struct agent *agent)
 {
-    return rolling_open(agent) && agent->runtime && !agent->upgrade->program.unneeded &&
-           (runtime_traits(agent->runtime)->keeps_tree || is_built(agent));
+    return rolling_is_pending(agent) && agent->runtime && !agent->upgrade->program.unneeded &&
+           (runtime_traits(agent->runtime)->keeps_tree || is_image_built_here(agent));
 }
 
-/* Commands of the operator's are told the plan's name, and do what they do. A node that stays as it is is started again. */
+/* The operator's own commands get the plan's name. A node that does not change is only
+ * restarted. */
 const char *rolling_target(const struct agent *agent)
 {
     const struct upgrade_program *program = &agent->upgrade->program;
-    return program->unneeded                             ? ""
-           : is_built(agent)                             ? program->image
-           : runtime_traits(agent->runtime)->takes_image ? program->source.url
-                                                         : agent->upgrade->rolling.name;
+    if (program->unneeded)
+        return "";
+    if (is_image_built_here(agent))
+        return program->image;
+    return runtime_traits(agent->runtime)->takes_image ? program->source.url
+                                                       : agent->upgrade->rolling.name;
 }
 
 bool rolling_ready(const struct agent *agent, const char **needs)
@@ -145,23 +151,30 @@ bool rolling_ready(const struct agent *agent, const char **needs)
     const struct upgrade_program *program = &agent->upgrade->program;
     const struct runtime_driver *driver = runtime_traits(agent->runtime);
     const char *beside = services_trouble(agent->node.services), *room = agent->upgrade->room.text;
-    bool fetched = driver->takes_image && !program->unneeded && !rolling_looks(agent);
-    bool there = !rolling_looks(agent) || ready_state(agent->upgrade->program.ready) == READY_THERE;
+    bool fetched = driver->takes_image && !program->unneeded && !rolling_needs_binary(agent);
+    bool there =
+        !rolling_needs_binary(agent) || ready_state(agent->upgrade->program.ready) == READY_THERE;
     bool installs = fetched ? !*program->trouble && *program->source.url : driver->starts;
-    *needs = *beside    ? beside
-             : !there   ? ready_text(agent->upgrade->program.ready)
-             : *room    ? room
-             : installs ? ""
-             : *program->trouble
-                 ? program->trouble
-                 : "runtime.driver is none: install it by hand, after `stagger pause`";
+    if (*beside)
+        *needs = beside;
+    else if (!there)
+        *needs = ready_text(agent->upgrade->program.ready);
+    else if (*room)
+        *needs = room;
+    else if (installs)
+        *needs = "";
+    else if (*program->trouble)
+        *needs = program->trouble;
+    else
+        *needs = "runtime.driver is none: install it by hand, after `stagger pause`";
     return !*beside && there && !*room && installs;
 }
 
 /* --- the turn --- */
 
-/* The turn is wanted no more, and has neither installed the version nor failed. Not every driver can tell. */
-static bool was_called_off(const struct agent *agent)
+/* Returns whether the requested turn is gone without having installed the version or failed. Not
+ * every driver can tell. */
+static bool was_turn_cancelled(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     const char *version = agent->runtime ? runtime_version(agent->runtime) : "";
@@ -172,10 +185,10 @@ static bool was_called_off(const struct agent *agent)
            strcmp(version, agent->upgrade->rolling.name) != 0;
 }
 
-bool rolling_open(const struct agent *agent)
+bool rolling_is_pending(const struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    return *rolling->name && (rolling->stage != ROLLING_ASKED || was_called_off(agent));
+    return *rolling->name && (rolling->stage != ROLLING_ASKED || was_turn_cancelled(agent));
 }
 
 bool rolling_allowed(const struct agent *agent)
@@ -185,8 +198,9 @@ bool rolling_allowed(const struct agent *agent)
     return (upgrade_mode(agent) == UPGRADE_AUTO && !asks) || rolling->stage == ROLLING_GO;
 }
 
-/* What the operator has asked for comes first. What stands against it is said by whoever refuses; it is asked for again then. */
-static void ask_turn(struct agent *agent)
+/* Requests the turn; what the operator has requested comes first. A refusal is logged, and the
+ * request is repeated later. */
+static void request_upgrade_turn(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     struct fault fault;
@@ -196,45 +210,45 @@ static void ask_turn(struct agent *agent)
                   rolling->name, fault.text);
 }
 
-static bool is_asked(const struct agent *agent)
+static bool is_upgrade_turn_requested(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     return (m->errand == ERRAND_REBOOT || m->later_ms > 0) &&
            strcmp(runtime_target(agent->runtime), rolling_target(agent)) == 0;
 }
 
-static bool sees(const struct agent *agent)
+static bool knows_chain_and_node(const struct agent *agent)
 {
     return agent->turn.started && !agent->follow.blind && agent->runtime;
 }
 
 void rolling_prepare(struct agent *agent)
 {
-    if (!sees(agent))
+    if (!knows_chain_and_node(agent))
         return;
-    look_plan(agent);
-    if (rolling_open(agent) && !agent->upgrade->program.unneeded)
+    follow_rolling_plan(agent);
+    if (rolling_is_pending(agent) && !agent->upgrade->program.unneeded)
         room_look(&agent->upgrade->room, agent->loop, agent->settings);
 }
 
-void rolling_look(struct agent *agent)
+void rolling_request_if_due(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const char *needs;
-    if (sees(agent) && *rolling->name && was_called_off(agent)) {
+    if (knows_chain_and_node(agent) && *rolling->name && was_turn_cancelled(agent)) {
         rolling->stage = ROLLING_OFF;
-        keep(agent);
+        save_rolling_state(agent);
     }
-    if (!sees(agent) || !rolling_open(agent))
+    if (!knows_chain_and_node(agent) || !rolling_is_pending(agent))
         return;
-    if (is_asked(agent)) {
+    if (is_upgrade_turn_requested(agent)) {
         rolling->stage = ROLLING_ASKED;
-        keep(agent);
+        save_rolling_state(agent);
     } else if (agent->core.memory.errand != ERRAND_NONE) {
         rolling->again_ms = 0; /* ours follows at once, even if this one fails */
     } else if (rolling_allowed(agent) && rolling_ready(agent, &needs) &&
                zclock_mono() >= rolling->again_ms)
-        ask_turn(agent);
+        request_upgrade_turn(agent);
 }
 
 bool rolling_go(struct agent *agent, struct fault *fault)
@@ -242,11 +256,11 @@ bool rolling_go(struct agent *agent, struct fault *fault)
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const enum rolling_stage before = rolling->stage;
     rolling->stage = ROLLING_GO;
-    keep(agent);
+    save_rolling_state(agent);
     if (journal_sync(agent->journal, fault))
         return true;
     rolling->stage = before; /* nor is it to begin once the disk has room */
-    keep(agent);
+    save_rolling_state(agent);
     return false;
 }
 
@@ -257,5 +271,5 @@ void rolling_withdraw_go(struct agent *agent)
     if (rolling->stage != ROLLING_GO)
         return;
     rolling->stage = ROLLING_SEEN;
-    keep(agent);
+    save_rolling_state(agent);
 }

@@ -1,3 +1,4 @@
+/* Decides whether a turn may install a version, given the plans of the chain (target.h). */
 #include "node/upgrade/target.h"
 
 #include <inttypes.h>
@@ -9,13 +10,16 @@
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 
-static bool is_for(const struct query_plan *plan, const char *target)
+static bool is_height_plan_named(const struct query_plan *plan, const char *target)
 {
     return plan->present && plan->height > 0 && strcasecmp(plan->name, target) == 0;
 }
 
-/* The node finds what an upgrade has to do in its data under the plan's name, so the program has to have that one. */
-static bool has_to_wait(const struct agent *agent, const char *target, char *text, size_t size)
+/* Returns whether a failed upgrade must be finished first, and writes the command that offers
+ * `target` for it. The node finds the upgrade in its data under the plan's name, so the binary
+ * must have that name. */
+static bool is_blocked_by_failed_upgrade(const struct agent *agent, const char *target, char *text,
+                                         size_t size)
 {
     const char *failing = alone_fails(agent);
     struct cosmovisor tree;
@@ -32,8 +36,8 @@ static bool has_to_wait(const struct agent *agent, const char *target, char *tex
     return true;
 }
 
-/* Its program is for what comes then. */
-static bool is_for_halt(const struct agent *agent, const char *target)
+/* Returns whether `target` is the version that all nodes install at the scheduled halt. */
+static bool is_reserved_for_halt(const struct agent *agent, const char *target)
 {
     const struct query_plan *plan = plan_next(agent, WAY_TOGETHER);
     return plan && strcasecmp(plan->name, target) == 0 &&
@@ -45,9 +49,9 @@ static bool is_for_halt(const struct agent *agent, const char *target)
 bool target_is_early(const struct agent *agent, const char *target, char *text, size_t size)
 {
     const struct chain_facts *facts = agent_facts(agent);
-    if (has_to_wait(agent, target, text, size))
+    if (is_blocked_by_failed_upgrade(agent, target, text, size))
         return true;
-    if (is_for_halt(agent, target)) {
+    if (is_reserved_for_halt(agent, target)) {
         snprintf(text, size,
                  "the chain halts for upgrade %.60s, and all nodes install it then: `stagger "
                  "upgrade go` confirms it for this node",
@@ -56,7 +60,7 @@ bool target_is_early(const struct agent *agent, const char *target, char *text, 
     }
     for (uint32_t i = 0; i < facts->ballot_count; i++) {
         const struct query_plan *plan = &facts->ballots[i].plan;
-        if (facts->ballots[i].scheduled || !is_for(plan, target))
+        if (facts->ballots[i].scheduled || !is_height_plan_named(plan, target))
             continue;
         snprintf(text, size,
                  "upgrade %.60s is being voted on, for height %" PRId64 ": once it is scheduled, "
@@ -64,7 +68,7 @@ bool target_is_early(const struct agent *agent, const char *target, char *text, 
                  plan->name, plan->height);
         return true;
     }
-    if (!facts->plan_at.known || !is_for(&facts->next, target) ||
+    if (!facts->plan_at.known || !is_height_plan_named(&facts->next, target) ||
         agent->follow.halted) /* what is missing for it is said by the upgrade */
         return false;
     snprintf(text, size,

@@ -4,7 +4,8 @@
 
 #include "node/parts/parts.h"
 
-/* Why not now: the chain is about to take it by itself. False: it may. */
+/* Returns whether it is too early to install `target` in a turn, because an upgrade of the chain
+ * comes first. Writes the reason to `text`. */
 MUST_CHECK bool target_is_early(const struct agent *agent, const char *target, char *text,
                                 size_t size);
 
@@ -12,8 +13,9 @@ MUST_CHECK bool target_is_early(const struct agent *agent, const char *target, c
 MUST_CHECK bool target_is_past(const struct agent *agent, const char *target, char *text,
                                size_t size);
 
-/* Where the node's own settings have stopped it, for a release that people have agreed upon, this version is installed at once and as at the
- * height of a plan: no turn is needed, and none leads back. False: that is not so. */
+/* Installs `target` at once, as at the height of a plan, if the node's own settings have halted
+ * it for an agreed release. That needs no turn and has no rollback. Returns false if it does not
+ * apply. */
 MUST_CHECK bool target_install(struct agent *agent, const char *target);
 
 #endif

@@ -1,4 +1,4 @@
-/* What is so of an upgrade, computed here and only shown by others. */
+/* Computes the status of the present upgrade, of whichever kind. Other modules only display it. */
 #include <string.h>
 
 #include "node/base/exit_status.h"
@@ -7,7 +7,7 @@
 #include "node/upgrade/internal.h"
 #include "node/program/info.h"
 
-json_t *told_barred(const struct agent *agent)
+json_t *told_refuse_turn(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     bool held = agent->life.rests, together = upgrade->halt.begun;
@@ -23,41 +23,57 @@ json_t *told_barred(const struct agent *agent)
         halt_sentence(&upgrade->halt, text, sizeof text);
     else
         (void)!alone_sentence(agent, text, sizeof text);
+    const char *advice = "";
+    if (!over && !strchr(text, '`'))
+        advice = held ? "; `stagger upgrade retry` starts the node again"
+                      : "; `stagger upgrade status` shows who is missing";
     return json_refusal(held ? COMMAND_NO_NETWORK : COMMAND_REFUSED, held ? "not-ready" : "halted",
-                        "no turn starts before this is over: %.600s%s", text,
-                        over || strchr(text, '`') ? ""
-                        : held ? "; `stagger upgrade retry` starts the node again"
-                               : "; `stagger upgrade status` shows who is missing");
+                        "no turn starts before this is over: %.600s%s", text, advice);
 }
 
 /* --- as JSON --- */
 
-static json_t *rolling_json(const struct agent *agent)
+static json_t *build_rolling_json(const struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     const char *needs;
     bool ready = rolling_ready(agent, &needs), asks = !rolling_allowed(agent);
+    const char *state = "not ready: ";
+
+    if (ready)
+        state =
+            asks ? "ready, and needs your confirmation: `stagger upgrade go`" : "turn requested";
     turns_time((struct instant){rolling->time_s * 1000}, when);
-    snprintf(
-        text, sizeof text, "upgrade %.60s %s %s%s: %s%s", rolling->name,
-        *agent->node.missed ? "halted the chain at" : "is to be installed by", when,
-        *agent->node.missed ? ", and the others have continued without this node" : ", one by one",
-        ready ? asks ? "ready, and needs your confirmation: `stagger upgrade go`" : "turn requested"
-              : "not ready: ",
-        needs);
-    return told_with(told_brief(rolling->name, json_null(),
-                                services_fetches(agent->node.services) ? READY_FETCHING
-                                : rolling_looks(agent) ? ready_state(agent->upgrade->program.ready)
-                                                       : READY_NOTHING,
-                                false, text),
-                     json_pack("{s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "time", when,
-                               "left_ms", (json_int_t)(rolling->time_s * 1000 - agent_now().ms),
-                               "asks", asks, "needs", json_some(needs)));
+    snprintf(text, sizeof text, "upgrade %.60s %s %s%s: %s%s", rolling->name,
+             *agent->node.missed ? "halted the chain at" : "is to be installed by", when,
+             *agent->node.missed ? ", and the others have continued without this node"
+                                 : ", one by one",
+             state, needs);
+    enum ready_state binary = READY_NOTHING;
+    if (services_fetches(agent->node.services))
+        binary = READY_FETCHING;
+    else if (rolling_needs_binary(agent))
+        binary = ready_state(agent->upgrade->program.ready);
+    return told_merge_json(told_build_common_json(rolling->name, json_null(), binary, false, text),
+                           json_pack("{s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "time", when,
+                                     "left_ms",
+                                     (json_int_t)(rolling->time_s * 1000 - agent_now().ms), "asks",
+                                     asks, "needs", json_some(needs)));
 }
 
-/* One in turns for which nothing is left to be asked for: its turn is, or was, or it is all the operator's to change. */
-static json_t *settled_json(const struct agent *agent)
+static const char *describe_turn(const struct coord_memory *m)
+{
+    if (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE)
+        return "its turn is requested, or in progress";
+    if (m->failed)
+        return "its turn failed: `stagger explain` shows why, and `stagger reboot --to` requests the next one";
+    return "it was installed here in its turn";
+}
+
+/* Describes a rolling upgrade with nothing left to request: its turn is requested or over, or
+ * the operator installs all of it. Returns NULL if there is none. */
+static json_t *build_settled_json(const struct agent *agent)
 {
     const struct query_plan *plan = plan_next(agent, WAY_TURNS);
     const struct coord_memory *m = &agent->core.memory;
@@ -71,22 +87,18 @@ static json_t *settled_json(const struct agent *agent)
                  "the rest; or set upgrade.resources, so that the agent does it",
                  plan->name, agent->upgrade->program.services, when);
     else if (strcmp(agent->upgrade->rolling.name, plan->name) == 0)
-        snprintf(
-            text, sizeof text, "upgrade %.60s of %s: %s", plan->name, when,
-            m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE
-                ? "its turn is requested, or in progress"
-            : m->failed
-                ? "its turn failed: `stagger explain` shows why, and `stagger reboot --to` requests the next one"
-                : "it was installed here in its turn");
+        snprintf(text, sizeof text, "upgrade %.60s of %s: %s", plan->name, when, describe_turn(m));
     else
         return NULL;
-    return told_with(told_brief(plan->name, json_null(), ready_state(agent->upgrade->program.ready),
-                                false, text),
-                     json_pack("{s:s, s:s, s:n}", "kind", "rolling", "time", when, "needs"));
+    return told_merge_json(told_build_common_json(plan->name, json_null(),
+                                                  ready_state(agent->upgrade->program.ready), false,
+                                                  text),
+                           json_pack("{s:s, s:s, s:n}", "kind", "rolling", "time", when, "needs"));
 }
 
-/* While it is voted upon a better one can still be proposed. */
-static json_t *proposed_json(const struct agent *agent)
+/* Describes a plan that is being voted on, while a better one can still be proposed. Returns
+ * NULL if there is none. */
+static json_t *build_proposed_json(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct query_plan *plan = NULL;
@@ -104,12 +116,14 @@ static json_t *proposed_json(const struct agent *agent)
     snprintf(text, sizeof text, "upgrade %.60s is being voted on, for %s: %s%.400s", plan->name,
              when, good ? "its binary will be downloaded from " : "",
              good ? info_show_url(program.url).text : fault.text);
-    return told_with(told_brief(plan->name, json_null(), READY_NOTHING, false, text),
-                     json_pack("{s:s, s:s, s:o, s:o}", "kind", "proposed", "time", when, "needs",
-                               good ? json_null() : json_text(fault.text), "beside", beside));
+    return told_merge_json(
+        told_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
+        json_pack("{s:s, s:s, s:o, s:o}", "kind", "proposed", "time", when, "needs",
+                  good ? json_null() : json_text(fault.text), "beside", beside));
 }
 
-static json_t *form_json(const struct agent *agent)
+/* Describes the most pressing upgrade, or returns JSON null. */
+static json_t *build_upgrade_json(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     const struct height_plan *plan = &upgrade->alone.plan;
@@ -118,19 +132,20 @@ static json_t *form_json(const struct agent *agent)
     json_t *halt = halt_json(&upgrade->halt);
     if (halt)
         return halt;
-    if (rolling_open(agent) && agent->runtime)
-        return rolling_json(agent);
-    json_t *proposed = settled_json(agent);
+    if (rolling_is_pending(agent) && agent->runtime)
+        return build_rolling_json(agent);
+    json_t *proposed = build_settled_json(agent);
     if (!proposed)
-        proposed = proposed_json(agent);
+        proposed = build_proposed_json(agent);
     if (proposed)
         return proposed;
     if (reopen_sentence(&agent->upgrade->halt, text, sizeof text))
-        return told_brief(runtime_version(agent->runtime), json_null(), READY_THERE, false, text);
+        return told_build_common_json(runtime_version(agent->runtime), json_null(), READY_THERE,
+                                      false, text);
     if (!alone_sentence(agent, text, sizeof text))
         return json_null();
-    return told_brief(plan->name, json_number(plan->height), alone_ready(agent, &program),
-                      alone_stands(agent), text);
+    return told_build_common_json(plan->name, json_number(plan->height),
+                                  alone_ready(agent, &program), alone_stands(agent), text);
 }
 
 static bool lacks_binary(const struct agent *agent)
@@ -145,7 +160,7 @@ static bool lacks_binary(const struct agent *agent)
 json_t *upgrade_json(const struct agent *agent)
 {
     char doubt[CHAIN_DOUBT_MAX] = "";
-    json_t *object = form_json(agent);
+    json_t *object = build_upgrade_json(agent);
     if (json_is_object(object) && agent->chain)
         (void)json_object_set_new(object, "doubt", json_some(chain_doubt(agent->chain, doubt)));
     if (json_is_object(object))

@@ -1,4 +1,5 @@
-/* Life, and whose turn it is; the operator's words. */
+/* Creates the upgrade's state, and passes each event and operator's command to the kind of
+ * upgrade that the plan needs. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,11 +8,11 @@
 #include "node/base/json_value.h"
 #include "node/upgrade/internal.h"
 
-/* --- what is due --- */
+/* --- events --- */
 
-/* The program of the one that is to be installed next; also when the chain stands, since whoever has not got it by then still needs
- * it. What is there may also go again. */
-static void look_program(struct agent *agent)
+/* Prepares the binary of the next upgrade, even after the halt: a node that lacks it then still
+ * needs it. A binary that is there can also disappear again. */
+static void prepare_next_binary(struct agent *agent)
 {
     const struct halt *halt = &agent->upgrade->halt;
     const struct upgrade_program *program = &agent->upgrade->program;
@@ -22,11 +23,11 @@ static void look_program(struct agent *agent)
         if (ready_state(program->ready) == READY_THERE)
             return;
     }
-    next_look(agent,
-              late || halt_is_planned(halt) ? halt->kept.name
-              : rolling_looks(agent)        ? agent->upgrade->rolling.name
-                                            : "",
-              NULL);
+    if (late || halt_is_planned(halt))
+        next_prepare_binary(agent, halt->kept.name, NULL);
+    else
+        next_prepare_binary(agent, rolling_needs_binary(agent) ? agent->upgrade->rolling.name : "",
+                            NULL);
 }
 
 void upgrade_look(struct agent *agent)
@@ -37,18 +38,18 @@ void upgrade_look(struct agent *agent)
         alone_look(agent);
     }
     if (agent->turn.started && !agent->follow.halted && upgrade->alone.fresh.plan.height == 0)
-        verdict_look(agent);
-    reopen_look(&agent->upgrade->halt);
+        verdict_follow_plans(agent);
+    reopen_restart_if_due(&agent->upgrade->halt);
     if (upgrade->timed)
-        rolling_wake(agent);
+        rolling_detect_missed_halt(agent);
     if (!upgrade->timed || upgrade_mode(agent) == UPGRADE_OFF)
         return;
     if (upgrade->alone.plan.height == 0)
-        look_program(agent);
+        prepare_next_binary(agent);
     halt_look(&agent->upgrade->halt);
     rolling_prepare(agent);
     beside_look(agent);
-    rolling_look(agent);
+    rolling_request_if_due(agent);
 }
 
 void upgrade_heard(struct agent *agent, bool first)
@@ -60,7 +61,7 @@ void upgrade_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool
                    const char *text)
 {
     if (step == STEP_NONE && agent->upgrade->halt.on)
-        node_fell(agent);
+        node_record_exit(agent);
     else if (step != STEP_NONE && agent->life.rests)
         work_ended(&agent->upgrade->halt, step, ok, late);
     else if (step != STEP_NONE && agent->upgrade->halt.reopen.change.step != STEP_NONE)
@@ -70,17 +71,18 @@ void upgrade_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool
     agent_changed(agent);
 }
 
-/* --- the operator --- */
+/* --- the operator's commands --- */
 
-static bool let_begin(struct agent *agent, struct fault *fault)
+/* Saves the operator's `stagger upgrade go`, and lets the upgrade continue. */
+static bool confirm_upgrade(struct agent *agent, struct fault *fault)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    bool rolls = rolling_open(agent);
+    bool rolls = rolling_is_pending(agent);
     if (!confirmed_save_plan(agent, fault) ||
         !(rolls ? rolling_go(agent, fault) : halt_go(&agent->upgrade->halt, fault)))
         return false;
     if (ready_state(upgrade->program.ready) == READY_UNTRIED)
-        look_program(agent);
+        prepare_next_binary(agent);
     agent_say(agent, LEVEL_INFO, "upgrade %.60s: the operator confirms it",
               rolls ? upgrade->rolling.name : upgrade->halt.kept.name);
     if (!rolls)
@@ -90,46 +92,55 @@ static bool let_begin(struct agent *agent, struct fault *fault)
 
 #define WAY_BACK "; `stagger tx submit-upgrade --back` proposes to return from one that is final"
 
-/* Why there is nothing to decide. */
-static const char *idle(const struct agent *agent)
+/* Returns why there is no upgrade that a command could apply to. */
+static const char *explain_no_upgrade(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     bool told = upgrade->halt.begun && agent->chain && chain_facts(agent->chain)->plan_at.known;
     const struct coord_memory *m = &agent->core.memory;
     bool asked = *upgrade->rolling.name && upgrade->rolling.stage == ROLLING_ASKED;
-    return !upgrade->timed ? "plans of this chain have a height, and need no confirmation"
-           : upgrade_mode(agent) == UPGRADE_OFF
-               ? "upgrade.mode is off: take this node through upgrades by hand"
-           : !upgrade->halt.on ? "runtime.driver is none: this agent cannot change the node"
-           : !told ? "this agent is asking where the chain is: try again in a few seconds"
-           : asked && m->errand == ERRAND_REBOOT
-               ? "its turn is requested already: `stagger status --watch` shows how it goes"
-           : asked && m->failed
+    if (!upgrade->timed)
+        return "plans of this chain have a height, and need no confirmation";
+    if (upgrade_mode(agent) == UPGRADE_OFF)
+        return "upgrade.mode is off: take this node through upgrades by hand";
+    if (!upgrade->halt.on)
+        return "runtime.driver is none: this agent cannot change the node";
+    if (!told)
+        return "this agent is asking where the chain is: try again in a few seconds";
+    if (asked && m->errand == ERRAND_REBOOT)
+        return "its turn is requested already: `stagger status --watch` shows how it goes";
+    return asked && m->failed
                ? "its turn failed: `stagger explain` shows why, and `stagger reboot --to` with its "
                  "name requests the next one"
                : "no upgrade that halts the chain is scheduled or in progress" WAY_BACK;
 }
 
 #define LET_GO "this node needs your confirmation: `stagger upgrade go`"
-/* What stands against a word of the operator's; NULL: nothing. */
-static const char *against(const struct halt *halt, enum ladder_command command)
+/* Returns why the operator's command is not possible now, or NULL if it is. */
+static const char *find_command_obstacle(const struct halt *halt, enum ladder_command command)
 {
     const struct ladder_memory *m = &halt->core.memory;
     bool asks = halt->asks && m->state <= LADDER_READY;
-    if (command == LADDER_TRUST)
-        return m->state == LADDER_HALTED || m->state == LADDER_AGREEING ? NULL
-               : asks
+    if (command == LADDER_TRUST) {
+        if (m->state == LADDER_HALTED || m->state == LADDER_AGREEING)
+            return NULL;
+        return asks
                    ? LET_GO
                    : "no last block and no genesis is being compared now: `stagger upgrade status` "
                      "shows how far it is";
-    return m->state == LADDER_PROVEN ? "the upgrade is over" WAY_BACK
-           : m->state == LADDER_FAILED
-               ? "this attempt is abandoned already, and waits for the others: `stagger upgrade "
-                 "status` shows them"
-           : m->begun && m->state == LADDER_STOPPING ? "this attempt is being abandoned already"
-           : m->begun                                ? NULL
-           : asks                                    ? LET_GO
-           : halt->core.behind.n > 0 || m->state >= LADDER_HALTED
+    }
+    if (m->state == LADDER_PROVEN)
+        return "the upgrade is over" WAY_BACK;
+    if (m->state == LADDER_FAILED)
+        return "this attempt is abandoned already, and waits for the others: `stagger upgrade "
+               "status` shows them";
+    if (m->begun && m->state == LADDER_STOPPING)
+        return "this attempt is being abandoned already";
+    if (m->begun)
+        return NULL;
+    if (asks)
+        return LET_GO;
+    return halt->core.behind.n > 0 || m->state >= LADDER_HALTED
                ? "the chain has halted, and no attempt has begun: see `stagger upgrade status`"
                : "nothing has begun: the chain continues. `stagger tx cancel-upgrade` proposes to "
                  "cancel the upgrade";
@@ -142,16 +153,17 @@ static enum ladder_command find_command(const char *word)
     return strcmp(word, "retry") == 0 ? LADDER_RETRY : LADDER_TRUST;
 }
 
-/* NULL: it is so. */
-static const char *tell_core(struct agent *agent, enum ladder_command command)
+/* Passes the command to the state machine. Returns NULL if it took effect, or else the reason. */
+static const char *dispatch_operator_command(struct agent *agent, enum ladder_command command)
 {
     struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
     if (command == LADDER_RETRY)
         halt->kept.placed = 0; /* there may be another program */
     halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = command});
-    return command != LADDER_GIVE_UP || (m->given_up && m->stalled) ? NULL
-           : m->blind
+    if (command != LADDER_GIVE_UP || (m->given_up && m->stalled))
+        return NULL;
+    return m->blind
                ? "a remote signer knows what this validator has signed last, so it cannot abandon "
                  "an attempt by itself: stop the node, and return to the old version by hand"
                : "an attempt can be abandoned only in the first half of its trial";
@@ -161,13 +173,13 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
 {
     const struct halt *halt = &agent->upgrade->halt;
     bool go = strcmp(word, "go") == 0, turn = strcmp(word, "turn") == 0;
-    json_t *barred = turn || !halt_is_open(&agent->upgrade->halt) ? told_barred(agent) : NULL;
+    json_t *barred = turn || !halt_is_open(&agent->upgrade->halt) ? told_refuse_turn(agent) : NULL;
     if (turn || barred)
         return barred;
-    if (!(go && rolling_open(agent)) && !halt_is_open(&agent->upgrade->halt))
+    if (!(go && rolling_is_pending(agent)) && !halt_is_open(&agent->upgrade->halt))
         return json_refusal(COMMAND_REFUSED, halt->on && !halt->begun ? "starting" : "no-upgrade",
-                            "%s", idle(agent));
-    const char *why = go ? NULL : against(halt, find_command(word));
+                            "%s", explain_no_upgrade(agent));
+    const char *why = go ? NULL : find_command_obstacle(halt, find_command(word));
     return why ? json_refusal(COMMAND_REFUSED, "too-late", "%s", why) : NULL;
 }
 
@@ -178,9 +190,9 @@ json_t *upgrade_command(struct agent *agent, const char *word)
     json_t *refusal = upgrade_refusal(agent, word);
     if (refusal)
         return refusal;
-    if (go && !let_begin(agent, &fault))
+    if (go && !confirm_upgrade(agent, &fault))
         return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
-    const char *why = go ? NULL : tell_core(agent, find_command(word));
+    const char *why = go ? NULL : dispatch_operator_command(agent, find_command(word));
     if (why)
         return json_refusal(COMMAND_REFUSED, "too-late", "%s", why);
     json_t *now = upgrade_json(agent);
@@ -200,15 +212,15 @@ bool upgrade_is_idle(const struct agent *agent)
     return none && agent->turn.started && !agent->follow.blind && !agent->life.rests;
 }
 
-/* --- life --- */
+/* --- creation and destruction --- */
 
 void upgrade_found(struct agent *agent)
 {
-    halt_found(&agent->upgrade->halt);
-    reopen_found(&agent->upgrade->halt);
+    halt_restore_state(&agent->upgrade->halt);
+    reopen_restore_state(&agent->upgrade->halt);
     if (agent->upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF)
         rolling_found(agent);
-    verdict_found(agent);
+    verdict_restore_open(agent);
 }
 
 bool upgrade_create(struct agent *agent, struct fault *fault)

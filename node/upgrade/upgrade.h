@@ -28,30 +28,33 @@ enum upgrade_mode { UPGRADE_ASK, UPGRADE_AUTO, UPGRADE_OFF }; /* upgrade.mode */
 MUST_CHECK bool upgrade_create(struct agent *agent, struct fault *fault);
 void upgrade_destroy(struct agent *agent);
 
-/* The journal is open: what an earlier run left. */
+/* Restores what an earlier run has left. The journal must be open. */
 void upgrade_found(struct agent *agent);
 
-/* Each second, and when the chain has told its plan. */
+/* Does the periodic work of all kinds of upgrade. Call it each second, and when the chain has
+ * reported its plan. */
 void upgrade_look(struct agent *agent);
 
-/* The other agents have said something. first: gossip has just begun. */
+/* Handles new records from the other agents. `first` means that gossip has just begun. */
 void upgrade_heard(struct agent *agent, bool first);
 
-/* A step of our node has ended (late: for want of a journal that can be written, and it is asked for again); STEP_NONE: the node has
- * ended by itself. */
+/* Handles the end of a step of the node; STEP_NONE means that the node has exited by itself.
+ * With `late`, the step ended because the journal cannot be written, and is requested again. */
 void upgrade_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
                    const char *text);
 
-/* "go", "retry", "trust", "give-up"; the answer to the operator. */
+/* Runs the operator's command "go", "retry", "trust" or "give-up", and returns the answer. */
 json_t *upgrade_command(struct agent *agent, const char *word);
-/* What stands against such a word, or NULL. "turn" is any command for a turn: NULL unless a halt leaves it none. */
+/* Returns the refusal for such a command, or NULL if it is allowed. "turn" stands for any
+ * command that needs a turn, which only a halt prevents. */
 json_t *upgrade_refusal(const struct agent *agent, const char *word);
 
-/* The chain has told that none comes, and none is in progress. */
+/* Returns whether the chain has reported that no upgrade comes, and none is in progress. */
 bool upgrade_is_idle(const struct agent *agent);
-/* To what the chain says of a paused validator: whether it was paused at an upgrade, and whether its node runs that one. */
+/* Sets in `own` whether the validator was paused by an upgrade, and whether its node runs that
+ * upgrade. */
 void upgrade_explain(const struct agent *agent, struct coord_self *own);
-/* As `status` has it; null without one. */
+/* Returns the upgrade as `status` shows it, or JSON null if there is none. */
 json_t *upgrade_json(const struct agent *agent);
 
 #endif

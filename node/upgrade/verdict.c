@@ -1,5 +1,5 @@
-/* What becomes of the upgrades that the agent sees (history.h): the chain tells of those for which it needs nobody, and the core of
- * those that our node was led through. */
+/* Records the outcome of each upgrade in the history (history.h). It comes from the chain's
+ * plans, or from the state machine if that has taken the node through attempts. */
 #include "node/upgrade/history.h"
 
 #include <inttypes.h>
@@ -12,14 +12,14 @@
 
 #define BEHIND 10 /* blocks that the chain's answer may be ahead of our feed */
 
-static json_t *moment(int64_t ms)
+static json_t *format_time_json(int64_t ms)
 {
     char text[UTC_TEXT_MAX];
     return json_string(utc_text_whole(ms, text));
 }
 
-/* Takes both. */
-static void put(struct agent *agent, json_t *entry, json_t *more)
+/* Adds the keys of `more` to `entry` and saves it. Takes ownership of both. */
+static void save_history_entry(struct agent *agent, json_t *entry, json_t *more)
 {
     struct fault fault;
     json_object_update_new(entry, more);
@@ -27,31 +27,33 @@ static void put(struct agent *agent, json_t *entry, json_t *more)
         agent_say(agent, LEVEL_UNUSUAL, "the history of upgrades: %s", fault.text);
 }
 
-static const char *version_now(const struct agent *agent)
+static const char *get_running_version(const struct agent *agent)
 {
     return agent->runtime ? runtime_version(agent->runtime) : "";
 }
 
-/* For people: the first version of a tree is called genesis there, and an image has a number. Its program knows better. */
-static const char *version_shown(const struct agent *agent)
+/* Returns the version for people to read. For a tree's first version ("genesis") or an image's
+ * digest, it uses what the node reports. */
+static const char *get_display_version(const struct agent *agent)
 {
-    const char *now = version_now(agent), *told = agent->upgrade->node.version;
+    const char *now = get_running_version(agent), *told = agent->upgrade->node.version;
     bool says = *now && strcmp(now, "genesis") != 0 && strncmp(now, "sha256:", 7) != 0;
     return says || !*told ? now : told;
 }
 
 /* --- plans, as the chain tells them --- */
 
-static json_t *name_plan(const struct upgrade_open *open)
+/* Returns the name, time and height that identify the upgrade in the history. */
+static json_t *build_entry_key(const struct upgrade_open *open)
 {
     bool timed = open->time_s > 0;
     return json_pack("{s:o, s:o, s:o}", "name", json_text(open->name), "time",
-                     timed ? moment(open->time_s * 1000) : json_null(), "height",
+                     timed ? format_time_json(open->time_s * 1000) : json_null(), "height",
                      timed ? json_null() : json_integer(open->height));
 }
 
 /* The version that a plan of KIRA names for the node's program. */
-static const char *version_of(const struct agent *agent, const struct query_plan *plan)
+static const char *find_plan_version(const struct agent *agent, const struct query_plan *plan)
 {
     for (uint32_t i = 0; i < plan->resource_count; i++)
         if (resource_use(agent->settings, plan->resources[i].id) == RESOURCE_PROGRAM)
@@ -59,15 +61,15 @@ static const char *version_of(const struct agent *agent, const struct query_plan
     return "";
 }
 
-/* What would lead back to the version that runs now. */
-static json_t *before_json(const struct query_plan *current)
+/* Describes the chain's current plan, which is what a return to the running version needs. */
+static json_t *build_previous_plan_json(const struct query_plan *current)
 {
     return current->present ? json_pack("{s:o, s:o}", "name", json_text(current->name), "resources",
                                         chain_resources_json(current))
                             : json_null();
 }
 
-static void note_seen(struct agent *agent, const struct query_plan *plan)
+static void record_new_plan(struct agent *agent, const struct query_plan *plan)
 {
     struct upgrade_open *open = &agent->upgrade->open;
     snprintf(open->name, sizeof open->name, "%s", plan->name);
@@ -75,35 +77,40 @@ static void note_seen(struct agent *agent, const struct query_plan *plan)
     open->height = plan->height;
     open->late = false;
     open->unnamed = !*agent->upgrade->node.version;
-    put(agent, name_plan(open),
-        json_pack("{s:s, s:I, s:s, s:o, s:o, s:o, s:o, s:n, s:n}", "kind", chain_upgrade_kind(plan),
-                  "proposal", (json_int_t)plan->proposal, "chain_id", agent->self.chain_id,
-                  "next_chain_id", json_some(plan->new_chain_id), "version",
-                  json_some(version_of(agent, plan)), "from", json_some(version_shown(agent)),
-                  "before", before_json(&chain_facts(agent->chain)->current), "verdict", "reason"));
+    save_history_entry(agent, build_entry_key(open),
+                       json_pack("{s:s, s:I, s:s, s:o, s:o, s:o, s:o, s:n, s:n}", "kind",
+                                 chain_upgrade_kind(plan), "proposal", (json_int_t)plan->proposal,
+                                 "chain_id", agent->self.chain_id, "next_chain_id",
+                                 json_some(plan->new_chain_id), "version",
+                                 json_some(find_plan_version(agent, plan)), "from",
+                                 json_some(get_display_version(agent)), "before",
+                                 build_previous_plan_json(&chain_facts(agent->chain)->current),
+                                 "verdict", "reason"));
 }
 
-static bool is_open(const struct upgrade_open *open, const struct query_plan *plan)
+static bool is_same_plan(const struct upgrade_open *open, const struct query_plan *plan)
 {
     return plan->present && strcmp(open->name, plan->name) == 0 &&
            open->time_s == plan->upgrade_time_s && open->height == plan->height;
 }
 
-/* Of a plan for which no chain stops only the nodes tell whether it was installed; a chain that has stopped goes on with nobody else. */
-static bool runs_current(const struct agent *agent)
+/* Returns whether the node runs the chain's current plan. Only a rolling upgrade needs a
+ * comparison of versions: after a halt, the chain continues with no other version. */
+static bool runs_current_plan(const struct agent *agent)
 {
     const struct query_plan *current = &chain_facts(agent->chain)->current;
-    const char *now = version_now(agent);
+    const char *now = get_running_version(agent);
     return plan_way(current) != WAY_TURNS || strcmp(now, current->name) == 0 ||
            plan_spares_node(agent, current) ||
-           (*now && strcmp(now, version_of(agent, current)) == 0);
+           (*now && strcmp(now, find_plan_version(agent, current)) == 0);
 }
 
-/* Drivers that cannot name a version are believed. */
-static bool is_lacking(const struct agent *agent)
+/* Returns whether the node is known not to run the current plan. A driver that cannot report a
+ * version is trusted. */
+static bool lacks_current_version(const struct agent *agent)
 {
-    return *version_now(agent) && !runtime_traits(agent->runtime)->takes_image &&
-           !runs_current(agent);
+    return *get_running_version(agent) && !runtime_traits(agent->runtime)->takes_image &&
+           !runs_current_plan(agent);
 }
 
 void upgrade_explain(const struct agent *agent, struct coord_self *own)
@@ -120,11 +127,12 @@ void upgrade_explain(const struct agent *agent, struct coord_self *own)
     bool known = timed && facts->current.present;
     own->by_upgrade = paused && (known || back) && facts->unvoted > 0 &&
                       facts->unvoted == (back ? failed : facts->current.proposal);
-    own->upgraded = paused && (back || (known && runs_current(agent)));
+    own->upgraded = paused && (back || (known && runs_current_plan(agent)));
 }
 
-/* The latest height at which the chain may have told of its plan; not every node says which it was. */
-static int64_t height_told(const struct agent *agent)
+/* Returns the latest height at which the chain might have reported its plan. Not every node says
+ * which it was. */
+static int64_t estimate_plan_query_height(const struct agent *agent)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     int64_t head = agent->feed ? (int64_t)feed_head(agent->feed).n : 0;
@@ -132,27 +140,31 @@ static int64_t height_told(const struct agent *agent)
     return facts->plan_at.height > 0 ? facts->plan_at.height : latest + BEHIND;
 }
 
-/* It is scheduled no longer. */
-static void note_gone(struct agent *agent)
+/* Records the verdict of a plan that is no longer scheduled. It stays open while this node can
+ * still install it. */
+static void record_plan_outcome(struct agent *agent)
 {
     struct upgrade_open *open = &agent->upgrade->open;
     bool by_height = open->time_s == 0;
-    bool due = by_height ? height_told(agent) >= open->height
+    bool due = by_height ? estimate_plan_query_height(agent) >= open->height
                          : agent_chain_time(agent).ms >= open->time_s * 1000;
-    bool taken = by_height ? due : is_open(open, &chain_facts(agent->chain)->current);
-    const char *verdict = taken ? "pass" : due ? "fail" : "off";
-    const char *reason = taken ? NULL
-                         : due ? "the chain continued without it"
-                               : "cancelled before its time";
-    open->late = taken && is_lacking(agent);
+    bool taken = by_height ? due : is_same_plan(open, &chain_facts(agent->chain)->current);
+    const char *verdict = "pass";
+    const char *reason = NULL;
+
+    if (!taken) {
+        verdict = due ? "fail" : "off";
+        reason = due ? "the chain continued without it" : "cancelled before its time";
+    }
+    open->late = taken && lacks_current_version(agent);
     if (open->late) {
         open->late = !chain_facts(agent->chain)->next.present; /* it may still be installed */
         verdict = open->late ? NULL : "off";
         reason = "this node has not installed it";
     }
-    put(agent, name_plan(open),
-        json_pack("{s:s?, s:s?, s:o}", "verdict", verdict, "reason", reason, "ended",
-                  open->late ? json_null() : moment(agent_now().ms)));
+    save_history_entry(agent, build_entry_key(open),
+                       json_pack("{s:s?, s:s?, s:o}", "verdict", verdict, "reason", reason, "ended",
+                                 open->late ? json_null() : format_time_json(agent_now().ms)));
     if (!open->late)
         open->name[0] = '\0';
 }
@@ -161,31 +173,31 @@ void verdict_name(struct agent *agent)
 {
     struct upgrade_open *open = &agent->upgrade->open;
     if (*open->name && open->unnamed && *agent->upgrade->node.version)
-        put(agent, name_plan(open), json_pack("{s:o}", "from", json_some(version_shown(agent))));
+        save_history_entry(agent, build_entry_key(open),
+                           json_pack("{s:o}", "from", json_some(get_display_version(agent))));
     open->unnamed &= !*agent->upgrade->node.version;
 }
 
-void verdict_look(struct agent *agent)
+void verdict_follow_plans(struct agent *agent)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     const struct upgrade_open *open = &agent->upgrade->open;
     chain_came_back(agent->chain, open->failed);
     if (*open->name && open->unnamed)
-        node_ask(agent);
-    if (!facts->plan_at.known || (*open->name && is_open(open, &facts->next)))
+        node_request_heights(agent);
+    if (!facts->plan_at.known || (*open->name && is_same_plan(open, &facts->next)))
         return;
     if (!facts->next.present && facts->plan_at.endpoint > 0)
         return; /* the others have gone on, and our own node has not said so */
-    if (open->late && !facts->next.present && is_lacking(agent))
+    if (open->late && !facts->next.present && lacks_current_version(agent))
         return;
     if (*open->name)
-        note_gone(agent);
+        record_plan_outcome(agent);
     if (facts->next.present)
-        note_seen(agent, &facts->next);
+        record_new_plan(agent, &facts->next);
 }
 
-/* The latest one without a verdict. */
-void verdict_found(struct agent *agent)
+void verdict_restore_open(struct agent *agent)
 {
     struct fault fault;
     json_t *list = history_read(agent_dir(agent), &fault);
@@ -206,8 +218,8 @@ void verdict_found(struct agent *agent)
 
 /* --- attempts, as our node went through them --- */
 
-/* Why the first attempt was left, from what was known before. */
-static void reason_write(const struct ladder_memory *m, char *text, size_t size)
+/* Writes why the first attempt was abandoned, from the memory as it was before. */
+static void describe_attempt_failure(const struct ladder_memory *m, char *text, size_t size)
 {
     if (m->given_up)
         snprintf(text, size, "its operators abandoned it");
@@ -219,7 +231,7 @@ static void reason_write(const struct ladder_memory *m, char *text, size_t size)
         snprintf(text, size, m->launched ? "it made no block" : "the others had abandoned it");
 }
 
-void verdict_note(struct halt *halt, const struct ladder_memory *before)
+void verdict_record_attempt(struct halt *halt, const struct ladder_memory *before)
 {
     const struct ladder_memory *m = &halt->core.memory;
     struct upgrade_open led = {.time_s = m->plan.time.ms / 1000};
@@ -228,18 +240,21 @@ void verdict_note(struct halt *halt, const struct ladder_memory *before)
     if ((!proven || before->state == LADDER_PROVEN) && m->attempt == before->attempt)
         return;
     snprintf(led.name, sizeof led.name, "%.127s", halt->kept.name);
-    reason_write(before, text, sizeof text);
-    json_t *more = json_pack("{s:o, s:I, s:s*, s:s*}", "height", json_number(m->last.n), "attempts",
-                             (json_int_t)m->attempt + 1, "verdict",
-                             left                        ? "fail"
-                             : proven && m->attempt == 0 ? "pass"
-                                                         : NULL,
-                             "reason", left ? text : NULL);
+    describe_attempt_failure(before, text, sizeof text);
+    const char *verdict = NULL;
+    if (left)
+        verdict = "fail";
+    else if (proven && m->attempt == 0)
+        verdict = "pass";
+    json_t *more =
+        json_pack("{s:o, s:I, s:s*, s:s*}", "height", json_number(m->last.n), "attempts",
+                  (json_int_t)m->attempt + 1, "verdict", verdict, "reason", left ? text : NULL);
     if (proven) {
-        json_object_update_new(
-            more, json_pack("{s:o, s:o, s:o}", "runs", json_some(version_now(halt->agent)), "first",
-                            json_number(halt_attempt(halt).first.n), "ended", moment(m->since.ms)));
+        json_object_update_new(more, json_pack("{s:o, s:o, s:o}", "runs",
+                                               json_some(get_running_version(halt->agent)), "first",
+                                               json_number(halt_attempt(halt).first.n), "ended",
+                                               format_time_json(m->since.ms)));
         halt->agent->upgrade->open.name[0] = '\0';
     }
-    put(halt->agent, name_plan(&led), more);
+    save_history_entry(halt->agent, build_entry_key(&led), more);
 }

@@ -1,4 +1,4 @@
-/* Whose word counts in an upgrade, and what they say. */
+/* Tracks the validators that count in an upgrade with a halt (the voters), and their records. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@ void voices_close(struct halt_voices *voices)
     *voices = (struct halt_voices){.self = VALIDATOR_NONE};
 }
 
-/* Takes the list, also when it fails. */
+/* Replaces the voters. Takes ownership of the list, even on failure. */
 bool voices_set(struct halt *halt, struct journal_voter *voters, uint32_t count)
 {
     struct halt_voices *voices = &halt->voices;
@@ -30,11 +30,11 @@ bool voices_set(struct halt *halt, struct journal_voter *voters, uint32_t count)
         return false;
     }
     voices->roll.sums = &voices->sums;
-    voices_hear(halt);
+    voices_read_gossip(halt);
     return true;
 }
 
-void voices_hear(struct halt *halt)
+void voices_read_gossip(struct halt *halt)
 {
     struct halt_voices *voices = &halt->voices;
     if (halt->agent->gossip && voices->roll.count > 0)
@@ -51,7 +51,7 @@ void voices_save(struct halt *halt)
     voices->noted = voices->roll.count > 0;
 }
 
-void voices_note(struct halt *halt)
+void voices_save_final_records(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     const struct halt_voices *voices = &halt->voices;
@@ -67,7 +67,7 @@ void voices_note(struct halt *halt)
     }
 }
 
-void voices_recall(struct halt *halt)
+void voices_restore_final_records(struct halt *halt)
 {
     uint32_t standing;
     const uint8_t *bytes;
@@ -80,8 +80,8 @@ void voices_recall(struct halt *halt)
 
 /* --- the set --- */
 
-/* V(head + 1); NULL when memory is short. */
-static struct journal_voter *set_read(const struct halt *halt, uint32_t *count)
+/* Returns the validator set of the next block, or NULL if memory is short. The caller frees it. */
+static struct journal_voter *list_next_voters(const struct halt *halt, uint32_t *count)
 {
     const struct view *view = agent_view(halt->agent);
     const struct chain_facts *facts = chain_facts(halt->agent->chain);
@@ -101,14 +101,14 @@ static struct journal_voter *set_read(const struct halt *halt, uint32_t *count)
     return voters;
 }
 
-static bool is_same(const struct halt_voices *voices, const struct journal_voter *voters,
-                    uint32_t count)
+static bool has_same_voters(const struct halt_voices *voices, const struct journal_voter *voters,
+                            uint32_t count)
 {
     return voices->roll.count == count &&
            memcmp(voices->voters, voters, count * sizeof *voters) == 0;
 }
 
-void voices_follow(struct halt *halt)
+void voices_follow_set(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     enum ladder_state state = halt->core.memory.state;
@@ -116,8 +116,8 @@ void voices_follow(struct halt *halt)
     bool fixed = agent->life.rests || (state >= LADDER_HALTED && state != LADDER_PROVEN);
     if (fixed || !agent->turn.started || agent->follow.blind || !agent->follow.ready)
         return;
-    struct journal_voter *voters = set_read(halt, &count);
-    if (!voters || count == 0 || is_same(&halt->voices, voters, count))
+    struct journal_voter *voters = list_next_voters(halt, &count);
+    if (!voters || count == 0 || has_same_voters(&halt->voices, voters, count))
         free(voters);
     else if (!voices_set(halt, voters, count))
         agent_say(agent, LEVEL_BROKEN, "memory is short for the upgrade");

@@ -1,4 +1,5 @@
-/* What is done with our node in an upgrade of all: one step at a time, each of which may be asked for again.
+/* Performs the steps on the node in an upgrade with a halt, one at a time. Each step can be
+ * requested again.
  *
  *     WANT_STOPPED    the node: STOP
  *     WANT_MADE       `stagger upgrade step make`       data and genesis, beside those of the node; hooks.pre_export, post_export
@@ -33,7 +34,9 @@ void work_want(struct halt *halt, enum work_want want, const struct ladder_effec
 
 /* --- how a step ends --- */
 
-static void tell_made(struct halt *halt, bool ok)
+/* Tells the state machine whether the attempt was built, with the genesis digest from the
+ * child's last line. */
+static void report_build_result(struct halt *halt, bool ok)
 {
     static const char mark[] = "genesis ";
     const struct halt_work *work = &halt->work;
@@ -45,68 +48,70 @@ static void tell_made(struct halt *halt, bool ok)
     halt->event(halt, event);
 }
 
-/* What was wanted cannot be had: it is for the machine to ask again. */
-static void tell_failed(struct halt *halt)
+/* Drops the present goal and tells the state machine, which decides whether to ask again. */
+static void report_step_failure(struct halt *halt)
 {
     struct halt_work *work = &halt->work;
     enum work_want want = work->want;
     work->want = WANT_NOTHING;
     if (want == WANT_MADE)
-        tell_made(halt, false);
+        report_build_result(halt, false);
     else
         halt->event(halt,
                     (struct ladder_event){
                         .kind = want == WANT_STOPPED ? LADDER_STOPPED : LADDER_ENDED, .ok = false});
 }
 
-static bool is_placed(const struct halt *halt)
+static bool is_binary_installed(const struct halt *halt)
 {
     return halt->kept.placed == halt->work.wish.node.rung.attempt + 1;
 }
 
 /* --- data and genesis --- */
 
-/* Whether the next part may follow. */
-static bool goes_on(struct halt *halt, bool ok, const char *text)
+/* Returns whether the work can continue. Otherwise it reports the failure, or turns to the new
+ * goal if that has changed. */
+static bool check_step_result(struct halt *halt, bool ok, const char *text)
 {
     const struct halt_work *work = &halt->work;
     if (work->stale) {
         wake_set(work->soon, 0);
     } else if (!ok) {
         agent_say(halt->agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", halt->kept.name, text);
-        tell_failed(halt);
+        report_step_failure(halt);
     }
     return !work->stale && ok;
 }
 
-static void on_exported(void *owner, bool ok, const char *text)
+static void on_post_export_hook_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     halt->work.hooked = false;
-    if (!goes_on(halt, ok, text))
+    if (!check_step_result(halt, ok, text))
         return;
     halt->work.want = WANT_NOTHING;
-    tell_made(halt, true);
+    report_build_result(halt, true);
 }
 
-static void on_done(void *owner, bool ok, const char *text)
+static void on_data_command_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     struct halt_work *work = &halt->work;
     work->errand = NULL;
-    if (!goes_on(halt, ok, *work->line ? work->line : text))
+    if (!check_step_result(halt, ok, *work->line ? work->line : text))
         return;
     if (work->want == WANT_MADE) {
         work->hooked = true;
-        runtime_export_hook(halt->agent->runtime, true, halt->kept.name, on_exported, halt);
+        runtime_export_hook(halt->agent->runtime, true, halt->kept.name, on_post_export_hook_ended,
+                            halt);
     } else {
-        work->want = is_placed(halt) ? WANT_STARTED : WANT_PLACED;
+        work->want = is_binary_installed(halt) ? WANT_STARTED : WANT_PLACED;
         wake_set(work->soon, 0);
     }
 }
 
 /* The version that ran before the upgrade. */
-static void before_take(const struct halt *halt, char before[RUNTIME_TARGET_MAX])
+static void get_previous_version(const struct halt *halt, char before[RUNTIME_TARGET_MAX])
 {
     char plan[HEX_TEXT(HASH_SIZE)];
     hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
@@ -114,8 +119,10 @@ static void before_take(const struct halt *halt, char before[RUNTIME_TARGET_MAX]
         snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_version(halt->agent->runtime));
 }
 
-/* Without the new program nothing is begun: that it is not here yet says nothing against the version. */
-static bool has_new(const struct halt *halt, struct runtime_beside *program, struct fault *fault)
+/* Finds how to run the new binary. Fails if it is not here yet: nothing begins then, and that
+ * does not count against the version. */
+static bool find_new_binary(const struct halt *halt, struct runtime_beside *program,
+                            struct fault *fault)
 {
     enum ready_state state = ready_state(halt->program->ready);
     if (state == READY_ABSENT || state == READY_FETCHING)
@@ -123,16 +130,17 @@ static bool has_new(const struct halt *halt, struct runtime_beside *program, str
     return runtime_beside(halt->agent->runtime, halt->kept.name, program, fault);
 }
 
-/* A genesis needs both programs, each as its driver runs it. */
-static bool programs_add(const struct halt *halt, const char *before, struct argv *words,
-                         struct fault *fault)
+/* Adds the commands of the old and the new binary, as the driver runs them, if they are needed
+ * to make a genesis. */
+static bool add_binary_arguments(const struct halt *halt, const char *before, struct argv *words,
+                                 struct fault *fault)
 {
     const struct halt_work *work = &halt->work;
     const struct ladder_rung *attempt = &work->wish.node.rung;
     struct runtime_beside old, new;
     if (work->want != WANT_MADE)
         return true;
-    if (attempt->new_program && !has_new(halt, &new, fault))
+    if (attempt->new_program && !find_new_binary(halt, &new, fault))
         return false;
     if (attempt->form == FORM_DATA)
         return true;
@@ -146,7 +154,8 @@ static bool programs_add(const struct halt *halt, const char *before, struct arg
     return true;
 }
 
-static bool words_make(const struct halt *halt, struct argv *words, struct fault *fault)
+/* Builds the command line of `stagger upgrade step`. */
+static bool build_step_arguments(const struct halt *halt, struct argv *words, struct fault *fault)
 {
     const struct ladder_memory *m = &halt->core.memory;
     const struct ladder_rung *attempt = &halt->work.wish.node.rung;
@@ -154,7 +163,7 @@ static bool words_make(const struct halt *halt, struct argv *words, struct fault
     const char *ca_file = settings_text(halt->agent->settings, SETTING_CHAIN_CA_FILE);
     char plan[HEX_TEXT(HASH_SIZE)], before[RUNTIME_TARGET_MAX];
     hex_encode(m->plan.id, HASH_SIZE, plan);
-    before_take(halt, before);
+    get_previous_version(halt, before);
     argv_begin(words, "upgrade", "step");
     argv_add(words, halt->work.want == WANT_MADE ? "make" : "install");
     argv_add(words, "--process-home=%s", halt->home);
@@ -170,11 +179,13 @@ static bool words_make(const struct halt *halt, struct argv *words, struct fault
     argv_add(words, "--signed=%" PRIu64 "/%" PRIu32 "/%" PRIu32, own->height.n, own->round,
              own->step);
     argv_add(words, "--before=%s", before);
-    return programs_add(halt, before, words, fault);
+    return add_binary_arguments(halt, before, words, fault);
 }
 
-/* Whose genesis can be taken if our own data end too early; without passwords, as everybody can read a command line. */
-static bool others_write(const struct halt *halt, char *text, size_t room)
+/* Writes STAGGER_CHAIN_OTHERS: the nodes that can provide the genesis if this node's data end
+ * too early. It is not an argument, because everybody can read a command line and URLs can hold
+ * passwords. Returns false if there are none. */
+static bool format_others_variable(const struct halt *halt, char *text, size_t room)
 {
     const char *urls[SETTINGS_LIST_MAX];
     uint32_t count = settings_list(halt->agent->settings, SETTING_CHAIN_OTHERS, urls);
@@ -184,49 +195,52 @@ static bool others_write(const struct halt *halt, char *text, size_t room)
     return count > 0;
 }
 
-static void data_run(struct halt *halt)
+/* Starts `stagger upgrade step`, which builds or installs the attempt's data. */
+static void start_data_command(struct halt *halt)
 {
     struct halt_work *work = &halt->work;
     char others[8000], *environment[] = {others, NULL};
     struct argv words = {.count = 0};
     struct fault fault;
-    bool known = others_write(halt, others, sizeof others);
+    bool known = format_others_variable(halt, others, sizeof others);
     const struct errand_config config = {.argv = words.list,
                                          .environment = known ? environment : NULL,
                                          .timeout_ms = STEP_MS,
                                          .mark = "upgrade.pid",
                                          .last = work->line,
                                          .owner = halt,
-                                         .done = on_done};
-    work->errand = words_make(halt, &words, &fault)
+                                         .done = on_data_command_ended};
+    work->errand = build_step_arguments(halt, &words, &fault)
                        ? agent_errand(halt->agent, config, "upgrade-step.log", &fault)
                        : NULL;
     if (!work->errand)
-        (void)goes_on(halt, false, fault.text);
+        (void)check_step_result(halt, false, fault.text);
 }
 
-static void on_hooked(void *owner, bool ok, const char *text)
+static void on_pre_export_hook_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     halt->work.hooked = false;
-    if (goes_on(halt, ok, text))
-        data_run(halt);
+    if (check_step_result(halt, ok, text))
+        start_data_command(halt);
 }
 
-static void data_step(struct halt *halt)
+/* Builds or installs the attempt's data. A build begins with hooks.pre_export. */
+static void begin_data_step(struct halt *halt)
 {
     halt->work.stale = false;
     halt->work.hooked = halt->work.want == WANT_MADE;
     if (halt->work.hooked)
-        runtime_export_hook(halt->agent->runtime, false, halt->kept.name, on_hooked, halt);
+        runtime_export_hook(halt->agent->runtime, false, halt->kept.name, on_pre_export_hook_ended,
+                            halt);
     else
-        data_run(halt);
+        start_data_command(halt);
 }
 
 /* --- the node itself --- */
 
-/* Of the program that it is to run behind the step. */
-static void node_step(struct halt *halt, enum coord_step_kind step)
+/* Starts a step of the node, for the version that it is to run afterwards. */
+static void start_node_step(struct halt *halt, enum coord_step_kind step)
 {
     char before[RUNTIME_TARGET_MAX];
     struct fault fault;
@@ -235,44 +249,47 @@ static void node_step(struct halt *halt, enum coord_step_kind step)
                              .back = halt->work.want >= WANT_MADE &&
                                      !halt->work.wish.node.rung.new_program};
     if (next.back) {
-        before_take(halt, before);
+        get_previous_version(halt, before);
         next.version = before;
     }
     halt->work.served.want = halt->work.want;
     halt->work.served.attempt = halt->work.wish.node.rung;
     if (!halt->agent->ways.node(halt->agent, &next, &fault))
-        tell_failed(halt);
+        report_step_failure(halt);
 }
 
-/* Its signing state has another name while it is down. */
-static bool said_broken(struct halt *halt, bool good, const struct fault *fault)
+/* Logs the fault unless `good`, and returns `good`. */
+static bool log_if_failed(struct halt *halt, bool good, const struct fault *fault)
 {
     if (!good)
         agent_say(halt->agent, LEVEL_BROKEN, "%s", fault->text);
     return good;
 }
 
-static void start(struct halt *halt)
+/* Restores the name of the signing state, which is renamed while the node is down, and starts
+ * the node. */
+static void start_node(struct halt *halt)
 {
     struct fault fault;
-    if (!said_broken(halt, attempt_release(halt->home, &fault), &fault)) {
-        tell_failed(halt);
+    if (!log_if_failed(halt, attempt_release(halt->home, &fault), &fault)) {
+        report_step_failure(halt);
         return;
     }
-    node_step(halt, STEP_START);
-    node_look_soon(halt->agent);
+    start_node_step(halt, STEP_START);
+    node_schedule_poll(halt->agent);
 }
 
-/* From here on the agent is nothing but this, until it begins anew. */
-static void take_node(struct halt *halt)
+/* Reserves the node for the upgrade. The agent does nothing else until it restarts. */
+static void reserve_node(struct halt *halt)
 {
     node_forget(halt->agent);
     node_take(halt->agent);
     halt->agent->ways.rest(halt->agent);
 }
 
-/* From its own timer, since no caller may lose the feed. The old program is put back first: it makes its own genesis. */
-static void on_soon(void *owner)
+/* Starts the next step towards the goal. It runs from its own timer, because no caller may lose
+ * the feed. For a rollback the old binary is restored first, as it makes its own genesis. */
+static void on_work_due(void *owner)
 {
     struct halt *halt = owner;
     const struct halt_work *work = &halt->work;
@@ -281,21 +298,22 @@ static void on_soon(void *owner)
         !halt->agent->runtime || want == WANT_NOTHING)
         return;
     if (want == WANT_STOPPED)
-        take_node(halt);
-    bool runs_on = want == WANT_INSTALLED && is_placed(halt);
-    bool back = want == WANT_MADE && !work->wish.node.rung.new_program && !is_placed(halt);
+        reserve_node(halt);
+    bool runs_on = want == WANT_INSTALLED && is_binary_installed(halt);
+    bool back =
+        want == WANT_MADE && !work->wish.node.rung.new_program && !is_binary_installed(halt);
     if (want == WANT_STARTED)
-        start(halt);
+        start_node(halt);
     else if (want == WANT_STOPPED || (!work->down && !runs_on))
-        node_step(halt, STEP_STOP);
+        start_node_step(halt, STEP_STOP);
     else if (want == WANT_PLACED || back)
-        node_step(halt, STEP_REINIT);
+        start_node_step(halt, STEP_REINIT);
     else
-        data_step(halt);
+        begin_data_step(halt);
 }
 
-/* Should the journal fail, the program is only put there once more. */
-static void note_placed(struct halt *halt)
+/* If the journal fails, the binary is only installed once more. */
+static void record_binary_installed(struct halt *halt)
 {
     halt->kept.placed = halt->work.served.attempt.attempt + 1;
     halt->kept.memory = halt->core.memory;
@@ -314,16 +332,16 @@ void work_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late
         return;
     }
     if (ok && step == STEP_STOP)
-        ok = said_broken(halt, attempt_hold(halt->home, &fault), &fault);
+        ok = log_if_failed(halt, attempt_hold(halt->home, &fault), &fault);
     work->down = ok && step != STEP_START;
     if (ok && step == STEP_REINIT) {
         reopen_prepare(halt, &work->served.attempt); /* once: then it is the operator's again */
-        note_placed(halt);
+        record_binary_installed(halt);
     }
     if (work->want != work->served.want) { /* something else is wished for since */
         wake_set(work->soon, 0);
     } else if (!ok) {
-        tell_failed(halt);
+        report_step_failure(halt);
     } else if (work->want == WANT_STOPPED) {
         work->want = WANT_NOTHING;
         halt->event(halt, (struct ladder_event){.kind = LADDER_STOPPED, .ok = true});
@@ -335,11 +353,11 @@ void work_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late
     }
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 bool work_open(struct halt *halt, struct fault *fault)
 {
-    return wake_open(&halt->work.soon, halt->agent->loop, on_soon, halt, fault);
+    return wake_open(&halt->work.soon, halt->agent->loop, on_work_due, halt, fault);
 }
 
 void work_close(struct halt *halt)
