@@ -1,4 +1,5 @@
-/* Files over http or https. It waits. */
+/* Downloads files over http or https, or copies local ones, and verifies their checksums. All
+ * calls block. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* memfd_create */
 #endif
@@ -38,7 +39,8 @@ struct transfer {
 
 /* --- checksums --- */
 
-static bool hash_begin(struct transfer *transfer, const char *kind, struct fault *fault)
+/* Starts a hash of this kind for the transfer. With "" there is no checksum. */
+static bool begin_checksum(struct transfer *transfer, const char *kind, struct fault *fault)
 {
     const EVP_MD *method = EVP_get_digestbyname(kind);
     transfer->hash = *kind ? EVP_MD_CTX_new() : NULL;
@@ -47,7 +49,7 @@ static bool hash_begin(struct transfer *transfer, const char *kind, struct fault
            fault_set(fault, "%s is not supported here", kind);
 }
 
-static bool hash_compare(struct transfer *transfer, const char *wanted, struct fault *fault)
+static bool verify_checksum(struct transfer *transfer, const char *wanted, struct fault *fault)
 {
     uint8_t bytes[EVP_MAX_MD_SIZE];
     char text[2 * EVP_MAX_MD_SIZE + 1];
@@ -64,8 +66,9 @@ static bool hash_compare(struct transfer *transfer, const char *wanted, struct f
 
 enum fits { FITS_NOT, FITS_LAST, FITS_WHOLE };
 
-/* A list may name several files alike that lie in folders: the whole name counts first, then its last part. */
-static enum fits name_fits(const char *name, const char *path)
+/* Rates how well a name in a list of checksums matches the URL's path. A list can have equal
+ * names in several folders, so the whole name ranks above its last part. */
+static enum fits match_listed_name(const char *name, const char *path)
 {
     name += strspn(name, "*?");
     name += strncmp(name, "./", 2) == 0 ? 2 : 0;
@@ -76,24 +79,26 @@ static enum fits name_fits(const char *name, const char *path)
     return last && strcmp(last, strrchr(path, '/')) == 0 ? FITS_LAST : FITS_NOT;
 }
 
-/* "HEX  NAME", "HEX *NAME", "HEX", "SHA256 (NAME) = HEX". It is taken when it fits better than those before. */
-static enum fits line_take(const char *line, const char *path, enum fits before,
-                           struct info_source *source)
+/* Parses "HEX  NAME", "HEX *NAME", "HEX" or "SHA256 (NAME) = HEX". Stores the checksum in
+ * `source` if it matches `path` better than `before`, and returns the best match so far. */
+static enum fits parse_checksum_line(const char *line, const char *path, enum fits before,
+                                     struct info_source *source)
 {
     char hex[INFO_CHECKSUM_MAX], name[INFO_URL_MAX] = "";
     struct info_source found = *source;
     if (sscanf(line, " %128[0-9a-fA-F] %2047s", hex, name) < 1 &&
         sscanf(line, " %*[A-Z0-9] ( %2047[^)] ) = %128[0-9a-fA-F]", name, hex) != 2)
         return before;
-    enum fits fits = *name ? name_fits(name, path) : FITS_WHOLE;
+    enum fits fits = *name ? match_listed_name(name, path) : FITS_WHOLE;
     if (fits <= before || !info_checksum(hex, &found, NULL))
         return before;
     *source = found;
     return fits;
 }
 
-/* "/releases/noded+1" of "https://host/releases/noded%2B1?token=x"; free. */
-static char *path_of(const char *address)
+/* Returns the decoded path, such as "/releases/noded+1" for
+ * "https://host/releases/noded%2B1?token=x". The caller frees it. */
+static char *extract_url_path(const char *address)
 {
     CURLU *url = curl_url();
     char *theirs = NULL;
@@ -105,8 +110,10 @@ static char *path_of(const char *address)
     return path;
 }
 
-/* A list of checksums, as sha256sum writes it. It has none itself, so it must come over https. */
-static bool list_take(const struct fetch *fetch, struct info_source *source, struct fault *fault)
+/* Downloads the source's list of checksums, in the format of sha256sum, and takes the source's
+ * from it. The list has no checksum itself, so it must come over https. */
+static bool fetch_listed_checksum(const struct fetch *fetch, struct info_source *source,
+                                  struct fault *fault)
 {
     enum fits fits = FITS_NOT;
     struct fetch plain = *fetch;
@@ -115,12 +122,12 @@ static bool list_take(const struct fetch *fetch, struct info_source *source, str
     plain.must_have_checksum = false;
     char *text =
         info_source(source->list, &from, fault) ? download_text(&plain, &from, fault) : NULL;
-    char *path = text ? path_of(source->url) : NULL;
+    char *path = text ? extract_url_path(source->url) : NULL;
     if (!path)
         return free(text), false;
     for (char *line = strtok_r(text, "\n", &rest); line && fits < FITS_WHOLE;
          line = strtok_r(NULL, "\n", &rest))
-        fits = line_take(line, path, fits, source);
+        fits = parse_checksum_line(line, path, fits, source);
     if (fits == FITS_NOT)
         (void)fault_set(fault, "%.150s: has no checksum of %.80s", info_show_url(from.url).text,
                         strrchr(path, '/') + 1);
@@ -131,7 +138,8 @@ static bool list_take(const struct fetch *fetch, struct info_source *source, str
 
 /* --- one transfer --- */
 
-static size_t on_bytes(char *bytes, size_t size, size_t count, void *owner)
+/* Writes and hashes received bytes, and reports progress. Returns 0 to abort the transfer. */
+static size_t on_bytes_received(char *bytes, size_t size, size_t count, void *owner)
 {
     struct transfer *transfer = owner;
     char line[80];
@@ -153,7 +161,10 @@ static size_t on_bytes(char *bytes, size_t size, size_t count, void *owner)
     return size;
 }
 
-static bool refuse(const struct transfer *transfer, const char *words, struct fault *fault)
+/* Sets the fault to the size limit or the full disk if one of them was the cause, or else to
+ * `words`. Returns false. */
+static bool explain_transfer_failure(const struct transfer *transfer, const char *words,
+                                     struct fault *fault)
 {
     if (transfer->size > transfer->max_bytes)
         return fault_set(fault, "it is larger than %" PRId64 " MB", transfer->max_bytes / MB);
@@ -161,7 +172,9 @@ static bool refuse(const struct transfer *transfer, const char *words, struct fa
                           : fault_set(fault, "%.200s", words);
 }
 
-static bool get(struct transfer *transfer, const char *url, bool open, struct fault *fault)
+/* Downloads `url` into the transfer's file. Plain http is accepted only with `allows_http`. */
+static bool download_url(struct transfer *transfer, const char *url, bool allows_http,
+                         struct fault *fault)
 {
     static const struct {
         CURLoption option;
@@ -173,7 +186,7 @@ static bool get(struct transfer *transfer, const char *url, bool open, struct fa
         {CURLOPT_TIMEOUT, 21600},        {CURLOPT_LOW_SPEED_TIME, 60},
         {CURLOPT_LOW_SPEED_LIMIT, 1024}, /* without as many bytes a second it is given up */
     };
-    const char *protocols = open ? "http,https" : "https";
+    const char *protocols = allows_http ? "http,https" : "https";
     const char *trusted = trust_file(named_find_readable(transfer->fetch->ca_file));
     char words[CURL_ERROR_SIZE] = "";
     CURL *easy = curl_easy_init();
@@ -185,18 +198,19 @@ static bool get(struct transfer *transfer, const char *url, bool open, struct fa
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, protocols);
     curl_easy_setopt(easy, CURLOPT_REDIR_PROTOCOLS_STR, protocols);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "stagger");
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_bytes);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_bytes_received);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, words);
     if (trusted)
         curl_easy_setopt(easy, CURLOPT_CAINFO, trusted);
     CURLcode code = curl_easy_perform(easy);
     curl_easy_cleanup(easy);
-    return code == CURLE_OK || refuse(transfer, *words ? words : curl_easy_strerror(code), fault);
+    return code == CURLE_OK ||
+           explain_transfer_failure(transfer, *words ? words : curl_easy_strerror(code), fault);
 }
 
 /* From this machine. */
-static bool copy(struct transfer *transfer, const char *path, struct fault *fault)
+static bool copy_local_file(struct transfer *transfer, const char *path, struct fault *fault)
 {
     static char piece[65536];
     struct stat about;
@@ -205,15 +219,17 @@ static bool copy(struct transfer *transfer, const char *path, struct fault *faul
         return fault_set(fault, "%s", fd < 0 ? strerror(errno) : "is not a file");
     ssize_t size;
     while ((size = read(fd, piece, sizeof piece)) > 0)
-        if (on_bytes(piece, 1, (size_t)size, transfer) == 0)
-            return refuse(transfer, "its checksum cannot be computed", fault);
+        if (on_bytes_received(piece, 1, (size_t)size, transfer) == 0)
+            return explain_transfer_failure(transfer, "its checksum cannot be computed", fault);
     return size == 0 || fault_set(fault, "%s", strerror(errno));
 }
 
-/* --- all of it --- */
+/* --- entry points --- */
 
-static bool is_trusted(const struct fetch *fetch, const struct info_source *source,
-                       struct fault *fault)
+/* Checks that the source has a strong checksum or uses https, and has a checksum if the operator
+ * requires one. */
+static bool check_source_trusted(const struct fetch *fetch, const struct info_source *source,
+                                 struct fault *fault)
 {
     if (!*source->kind && fetch->must_have_checksum)
         return fault_set(
@@ -235,14 +251,15 @@ bool download_file(const struct fetch *fetch, const struct info_source *from, in
         .fetch = fetch, .fd = fd, .max_bytes = max_bytes, .told = time(NULL)};
     struct info_source source = *from;
     bool local = !strstr(source.url, "://");
-    if (*source.list && !list_take(fetch, &source, fault))
+    if (*source.list && !fetch_listed_checksum(fetch, &source, fault))
         return false;
-    bool good = (local || is_trusted(fetch, &source, fault)) &&
-                hash_begin(&transfer, source.kind, fault) &&
-                (local ? copy(&transfer, source.url, fault)
-                       : get(&transfer, source.url, info_is_checksum_strong(&source), fault)) &&
-                hash_compare(&transfer, source.checksum, fault) &&
-                (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
+    bool good =
+        (local || check_source_trusted(fetch, &source, fault)) &&
+        begin_checksum(&transfer, source.kind, fault) &&
+        (local ? copy_local_file(&transfer, source.url, fault)
+               : download_url(&transfer, source.url, info_is_checksum_strong(&source), fault)) &&
+        verify_checksum(&transfer, source.checksum, fault) &&
+        (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
     EVP_MD_CTX_free(transfer.hash);
     return good || fault_within(fault, info_show_url(source.url).text);
 }

@@ -1,3 +1,4 @@
+/* Obtains an upgrade's binary in a draft folder, and moves it into cosmovisor's tree (fetch.h). */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* renameat2 */
 #endif
@@ -38,10 +39,12 @@ struct work {
     struct folder_lock lock;
 };
 
-/* --- where it is --- */
+/* --- finding the source --- */
 
-/* The object lies elsewhere. */
-static bool follow(const struct fetch *fetch, struct info_source *source, struct fault *fault)
+/* Downloads the JSON object that `source` points to, and replaces `source` by the binary that it
+ * lists. */
+static bool follow_info_url(const struct fetch *fetch, struct info_source *source,
+                            struct fault *fault)
 {
     const struct url_shown where = info_show_url(source->url);
     char *text = download_text(fetch, source, fault);
@@ -52,7 +55,10 @@ static bool follow(const struct fetch *fetch, struct info_source *source, struct
     return good || fault_within(fault, where.text);
 }
 
-static bool find(const struct fetch *fetch, struct info_source *source, struct fault *fault)
+/* Determines the binary's address and checksum from the given URL or path, or else from the
+ * plan's info. */
+static bool resolve_source(const struct fetch *fetch, struct info_source *source,
+                           struct fault *fault)
 {
     const char *url = fetch->source.url;
     bool good = true;
@@ -64,17 +70,18 @@ static bool find(const struct fetch *fetch, struct info_source *source, struct f
     } else {
         enum info_kind kind = info_read(fetch->source.info, info_platform(), source, fault);
         good = kind == INFO_ELSEWHERE
-                   ? follow(fetch, source, fault)
+                   ? follow_info_url(fetch, source, fault)
                    : kind == INFO_PROGRAM || fault_within(fault, "the plan's info");
     }
     return good &&
            (!*fetch->source.checksum || info_checksum(fetch->source.checksum, source, fault));
 }
 
-/* --- for which plan --- */
+/* --- the note that says for which plan a binary was downloaded --- */
 
-/* What tells one program of a plan from another: its checksum, or else where it is. "" when the plan does not say. */
-static const char *key_of(const struct fetch_source *from, char key[KEY_MAX])
+/* Writes what distinguishes one binary of a plan from another: its checksum, or else its
+ * address. Returns `key`, which is "" if the plan gives neither. */
+static const char *format_source_key(const struct fetch_source *from, char key[KEY_MAX])
 {
     struct info_source source = {.url = ""};
     *key = '\0';
@@ -120,7 +127,7 @@ bool fetch_outdated(const struct fetch *fetch)
 {
     char wanted[KEY_MAX], known[KEY_MAX];
     return read_note(fetch->tree, fetch->name, known) && *known &&
-           *key_of(&fetch->source, wanted) && strcmp(known, wanted) != 0 &&
+           *format_source_key(&fetch->source, wanted) && strcmp(known, wanted) != 0 &&
            strcmp(known, hide_key(wanted)) != 0;
 }
 
@@ -130,10 +137,11 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
     return read_note(tree, name, known) && !cosmovisor_is_current(tree, name);
 }
 
-static bool note_write(const struct work *work, struct fault *fault)
+/* Records in the draft for which plan the binary was obtained, or that the operator brought it. */
+static bool write_note(const struct work *work, struct fault *fault)
 {
     char key[KEY_MAX];
-    (void)key_of(&work->fetch->source, key);
+    (void)format_source_key(&work->fetch->source, key);
     int OPENED fd = openat(work->draft, "bin/" NOTE,
                            O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
     return (fd >= 0 && dprintf(fd, "%s\n", work->fetch->anew ? BROUGHT : hide_key(key)) > 0 &&
@@ -141,7 +149,7 @@ static bool note_write(const struct work *work, struct fault *fault)
            disk_fault(NOTE, fault);
 }
 
-/* --- to its place --- */
+/* --- building and installing the draft --- */
 
 /* Removes the draft, or only its entry `within`. Its name marks it as stagger's. */
 static bool remove_draft(int tree, const char *within, struct fault *fault)
@@ -149,9 +157,9 @@ static bool remove_draft(int tree, const char *within, struct fault *fault)
     return marked_remove(tree, DRAFT, within, &(struct mark_owner){.data = ""}, fault);
 }
 
-/* A folder of the version that is there already, for its upgrade-info.json for example, gets the part that it lacks; or another one for
- * it. */
-static bool settle(const struct work *work, struct fault *fault)
+/* Renames the draft to the version's folder. If that exists, as for its upgrade-info.json, only
+ * its bin/ is added or exchanged. */
+static bool install_draft(const struct work *work, struct fault *fault)
 {
     const char *folder = work->folder;
     char bin[COSMOVISOR_FOLDER_MAX + 8], note[COSMOVISOR_FOLDER_MAX + 16];
@@ -170,14 +178,16 @@ static bool settle(const struct work *work, struct fault *fault)
     return (upgrades >= 0 && fsync(upgrades) == 0) || disk_fault("upgrades", fault);
 }
 
-static bool fits(const struct cosmovisor *tree, struct fault *fault)
+/* Checks that the draft's binary fits this machine. */
+static bool check_draft_binary(const struct cosmovisor *tree, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
     snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/bin/%s", tree->home, tree->name);
     return program_fits(path, fault);
 }
 
-static bool build(const struct work *work, struct fault *fault)
+/* Builds the binary from sources into the draft's bin/. */
+static bool build_into_draft(const struct work *work, struct fault *fault)
 {
     const struct fetch *fetch = work->fetch;
     char folder[COSMOVISOR_PATH_MAX], from[COSMOVISOR_PATH_MAX], to[80];
@@ -192,10 +202,11 @@ static bool build(const struct work *work, struct fault *fault)
            ((renameat(AT_FDCWD, from, work->draft, to) == 0 &&
              fchmodat(work->draft, to, 0755, 0) == 0) ||
             disk_fault(from, fault)) &&
-           remove_draft(work->tree, BUILD, fault) && fits(fetch->tree, fault);
+           remove_draft(work->tree, BUILD, fault) && check_draft_binary(fetch->tree, fault);
 }
 
-static bool get(const struct work *work, struct fault *fault)
+/* Downloads, verifies and unpacks the binary into the draft's bin/. */
+static bool download_into_draft(const struct work *work, struct fault *fault)
 {
     const struct cosmovisor *tree = work->fetch->tree;
     struct info_source source;
@@ -203,24 +214,24 @@ static bool get(const struct work *work, struct fault *fault)
         openat(work->draft, FILE_NAME, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return disk_fault(FILE_NAME, fault);
-    return find(work->fetch, &source, fault) &&
+    return resolve_source(work->fetch, &source, fault) &&
            download_file(work->fetch, &source, FETCH_BYTES_MAX, fd, fault) &&
            ((unpack_program(work->draft, FILE_NAME, tree->name, &source, fault) &&
-             fits(tree, fault)) ||
+             check_draft_binary(tree, fault)) ||
             fault_within(fault, info_show_url(source.url).text)) &&
            (unlinkat(work->draft, FILE_NAME, 0) == 0 || disk_fault(FILE_NAME, fault));
 }
 
-static bool make(const struct work *work, struct fault *fault)
+static bool obtain_and_install(const struct work *work, struct fault *fault)
 {
-    return (work->fetch->source.version ? build : get)(work, fault) && note_write(work, fault) &&
-           settle(work, fault);
+    return (work->fetch->source.version ? build_into_draft : download_into_draft)(work, fault) &&
+           write_note(work, fault) && install_draft(work, fault);
 }
 
-/* --- one at a time --- */
+/* --- locking, and the entry point --- */
 
-/* Whoever holds the lock of the draft is at work; what a dead one has left is worth nothing. */
-static bool draft_open(struct work *work, const char *root, struct fault *fault)
+/* Takes the lock and creates an empty draft. A draft that a dead process has left is removed. */
+static bool lock_and_create_draft(struct work *work, const char *root, struct fault *fault)
 {
     pid_t holder;
     if (!lock_take_folder(&work->lock, root, LOCK_EX, 0, &holder))
@@ -253,7 +264,8 @@ bool fetch_program(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX], st
                          fetch->name);
     snprintf(root, sizeof root, "%s/cosmovisor", fetch->tree->home);
     int OPENED tree = work.tree = disk_folder(root, fault);
-    bool good = tree >= 0 && draft_open(&work, root, fault) && make(&work, fault);
+    bool good =
+        tree >= 0 && lock_and_create_draft(&work, root, fault) && obtain_and_install(&work, fault);
     if (work.draft >= 0) {
         disk_close(&work.draft);
         (void)!remove_draft(tree, NULL, &ignored);

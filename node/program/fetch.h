@@ -1,4 +1,4 @@
-/* The program of an upgrade, from where its plan says to where the node is run from.
+/* Downloads or builds the binary of an upgrade, and installs it in cosmovisor's tree.
  *
  *     info (upgrade/info.h) --+
  *     a URL, a local file ----+--> the program, or an archive with it --> checksum --> unpacked --> one rename
@@ -21,7 +21,7 @@
 
 #define FETCH_BYTES_MAX ((int64_t)4 << 30) /* of a download, and of what it holds */
 
-/* Where a program is to be had. */
+/* Where a binary can be obtained. */
 struct fetch_source {
     const char *info;     /* as a plan by height says it; or */
     const char *url;      /* of a program or an archive, or a path on this machine; NULL: none */
@@ -34,25 +34,26 @@ struct fetch {
     const struct cosmovisor *tree;
     const char *name; /* of the upgrade */
     struct fetch_source source;
-    bool anew;         /* in place of a program that is there */
+    bool anew;         /* replace a binary that is already there */
     const char *build; /* how sources are built; NULL: not at all */
     const char *ca_file;
     bool must_have_checksum;
-    void (*say)(const char *line); /* what it is at */
+    void (*say)(const char *line); /* reports progress */
 };
 
-/* Whether the program that is there was fetched for a plan of the same name that meant another one. */
+/* Returns whether the installed binary was downloaded for a plan of the same name that specified
+ * a different binary. */
 bool fetch_outdated(const struct fetch *fetch);
 
 /* Returns whether the binary that is there came from a plan, not from the operator, and is not the one that runs. Until the operator confirms
  * the upgrade, it runs only in a sandbox. */
 bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name);
 
-/* What the source's version means, into FOLDER/sources, if that is the commit that vouches. folder: a new and empty one, as an absolute
- * path. */
+/* Checks out the source's version into FOLDER/sources, and verifies that it is the expected
+ * commit. `folder` is the absolute path of a new, empty folder. */
 MUST_CHECK bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault);
 
-/* The program's path comes back. Nothing is to be done when it is there already. */
+/* Obtains and installs the binary, unless it is already there. `path` receives its path. */
 MUST_CHECK bool fetch_program(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX],
                               struct fault *fault);
 

@@ -1,3 +1,4 @@
+/* Parses the `info` of an upgrade plan, and the addresses and checksums in it (info.h). */
 #include "node/program/info.h"
 
 #include <jansson.h>
@@ -53,7 +54,8 @@ bool info_checksum(const char *text, struct info_source *source, struct fault *f
         text);
 }
 
-static bool take_checksum(const char *text, struct info_source *source, struct fault *fault)
+/* Parses the value of "checksum=", which is a checksum or "file:" and the URL of a list. */
+static bool parse_checksum_option(const char *text, struct info_source *source, struct fault *fault)
 {
     const char *list = text + strlen("file:");
     if (strncmp(text, "file:", 5) != 0)
@@ -79,8 +81,9 @@ struct url_shown info_show_url(const char *url)
 
 /* --- an address --- */
 
-/* %XX and '+' of a query's value, undone; `size` bytes of text. */
-static bool decode(const char *text, size_t size, char *out, size_t room)
+/* Decodes %XX and '+' in `size` bytes of `text`. Fails if the result is not printable ASCII or
+ * does not fit. */
+static bool decode_query_value(const char *text, size_t size, char *out, size_t room)
 {
     size_t length = 0;
     for (size_t i = 0; i < size; i++) {
@@ -99,9 +102,10 @@ static bool decode(const char *text, size_t size, char *out, size_t room)
     return true;
 }
 
-/* One "name=value" of the query; what is the server's stays. */
-static bool take_word(const char *word, size_t size, struct info_source *source,
-                      struct fault *fault)
+/* Handles one "name=value" of the query: stores "checksum" and "archive" in `source`, and keeps
+ * any other in its URL. */
+static bool parse_query_parameter(const char *word, size_t size, struct info_source *source,
+                                  struct fault *fault)
 {
     static const char *const names[] = {"checksum=", "archive="};
     char value[INFO_URL_MAX];
@@ -114,16 +118,16 @@ static bool take_word(const char *word, size_t size, struct info_source *source,
         return true;
     }
     size_t name = strlen(names[which]);
-    if (!decode(word + name, size - name, value, sizeof value))
+    if (!decode_query_value(word + name, size - name, value, sizeof value))
         return fault_set(fault, "%.*s cannot be read", (int)(size < 100 ? size : 100), word);
     if (which == 1)
         source->plain = strcasecmp(value, "false") == 0 || strcasecmp(value, "f") == 0 ||
                         strcmp(value, "0") == 0;
-    return which != 0 || take_checksum(value, source, fault);
+    return which != 0 || parse_checksum_option(value, source, fault);
 }
 
-/* "https://host/x.zip//sub": the folder is cut off. */
-static void take_folder(struct info_source *source)
+/* Moves the folder of a URL such as "https://host/x.zip//sub" into source->folder. */
+static void split_archive_folder(struct info_source *source)
 {
     char *path = strchr(strstr(source->url, "://") + 3, '/');
     char *twice = path ? strstr(path, "//") : NULL;
@@ -151,16 +155,16 @@ bool info_source(const char *address, struct info_source *source, struct fault *
                              url_copy_shown(address).text);
     size_t size = strcspn(address, "?#");
     snprintf(source->url, sizeof source->url, "%.*s", (int)size, address);
-    take_folder(source);
+    split_archive_folder(source);
     for (const char *at = address + size; *at && *at != '#'; at += size) {
         size = strcspn(++at, "&#");
-        if (size > 0 && !take_word(at, size, source, fault))
+        if (size > 0 && !parse_query_parameter(at, size, source, fault))
             return false;
     }
     return true;
 }
 
-/* --- the plan's words --- */
+/* --- the plan's info --- */
 
 const char *info_platform(void)
 {
@@ -175,8 +179,8 @@ const char *info_platform(void)
     return "linux/unknown";
 }
 
-/* As Go's JSON has it, a name's case makes no difference; the exact one counts first. */
-static const json_t *member(const json_t *object, const char *name)
+/* Looks a key up as Go's JSON does: the exact name first, then in any case. */
+static const json_t *get_member_ignoring_case(const json_t *object, const char *name)
 {
     const json_t *found = json_object_get(object, name);
     const char *key;
@@ -191,10 +195,11 @@ static const json_t *member(const json_t *object, const char *name)
     return NULL;
 }
 
-static enum info_kind read_object(const json_t *object, const char *platform,
-                                  struct info_source *source, struct fault *fault)
+/* Takes the address for `platform`, or else for "any", from the object's "binaries". */
+static enum info_kind read_binaries_object(const json_t *object, const char *platform,
+                                           struct info_source *source, struct fault *fault)
 {
-    const json_t *binaries = member(object, "binaries");
+    const json_t *binaries = get_member_ignoring_case(object, "binaries");
     const json_t *address = json_object_get(binaries, platform);
     if (!binaries || json_object_size(binaries) == 0) {
         (void)fault_set(fault, "it has no \"binaries\"");
@@ -224,7 +229,7 @@ enum info_kind info_read(const char *info, const char *platform, struct info_sou
         json_t *object = json_loads(info, 0, &error);
         enum info_kind kind = INFO_WRONG;
         if (object)
-            kind = read_object(object, platform, source, fault);
+            kind = read_binaries_object(object, platform, source, fault);
         else
             (void)fault_set(fault, "it is not JSON: %.100s", error.text);
         json_decref(object);

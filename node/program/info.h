@@ -1,4 +1,5 @@
-/* Where the program of an upgrade is to be had, as the plan's `info` says it. Every form that cosmovisor reads:
+/* Parses a plan's `info`, which says where the upgrade's binary is. It supports every form that
+ * cosmovisor reads:
  *
  *     {"binaries": {"linux/amd64": ADDRESS, "linux/arm64": ADDRESS, "any": ADDRESS}}
  *     https://host/plan.json?checksum=sha256:...              such an object lies there
@@ -38,16 +39,18 @@ enum info_kind {
     INFO_WRONG,     /* it is meant to name one; the fault says what is wrong */
 };
 
-/* platform: "linux/amd64", as Go has it: info_platform(). */
+/* Finds in a plan's `info` the source of the binary for `platform`, such as "linux/amd64"
+ * (info_platform()). */
 enum info_kind info_read(const char *info, const char *platform, struct info_source *source,
                          struct fault *fault);
 
-/* One ADDRESS. */
+/* Parses one ADDRESS into its URL, checksum and archive options. */
 MUST_CHECK bool info_source(const char *address, struct info_source *source, struct fault *fault);
 
-/* What it must have, "sha256:HEX" or HEX alone, whatever its address says. */
+/* Sets the source's checksum from "sha256:HEX" or HEX alone, in place of the one in its address. */
 MUST_CHECK bool info_checksum(const char *text, struct info_source *source, struct fault *fault);
 
+/* Returns this machine's platform as Go names it, such as "linux/amd64". */
 const char *info_platform(void);
 
 /* Whether a kind and this many hex digits are a checksum that can be verified. */

@@ -1,3 +1,5 @@
+/* Downloads and tests the binary of an upgrade in child processes, and tracks its state
+ * (ready.h). */
 #include "node/program/ready.h"
 
 #include <assert.h>
@@ -30,21 +32,23 @@ struct ready {
     char text[READY_TEXT_MAX];
     struct errand *errand;
     char line[ERRAND_LINE_MAX]; /* its last one */
-    char version[100];          /* what the program says that it is */
+    char version[100];          /* the version that the binary reports */
     uint8_t digest[HASH_SIZE];
     char path[COSMOVISOR_PATH_MAX];
     struct stat looked; /* the file that the state is of */
     bool plain;
-    bool is_confirmed, is_confined; /* the plan; the latest try */
+    bool is_confirmed, is_confined; /* the plan is confirmed; the latest test was sandboxed */
     char doubt[ERRAND_LINE_MAX];    /* why that proves nothing, or "" */
-    bool wanted;                    /* what is no file does not run */
+    bool wanted;                    /* an image or command did not run: download it */
     int64_t fetch_at_ms, pause_ms;
 };
 
 typedef void ended(void *owner, bool ok, const char *text);
 
-__attribute__((format(printf, 3, 4))) static void say(struct ready *ready, enum ready_state state,
-                                                      const char *format, ...)
+/* Sets the state and its text, and tells the owner if they have changed. */
+__attribute__((format(printf, 3, 4))) static void set_state(struct ready *ready,
+                                                            enum ready_state state,
+                                                            const char *format, ...)
 {
     char text[READY_TEXT_MAX];
     va_list list;
@@ -59,7 +63,8 @@ __attribute__((format(printf, 3, 4))) static void say(struct ready *ready, enum 
                               text);
 }
 
-static void on_line(void *owner, const char *text)
+/* Picks the version, doubts and the most useful last line out of the child's output. */
+static void on_output_line(void *owner, const char *text)
 {
     struct ready *ready = owner;
     ready->plain |= strcmp(text, READY_PLAIN) == 0;
@@ -72,8 +77,9 @@ static void on_line(void *owner, const char *text)
         text_fit(ready->line, sizeof ready->line, "%s", text);
 }
 
-static bool begin(struct ready *ready, char *const *argv, bool as_agent, int64_t timeout_ms,
-                  ended *done, struct fault *fault)
+/* Starts a child process whose output goes to upgrade.log. `done` is called when it ends. */
+static bool start_child(struct ready *ready, char *const *argv, bool as_agent, int64_t timeout_ms,
+                        ended *done, struct fault *fault)
 {
     const struct errand_config config = {
         .loop = ready->config.loop,
@@ -83,18 +89,19 @@ static bool begin(struct ready *ready, char *const *argv, bool as_agent, int64_t
         .output = "upgrade.log",
         .as_agent = as_agent,
         .owner = ready,
-        .line = on_line,
+        .line = on_output_line,
         .done = done};
     ready->line[0] = ready->doubt[0] = '\0';
     ready->errand = errand_run(&config, fault);
     return ready->errand != NULL;
 }
 
-/* --- a file that is there --- */
+/* --- a binary that is in the tree --- */
 
-/* Our own program, also when another one has been installed in its place meanwhile. */
-static bool prepare(struct ready *ready, const struct fetch_source *source, ended *done,
-                    struct fault *fault)
+/* Starts `stagger upgrade prepare`, to fetch `source` or, with NULL, to check the binary that is
+ * there. It runs the agent's own executable, even if another has been installed in its place. */
+static bool start_prepare_command(struct ready *ready, const struct fetch_source *source,
+                                  ended *done, struct fault *fault)
 {
     static const struct fetch_source none = {.info = "", .checksum = ""};
     const struct fetch_source *from = source ? source : &none;
@@ -120,46 +127,48 @@ static bool prepare(struct ready *ready, const struct fetch_source *source, ende
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (options[i].value)
             argv_add(&words, "--%s=%s", options[i].name, options[i].value);
-    return begin(ready, words.list, true, source ? FETCH_MS : DIGEST_MS, done, fault);
+    return start_child(ready, words.list, true, source ? FETCH_MS : DIGEST_MS, done, fault);
 }
 
-static void say_there(struct ready *ready)
+static void report_ready(struct ready *ready)
 {
-    say(ready, READY_THERE, "%.200s is in place and runs here%s%s", ready->path,
-        *ready->version ? ": " : "", ready->version);
+    set_state(ready, READY_THERE, "%.200s is in place and runs here%s%s", ready->path,
+              *ready->version ? ": " : "", ready->version);
 }
 
-static void say_untried(struct ready *ready, const char *why)
+static void report_untried(struct ready *ready, const char *why)
 {
     char line[SHELL_TEXT_MAX];
     const struct shell_line accept = ready->config.asks
                                          ? SHELL_LINE("stagger", "upgrade", "go")
                                          : SHELL_LINE("stagger", "upgrade", "prepare", "--name",
                                                       ready->name, "--file", ready->path);
-    say(ready, READY_UNTRIED,
-        "%.150s is in place, and is tried when you accept it with `%s`: %.250s", ready->path,
-        shell_write_line(&accept, line), why);
+    set_state(ready, READY_UNTRIED,
+              "%.150s is in place, and is tried when you accept it with `%s`: %.250s", ready->path,
+              shell_write_line(&accept, line), why);
 }
 
-static void on_digest(void *owner, bool ok, const char *text)
+static void on_digest_computed(void *owner, bool ok, const char *text)
 {
     struct ready *ready = owner;
     const char *digits = ready->line + strlen("sha256 ");
     ready->errand = NULL;
     if (ok && *ready->doubt)
-        say_untried(ready, ready->doubt);
+        report_untried(ready, ready->doubt);
     else if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
              hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
-        say_there(ready);
+        report_ready(ready);
     else if (strstr(ready->line, "does not run here"))
-        say(ready, READY_UNFIT, "%.150s %.300s", ready->path,
-            strstr(ready->line, "does not run here"));
+        set_state(ready, READY_UNFIT, "%.150s %.300s", ready->path,
+                  strstr(ready->line, "does not run here"));
     else
-        say(ready, READY_UNFIT, "%.150s cannot be read: %.150s", ready->path,
-            *ready->line ? ready->line : text);
+        set_state(ready, READY_UNFIT, "%.150s cannot be read: %.150s", ready->path,
+                  *ready->line ? ready->line : text);
 }
 
-static void on_version(void *owner, bool ok, const char *text)
+/* Judges from its command `version` whether the binary runs here, and then has its digest
+ * computed. */
+static void on_version_command_ended(void *owner, bool ok, const char *text)
 {
     struct ready *ready = owner;
     struct fault fault;
@@ -173,29 +182,31 @@ static void on_version(void *owner, bool ok, const char *text)
     (void)fault_set(&fault, "without the node's mounts, its command version %s%s%s", text,
                     *ready->version ? "; it says: " : "", ready->version);
     if (proves_nothing)
-        say_untried(ready, fault.text);
+        report_untried(ready, fault.text);
     else if (!ok)
-        say(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s", ready->path,
-            text, *ready->version ? "; it says: " : "", ready->version);
+        set_state(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s",
+                  ready->path, text, *ready->version ? "; it says: " : "", ready->version);
     else if (ready->config.beside)
-        say_there(ready);
-    else if (!prepare(ready, NULL, on_digest, &fault))
-        say(ready, READY_UNFIT, "%s", fault.text);
+        report_ready(ready);
+    else if (!start_prepare_command(ready, NULL, on_digest_computed, &fault))
+        set_state(ready, READY_UNFIT, "%s", fault.text);
 }
 
-static bool same_file(const struct stat *a, const struct stat *b)
+static bool is_same_file(const struct stat *a, const struct stat *b)
 {
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
            a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
-static void look_at_file(struct ready *ready)
+/* Tests the binary once for each state of its file. One from a plan that is not confirmed runs
+ * only in the sandbox. */
+static void test_binary_if_changed(struct ready *ready)
 {
     struct stat now = {0};
     struct fault fault;
     char version[] = "version", name[SHELL_TEXT_MAX];
     char *argv[] = {ready->path, version, NULL};
-    if (stat(ready->path, &now) != 0 || same_file(&now, &ready->looked))
+    if (stat(ready->path, &now) != 0 || is_same_file(&now, &ready->looked))
         return;
     ready->looked = now;
     ready->plain = false;
@@ -204,18 +215,20 @@ static void look_at_file(struct ready *ready)
         !ready->is_confirmed && fetch_is_from_plan(ready->config.tree, ready->name);
     if (program_fits(ready->path, &fault) && cosmovisor_is_ours(ready->config.tree, &fault) &&
         cosmovisor_executable(ready->config.tree, ready->name, ready->path, &fault) &&
-        (ready->is_confined ? prepare(ready, NULL, on_digest, &fault)
-                            : begin(ready, argv, false, VERSION_MS, on_version, &fault)))
+        (ready->is_confined
+             ? start_prepare_command(ready, NULL, on_digest_computed, &fault)
+             : start_child(ready, argv, false, VERSION_MS, on_version_command_ended, &fault)))
         ready->state = READY_LOOKING;
     else
-        say(ready, READY_UNFIT,
-            "%.250s; `stagger upgrade prepare --name %.90s --file FILE` replaces it", fault.text,
-            shell_quote_word(ready->name, name));
+        set_state(ready, READY_UNFIT,
+                  "%.250s; `stagger upgrade prepare --name %.90s --file FILE` replaces it",
+                  fault.text, shell_quote_word(ready->name, name));
 }
 
-/* --- one that is not --- */
+/* --- a binary that is missing --- */
 
-static void on_fetched(void *owner, bool ok, const char *text)
+/* Reports a failure, and doubles the pause before the next download. */
+static void on_download_ended(void *owner, bool ok, const char *text)
 {
     struct ready *ready = owner;
     int64_t pause_ms = ready->pause_ms > 0 ? ready->pause_ms : AGAIN_FIRST_MS;
@@ -223,39 +236,44 @@ static void on_fetched(void *owner, bool ok, const char *text)
     ready->pause_ms = pause_ms * 2 < AGAIN_MAX_MS ? pause_ms * 2 : AGAIN_MAX_MS;
     ready->fetch_at_ms = zclock_mono() + pause_ms;
     if (!ok)
-        say(ready, READY_ABSENT,
-            "the program of %.60s could not be fetched, and is tried again: %.250s", ready->name,
-            *ready->line ? ready->line : text);
+        set_state(ready, READY_ABSENT,
+                  "the program of %.60s could not be fetched, and is tried again: %.250s",
+                  ready->name, *ready->line ? ready->line : text);
 }
 
-static void fetch(struct ready *ready, const struct fetch_source *source)
+static void start_download(struct ready *ready, const struct fetch_source *source)
 {
     struct fault fault;
     ready->fetch_at_ms = INT64_MAX;
-    if (prepare(ready, source, on_fetched, &fault))
-        say(ready, READY_FETCHING, "the program of %.60s is being fetched", ready->name);
+    if (start_prepare_command(ready, source, on_download_ended, &fault))
+        set_state(ready, READY_FETCHING, "the program of %.60s is being fetched", ready->name);
     else
-        say(ready, READY_ABSENT, "%s", fault.text);
+        set_state(ready, READY_ABSENT, "%s", fault.text);
 }
 
-/* It may lie there since a plan of the same name that meant another one; false: it is the one to be looked at. */
-static bool is_outdated(struct ready *ready, const struct fetch_source *source)
+/* Returns whether the binary was downloaded for a different plan of the same name. If so, it
+ * downloads the right one or reports it. */
+static bool handle_outdated_binary(struct ready *ready, const struct fetch_source *source)
 {
     const struct fetch wanted = {
         .tree = ready->config.tree, .name = ready->name, .source = *source};
     if (*source->trouble || !fetch_outdated(&wanted))
         return false;
     if (!ready->config.download)
-        say(ready, READY_UNFIT,
+        set_state(
+            ready, READY_UNFIT,
             "%.150s was downloaded for a different plan of this name: `stagger upgrade prepare` "
             "downloads the one that is scheduled",
             ready->path);
     else if (zclock_mono() >= ready->fetch_at_ms)
-        fetch(ready, source);
+        start_download(ready, source);
     return true;
 }
 
-static void look_for_file(struct ready *ready, const struct fetch_source *from, const char *missing)
+/* Downloads the binary if that is possible and due, or else reports how to get it. `missing`
+ * says what is not there. */
+static void handle_missing_binary(struct ready *ready, const struct fetch_source *from,
+                                  const char *missing)
 {
     struct info_source source = {.url = ""};
     struct fault why;
@@ -265,57 +283,61 @@ static void look_for_file(struct ready *ready, const struct fetch_source *from, 
     const char *line = strstr(missing, ": `"); /* to type, which the plan's trouble has as well */
     ready->looked = (struct stat){0};
     if (named && ready->config.download && zclock_mono() >= ready->fetch_at_ms)
-        fetch(ready, from);
+        start_download(ready, from);
     else if (named && ready->config.download && ready->state == READY_ABSENT)
         return; /* what was said of the last try stays */
     else if (named)
-        say(ready, READY_ABSENT, "%s; or let the agent fetch it (process.download = yes): %.150s",
-            missing, info_show_url(from->url ? from->url : source.url).text);
+        set_state(ready, READY_ABSENT,
+                  "%s; or let the agent fetch it (process.download = yes): %.150s", missing,
+                  info_show_url(from->url ? from->url : source.url).text);
     else if (*from->trouble)
-        say(ready, READY_ABSENT, "%.*s; %s",
-            (int)(line ? (size_t)(line - missing) : strlen(missing)), missing, from->trouble);
+        set_state(ready, READY_ABSENT, "%.*s; %s",
+                  (int)(line ? (size_t)(line - missing) : strlen(missing)), missing, from->trouble);
     else
-        say(ready, READY_ABSENT, "%s%s%.150s", missing,
-            kind == INFO_WRONG ? "; it cannot be fetched, the plan's info is wrong: " : "",
-            kind == INFO_WRONG ? why.text : "");
+        set_state(ready, READY_ABSENT, "%s%s%.150s", missing,
+                  kind == INFO_WRONG ? "; it cannot be fetched, the plan's info is wrong: " : "",
+                  kind == INFO_WRONG ? why.text : "");
 }
 
-/* --- one that is no file here --- */
+/* --- an image or command, which is not a file in the tree --- */
 
-/* Whether it runs now is seen at once. */
-static void on_brought(void *owner, bool ok, const char *text)
+/* Has a fetched image tested at once. */
+static void on_image_fetched(void *owner, bool ok, const char *text)
 {
-    on_fetched(owner, ok, text);
+    on_download_ended(owner, ok, text);
     if (ok)
         ((struct ready *)owner)->fetch_at_ms = 0;
 }
 
-static bool run_beside(struct ready *ready, struct runtime_beside *beside, int64_t timeout_ms,
-                       ended *done, struct fault *fault)
+/* Starts the command with which the driver runs the binary next to the node. */
+static bool run_driver_command(struct ready *ready, struct runtime_beside *beside,
+                               int64_t timeout_ms, ended *done, struct fault *fault)
 {
     char **argv = settings_words(beside->command, fault);
-    bool good = argv && begin(ready, argv, beside->needs_root, timeout_ms, done, fault);
+    bool good = argv && start_child(ready, argv, beside->needs_root, timeout_ms, done, fault);
     snprintf(ready->path, sizeof ready->path, "%s", beside->name);
     free(argv);
     return good;
 }
 
-static void fetch_beside(struct ready *ready, const struct fetch_source *source)
+/* Builds or pulls the upgrade's image, if the driver uses images. */
+static void fetch_image(struct ready *ready, const struct fetch_source *source)
 {
     const struct settings *settings = ready->config.settings;
     struct runtime_beside beside;
     struct fault ignored; /* then it is the operator's to bring, as was said */
     if (!runtime_driver(settings)->takes_image)
         return;
-    if (source->version && prepare(ready, source, on_brought, &ignored))
-        say(ready, READY_FETCHING, "the image of %.60s is being built", ready->name);
+    if (source->version && start_prepare_command(ready, source, on_image_fetched, &ignored))
+        set_state(ready, READY_FETCHING, "the image of %.60s is being built", ready->name);
     else if (beside_pull(&beside, settings, ready->name, source->url, &ignored) &&
-             run_beside(ready, &beside, FETCH_MS, on_brought, &ignored))
-        say(ready, READY_FETCHING, "%.200s is being fetched", beside.name);
+             run_driver_command(ready, &beside, FETCH_MS, on_image_fetched, &ignored))
+        set_state(ready, READY_FETCHING, "%.200s is being fetched", beside.name);
 }
 
-/* Run once in a while; and where it does not run it is fetched, if the plan says from where. */
-static void look_beside(struct ready *ready, const struct fetch_source *source)
+/* Periodically runs `version` through the driver. If that has failed, it fetches the image from
+ * where the plan says. */
+static void test_driver_binary(struct ready *ready, const struct fetch_source *source)
 {
     struct runtime_beside beside;
     struct fault fault;
@@ -325,7 +347,7 @@ static void look_beside(struct ready *ready, const struct fetch_source *source)
     ready->wanted = false;
     ready->fetch_at_ms = zclock_mono() + BESIDE_MS;
     if (wanted) {
-        fetch_beside(ready, source);
+        fetch_image(ready, source);
         return;
     }
     bool good = ready->config.beside(ready->config.owner, ready->name, &beside, &fault);
@@ -335,21 +357,21 @@ static void look_beside(struct ready *ready, const struct fetch_source *source)
         (is_image || (ready->config.tree && fetch_is_from_plan(ready->config.tree, ready->name)));
     if (good && ready->is_confined && !*beside.confined) {
         snprintf(ready->path, sizeof ready->path, "%s", beside.name);
-        say_untried(ready, "it was downloaded, and your command would run it next to the keys");
+        report_untried(ready, "it was downloaded, and your command would run it next to the keys");
         return;
     }
     if (good && ready->is_confined)
         memcpy(beside.command, beside.confined, sizeof beside.command);
     if (good) {
         beside_text(&beside, "version");
-        good = run_beside(ready, &beside, BESIDE_MS, on_version, &fault);
+        good = run_driver_command(ready, &beside, BESIDE_MS, on_version_command_ended, &fault);
     }
     if (!good)
-        say(ready, READY_ABSENT, "%s", fault.text);
+        set_state(ready, READY_ABSENT, "%s", fault.text);
 }
 
 /* A try in the sandbox gets SIGTERM, so that it ends whatever the binary has started. */
-static void end_errand(struct ready *ready)
+static void stop_child(struct ready *ready)
 {
     if (ready->errand && ready->is_confined) {
         errand_end(ready->errand);
@@ -366,7 +388,7 @@ void ready_look(struct ready *ready, const char *name, const struct fetch_source
         is_confirmed && ready->is_confined && !ready->errand && ready->state != READY_THERE;
     ready->is_confirmed = is_confirmed;
     if (strcmp(name, ready->name) != 0 || tries_again) {
-        end_errand(ready);
+        stop_child(ready);
         ready->is_confined = false;
         snprintf(ready->name, sizeof ready->name, "%s", name);
         ready->state = READY_NOTHING;
@@ -377,11 +399,11 @@ void ready_look(struct ready *ready, const char *name, const struct fetch_source
     if (!*name || ready->errand)
         return;
     if (ready->config.beside)
-        look_beside(ready, source);
+        test_driver_binary(ready, source);
     else if (!cosmovisor_binary(ready->config.tree, name, ready->path, &missing))
-        look_for_file(ready, source, missing.text);
-    else if (!is_outdated(ready, source))
-        look_at_file(ready);
+        handle_missing_binary(ready, source, missing.text);
+    else if (!handle_outdated_binary(ready, source))
+        test_binary_if_changed(ready);
 }
 
 void ready_hurry(struct ready *ready)
@@ -391,7 +413,7 @@ void ready_hurry(struct ready *ready)
         ready->fetch_at_ms = soon_ms;
 }
 
-/* --- life --- */
+/* --- creation, destruction and accessors --- */
 
 bool ready_may_fetch(const struct settings *settings, bool *download, struct fault *fault)
 {
@@ -417,7 +439,7 @@ void ready_destroy(struct ready **ready)
 {
     if (!*ready)
         return;
-    end_errand(*ready);
+    stop_child(*ready);
     free(*ready);
     *ready = NULL;
 }

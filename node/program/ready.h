@@ -1,4 +1,5 @@
-/* Whether the program of an upgrade is in place and can run here, asked long before it is needed.
+/* Checks, long before it is needed, whether the binary of an upgrade is in place and can run
+ * here.
  *
  *     ABSENT --process.download--> FETCHING (`stagger upgrade prepare`, beside the loop) --+
  *        ^                                                                                 v
@@ -42,29 +43,32 @@ struct ready_config {
     bool (*beside)(void *owner, const char *name, struct runtime_beside *beside,
                    struct fault *fault);
     void *owner;
-    void (*changed)(void *owner, bool well, const char *text); /* the new text, said once */
+    void (*changed)(void *owner, bool well, const char *text); /* called once for each new text */
     bool asks;     /* `stagger upgrade go` confirms this chain's plans */
-    bool download; /* what is done where the operator says nothing */
+    bool download; /* the default for whether binaries may be downloaded */
 };
 
 struct ready;
 
-/* Whether programs may be fetched, as the operator says it to us or to cosmovisor; else as *download says. False with a fault. */
+/* Sets *download from process.download or else from cosmovisor's variable, and leaves it if
+ * neither is set. Fails if the variable is not a valid boolean. */
 MUST_CHECK bool ready_may_fetch(const struct settings *settings, bool *download,
                                 struct fault *fault);
 
-/* NULL with a fault when the environment says what is no yes or no. */
+/* Returns NULL with a fault if cosmovisor's variable for downloads is not a valid boolean. */
 struct ready *ready_create(const struct ready_config *config, struct fault *fault);
 void ready_destroy(struct ready **ready);
 
-/* To be called each second or so. name: of the upgrade, "" for none. is_confirmed: the operator accepts whatever binary the plan has. */
+/* Advances the download and the test of the binary of upgrade `name` ("" for none). Call it
+ * about once a second. `is_confirmed` means that the operator accepts whatever binary the plan
+ * has. */
 void ready_look(struct ready *ready, const char *name, const struct fetch_source *source,
                 bool is_confirmed);
 
-/* The chain stands: a download that has failed is not put off for long. */
+/* Brings the retry of a failed download forward, because the chain has halted. */
 void ready_hurry(struct ready *ready);
 
-/* What is known; of NULL nothing is. */
+/* These three report what is known about the binary. `ready` can be NULL. */
 
 enum ready_state ready_state(const struct ready *ready);
 const char *ready_state_name(enum ready_state state); /* "absent", for JSON */
@@ -75,7 +79,8 @@ const uint8_t *ready_digest(const struct ready *ready);
 /* Whether it is known to have no command `pre-upgrade`, which need not be tried then. */
 bool ready_is_plain(const struct ready *ready);
 
-/* Whether the file is there and fits this machine: enough for a chain that stands. */
+/* Returns whether the binary exists and fits this machine, which is enough once the chain has
+ * halted. */
 bool ready_to_switch(const struct cosmovisor *tree, const char *name);
 
 #endif

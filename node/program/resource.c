@@ -1,3 +1,5 @@
+/* Interprets the resources of a KIRA plan: what each is, and whether it can be trusted
+ * (resource.h). */
 #include "node/program/resource.h"
 
 #include <stdio.h>
@@ -8,6 +10,7 @@
 #include "node/runtime/runtime.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
+/* --- the use of each resource --- */
 #include "node/base/shell.h"
 
 /* --- what each one is --- */
@@ -30,8 +33,8 @@ struct pair {
     enum resource_use use;
 };
 
-/* "container NAME", or the path of a command. */
-static bool is_way(const char *text)
+/* Returns whether the text is "container NAME" or the path of a command. */
+static bool is_install_method(const char *text)
 {
     char name[SERVICE_WAY_MAX];
     int size = 0;
@@ -40,8 +43,9 @@ static bool is_way(const char *text)
     return *text == '/' && !strpbrk(text, " \t");
 }
 
-/* The next "id: use" of the setting; false: it is none. */
-static bool pair_read(const char **at, struct pair *pair)
+/* Parses the next "id: use" of upgrade.resources, and advances *at. Returns false if it is not
+ * valid. */
+static bool parse_next_pair(const char **at, struct pair *pair)
 {
     int size = 0;
     if (sscanf(*at, " %63[^:, ] : %255[^,]%n", pair->id, pair->way, &size) != 2 || size == 0)
@@ -55,15 +59,17 @@ static bool pair_read(const char **at, struct pair *pair)
     for (pair->use = RESOURCE_PROGRAM; pair->use < RESOURCE_BESIDE; pair->use++)
         if (strcmp(uses[pair->use], pair->way) == 0)
             return true;
-    return is_way(pair->way);
+    return is_install_method(pair->way);
 }
 
-static enum resource_use use_of(const struct settings *settings, const char *id,
-                                char way[SERVICE_WAY_MAX])
+/* Looks the id up in upgrade.resources, whose text for it goes to `way`, and then among the
+ * well-known ids. */
+static enum resource_use find_resource_use(const struct settings *settings, const char *id,
+                                           char way[SERVICE_WAY_MAX])
 {
     const char *at = settings_text(settings, SETTING_UPGRADE_RESOURCES);
     struct pair pair;
-    while (at && pair_read(&at, &pair))
+    while (at && parse_next_pair(&at, &pair))
         if (strcasecmp(pair.id, id) == 0) {
             memcpy(way, pair.way, sizeof pair.way);
             return pair.use;
@@ -77,7 +83,7 @@ static enum resource_use use_of(const struct settings *settings, const char *id,
 enum resource_use resource_use(const struct settings *settings, const char *id)
 {
     char way[SERVICE_WAY_MAX];
-    return use_of(settings, id, way);
+    return find_resource_use(settings, id, way);
 }
 
 const char *resource_list(const struct query_plan *plan, const struct settings *settings,
@@ -94,8 +100,8 @@ const char *resource_list(const struct query_plan *plan, const struct settings *
 
 /* --- checksums --- */
 
-/* "sha256:..." with lower-case digits; false: it is none. */
-static bool checksum_read(const char *text, char out[RESOURCE_CHECKSUM_MAX])
+/* Writes the checksum as "KIND:HEX" in lower case. Returns false if the text is not a checksum. */
+static bool normalize_checksum(const char *text, char out[RESOURCE_CHECKSUM_MAX])
 {
     struct info_source source = {.url = ""};
     bool good = info_checksum(text, &source, NULL);
@@ -103,7 +109,7 @@ static bool checksum_read(const char *text, char out[RESOURCE_CHECKSUM_MAX])
     return good;
 }
 
-static bool is_none(const char *own)
+static bool is_checksum_waived(const char *own)
 {
     return own && strcasecmp(own, "none") == 0;
 }
@@ -115,12 +121,12 @@ bool resource_settings_good(const struct settings *settings, struct fault *fault
     char checksum[RESOURCE_CHECKSUM_MAX];
     struct pair pair;
     while (at && *at)
-        if (!pair_read(&at, &pair))
+        if (!parse_next_pair(&at, &pair))
             return settings_refuse(settings, SETTING_UPGRADE_RESOURCES, fault,
                                    "expected ID: program, service, ignored, container NAME or the "
                                    "path of a command, with commas between them, such as "
                                    "sekai-node: program, interx: container sekin-interx-1");
-    return !own || is_none(own) || checksum_read(own, checksum) ||
+    return !own || is_checksum_waived(own) || normalize_checksum(own, checksum) ||
            settings_refuse(settings, SETTING_UPGRADE_CHECKSUM, fault,
                            "expected sha256: and 64 hex digits, the 40 of a commit, or none");
 }
@@ -130,7 +136,7 @@ bool resource_ways_good(const struct settings *settings, struct fault *fault)
     const char *at = settings_text(settings, SETTING_UPGRADE_RESOURCES);
     const char *socket = settings_text(settings, SETTING_DOCKER_SOCKET);
     struct pair pair;
-    while (at && pair_read(&at, &pair)) {
+    while (at && parse_next_pair(&at, &pair)) {
         if (pair.use != RESOURCE_BESIDE ||
             (services_way_good(pair.way, fault) &&
              (!compose_does(pair.way) || compose_find(pair.way, socket, fault))))
@@ -142,33 +148,34 @@ bool resource_ways_good(const struct settings *settings, struct fault *fault)
     return true;
 }
 
-/* --- what it is --- */
+/* --- the form of a URL --- */
 
-static bool begins(const char *text, const char *with)
+static bool has_prefix(const char *text, const char *with)
 {
     return strncasecmp(text, with, strlen(with)) == 0;
 }
 
-static bool ends(const char *text, const char *with)
+static bool has_suffix(const char *text, const char *with)
 {
     size_t size = strlen(text), tail = strlen(with);
     return size > tail && strcasecmp(text + size - tail, with) == 0;
 }
 
-/* "https://github.com/KiraCore/sekai" is a page for people, and a repository for git. */
+/* Returns whether the URL is that of a git repository, as "https://github.com/KiraCore/sekai"
+ * is. */
 static bool is_repository(const char *url)
 {
     static const char *const hosts[] = {"https://github.com/", "https://gitlab.com/",
                                         "https://codeberg.org/", "https://bitbucket.org/"};
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
-        if (!begins(url, hosts[i]))
+        if (!has_prefix(url, hosts[i]))
             continue;
         const char *path = url + strlen(hosts[i]);
         size_t owner = strcspn(path, "/"), name = path[owner] ? strcspn(path + owner + 1, "/") : 0;
         return name > 0 && strlen(path) <= owner + 1 + name + 1;
     }
-    return ends(url, ".git") || begins(url, "git@") || begins(url, "git:") ||
-           begins(url, "github.com/") || begins(url, "ssh://");
+    return has_suffix(url, ".git") || has_prefix(url, "git@") || has_prefix(url, "git:") ||
+           has_prefix(url, "github.com/") || has_prefix(url, "ssh://");
 }
 
 enum resource_form resource_form(const char *url)
@@ -182,22 +189,22 @@ enum resource_form resource_form(const char *url)
     return strchr(url, ':') || strchr(url, '@') ? RESOURCE_IMAGE : RESOURCE_NOWHERE;
 }
 
-/* --- whether it may be taken --- */
+/* --- whether a resource can be used --- */
 
-/* By the plan's own checksum, else the operator's, else his word that none is needed. Of sources the commit vouches; a branch or a tag
- * can be moved. */
-static bool vouch(const struct query_resource *from, const struct settings *settings,
-                  struct resource *found, struct fault *fault)
+/* Sets found->checksum from the plan, or else from upgrade.checksum. Fails without one, unless
+ * the operator has waived it. Sources need a commit, because a branch or tag can be moved. */
+static bool choose_checksum(const struct query_resource *from, const struct settings *settings,
+                            struct resource *found, struct fault *fault)
 {
     const char *own = settings_text(settings, SETTING_UPGRADE_CHECKSUM);
     bool sources = found->form == RESOURCE_SOURCES;
     const char *const words[] = {sources ? from->version : "", from->checksum, own ? own : ""};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (checksum_read(words[i], found->checksum) &&
-            (!sources || begins(found->checksum, "sha1:")))
+        if (normalize_checksum(words[i], found->checksum) &&
+            (!sources || has_prefix(found->checksum, "sha1:")))
             return true;
     found->checksum[0] = '\0';
-    if (is_none(own))
+    if (is_checksum_waived(own))
         return true;
     if (sources)
         return fault_set(fault,
@@ -213,14 +220,15 @@ static bool vouch(const struct query_resource *from, const struct settings *sett
                      *from->checksum ? "\", which is not one" : "");
 }
 
-/* A digest belongs to the name of an image: name@sha256:... */
-static bool take_image(const struct query_resource *from, const struct settings *settings,
-                       struct resource *found, struct fault *fault)
+/* Makes the image's name include its digest, as in name@sha256:..., unless the checksum is
+ * waived. */
+static bool pin_image_digest(const struct query_resource *from, const struct settings *settings,
+                             struct resource *found, struct fault *fault)
 {
     size_t name = strcspn(from->url, "@");
     if (from->url[name])
         return true;
-    if (!vouch(from, settings, found, fault))
+    if (!choose_checksum(from, settings, found, fault))
         return false;
     const char *tag = strrchr(from->url, ':');
     if (tag && !strchr(tag, '/'))
@@ -230,16 +238,18 @@ static bool take_image(const struct query_resource *from, const struct settings 
     return true;
 }
 
-/* Programs by any command, images by the Engine alone: whoever can speak with it is as good as root, and sources are foreign. */
-static bool builds(const struct settings *settings, bool contained)
+/* Returns whether upgrade.build is usable. Any command can build a binary, but only the Docker
+ * Engine an image (`contained`): access to it equals root, and sources are untrusted. */
+static bool can_build_sources(const struct settings *settings, bool contained)
 {
     const char *build = settings_text(settings, SETTING_UPGRADE_BUILD);
-    return build && (!contained || begins(build, RESOURCE_DOCKER_BUILD));
+    return build && (!contained || has_prefix(build, RESOURCE_DOCKER_BUILD));
 }
 
-/* bring: the line with which the operator brings his own. */
-static bool take(const struct query_resource *from, const struct settings *settings,
-                 const char *bring, struct resource *found, struct fault *fault)
+/* Fills `found` if the resource suits the driver and can be verified. Otherwise the fault ends
+ * with `bring`, the command with which operators supply their own binary. */
+static bool accept_resource(const struct query_resource *from, const struct settings *settings,
+                            const char *bring, struct resource *found, struct fault *fault)
 {
     bool contained = runtime_driver(settings)->takes_image;
     struct info_source source;
@@ -253,12 +263,12 @@ static bool take(const struct query_resource *from, const struct settings *setti
     snprintf(found->url, sizeof found->url, "%s", from->url);
     snprintf(found->version, sizeof found->version, "%s", from->version);
     if (found->form == RESOURCE_IMAGE && contained)
-        return take_image(from, settings, found, fault);
+        return pin_image_digest(from, settings, found, fault);
     if (found->form == RESOURCE_FILE && !contained)
         return (info_source(from->url, &source, fault) || fault_within(fault, from->id)) &&
-               vouch(from, settings, found, fault);
-    if (found->form == RESOURCE_SOURCES && builds(settings, contained))
-        return vouch(from, settings, found, fault);
+               choose_checksum(from, settings, found, fault);
+    if (found->form == RESOURCE_SOURCES && can_build_sources(settings, contained))
+        return choose_checksum(from, settings, found, fault);
     static const char *const forms[] = {
         [RESOURCE_NOWHERE] = "no URL: get it elsewhere",
         [RESOURCE_FILE] = "a binary and not an image: get the image elsewhere",
@@ -289,7 +299,8 @@ bool resource_find(const struct query_plan *plan, const struct settings *setting
         struct fault why;
         if (resource_use(settings, plan->resources[i].id) != RESOURCE_PROGRAM)
             continue;
-        bool good = take(&plan->resources[i], settings, bring, &other, named ? &why : fault);
+        bool good =
+            accept_resource(&plan->resources[i], settings, bring, &other, named ? &why : fault);
         if (good || !named)
             *found = other;
         if (good)
@@ -305,13 +316,14 @@ bool resource_find(const struct query_plan *plan, const struct settings *setting
 
 /* --- what runs beside the node --- */
 
-/* The image by its name and its digest, as far as the plan tells them. */
-static void image_write(const struct query_resource *from, char image[SERVICE_WAY_MAX])
+/* Writes the image's name, with its digest if the plan has one. Writes "" if the resource is not
+ * a valid image. */
+static void format_service_image(const struct query_resource *from, char image[SERVICE_WAY_MAX])
 {
     static const char legal[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./:@";
     char checksum[RESOURCE_CHECKSUM_MAX];
-    bool digest = checksum_read(from->checksum, checksum) && begins(checksum, "sha256:") &&
+    bool digest = normalize_checksum(from->checksum, checksum) && has_prefix(checksum, "sha256:") &&
                   !strchr(from->url, '@');
     *image = '\0';
     if (resource_form(from->url) == RESOURCE_IMAGE && strlen(from->url) <= 180 &&
@@ -320,17 +332,21 @@ static void image_write(const struct query_resource *from, char image[SERVICE_WA
                  digest ? checksum : "");
 }
 
-/* By upgrade.build. Its checksum is the plan's own: upgrade.checksum is that of the node's program, but `none` is meant for all. */
-static void sources_write(const struct query_resource *from, const struct settings *settings,
-                          struct service *service)
+/* Decides whether upgrade.build builds the service, and from which commit. Only the plan's
+ * checksum counts: upgrade.checksum is for the node's binary, though `none` applies to all. */
+static void choose_service_commit(const struct query_resource *from,
+                                  const struct settings *settings, struct service *service)
 {
     const char *const words[] = {from->version, from->checksum};
     char checksum[RESOURCE_CHECKSUM_MAX] = "";
-    bool sources = resource_form(from->url) == RESOURCE_SOURCES && builds(settings, true);
-    service->built = sources && is_none(settings_text(settings, SETTING_UPGRADE_CHECKSUM));
+    bool sources =
+        resource_form(from->url) == RESOURCE_SOURCES && can_build_sources(settings, true);
+    service->built =
+        sources && is_checksum_waived(settings_text(settings, SETTING_UPGRADE_CHECKSUM));
     service->commit[0] = '\0';
     for (size_t i = 0; sources && i < sizeof words / sizeof *words; i++)
-        if (!*service->commit && checksum_read(words[i], checksum) && begins(checksum, "sha1:")) {
+        if (!*service->commit && normalize_checksum(words[i], checksum) &&
+            has_prefix(checksum, "sha1:")) {
             snprintf(service->commit, sizeof service->commit, "%.79s", checksum);
             service->built = true;
         }
@@ -344,10 +360,10 @@ void resource_beside(const struct query_plan *plan, const struct query_plan *cur
         struct service *service = &found->list[found->count];
         service->wanted = &plan->resources[i];
         service->before = NULL;
-        if (use_of(settings, service->wanted->id, service->way) != RESOURCE_BESIDE)
+        if (find_resource_use(settings, service->wanted->id, service->way) != RESOURCE_BESIDE)
             continue;
-        image_write(service->wanted, service->image);
-        sources_write(service->wanted, settings, service);
+        format_service_image(service->wanted, service->image);
+        choose_service_commit(service->wanted, settings, service);
         for (uint32_t j = 0; j < current->resource_count; j++)
             if (strcmp(current->resources[j].id, service->wanted->id) == 0)
                 service->before = &current->resources[j];
@@ -355,7 +371,7 @@ void resource_beside(const struct query_plan *plan, const struct query_plan *cur
     }
 }
 
-/* --- its source --- */
+/* --- conversion to a source --- */
 
 struct fetch_source resource_source(const struct resource *program, const char *trouble)
 {

@@ -1,4 +1,5 @@
-/* Where the node's program is to be had, as a plan of KIRA says it in its `resources`, and what the operator makes of them.
+/* Finds the node's binary and other services in the `resources` of a KIRA plan, by the
+ * operator's settings.
  *
  *     {id, url, version, checksum}, one a resource --+
  *                                                    +--> resource_find() --> a file, sources or an image, and what vouches for it
@@ -47,29 +48,34 @@ struct resource {
     char checksum[RESOURCE_CHECKSUM_MAX]; /* or commit; "" when the operator wants none */
 };
 
-/* False with a fault that names the setting. */
+/* Validates upgrade.resources and upgrade.checksum. The fault names the setting. */
 MUST_CHECK bool resource_settings_good(const struct settings *settings, struct fault *fault);
 
-/* Whether what the agent is to install beside the node could be: there is the command, the container. Waits for the Docker Engine. */
+/* Checks that each command or container that upgrade.resources uses to install a service exists.
+ * Waits for the Docker Engine. */
 MUST_CHECK bool resource_ways_good(const struct settings *settings, struct fault *fault);
 
-/* What is behind an address, by its form. */
+/* Tells from its form whether a URL refers to a file, a repository or an image. */
 enum resource_form resource_form(const char *url);
+/* Returns what the resource with this id is, by upgrade.resources or else by the well-known ids. */
 enum resource_use resource_use(const struct settings *settings, const char *id);
 
-/* The node's program. False with a fault: there is none, or it may not be taken; *found says what is known of it. */
+/* Finds the plan's resource for the node's binary. Fails if there is none or it must not be
+ * used; *found then holds what is known of it. */
 MUST_CHECK bool resource_find(const struct query_plan *plan, const struct settings *settings,
                               struct resource *found, struct fault *fault);
 
-/* The same for ready_look(), which borrows it. trouble: why it may not be taken, "" when it may. */
+/* Converts the resource into a source for ready_look(), which borrows its strings. `trouble` is
+ * why it must not be used, or "". */
 struct fetch_source resource_source(const struct resource *program, const char *trouble);
 
-/* What the agent is to install beside the node: count and list. current: the plan that the chain runs by, for what there is now. Borrows
- * both plans. */
+/* Fills the count and list of `found` with the other services that the agent installs for
+ * `plan`. `current` is the chain's current plan, which shows what runs now. Borrows both plans. */
 void resource_beside(const struct query_plan *plan, const struct query_plan *current,
                      const struct settings *settings, struct services_plan *found);
 
-/* "interx, frontend": the ids that are used so; "" for none. */
+/* Lists the ids of the plan's resources with this use, as in "interx, frontend". Returns "" if
+ * there are none. */
 const char *resource_list(const struct query_plan *plan, const struct settings *settings,
                           enum resource_use use, char text[FAULT_MAX]);
 

@@ -1,4 +1,5 @@
-/* The program of an upgrade out of its sources, where the operator allows it (upgrade.build).
+/* Builds the binary of an upgrade from its sources, where the operator allows it
+ * (upgrade.build).
  *
  *     git fetch VERSION --> the commit is the one that vouches --> upgrade.build --> out/NAME, NAME or build/NAME
  *
@@ -52,8 +53,10 @@ static const char unrestrict[] =
 static const char *const proxies[] = {"http_proxy", "https_proxy", "all_proxy", "no_proxy",
                                       "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"};
 
-static bool run_in(const char *around, const char *const *words, const char *folder,
-                   struct fault *fault)
+/* Runs the command `words` under bwrap with the options `around`, in which "@" stands for
+ * `folder`. Its output goes to FOLDER/log. */
+static bool run_bwrap(const char *around, const char *const *words, const char *folder,
+                      struct fault *fault)
 {
     const char *argv[WORDS_MAX];
     char sandbox[PROGRAM_PATH_MAX], log[PROGRAM_PATH_MAX];
@@ -83,26 +86,29 @@ static bool run_in(const char *around, const char *const *words, const char *fol
 }
 
 /* Ubuntu 24.04 lets only programs that it knows make namespaces. */
-static bool is_restricted(void)
+static bool are_namespaces_restricted(void)
 {
     char value[8];
     disk_line("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", value, sizeof value);
     return *value == '1' && geteuid() != 0;
 }
 
-static bool run(const char *const *words, const char *folder, struct fault *fault)
+/* Runs the command `words` in the sandbox, with the first way of providing /proc that works
+ * here. */
+static bool run_in_sandbox(const char *const *words, const char *folder, struct fault *fault)
 {
     static const char *const nothing[] = {"true", NULL};
     char around[sizeof world + 50];
     for (size_t i = 0; i < sizeof proc / sizeof *proc; i++) {
         snprintf(around, sizeof around, "%s %s /proc", world, proc[i]);
-        if (run_in(around, nothing, folder, fault))
-            return run_in(around, words, folder, fault);
+        if (run_bwrap(around, nothing, folder, fault))
+            return run_bwrap(around, words, folder, fault);
     }
-    return is_restricted() ? fault_set(fault, "%s", unrestrict) : false;
+    return are_namespaces_restricted() ? fault_set(fault, "%s", unrestrict) : false;
 }
 
-static bool folders_make(const char *folder, struct fault *fault)
+/* Creates the sandbox's folders and its /etc/profile below `folder`. */
+static bool create_sandbox_folders(const char *folder, struct fault *fault)
 {
     static const char *const folders[] = {"home", "out", "sources"};
     char path[COSMOVISOR_PATH_MAX];
@@ -118,7 +124,7 @@ static bool folders_make(const char *folder, struct fault *fault)
     return good || disk_fault(path, fault);
 }
 
-/* When the commit is looked at nothing of the sources has run, so what git says is true. */
+/* Nothing of the sources has run when the commit is checked, so git's answer can be trusted. */
 bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault)
 {
     static const char script[] =
@@ -129,7 +135,7 @@ bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *
     const char *wanted = fetch->source.checksum, *kind = strchr(wanted, ':');
     char path[COSMOVISOR_PATH_MAX], commit[65], line[100];
     wanted = kind ? kind + 1 : wanted;
-    if (!folders_make(folder, fault) || !run(words, folder, fault))
+    if (!create_sandbox_folders(folder, fault) || !run_in_sandbox(words, folder, fault))
         return false;
     snprintf(path, sizeof path, "%.4000s/commit", folder);
     disk_line(path, commit, sizeof commit);
@@ -140,8 +146,9 @@ bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *
                      fetch->source.version, *commit ? commit : "?", wanted);
 }
 
-static bool find(const char *program, const char *folder, char path[COSMOVISOR_PATH_MAX],
-                 struct fault *fault)
+/* Looks for the binary where builds usually leave it, and writes its path. */
+static bool find_built_binary(const char *program, const char *folder,
+                              char path[COSMOVISOR_PATH_MAX], struct fault *fault)
 {
     static const char *const places[] = {"out", "sources", "sources/build", "sources/bin"};
     struct stat about;
@@ -161,8 +168,8 @@ bool sources_build(const struct fetch *fetch, const char *folder, char path[COSM
 {
     char **words = settings_words(fetch->build, fault);
     bool good = words && fetch_sources(fetch, folder, fault) &&
-                run((const char *const *)words, folder, fault) &&
-                find(fetch->tree->name, folder, path, fault);
+                run_in_sandbox((const char *const *)words, folder, fault) &&
+                find_built_binary(fetch->tree->name, folder, path, fault);
     free(words);
     return good || fault_within(fault, info_show_url(fetch->source.url).text);
 }

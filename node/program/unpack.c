@@ -1,5 +1,6 @@
-/* A program out of what was downloaded: the file itself, compressed or not, or an archive (tar or zip, compressed as
- * libarchive knows it) with BIN/NAME, NAME or one file only in it; or a package of Debian, from which only NAME is taken.
+/* Extracts the binary from a download. That is the file itself, compressed or not; an archive
+ * (tar or zip, compressed as libarchive knows it) with BIN/NAME, NAME or a single file; or a
+ * Debian package, from which only NAME is taken.
  *
  * Folders and files are made, and nothing else: links and devices are passed over, and an archive with a path that leads out of
  * its folder is refused as a whole.
@@ -35,7 +36,7 @@ struct work {
     char only[PATH_ROOM]; /* the first file, where it was put */
 };
 
-static bool broken(const struct work *work, const char *what, struct fault *fault)
+static bool set_archive_fault(const struct work *work, const char *what, struct fault *fault)
 {
     const char *why = archive_error_string(work->archive);
     return fault_set(fault, "%s: %.150s", what, why ? why : "unknown");
@@ -43,8 +44,9 @@ static bool broken(const struct work *work, const char *what, struct fault *faul
 
 /* --- names --- */
 
-/* "./a//b/" and "/a/b" become "a/b"; false: it leads elsewhere. "" is the folder itself. */
-static bool path_clean(const char *name, char out[PATH_ROOM])
+/* Turns "./a//b/" and "/a/b" into "a/b"; "" is the folder itself. Returns false if the path has
+ * ".." or is too long. */
+static bool normalize_entry_path(const char *name, char out[PATH_ROOM])
 {
     size_t length = 0;
     *out = '\0';
@@ -61,8 +63,8 @@ static bool path_clean(const char *name, char out[PATH_ROOM])
     return true;
 }
 
-/* The part below `within`; NULL: it lies beside that. */
-static const char *path_below(const char *path, const char *within)
+/* Returns the part of `path` below `within`, or NULL if it is outside. */
+static const char *strip_folder_prefix(const char *path, const char *within)
 {
     size_t length = strlen(within);
     if (length == 0)
@@ -70,7 +72,7 @@ static const char *path_below(const char *path, const char *within)
     return strncmp(path, within, length) == 0 && path[length] == '/' ? path + length + 1 : NULL;
 }
 
-static bool folders_make(int folder, const char *path, struct fault *fault)
+static bool create_parent_folders(int folder, const char *path, struct fault *fault)
 {
     char part[PATH_ROOM];
     for (const char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {
@@ -83,7 +85,8 @@ static bool folders_make(int folder, const char *path, struct fault *fault)
 
 /* --- contents --- */
 
-static bool pour(struct work *work, int fd, struct fault *fault)
+/* Copies the current entry's data to `fd`, within the limits of total size and disk space. */
+static bool copy_entry_data(struct work *work, int fd, struct fault *fault)
 {
     static char piece[PIECE];
     la_ssize_t size;
@@ -97,49 +100,55 @@ static bool pour(struct work *work, int fd, struct fault *fault)
         if (!secret_show(fd, piece, (size_t)size))
             return fault_set(fault, "%s", strerror(errno));
     }
-    return size == 0 || broken(work, "it is damaged", fault);
+    return size == 0 || set_archive_fault(work, "it is damaged", fault);
 }
 
-static bool file_write(struct work *work, const char *path, mode_t mode, struct fault *fault)
+/* Writes the current entry to a new file at `path`, and syncs it. */
+static bool extract_to_file(struct work *work, const char *path, mode_t mode, struct fault *fault)
 {
-    if (!folders_make(work->folder, path, fault))
+    if (!create_parent_folders(work->folder, path, fault))
         return false;
     int OPENED fd =
         openat(work->folder, path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
     if (work->files++ == 0)
         snprintf(work->only, sizeof work->only, "%s", path);
     return fd < 0 ? disk_fault(path, fault)
-                  : pour(work, fd, fault) && (fsync(fd) == 0 || disk_fault(path, fault));
+                  : copy_entry_data(work, fd, fault) && (fsync(fd) == 0 || disk_fault(path, fault));
 }
 
-static bool entry_take(struct work *work, struct archive_entry *entry, struct fault *fault)
+/* Extracts the entry if it is a regular file in the wanted folder. Fails if its path is not
+ * safe. */
+static bool extract_archive_entry(struct work *work, struct archive_entry *entry,
+                                  struct fault *fault)
 {
     char path[PATH_ROOM];
     const char *name = archive_entry_pathname(entry);
     mode_t type = archive_entry_filetype(entry);
-    if (!path_clean(name, path))
+    if (!normalize_entry_path(name, path))
         return fault_set(fault, "it is refused: \"%.100s\" leads out of its folder",
                          name ? name : "a name that is not text");
-    const char *below = path_below(path, work->within);
+    const char *below = strip_folder_prefix(path, work->within);
     if (!below || !*below || (type != AE_IFREG && type != 0) || archive_entry_hardlink(entry))
         return true;
     if (strcmp(below, work->file) == 0)
         return fault_set(fault, "it is refused: stagger uses the name \"%.100s\" itself", path);
-    return file_write(work, below, archive_entry_perm(entry) & 0111 ? 0755 : 0644, fault);
+    return extract_to_file(work, below, archive_entry_perm(entry) & 0111 ? 0755 : 0644, fault);
 }
 
-/* Of a package nothing is of use but the program, wherever it would be installed. */
-static bool entry_pick(struct work *work, struct archive_entry *entry, struct fault *fault)
+/* Extracts the entry only if it is the Debian package's data archive or, within that, the
+ * binary, wherever it would be installed. */
+static bool extract_package_entry(struct work *work, struct archive_entry *entry,
+                                  struct fault *fault)
 {
     const char *name = archive_entry_pathname(entry), *file = name ? launch_name(name) : NULL;
     if (!file || archive_entry_filetype(entry) != AE_IFREG || archive_entry_hardlink(entry))
         return true;
     if (work->wanted == PACKED_ONLY)
-        return strncmp(file, "data.tar", 8) != 0 || file_write(work, PACKED, 0644, fault);
-    return strcmp(file, work->program) != 0 || file_write(work, file, 0755, fault);
+        return strncmp(file, "data.tar", 8) != 0 || extract_to_file(work, PACKED, 0644, fault);
+    return strcmp(file, work->program) != 0 || extract_to_file(work, file, 0755, fault);
 }
 
-static bool entries_take(struct work *work, struct fault *fault)
+static bool extract_all_entries(struct work *work, struct fault *fault)
 {
     struct archive_entry *entry;
     for (uint32_t i = 0; i < ENTRIES_MAX; i++) {
@@ -147,24 +156,26 @@ static bool entries_take(struct work *work, struct fault *fault)
         if (result == ARCHIVE_EOF)
             return true;
         if (result < ARCHIVE_WARN)
-            return broken(work, "it cannot be unpacked", fault);
-        if (!(work->wanted == ALL ? entry_take : entry_pick)(work, entry, fault))
+            return set_archive_fault(work, "it cannot be unpacked", fault);
+        if (!(work->wanted == ALL ? extract_archive_entry : extract_package_entry)(work, entry,
+                                                                                   fault))
             return false;
     }
     return fault_set(fault, "it is refused: it holds more than %d files", ENTRIES_MAX);
 }
 
-/* --- what it is --- */
+/* --- kinds of download --- */
 
-/* Whether the file begins so. */
-static bool is(int fd, const char *head)
+/* Returns whether the file begins with `head`. */
+static bool has_magic(int fd, const char *head)
 {
     char text[32] = "";
     return pread(fd, text, strlen(head), 0) > 0 && memcmp(text, head, strlen(head)) == 0;
 }
 
-/* The reader of "raw" data takes anything; what it gets has one entry, "data". */
-static bool archive_take(struct work *work, int fd, struct fault *fault)
+/* Extracts the archive in `fd`. libarchive's "raw" format accepts any other file, as one entry
+ * named "data". */
+static bool extract_archive(struct work *work, int fd, struct fault *fault)
 {
     work->archive = archive_read_new();
     if (!work->archive)
@@ -177,28 +188,29 @@ static bool archive_take(struct work *work, int fd, struct fault *fault)
     else
         archive_read_support_format_raw(work->archive);
     bool good = (archive_read_open_fd(work->archive, fd, PIECE) == ARCHIVE_OK ||
-                 broken(work, "it cannot be unpacked", fault)) &&
-                entries_take(work, fault);
+                 set_archive_fault(work, "it cannot be unpacked", fault)) &&
+                extract_all_entries(work, fault);
     (void)archive_read_free(work->archive);
     return good;
 }
 
-static bool package_take(struct work *work, int fd, struct fault *fault)
+/* Extracts the package's data archive, and then the binary from that. */
+static bool extract_debian_package(struct work *work, int fd, struct fault *fault)
 {
     work->wanted = PACKED_ONLY;
-    if (!archive_take(work, fd, fault))
+    if (!extract_archive(work, fd, fault))
         return false;
     int OPENED packed = openat(work->folder, PACKED, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (packed < 0)
         return fault_set(fault, "it is a package without contents");
     work->wanted = PROGRAM_ONLY;
     work->files = 0;
-    return archive_take(work, packed, fault) &&
+    return extract_archive(work, packed, fault) &&
            (unlinkat(work->folder, PACKED, 0) == 0 || disk_fault(PACKED, fault));
 }
 
-/* A second name for the file: nothing is copied. */
-static bool plain_take(struct work *work, struct fault *fault)
+/* Treats the download itself as the binary, by giving it a second name. */
+static bool link_plain_binary(struct work *work, struct fault *fault)
 {
     snprintf(work->only, sizeof work->only, "%s.program", work->file);
     work->files = 1;
@@ -206,7 +218,7 @@ static bool plain_take(struct work *work, struct fault *fault)
            disk_fault(work->only, fault);
 }
 
-/* --- the program among it --- */
+/* --- choosing the binary --- */
 
 static bool is_file(int folder, const char *path)
 {
@@ -214,15 +226,21 @@ static bool is_file(int folder, const char *path)
     return fstatat(folder, path, &about, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(about.st_mode);
 }
 
-static bool program_place(const struct work *work, struct fault *fault)
+/* Takes bin/NAME, NAME or the only extracted file as the binary, and makes it the executable
+ * bin/NAME. */
+static bool move_binary_into_bin(const struct work *work, struct fault *fault)
 {
     int folder = work->folder;
     char place[PATH_ROOM];
     snprintf(place, sizeof place, BIN "/%s", work->program);
-    const char *from = is_file(folder, place)           ? place
-                       : is_file(folder, work->program) ? work->program
-                       : work->files == 1               ? work->only
-                                                        : NULL;
+    const char *from = NULL;
+
+    if (is_file(folder, place))
+        from = place;
+    else if (is_file(folder, work->program))
+        from = work->program;
+    else if (work->files == 1)
+        from = work->only;
     if (!from)
         return fault_set(fault, "it holds neither " BIN "/%.64s nor %.64s", work->program,
                          work->program);
@@ -240,9 +258,14 @@ bool unpack_program(int folder, const char *file, const char *program,
     int OPENED fd = openat(folder, file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
         return disk_fault(file, fault);
-    bool plain = source->plain || is(fd, "\177ELF") || is(fd, "#!");
-    return (plain                              ? plain_take(&work, fault)
-            : is(fd, "!<arch>\ndebian-binary") ? package_take(&work, fd, fault)
-                                               : archive_take(&work, fd, fault)) &&
-           program_place(&work, fault);
+    bool plain = source->plain || has_magic(fd, "\177ELF") || has_magic(fd, "#!");
+    bool good;
+
+    if (plain)
+        good = link_plain_binary(&work, fault);
+    else if (has_magic(fd, "!<arch>\ndebian-binary"))
+        good = extract_debian_package(&work, fd, fault);
+    else
+        good = extract_archive(&work, fd, fault);
+    return good && move_binary_into_bin(&work, fault);
 }
