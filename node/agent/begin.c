@@ -1,4 +1,5 @@
-/* The start: the chain is asked who we are; then journal, runtime and gossip are opened, and blocks are read. */
+/* The agent's start: it asks the chain which validator this is, then opens the journal, the runtime
+ * and gossip, and starts reading blocks. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -15,8 +16,10 @@
     (CHAIN_STATUS | CHAIN_RECORDS | CHAIN_SET | CHAIN_PROPERTIES | CHAIN_ACCOUNT | CHAIN_FEES |    \
      CHAIN_PLAN | CHAIN_VOTES)
 
-/* --- what opens when we know who we are --- */
+/* --- what is opened once the validator is known --- */
 
+/* Opens this validator's journal, after moving aside that of a chain before an upgrade, and
+ * restores the agent's state from it. */
 static bool open_journal(struct agent *agent, struct fault *fault)
 {
     const char *dir = agent_dir(agent);
@@ -45,9 +48,12 @@ static bool open_journal(struct agent *agent, struct fault *fault)
     return true;
 }
 
-static bool open_the_rest(struct agent *agent, struct fault *fault)
+/* Opens the journal and the runtime if they are not open yet. A runtime that was created without
+ * the journal is created again with its stored state. */
+static bool open_journal_and_runtime(struct agent *agent, struct fault *fault)
 {
-    /* at the first start of all it was there before the journal, and knows of nothing that was kept */
+    /* At the very first start the runtime is created before the journal, without its stored
+     * state. */
     bool is_blank = agent->runtime && !agent->journal;
     struct runtime_facts *facts = &agent->node.facts;
     snprintf(facts->chain_id, sizeof facts->chain_id, "%s", agent->self.chain_id);
@@ -63,22 +69,24 @@ static bool open_the_rest(struct agent *agent, struct fault *fault)
     return agent->runtime || agent_runtime_start(agent, fault);
 }
 
-static bool identify(struct agent *agent, struct fault *fault)
+/* Writes agent.json if the identity is new, then opens the journal, the runtime and gossip. */
+static bool save_identity_and_open(struct agent *agent, struct fault *fault)
 {
     if (!agent->self.known && !agent_file_write(agent, fault))
         return false;
     agent->self.known = true;
-    return open_the_rest(agent, fault) && agent_peers_start(agent, fault);
+    return open_journal_and_runtime(agent, fault) && agent_peers_start(agent, fault);
 }
 
 bool agent_open_known(struct agent *agent, struct fault *fault)
 {
     if (!agent->self.known)
         return agent_runtime_start(agent, fault);
-    return open_the_rest(agent, fault) && (!agent->life.rests || agent_peers_start(agent, fault));
+    return open_journal_and_runtime(agent, fault) &&
+           (!agent->life.rests || agent_peers_start(agent, fault));
 }
 
-/* --- asking --- */
+/* --- identifying the validator on the chain --- */
 
 void agent_follow_again(void *owner)
 {
@@ -89,8 +97,10 @@ void agent_follow_again(void *owner)
         agent_blocks_again(agent);
 }
 
-static bool same_network(struct agent *agent, const struct chain_facts *facts,
-                         const struct query_record *record, struct fault *fault)
+/* Checks that the chain id and the validator's consensus key are those that the agent remembers, if
+ * it remembers any. */
+static bool check_same_identity(struct agent *agent, const struct chain_facts *facts,
+                                const struct query_record *record, struct fault *fault)
 {
     if (!agent->self.known)
         return true;
@@ -106,7 +116,9 @@ static bool same_network(struct agent *agent, const struct chain_facts *facts,
                      "agent remembers: `stagger forget` lets it start from scratch");
 }
 
-/* The node signs with a new key, as chains let validators change it. What the journal holds is of the old one. */
+/* Switches to the consensus key that the node now signs with, if the chain has replaced the
+ * remembered one by it. The journal belongs to the old key and is moved aside. If the core already
+ * runs, it restarts the agent and returns false. */
 static bool adopt_new_key(struct agent *agent, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
@@ -114,7 +126,7 @@ static bool adopt_new_key(struct agent *agent, struct fault *fault)
     if (facts->status_at.endpoint != 0 || memcmp(shown, agent->self.validator, ADDRESS_SIZE) == 0 ||
         !chain_record_at(facts, shown) || chain_record_at(facts, agent->self.validator))
         return true;
-    if (agent->turn.started) { /* it runs without blocks, as the old one */
+    if (agent->turn.started) { /* the core runs without blocks, under the old key */
         agent_anew(agent);
         return fault_set(
             fault, "the validator has changed its consensus key: the agent starts from scratch");
@@ -129,8 +141,9 @@ static bool adopt_new_key(struct agent *agent, struct fault *fault)
     return agent_file_write(agent, fault);
 }
 
-/* Without an account we are whom our own node signs for. */
-static bool adopt_node(struct agent *agent, struct fault *fault)
+/* Takes the agent's identity from the key that its node signs with, on a chain where it has no
+ * account. Fails if the node does not answer or is not a validator. */
+static bool identify_by_node_key(struct agent *agent, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     if (agent->self.known) {
@@ -144,17 +157,18 @@ static bool adopt_node(struct agent *agent, struct fault *fault)
             fault,
             "%s does not answer: nothing new is started until it has reported which validator it is",
             rpc_endpoint_url(agent->rpc, 0));
-    memcpy(agent->self.account, facts->status.address, ADDRESS_SIZE); /* perhaps nobody's */
+    memcpy(agent->self.account, facts->status.address, ADDRESS_SIZE); /* might not be a validator */
     return chain_record_of(facts, agent->self.account) || facts->patience.who.found ||
            fault_set(fault, "%s is not a validator of chain %s: it is not in the set",
                      rpc_endpoint_url(agent->rpc, 0), facts->status.chain_id);
 }
 
-/* Whether everything is there that an agent needs; says what is not. */
-static bool recognise(struct agent *agent, struct fault *fault)
+/* Finds this validator in the chain's facts, and stores its chain id, moniker and consensus
+ * address. Otherwise the fault says what is missing. */
+static bool identify_validator(struct agent *agent, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
-    if (chain_driver_of(agent->chain)->watches_only && !adopt_node(agent, fault))
+    if (chain_driver_of(agent->chain)->watches_only && !identify_by_node_key(agent, fault))
         return false;
     const struct query_record *record = chain_record_of(facts, agent->self.account);
     struct query_record outside = {.moniker = ""}; /* jailed, or with too little stake */
@@ -173,7 +187,7 @@ static bool recognise(struct agent *agent, struct fault *fault)
                          "signer) to the key of the validator's account, or claim a seat first",
                          account, facts->status.chain_id);
     }
-    if (!same_network(agent, facts, record, fault))
+    if (!check_same_identity(agent, facts, record, fault))
         return false;
     snprintf(agent->self.chain_id, sizeof agent->self.chain_id, "%s", facts->status.chain_id);
     snprintf(agent->self.moniker, sizeof agent->self.moniker, "%s", record->moniker);
@@ -181,18 +195,21 @@ static bool recognise(struct agent *agent, struct fault *fault)
     return true;
 }
 
-static bool begin(struct agent *agent, struct fault *fault)
+/* Completes the start once the chain has answered: identifies the validator, builds the charter,
+ * opens the agent's files and starts reading blocks. */
+static bool start_following_chain(struct agent *agent, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     uint64_t least = facts->properties_at.known ? facts->properties.min_validators : 1;
-    return recognise(agent, fault) &&
+    return identify_validator(agent, fault) &&
            settings_charter(agent->settings, agent->self.chain_id, least > 0 ? least : 1,
                             &agent->charter, fault) &&
-           identify(agent, fault) && agent_blocks_start(agent, fault);
+           save_identity_and_open(agent, fault) && agent_blocks_start(agent, fault);
 }
 
-/* It is in no set: jailed, or with too little stake. */
-static void on_outside(void *owner, const struct fault *trouble)
+/* Reports why the validator is not in the set, such as jail or too little stake, and schedules the
+ * next try to connect. */
+static void on_outside_state_fetched(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
     if (agent->life.rests)
@@ -203,20 +220,22 @@ static void on_outside(void *owner, const struct fault *trouble)
     wake_set(agent->follow.again, OUTSIDE_RETRY_MS);
 }
 
-static void on_connected(void *owner, const struct fault *trouble)
+/* Starts following the chain once the start's queries are answered. On a failure it reports what
+ * the agent waits for, and retries. */
+static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
     struct fault fault;
     if (agent->life.rests)
         return;
-    if (!trouble && begin(agent, &fault)) {
+    if (!trouble && start_following_chain(agent, &fault)) {
         agent->follow.stage = AGENT_READING;
         agent->follow.records_asked_ms = zclock_mono();
         agent_progress(agent, "reading blocks");
         return;
     }
     if (!trouble && agent_is_outside(agent)) {
-        chain_ask(agent->chain, CHAIN_SELF, agent->self.account, on_outside, agent);
+        chain_ask(agent->chain, CHAIN_SELF, agent->self.account, on_outside_state_fetched, agent);
         return;
     }
     agent_wait_for(agent, "%s", trouble ? trouble->text : fault.text);
@@ -224,16 +243,18 @@ static void on_connected(void *owner, const struct fault *trouble)
     wake_set(agent->follow.again, CONNECT_RETRY_MS);
 }
 
-static void on_compared(void *owner)
+/* Queries the facts that the start needs. */
+static void on_endpoints_compared(void *owner)
 {
     struct agent *agent = owner;
-    chain_ask(agent->chain, CONNECT_TOPICS, agent->self.account, on_connected, agent);
+    chain_ask(agent->chain, CONNECT_TOPICS, agent->self.account, on_chain_facts_fetched, agent);
 }
 
-/* Endpoints are compared anew: those that were down a moment ago may be up, our own node above all. */
+/* Starts one try to connect. The endpoints are compared again, since those that were down might be
+ * up now, above all the agent's own node. */
 void agent_connect(struct agent *agent)
 {
     if (agent->life.rests)
-        return; /* no chain is there to be asked */
-    chain_compare(agent->chain, on_compared, agent);
+        return; /* there is no chain to ask */
+    chain_compare(agent->chain, on_endpoints_compared, agent);
 }

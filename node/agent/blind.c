@@ -1,13 +1,15 @@
-/* Without blocks, because nobody answers or because what answers keeps too little: the core runs on a view that has none
- * and ends what it began (coord/alone.c). All that it needs then is our own state, from any endpoint, and what our node
- * says of itself. When blocks can be read it begins anew, as after a crash. */
+/* Runs the core while no blocks can be read ("blind"), because no node answers or those that do
+ * keep too little. The core gets an empty view and finishes the turn that it has begun
+ * (coord/alone.c). For that it needs only the validator's own state, from any endpoint, and the
+ * node's status. Once blocks can be read, it restarts as after a crash. */
 #include "node/agent/internal.h"
 #include "node/guard/guard.h"
 
-#define BLIND_MS 15000 /* without a core that sees blocks */
-#define LOOK_MS 3000
+#define BLIND_MS 15000 /* how long the core waits for blocks before it runs blind */
+#define POLL_MS 3000
 
-static void begin(struct agent *agent)
+/* Starts the core on an empty view, so that it can finish a turn in progress. */
+static void start_core_without_blocks(struct agent *agent)
 {
     struct charter charter;
     struct fault fault;
@@ -24,11 +26,12 @@ static void begin(struct agent *agent)
     agent_core_begin(agent, view_enrol(agent->follow.blind, agent->self.validator));
 }
 
-/* A turn or a maintenance has the node down, and it might be the only one that could answer. Only the core can decide to start it. */
+/* Starts the core without blocks at once if a turn or a maintenance has the node down. That node
+ * might be the only one that could answer, and only the core can decide to start it. */
 void agent_blind_hurry(struct agent *agent)
 {
     if (agent->journal && !agent->turn.started && !agent_node_is_wanted(agent))
-        begin(agent);
+        start_core_without_blocks(agent);
 }
 
 void agent_blind_end(struct agent *agent)
@@ -50,7 +53,7 @@ void agent_suspend(struct agent *agent)
 
 void agent_rest(struct agent *agent)
 {
-    agent_runtime_replaced(agent); /* it will be */
+    agent_runtime_replaced(agent); /* the upgrade will replace the version */
     guard_drop_signing(agent);
     agent_blind_end(agent);
     agent_suspend(agent);
@@ -58,7 +61,9 @@ void agent_rest(struct agent *agent)
     agent->follow.stage = AGENT_CONNECTING;
 }
 
-static void on_compared(void *owner)
+/* Passes the node's state, as the comparison of endpoints shows it, to the core that runs without
+ * blocks. */
+static void on_endpoints_compared(void *owner)
 {
     struct agent *agent = owner;
     agent->follow.blind_ticket = 0;
@@ -73,17 +78,17 @@ static void on_compared(void *owner)
 void agent_blind_beat(struct agent *agent)
 {
     int64_t now_ms = zclock_mono();
-    /* blocks come, however slowly: only a turn that was begun cannot wait for the last of them */
+    /* While blocks arrive, however slowly, only a turn in progress cannot wait for the last one. */
     bool waits =
         now_ms - agent->follow.read_ms < BLIND_MS && coord_between_turns(agent->found.memory.state);
     if (!agent->journal || (agent->turn.started && !agent->follow.blind) || agent->life.rests)
         return;
     if (!agent->follow.blind && now_ms - agent->follow.unheard_ms >= BLIND_MS && !waits)
-        begin(agent);
+        start_core_without_blocks(agent);
     if (!agent->follow.blind || agent->follow.blind_ticket != 0 ||
-        now_ms - agent->follow.blind_asked_ms < LOOK_MS)
+        now_ms - agent->follow.blind_asked_ms < POLL_MS)
         return;
     agent->follow.blind_asked_ms = now_ms;
-    agent->follow.blind_ticket = chain_compare(agent->chain, on_compared, agent);
+    agent->follow.blind_ticket = chain_compare(agent->chain, on_endpoints_compared, agent);
     agent_ask_self(agent);
 }

@@ -1,5 +1,6 @@
-/* What the agent remembers of itself is of another chain, or of another key: it begins again as at its first start. A network that
- * begins again is recognised by its blocks (feed.h); whatever else may be a mistake in the settings, so people say it. */
+/* Lets the agent forget its identity and start as for the first time, if what it remembers belongs
+ * to a different chain or key. A restarted network is recognized by its blocks (feed.h). Any other
+ * case might be a mistake in the settings, so the operator must ask for it. */
 #include <string.h>
 
 #include "node/agent/desk.h"
@@ -22,8 +23,9 @@ void agent_forget_files(struct agent *agent)
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
-/* Our node shows another chain, another history of it, or another key than those that we remember. */
-static bool is_contradicted(const struct agent *agent)
+/* Returns whether the agent's node shows a different chain, history or key from those that the
+ * agent remembers. */
+static bool node_contradicts_identity(const struct agent *agent)
 {
     const struct feed_own *own = agent_own(agent);
     const struct chain_facts *facts = agent_facts(agent);
@@ -37,15 +39,18 @@ static bool is_contradicted(const struct agent *agent)
             !agent_is_ours(agent, facts->status.address));
 }
 
+/* Returns the refusal of `stagger forget` if the node still has the remembered chain and key, or
+ * else NULL. */
 json_t *agent_refuse_forget(const struct agent *agent)
 {
-    if (is_contradicted(agent))
+    if (node_contradicts_identity(agent))
         return NULL;
     return json_refusal(
         COMMAND_REFUSED, "nothing",
         "its node still has the chain and the key that this agent remembers: there is nothing to forget");
 }
 
+/* Carries out `stagger forget`, and returns its JSON answer or refusal. */
 json_t *agent_ask_forget(struct agent *agent)
 {
     json_t *refusal = agent_refuse_forget(agent);

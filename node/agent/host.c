@@ -1,3 +1,4 @@
+/* Takes a turn to reboot this host, for the reboot-required file or for a FleetLock client. */
 #include "node/agent/host.h"
 
 #include <assert.h>
@@ -18,9 +19,9 @@
 #include "node/surface/web.h"
 #include "proto/base/input.h"
 
-#define KEPT "host-boot"
-#define KEPT_MAX 200
-#define AGAIN_MS 60000 /* a turn that was refused */
+#define STATE_FILE "host-boot"
+#define STATE_MAX 200
+#define RETRY_MS 60000 /* after a turn was refused */
 #define COMMAND_MS 60000
 #define HELD_MS 8000   /* more than the listener lets pass between two calls for a held request */
 #define DOWN_MS 600000 /* from the command to the end of this boot */
@@ -30,7 +31,7 @@
     "needs a timeout of 30 minutes"
 #define DAY_MS INT64_C(86400000)
 #define REASON_BYTES 200 /* as the agent keeps them */
-#define ASKS "the host needs a reboot: "
+#define REASON_PREFIX "the host needs a reboot: "
 
 #define CLIENT "FleetLock client " /* how `who` begins for one that has to ask again */
 #define ID_MAX 100
@@ -38,44 +39,47 @@
 #define LEASE_MS 1200000
 /* zincati waits for 30 minutes, and asks again five minutes after a refusal, for which the validator would be out for nothing. */
 #define HOLD_MS 1500000
-/* Who hangs up sooner, as a proxy does, would not learn that the host may be booted, and the validator would be out for nothing. */
+/* A client must hold on this long first. One that hangs up sooner, as a proxy does, would not learn
+ * that it can reboot, and the validator would be out for nothing. */
 #define LISTENS_MS 5000
-#define LOOKS_MS 3000 /* of clients that may not wait for longer than some seconds */
+#define LOOKS_MS 3000 /* the same for clients that wait only a few seconds */
 #define LOCAL "local" /* of web.fleet_lock */
 
 struct agent_host {
-    /* of the latest state of the file that a boot was asked for; in KEPT */
+    /* The version of the file for which a reboot was last requested. It is stored in STATE_FILE. */
     int64_t file_ns; /* when it was written, 0: never */
     int64_t asked_ms;
-    char boot[BOOT_ID_MAX]; /* in which the host was then */
-    int failed;             /* 1: no boot came of it, so it is asked for again */
+    char boot[BOOT_ID_MAX]; /* the host's boot id at that time */
+    int failed;             /* 1: no reboot followed, so it is requested again */
 
     int64_t again_ms;    /* zclock_mono() */
     int64_t pause_ms;    /* before the next try; it doubles */
     int64_t installs_ms; /* zclock_mono() since when packages are installed, 0: they are not */
     struct errand *errand;
     char line[ERRAND_LINE_MAX];
-    int64_t ordered_ms; /* of the command that boots it, 0: not yet */
-    int64_t heard_ms;   /* of who asks by FleetLock */
-    bool held, gone;    /* it has no answer yet, and has hung up */
+    int64_t ordered_ms; /* when the reboot command was started; 0: not yet */
+    int64_t heard_ms;   /* when a reboot was last asked for */
+    bool held, gone;    /* the FleetLock request is held; its client has hung up */
 };
 
-/* --- whose pause it is --- */
+/* --- the state of the pause --- */
 
-/* A pause for work on this host has begun, or is wanted. */
-static bool is_paused(const struct agent *agent)
+/* Returns whether a pause for work on this host is wanted or has begun. */
+static bool is_maintenance_requested(const struct agent *agent)
 {
     return agent->turn.started && agent->core.memory.errand == ERRAND_MAINTENANCE;
 }
 
-static bool is_out(const struct agent *agent)
+/* Returns whether that pause has taken effect, so that the host can reboot. */
+static bool is_out_for_maintenance(const struct agent *agent)
 {
-    return is_paused(agent) && agent_is_away(agent);
+    return is_maintenance_requested(agent) && agent_is_away(agent);
 }
 
-/* A pause interrupts the trial of a version, and one that does not work would stay for so long. Outside of the set a trial may last for long. After a good
- * first minute a boot need not wait for the rest. */
-static bool is_on_trial(const struct agent *agent)
+/* Returns whether a reboot must wait because the node's version has just begun its trial. A pause
+ * would interrupt the trial, and keep a broken version for that long. It does not wait after a good
+ * first minute, nor outside the set, where a trial can last long. */
+static bool must_wait_for_trial(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     int64_t well_ms = agent->guard.trial.evidence.period.ms;
@@ -85,18 +89,20 @@ static bool is_on_trial(const struct agent *agent)
            (returns || (agent_is_ready(agent) && agent_in_set(agent)));
 }
 
-/* The reason of the pause tells, as the journal keeps it over restarts. */
+/* Returns whether the pause was requested for a reboot by `who`. The pause's reason shows that, and
+ * the journal keeps it across restarts. */
 static bool is_paused_by(const struct agent *agent, const char *who)
 {
     char reason[REASON_BYTES];
-    snprintf(reason, sizeof reason, ASKS "%.150s", who);
-    return is_paused(agent) && strcmp(agent->turn.reason, reason) == 0;
+    snprintf(reason, sizeof reason, REASON_PREFIX "%.150s", who);
+    return is_maintenance_requested(agent) && strcmp(agent->turn.reason, reason) == 0;
 }
 
-/* --- asking --- */
+/* --- requesting a turn --- */
 
-/* What an order was answered with; its code is one of those that FleetLock's clients may hear. */
-static struct agent_reason reason_in(const json_t *answer)
+/* Converts the JSON answer to a pause request into a reason, with one of the codes that FleetLock
+ * clients can be given. */
+static struct agent_reason make_refusal_reason(const json_t *answer)
 {
     static const char *const codes[] = {"not-ready", "no-turns", "boot", "busy"};
     const char *code = in_text(answer, "code"), *text = in_text(answer, "text");
@@ -107,80 +113,85 @@ static struct agent_reason reason_in(const json_t *answer)
     return agent_because(known, true, "%s", *text ? text : "the agent refuses");
 }
 
-enum answer {
-    MAY,   /* out of the set: boot it now */
-    WAITS, /* a turn is asked for */
-    REFUSED,
+enum reboot_answer {
+    REBOOT_NOW,   /* out of the set: boot it now */
+    REBOOT_WAITS, /* a turn is asked for */
+    REBOOT_REFUSED,
 };
 
-/* For a turn to boot this host, or again for the one that is in progress: `who` names who wants it, in a few words. */
-static enum answer ask(struct agent *agent, const char *who, struct agent_reason *why)
+/* Requests a turn to reboot this host for `who`, or checks on the one in progress. Sets *why unless
+ * the answer is REBOOT_NOW. */
+static enum reboot_answer request_reboot_turn(struct agent *agent, const char *who,
+                                              struct agent_reason *why)
 {
     struct agent_request request = {
         .question = ASK_PAUSE, .until_boot = true, .expected_ms = EXPECTED_UNSAID};
     bool ours = is_paused_by(agent, who);
-    snprintf(request.reason, sizeof request.reason, ASKS "%.150s", who);
+    snprintf(request.reason, sizeof request.reason, REASON_PREFIX "%.150s", who);
     agent->host->heard_ms = zclock_mono();
-    if (!ours && !*agent->turn.until_boot && is_paused(agent)) {
+    if (!ours && !*agent->turn.until_boot && is_maintenance_requested(agent)) {
         *why = agent_because("busy", true,
                              "someone works on this host by hand (%.150s): `stagger unpause` first",
                              agent->turn.reason);
-        return REFUSED;
+        return REBOOT_REFUSED;
     }
-    if (!ours && is_on_trial(agent)) {
+    if (!ours && must_wait_for_trial(agent)) {
         *why = agent_because("busy", false,
                              "the node's version is on trial, usually for a minute: ask again");
-        return REFUSED;
+        return REBOOT_REFUSED;
     }
-    if (!ours && !is_out(agent)) {
+    if (!ours && !is_out_for_maintenance(agent)) {
         json_t *answer = agent_order(agent, NULL, &request);
-        bool good = in_bool(answer, "ok");
-        *why = reason_in(answer);
+        bool ok = in_bool(answer, "ok");
+        *why = make_refusal_reason(answer);
         json_decref(answer);
-        if (!good)
-            return REFUSED;
+        if (!ok)
+            return REBOOT_REFUSED;
     }
-    if (is_out(agent))
-        return MAY;
+    if (is_out_for_maintenance(agent))
+        return REBOOT_NOW;
     const struct agent_stand stand = agent_stand(agent);
     *why = stand.why.code ? stand.why : agent_because("turn", false, "%s", stand.sentence);
-    return WAITS;
+    return REBOOT_WAITS;
 }
 
-/* Calls the pause off, or ends it. */
-static void take_back(struct agent *agent)
+/* Cancels the pause for the reboot, or ends it if it has begun. */
+static void cancel_pause(struct agent *agent)
 {
     const struct agent_request request = {.question = ASK_UNPAUSE, .expected_ms = EXPECTED_UNSAID};
     json_decref(agent_order(agent, NULL, &request));
 }
 
-/* --- the file --- */
+/* --- the reboot-required file --- */
 
-static bool keep(struct agent *agent, struct fault *fault)
+/* Stores durably for which version of the file a reboot was requested, when, in which boot, and
+ * whether it failed. */
+static bool save_reboot_state(struct agent *agent, struct fault *fault)
 {
     const struct agent_host *host = agent->host;
-    char text[KEPT_MAX];
+    char text[STATE_MAX];
     int size = snprintf(text, sizeof text, "1 %" PRId64 " %" PRId64 " %s %d\n", host->file_ns,
                         host->asked_ms, host->boot, host->failed);
-    return file_save(agent_dir(agent), KEPT, text, (size_t)size, fault);
+    return file_save(agent_dir(agent), STATE_FILE, text, (size_t)size, fault);
 }
 
-static void recall(struct agent *agent)
+/* Loads what save_reboot_state() stored. A missing or damaged file counts as no earlier request. */
+static void load_reboot_state(struct agent *agent)
 {
     struct agent_host *host = agent->host;
-    char text[KEPT_MAX] = "";
+    char text[STATE_MAX] = "";
     struct fault fault;
     bool missing;
     size_t size = 0;
-    if (file_load(agent_dir(agent), KEPT, text, sizeof text - 1, &size, &missing, &fault) &&
+    if (file_load(agent_dir(agent), STATE_FILE, text, sizeof text - 1, &size, &missing, &fault) &&
         sscanf(text, "1 %" SCNd64 " %" SCNd64 " %39s %d", &host->file_ns, &host->asked_ms,
                host->boot, &host->failed) < 3)
         host->file_ns = 0;
 }
 
-/* Why this host is not booted; said when it changes. */
-__attribute__((format(printf, 2, 3))) static void trouble(struct agent *agent, const char *format,
-                                                          ...)
+/* Stores why this host is not rebooted, and logs that when it changes. */
+__attribute__((format(printf, 2, 3))) static void report_reboot_trouble(struct agent *agent,
+                                                                        const char *format, ...)
 {
     char text[FAULT_MAX];
     va_list list;
@@ -192,8 +203,10 @@ __attribute__((format(printf, 2, 3))) static void trouble(struct agent *agent, c
     memcpy(agent->voice.host_trouble, text, sizeof text);
 }
 
-/* Whether this state of the file is worth a boot; says why not. */
-static bool is_wanted(struct agent *agent, const char *path, int64_t file_ns)
+/* Returns whether the file with the modification time `file_ns` justifies a reboot: it is new, or
+ * its reboot failed. It reports a file that survived its reboot, or that asks for a second one
+ * within a day. */
+static bool check_reboot_file(struct agent *agent, const char *path, int64_t file_ns)
 {
     const struct agent_host *host = agent->host;
     int64_t since_ms = agent_now().ms - host->asked_ms;
@@ -201,22 +214,26 @@ static bool is_wanted(struct agent *agent, const char *path, int64_t file_ns)
     boot_id_read(boot);
     bool booted = strcmp(boot, host->boot) != 0;
     if (file_ns == host->file_ns && booted)
-        trouble(agent,
-                "%.200s still exists although this host has rebooted for it: remove it; it "
-                "requests no other reboot until it is written again",
-                path);
+        report_reboot_trouble(
+            agent,
+            "%.200s still exists although this host has rebooted for it: remove it; it "
+            "requests no other reboot until it is written again",
+            path);
     if (file_ns == host->file_ns)
         return !booted && host->failed;
     if (host->file_ns == 0 || since_ms < 0 || since_ms >= DAY_MS || !booted)
         return true;
-    trouble(agent,
-            "%.200s requests a second reboot within a day: it has to wait for that, or `stagger "
-            "pause --until-boot --reason TEXT --wait && reboot`",
-            path);
+    report_reboot_trouble(
+        agent,
+        "%.200s requests a second reboot within a day: it has to wait for that, or `stagger "
+        "pause --until-boot --reason TEXT --wait && reboot`",
+        path);
     return false;
 }
 
-static void begin(struct agent *agent, const char *path, int64_t file_ns)
+/* Records the request durably, then asks for a turn to reboot. If either fails, it restores the
+ * previous state and retries after RETRY_MS. */
+static void request_reboot_for_file(struct agent *agent, const char *path, int64_t file_ns)
 {
     struct agent_host *host = agent->host;
     const struct agent_host before = *host;
@@ -228,22 +245,24 @@ static void begin(struct agent *agent, const char *path, int64_t file_ns)
     host->failed = 0;
     host->asked_ms = agent_now().ms;
     boot_id_read(host->boot);
-    bool good =
-        order_good(agent->settings, SETTING_AGENT_REBOOT_COMMAND, &fault) && keep(agent, &fault);
-    if (good && ask(agent, path, &why) != REFUSED) {
+    bool ok = order_good(agent->settings, SETTING_AGENT_REBOOT_COMMAND, &fault) &&
+              save_reboot_state(agent, &fault);
+    if (ok && request_reboot_turn(agent, path, &why) != REBOOT_REFUSED) {
         agent_say(agent, LEVEL_INFO, "%s exists: requesting a turn to reboot this host", path);
         agent->voice.host_trouble[0] = '\0';
         return;
     }
-    trouble(agent, "%s", good ? why.sentence : fault.text);
+    report_reboot_trouble(agent, "%s", ok ? why.sentence : fault.text);
     *host = before;
-    host->again_ms = zclock_mono() + AGAIN_MS;
-    (void)keep(agent, &fault);
+    host->again_ms = zclock_mono() + RETRY_MS;
+    (void)save_reboot_state(agent, &fault);
 }
 
-/* --- the boot --- */
+/* --- the reboot --- */
 
-static void give_up(struct agent *agent, const char *why)
+/* Ends the pause after a reboot that did not happen, and schedules a retry after a delay that
+ * doubles, up to a day. */
+static void abandon_reboot(struct agent *agent, const char *why)
 {
     struct agent_host *host = agent->host;
     struct fault fault;
@@ -253,19 +272,20 @@ static void give_up(struct agent *agent, const char *why)
     if (host->pause_ms > DAY_MS)
         host->pause_ms = DAY_MS;
     input_duration_text(host->pause_ms, pause);
-    trouble(
+    report_reboot_trouble(
         agent,
         "this host did not reboot: %.250s; the validator returns to the set, and the reboot is tried again in %s",
         why, pause);
     host->again_ms = zclock_mono() + host->pause_ms;
     host->ordered_ms = 0;
     host->failed = 1;
-    (void)keep(agent, &fault);
-    take_back(agent);
+    (void)save_reboot_state(agent, &fault);
+    cancel_pause(agent);
 }
 
-/* Whether a boot has to wait for packages; told when that takes long. */
-static bool is_installing(struct agent *agent, const char *path, bool out)
+/* Returns whether a reboot must wait because packages are being installed. After INSTALL_MS it
+ * reports that, and abandons the reboot if the validator is already `out`. */
+static bool defer_reboot_for_packages(struct agent *agent, const char *path, bool out)
 {
     struct agent_host *host = agent->host;
     const char *lock = packages_locked();
@@ -277,13 +297,14 @@ static bool is_installing(struct agent *agent, const char *path, bool out)
     snprintf(why, sizeof why,
              "packages have been installing for more than ten minutes (%.80s is locked)", lock);
     if (out)
-        give_up(agent, why);
+        abandon_reboot(agent, why);
     else
-        trouble(agent, "%.200s requests a reboot: %s", path, why);
+        report_reboot_trouble(agent, "%.200s requests a reboot: %s", path, why);
     return true;
 }
 
-static void on_done(void *owner, bool ok, const char *text)
+/* Abandons the reboot if agent.reboot_command has failed. */
+static void on_reboot_command_exited(void *owner, bool ok, const char *text)
 {
     struct agent *agent = owner;
     struct agent_host *host = agent->host;
@@ -292,10 +313,12 @@ static void on_done(void *owner, bool ok, const char *text)
     snprintf(why, sizeof why, "agent.reboot_command %.100s%s%.130s", text, *host->line ? ": " : "",
              host->line);
     if (!ok)
-        give_up(agent, why);
+        abandon_reboot(agent, why);
 }
 
-static void boot_host(struct agent *agent, const char *path)
+/* Starts agent.reboot_command for the file at `path`, or abandons the reboot if it cannot be
+ * started. */
+static void run_reboot_command(struct agent *agent, const char *path)
 {
     struct agent_host *host = agent->host;
     struct fault fault;
@@ -305,7 +328,7 @@ static void boot_host(struct agent *agent, const char *path)
                                          .timeout_ms = COMMAND_MS,
                                          .last = host->line,
                                          .owner = agent,
-                                         .done = on_done};
+                                         .done = on_reboot_command_exited};
     host->ordered_ms = zclock_mono();
     host->errand = words ? agent_errand(agent, config, "commands.log", &fault) : NULL;
     free(words);
@@ -313,154 +336,174 @@ static void boot_host(struct agent *agent, const char *path)
         agent_say(agent, LEVEL_UNUSUAL, "out of the set: rebooting this host now, as %s requests",
                   path);
     else
-        give_up(agent, fault.text);
+        abandon_reboot(agent, fault.text);
 }
 
-static void look_at_file(struct agent *agent, const char *path)
+/* Takes the next step for the reboot-required file: requests a turn, reboots once the validator is
+ * out, gives up if the host stays up, or cancels if the file is gone. */
+static void poll_reboot_file(struct agent *agent, const char *path)
 {
     struct agent_host *host = agent->host;
     struct stat about;
     bool there = stat(path, &about) == 0, ours = is_paused_by(agent, path);
     int64_t file_ns =
         there ? (int64_t)about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec : 0;
-    if (there && ours && is_out(agent) && host->ordered_ms == 0 && *agent->turn.until_boot) {
-        if (!is_installing(agent, path, true))
-            boot_host(agent, path);
+    if (there && ours && is_out_for_maintenance(agent) && host->ordered_ms == 0 &&
+        *agent->turn.until_boot) {
+        if (!defer_reboot_for_packages(agent, path, true))
+            run_reboot_command(agent, path);
     } else if (ours && host->ordered_ms > 0 && !host->errand &&
                zclock_mono() - host->ordered_ms > DOWN_MS)
-        give_up(agent, "it is still running, ten minutes after agent.reboot_command");
+        abandon_reboot(agent, "it is still running, ten minutes after agent.reboot_command");
     else if (ours && !there && host->ordered_ms == 0)
-        take_back(agent); /* somebody else has booted it, or wants it no more */
+        cancel_pause(agent); /* already rebooted, or no longer wanted */
     else if (!there)
         agent->voice.host_trouble[0] = '\0';
     else if (!ours && agent->core.memory.errand == ERRAND_NONE && zclock_mono() >= host->again_ms &&
-             !is_on_trial(agent) && is_wanted(agent, path, file_ns) &&
-             !is_installing(agent, path, false))
-        begin(agent, path, file_ns);
+             !must_wait_for_trial(agent) && check_reboot_file(agent, path, file_ns) &&
+             !defer_reboot_for_packages(agent, path, false))
+        request_reboot_for_file(agent, path, file_ns);
 }
 
-/* --- who asks from outside: FleetLock, as zincati and others speak it ---
+/* --- the FleetLock protocol, which zincati and others use ---
  *
- *     POST /v1/pre-reboot     200: the validator is out of the set, boot now. A turn is asked for, and zincati's answer waits for it;
- *                             after HOLD_MS, and others after LOOKS_MS, it is 409, and the client asks again
- *     POST /v1/steady-state   the validator returns; it does so too when nobody says this
+ *     POST /v1/pre-reboot     200: the validator is out of the set, reboot now. It requests a turn,
+ *                             and the answer to zincati waits for that. After HOLD_MS, or LOOKS_MS
+ *                             for other clients, the answer is 409 and the client asks again
+ *     POST /v1/steady-state   the validator returns, as it also does without this call
  *
- * There is one host: when the validator is out for one client, another one may boot it as well. Work by hand refuses both. */
+ * There is only one host: once the validator is out for one client, a different one can reboot it
+ * too. Manual maintenance refuses both. */
 
-static void refuse(struct web_exchange *exchange, unsigned status, const char *kind,
-                   const char *value)
+/* Answers with an HTTP error status and FleetLock's JSON body, {"kind", "value"}. */
+static void answer_fleet_lock_error(struct web_exchange *exchange, unsigned status,
+                                    const char *kind, const char *value)
 {
     json_t *object = json_pack("{s:s, s:o}", "kind", kind, "value", json_text(value));
     web_answer(exchange, status, "application/json", json_dumps(object, JSON_COMPACT));
     json_decref(object);
 }
 
-static bool is_label(const char *text)
+/* Returns whether the text is a FleetLock group: letters, digits, '.' and '-', and not empty. */
+static bool is_valid_group(const char *text)
 {
     static const char letters[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-";
     return text && *text && text[strspn(text, letters)] == '\0';
 }
 
-/* One line of printable ASCII, which becomes the reason of a pause. */
-static bool is_id(const char *text)
+/* Returns whether a client id is one short line of printable ASCII, as it becomes the reason of a
+ * pause. */
+static bool is_valid_client_id(const char *text)
 {
     uint64_t unused[2];
     return text && value_read(&(struct value_rule){VALUE_TEXT, 1, ID_MAX - 1, NULL}, text, unused);
 }
 
-/* From this host, or the client that the operator has named: whoever else has the token may look, and boots nothing. */
-static bool is_welcome(const struct agent *agent, const struct web_exchange *exchange,
-                       const char *id)
+/* Returns whether web.fleet_lock allows this client: by its id, or with "local" by coming from this
+ * host. The web token alone gives no right to reboot. */
+static bool is_client_allowed(const struct agent *agent, const struct web_exchange *exchange,
+                              const char *id)
 {
     const char *allowed = settings_text(agent->settings, SETTING_WEB_FLEET_LOCK);
     return strcmp(allowed, LOCAL) == 0 ? web_is_local(exchange) : strcmp(allowed, id) == 0;
 }
 
-/* False: it was answered. */
-static bool read_client(const struct agent *agent, struct web_exchange *exchange, char who[WHO_MAX])
+/* Validates and authorizes a FleetLock request, and writes the client's name into `who`. Otherwise
+ * it answers with an error and returns false. */
+static bool parse_fleet_lock_request(const struct agent *agent, struct web_exchange *exchange,
+                                     char who[WHO_MAX])
 {
     const char *header = web_header(exchange, "fleet-lock-protocol"), *id = NULL, *group = NULL;
     size_t size;
     const char *text = web_body(exchange, &size);
     json_t *body = json_loadb(text, size, JSON_REJECT_DUPLICATES, NULL);
-    bool good =
+    bool ok =
         json_unpack(body, "{s:{s:s, s:s}}", "client_params", "id", &id, "group", &group) == 0 &&
-        is_id(id) && is_label(group);
+        is_valid_client_id(id) && is_valid_group(group);
     bool spoken = header && strcmp(header, "true") == 0;
-    bool welcome = spoken && good && is_welcome(agent, exchange, id);
+    bool welcome = spoken && ok && is_client_allowed(agent, exchange, id);
     if (!spoken)
-        refuse(exchange, 400, "bad_request", "the header fleet-lock-protocol: true is missing");
-    else if (!good)
-        refuse(exchange, 400, "bad_request",
-               "expected {\"client_params\":{\"id\":\"...\",\"group\":\"...\"}}, the group of "
-               "letters, digits, '.' and '-'");
+        answer_fleet_lock_error(exchange, 400, "bad_request",
+                                "the header fleet-lock-protocol: true is missing");
+    else if (!ok)
+        answer_fleet_lock_error(
+            exchange, 400, "bad_request",
+            "expected {\"client_params\":{\"id\":\"...\",\"group\":\"...\"}}, the group of "
+            "letters, digits, '.' and '-'");
     else if (!welcome)
-        refuse(exchange, 403, "forbidden",
-               "web.fleet_lock allows only a different client: the one with that id, or with local "
-               "one on this host that uses no proxy");
+        answer_fleet_lock_error(
+            exchange, 403, "forbidden",
+            "web.fleet_lock allows only a different client: the one with that id, or with local "
+            "one on this host that uses no proxy");
     else
         snprintf(who, WHO_MAX, CLIENT "%s", id);
     json_decref(body);
     return welcome;
 }
 
-/* zincati does not say who it is; others do, by the library that they use. */
-static bool is_patient(const struct web_exchange *exchange)
+/* Returns whether the client is zincati, which waits long for an answer. It gives no name of its
+ * own, while others name their HTTP library. */
+static bool is_long_polling_client(const struct web_exchange *exchange)
 {
     const char *client = web_header(exchange, "user-agent");
     return !client || !*client || strncasecmp(client, "zincati", 7) == 0 ||
            strncasecmp(client, "reqwest", 7) == 0;
 }
 
+/* Handles POST /v1/pre-reboot: requests a turn and answers 200 once the validator is out. Until
+ * then it holds the request, or answers 409 so that the client asks again. */
 static void on_pre_reboot(void *owner, struct web_exchange *exchange)
 {
     struct agent *agent = owner;
     struct agent_host *host = agent->host;
     char who[WHO_MAX];
     struct agent_reason why;
-    if (!read_client(agent, exchange, who))
+    if (!parse_fleet_lock_request(agent, exchange, who))
         return;
     if (web_gone(exchange)) {
         host->gone = host->held;
         if (!host->held)
             agent_say(agent, LEVEL_UNUSUAL, HUNG_UP);
-        refuse(exchange, 409, "gone", "no one waits for this any more");
+        answer_fleet_lock_error(exchange, 409, "gone", "no one waits for this any more");
         return;
     }
     int64_t held_ms = web_held_ms(exchange);
-    bool asked = is_paused_by(agent, who), patient = is_patient(exchange);
-    if (!is_paused(agent) && held_ms > 0 && host->held) {
+    bool asked = is_paused_by(agent, who), patient = is_long_polling_client(exchange);
+    if (!is_maintenance_requested(agent) && held_ms > 0 && host->held) {
         host->held = host->gone = false;
-        refuse(exchange, 409, "called-off", "the turn for this was cancelled");
+        answer_fleet_lock_error(exchange, 409, "called-off", "the turn for this was cancelled");
         return;
     }
     if (!asked && held_ms < (patient ? LISTENS_MS : LOOKS_MS) && web_hold(exchange))
         return;
-    enum answer answer = ask(agent, who, &why);
-    host->held = answer == WAITS && patient && held_ms < HOLD_MS && web_hold(exchange);
+    enum reboot_answer answer = request_reboot_turn(agent, who, &why);
+    host->held = answer == REBOOT_WAITS && patient && held_ms < HOLD_MS && web_hold(exchange);
     host->gone = false;
     if (host->held)
         return;
-    if (answer == MAY)
+    if (answer == REBOOT_NOW)
         web_answer(exchange, 200, "application/json", strdup("{}"));
     else
-        refuse(exchange, answer == WAITS ? 409 : 503, why.code, why.sentence);
+        answer_fleet_lock_error(exchange, answer == REBOOT_WAITS ? 409 : 503, why.code,
+                                why.sentence);
 }
 
+/* Handles POST /v1/steady-state: ends the pause that this client requested, if there is one. */
 static void on_steady_state(void *owner, struct web_exchange *exchange)
 {
     struct agent *agent = owner;
     char who[WHO_MAX];
-    if (!read_client(agent, exchange, who))
+    if (!parse_fleet_lock_request(agent, exchange, who))
         return;
     if (!agent->turn.started || !(agent->follow.ready || agent->follow.blind)) {
-        refuse(exchange, 503, "not-ready",
-               "the agent has not reached the chain yet; later it returns the validator by itself");
+        answer_fleet_lock_error(
+            exchange, 503, "not-ready",
+            "the agent has not reached the chain yet; later it returns the validator by itself");
         return;
     }
     if (is_paused_by(agent, who))
-        take_back(agent);
+        cancel_pause(agent);
     web_answer(exchange, 200, "application/json", strdup("{}"));
 }
 
@@ -472,16 +515,17 @@ void agent_host_web(struct agent *agent)
     web_add(agent->web, &(struct web_route){"/v1/steady-state", WEB_POST, on_steady_state, agent});
 }
 
-/* A client that was let go and never booted, or has changed its mind. */
-static void look_at_lease(struct agent *agent)
+/* Cancels the pause of a FleetLock client that has hung up, or has been silent for LEASE_MS without
+ * rebooting. */
+static void expire_fleet_lock_lease(struct agent *agent)
 {
     struct agent_host *host = agent->host;
-    size_t length = strlen(ASKS CLIENT);
+    size_t length = strlen(REASON_PREFIX CLIENT);
     if (agent->core.memory.errand != ERRAND_MAINTENANCE ||
-        strncmp(agent->turn.reason, ASKS CLIENT, length) != 0)
+        strncmp(agent->turn.reason, REASON_PREFIX CLIENT, length) != 0)
         return;
     if (host->heard_ms == 0)
-        host->heard_ms = zclock_mono(); /* since our start */
+        host->heard_ms = zclock_mono(); /* counted from the agent's start */
     int64_t silent_ms = zclock_mono() - host->heard_ms;
     bool gone = host->gone || (host->held && silent_ms >= HELD_MS);
     if (!gone && silent_ms < LEASE_MS)
@@ -489,11 +533,11 @@ static void look_at_lease(struct agent *agent)
     agent_say(agent, LEVEL_UNUSUAL, "%s; its turn is cancelled",
               gone ? HUNG_UP : "who asked to reboot this host has been silent for 20 minutes");
     host->held = host->gone = false;
-    take_back(agent);
+    cancel_pause(agent);
     host->heard_ms = 0;
 }
 
-/* --- life --- */
+/* --- the interface --- */
 
 void agent_host_beat(struct agent *agent)
 {
@@ -501,15 +545,15 @@ void agent_host_beat(struct agent *agent)
     if (!agent->turn.started || agent->follow.blind || !agent->follow.ready || agent->life.rests)
         return;
     if (path)
-        look_at_file(agent, path);
-    look_at_lease(agent);
+        poll_reboot_file(agent, path);
+    expire_fleet_lock_lease(agent);
 }
 
 void agent_host_start(struct agent *agent)
 {
     agent->host = calloc(1, sizeof *agent->host);
     assert(agent->host);
-    recall(agent);
+    load_reboot_state(agent);
 }
 
 void agent_host_end(struct agent *agent)

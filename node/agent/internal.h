@@ -1,12 +1,12 @@
-/* The agent from within: what its files ask of one another. Calls go down this list.
+/* What the agent's files call in one another. Calls go down this list.
  *
- *     agent.c      life, and each part's turn
- *     begin.c      the chain asked until it tells who we are
- *     blocks.c     its blocks read into view and journal; blind.c: what is done where none can be read
- *     step.c       our turns: events into the core and effects out, the one place that calls coord_step()
- *     send.c       the transactions that it wants sent
- *     runtime.c    our node's steps, and its word for the journal
- *     chain.c      what the chain is asked now and then; shown.c: what that makes of our node
+ *     agent.c      creation, destruction, and running each part
+ *     begin.c      asks the chain until the validator is identified
+ *     blocks.c     reads blocks into view and journal; blind.c runs the core if none can be read
+ *     step.c       turns: events into the core and effects out, the one place that calls coord_step()
+ *     send.c       sends the core's transactions
+ *     runtime.c    the node's steps, and the runtime's state for the journal
+ *     chain.c      periodic queries of the chain; shown.c derives the node's state from them
  *
  * Others have a header of their own: desk.h (operators), peers.h (gossip), host.h (who wants to boot this host), page.h.
  */
@@ -22,10 +22,11 @@
 
 /* --- begin.c --- */
 
-/* Journal and runtime if agent.json has told who we are, else a runtime that knows of nothing kept. */
+/* Opens the journal and the runtime if agent.json has given the identity. Otherwise it creates only
+ * a runtime, without stored state. */
 MUST_CHECK bool agent_open_known(struct agent *agent, struct fault *fault);
 void agent_connect(struct agent *agent); /* asks until everything needed at a start is known */
-void agent_follow_again(void *agent);    /* follow.again is due: what failed is tried again */
+void agent_follow_again(void *agent);    /* the timer follow.again: retries what failed */
 
 /* --- blocks.c --- */
 
@@ -36,35 +37,42 @@ void agent_blocks_beat(struct agent *agent);  /* each second */
 
 /* --- blind.c --- */
 
-void agent_suspend(struct agent *agent);     /* the core stops; it begins again as after a crash */
+void agent_suspend(struct agent *agent);     /* stops the core; it restarts as after a crash */
 void agent_blind_hurry(struct agent *agent); /* no node answers */
-void agent_blind_end(struct agent *agent);   /* there are blocks */
+void agent_blind_end(struct agent *agent);   /* blocks can be read again */
 void agent_blind_beat(struct agent *agent);  /* each second */
 
-/* Turns and blocks wait until the agent begins again: our node is busy with an upgrade. */
+/* Suspends turns and the reading of blocks until the agent is replaced, because the node is busy
+ * with an upgrade. */
 void agent_rest(struct agent *agent);
 
 /* --- forget.c --- */
 
-/* Who and where we were is of another chain or key: the agent begins again as at its first start. */
+/* Restarts the agent as for the first time, because its identity belongs to a different chain or
+ * key. */
 void agent_forget(struct agent *agent);
-void agent_forget_files(struct agent *agent); /* at its end */
+/* Moves the journal aside and removes agent.json, when an agent that forgets is destroyed. */
+void agent_forget_files(struct agent *agent);
 
 /* --- step.c --- */
 
 #define AGENT_IDLE_POLL_MS 1000
-#define AGENT_TURN_POLL_MS 50 /* while a block may matter at once */
+#define AGENT_TURN_POLL_MS 50 /* while a block might need an immediate reaction */
 
 void agent_step(struct agent *agent, struct coord_event *event); /* after agent_event() */
-void agent_show_head(struct agent *agent); /* the latest block to the core, if it has not seen it */
-void agent_time(void *agent);              /* the instant has come that the core waits for */
-void agent_core_begin(struct agent *agent, uint32_t self); /* our place in the view */
-/* Each second: a journal that could not be written is tried again, and the core told. */
+/* Passes the latest block to the core, if it has not seen it. */
+void agent_show_head(struct agent *agent);
+/* Tells the core that its deadline has come. */
+void agent_time(void *agent);
+/* Starts the core. `self` is this validator's index in the view. */
+void agent_core_begin(struct agent *agent, uint32_t self);
+/* Retries a failed sync of the journal, and tells the core whether the store works. Call it each
+ * second. */
 void agent_sync_beat(struct agent *agent);
 
 /* --- send.c --- */
 
-/* What the journal has found on its way, before its first append. */
+/* Takes over the transaction in flight that the journal holds. Call it before the first append. */
 void agent_send_found(struct agent *agent);
 void agent_send(struct agent *agent, const struct coord_effect *effect);
 void agent_send_resume(struct agent *agent);
@@ -73,39 +81,47 @@ void agent_send_resume(struct agent *agent);
 
 MUST_CHECK bool agent_runtime_start(struct agent *agent, struct fault *fault);
 void agent_runtime_step(struct agent *agent, enum coord_step_kind step);
-void agent_runtime_block(struct agent *agent);  /* the view has taken in one more */
-void agent_runtime_follow(struct agent *agent); /* up or by hand, as the core's state says */
+void agent_runtime_block(struct agent *agent); /* the view has taken in one more */
+/* Tells the runtime to keep the node up or to leave it to the operator, as the core's state
+ * requires. */
+void agent_runtime_follow(struct agent *agent);
 
 MUST_CHECK bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step,
                                       struct fault *fault); /* ways.node */
-/* It installs another version: what a turn has failed with is past. */
+/* Forgets a turn's failure, because a different version is being installed. */
 void agent_runtime_replaced(struct agent *agent);
 
 /* --- chain.c --- */
 
 void agent_ask_self(struct agent *agent);
 void agent_ask_node(struct agent *agent);
-void agent_tell_node(struct agent *agent); /* what the feed has seen of it, if it is news */
+/* Passes the node's state from the feed to the core, if it has changed. */
+void agent_tell_node(struct agent *agent);
 void agent_node_restarted(struct agent *agent);
-/* Between two tries of an upgrade it is not the core's to start: true, and to the core it catches up. */
+/* Returns true between two tries of an upgrade, and then marks `node` as catching up so that the
+ * core does not start it. */
 bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node);
 void agent_ask_plan(struct agent *agent);
-void agent_tell_plan(struct agent *agent);  /* what was last read, if it is news */
+/* Passes the latest upgrade plan to the core, if it has changed. */
+void agent_tell_plan(struct agent *agent);
 void agent_chain_beat(struct agent *agent); /* each second */
 
 /* --- shown.c --- */
 
-/* What our node has proven by its latest answer. */
+/* Returns the node's state for the core, as far as its latest answer proves it. */
 struct coord_node agent_node_shown(struct agent *agent);
-/* What becomes of a version on trial, and of the chain. */
+/* Adds to `node` the verdict on a version on trial, and whether a restart costs no signature now
+ * (`halted`). */
 void agent_judge_trial(struct agent *agent, struct coord_node *node);
 
-/* --- news.c: what the operator is told without asking. Nothing where nobody is to be told --- */
+/* --- news.c: notifications to the operator --- */
 
 void agent_news_start(struct agent *agent);
-void agent_news_look(struct agent *agent); /* something may have changed, or a second has passed */
+/* Collects the concerns and reports the new ones, at once if one is urgent and otherwise every few
+ * seconds. Call it after changes and each second. */
+void agent_news_look(struct agent *agent);
 
-/* --- web.c, page.c, metrics.c: how it is shown over HTTP. Nothing where nobody listens --- */
+/* --- web.c, page.c, metrics.c: HTTP; they do nothing without a listener --- */
 
 MUST_CHECK bool agent_web_start(struct agent *agent, struct fault *fault);
 void agent_web_stop(struct agent *agent);
@@ -115,18 +131,23 @@ web_handler agent_on_metrics;               /* of the path /metrics */
 
 /* --- status_explain.c --- */
 
-void agent_add_reason(json_t *reasons, const struct agent_reason why); /* if it is one */
-void agent_add_core(json_t *reasons, enum coord_reason reason);        /* likewise */
+void agent_add_reason(json_t *reasons, const struct agent_reason why); /* unless its code is NULL */
+void agent_add_core(json_t *reasons, enum coord_reason reason); /* unless it is REASON_NONE */
 
-/* --- status_open.c: what is told where nobody can be paused. Turns follow the open draw there. The other draw is told beside it: programs
- * read its floor and how many are live --- */
+/* --- status_open.c: chains without a pause --- */
 
-json_t *agent_turns_open(const struct agent *agent); /* what `turns` has more, or otherwise */
-/* "open_draw", null before the first; or NULL */
+/* Returns the members that `turns` adds or replaces on such a chain. Turns follow the open draw
+ * there. The other draw is still reported, since programs read its floor and its live count. */
+json_t *agent_turns_open(const struct agent *agent);
+/* Returns {"open_draw": ...}, with null before the first draw. Returns NULL on a chain with a
+ * pause. */
 json_t *agent_boundary_json(const struct agent *agent);
-json_t *agent_open_page(const struct agent *agent); /* what the page's state has more; or NULL */
-/* As a judge of `ok-to-stop`: why it may, or NULL with reasons against it. */
+/* Returns the members that the live page adds on such a chain, or NULL. */
+json_t *agent_open_page(const struct agent *agent);
+/* Decides `ok-to-stop`: returns why the node can stop, or NULL after adding the reasons against it
+ * to `reasons`. */
 const char *agent_judge_open(const struct agent *agent, json_t *reasons);
-void agent_open_metrics(const struct agent *agent, struct metrics *metrics); /* none elsewhere */
+/* Writes the metrics of the open draw. It writes none on a chain with a pause. */
+void agent_open_metrics(const struct agent *agent, struct metrics *metrics);
 
 #endif

@@ -1,4 +1,5 @@
-/* /metrics: the agent in numbers. What a name means is said once, here; monitoring/alerts.yml has rules of them. */
+/* Serves /metrics. Each metric's meaning is given only here; monitoring/alerts.yml has alerting
+ * rules for them. */
 #include "node/surface/metrics.h"
 
 #include <stdio.h>
@@ -15,7 +16,9 @@
 #include "node/stand/concern.h"
 #include "node/upgrade/upgrade.h"
 
-static void write_ms(struct metrics *metrics, const char *name, const char *help, int64_t ms)
+/* Writes a gauge in seconds from a value in milliseconds. */
+static void write_seconds_gauge(struct metrics *metrics, const char *name, const char *help,
+                                int64_t ms)
 {
     metrics_family(metrics, name, METRIC_GAUGE, help);
     metrics_ms(metrics, ms);
@@ -23,7 +26,9 @@ static void write_ms(struct metrics *metrics, const char *name, const char *help
 
 /* --- the network --- */
 
-static void write_draw(struct metrics *metrics, const struct draw *draw)
+/* Writes the gauges of the current draw: floor, reserve, budget, and the overdue and waiting
+ * validators. */
+static void write_draw_metrics(struct metrics *metrics, const struct draw *draw)
 {
     metrics_gauge(metrics, "stagger_floor_validators",
                   "How many must stay live; by power where powers differ.", draw->floor);
@@ -37,7 +42,8 @@ static void write_draw(struct metrics *metrics, const struct draw *draw)
                   "In the queue for a turn, those with a permit included.", draw->candidates);
 }
 
-static void write_absent(struct metrics *metrics, const struct feed *feed)
+/* Writes the number of absent validators for each reason. */
+static void write_absence_metrics(struct metrics *metrics, const struct feed *feed)
 {
     static const enum turns_absence kinds[] = {TURNS_GOING, TURNS_PAUSED, TURNS_LEFT, TURNS_SILENT};
     const struct view *view = feed_view(feed);
@@ -52,26 +58,28 @@ static void write_absent(struct metrics *metrics, const struct feed *feed)
         metrics_number(metrics, "reason", turns_absence_word(kinds[i]), count[kinds[i]]);
 }
 
-static void write_network(struct metrics *metrics, const struct agent *agent)
+static void write_network_metrics(struct metrics *metrics, const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
     metrics_family(metrics, "stagger_chain", METRIC_INFO, "The chain that is followed.");
     metrics_number(metrics, "chain_id", agent->self.chain_id, 1);
     metrics_gauge(metrics, "stagger_chain_height", "The latest block.", (int64_t)view_head(view).n);
-    write_ms(metrics, "stagger_chain_block_timestamp_seconds", "Its time, since 1970.",
-             view_pulse(view, view_head(view))->time.ms);
+    write_seconds_gauge(metrics, "stagger_chain_block_timestamp_seconds", "Its time, since 1970.",
+                        view_pulse(view, view_head(view))->time.ms);
     metrics_gauge(metrics, "stagger_validators", "Validators in the set.", onlooker_members(view));
     metrics_gauge(metrics, "stagger_live_validators",
                   "Validators that the latest commits show signing.", onlooker_live(view));
     if (agent_draw(agent))
-        write_draw(metrics, agent_draw(agent));
-    write_absent(metrics, agent->feed);
+        write_draw_metrics(metrics, agent_draw(agent));
+    write_absence_metrics(metrics, agent->feed);
     agent_open_metrics(agent, metrics);
 }
 
 /* --- this validator --- */
 
-static int64_t away_ms(const struct agent *agent)
+/* Returns for how many milliseconds this validator has been out of the set, or 0 if it is in it or
+ * that is not known. */
+static int64_t measure_time_out_of_set(const struct agent *agent)
 {
     struct height since;
     struct instant since_ms = {0};
@@ -80,7 +88,7 @@ static int64_t away_ms(const struct agent *agent)
     return since_ms.ms > 0 ? instant_since(agent_chain_time(agent), since_ms) : 0;
 }
 
-static void write_turn(struct metrics *metrics, const struct agent *agent)
+static void write_turn_metrics(struct metrics *metrics, const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     const struct agent_stand stand = agent_stand(agent);
@@ -99,16 +107,17 @@ static void write_turn(struct metrics *metrics, const struct agent *agent)
                   stand.set == SET_SIGNING);
     metrics_gauge(metrics, "stagger_in_set", "1: this validator is in the set.",
                   stand.set >= SET_SILENT);
-    write_ms(metrics, "stagger_away_seconds",
-             "How long this validator has been out of the set; 0: it is in it.", away_ms(agent));
-    write_ms(metrics, "stagger_expected_seconds", "How long the work of a turn should take.",
-             m->expected_ms);
+    write_seconds_gauge(metrics, "stagger_away_seconds",
+                        "How long this validator has been out of the set; 0: it is in it.",
+                        measure_time_out_of_set(agent));
+    write_seconds_gauge(metrics, "stagger_expected_seconds",
+                        "How long the work of a turn should take.", m->expected_ms);
     if (agent->core.own.known)
         metrics_gauge(metrics, "stagger_funded", "1: the account can pay for a turn.",
                       agent->core.own.funded);
 }
 
-static void write_node(struct metrics *metrics, const struct feed_own *own)
+static void write_node_metrics(struct metrics *metrics, const struct feed_own *own)
 {
     metrics_gauge(metrics, "stagger_node_up", "1: this node's RPC answers.", own->answers);
     if (own->ours)
@@ -118,7 +127,9 @@ static void write_node(struct metrics *metrics, const struct feed_own *own)
 
 /* --- the upgrade --- */
 
-static void write_power(struct metrics *metrics, const json_t *power)
+/* Writes a gauge for each sum of voting power in the upgrade's "power" object, which can be
+ * NULL. */
+static void write_upgrade_power_metrics(struct metrics *metrics, const json_t *power)
 {
     static const char *const names[][3] = {
         {"total", "stagger_upgrade_power", "Voting power that counts in the upgrade."},
@@ -134,7 +145,7 @@ static void write_power(struct metrics *metrics, const json_t *power)
     }
 }
 
-static void write_upgrade(struct metrics *metrics, const struct agent *agent)
+static void write_upgrade_metrics(struct metrics *metrics, const struct agent *agent)
 {
     struct advice vote;
     json_t *upgrade = upgrade_json(agent);
@@ -150,15 +161,15 @@ static void write_upgrade(struct metrics *metrics, const struct agent *agent)
         metrics_gauge(metrics, "stagger_upgrade_height", "At which block the upgrade comes.",
                       plan->height);
     else if (plan && plan->upgrade_time_s > 0)
-        write_ms(metrics, "stagger_upgrade_timestamp_seconds",
-                 "When the upgrade comes, since 1970.", chain_upgrade_time(plan).ms);
-    write_power(metrics, json_object_get(upgrade, "power"));
+        write_seconds_gauge(metrics, "stagger_upgrade_timestamp_seconds",
+                            "When the upgrade comes, since 1970.", chain_upgrade_time(plan).ms);
+    write_upgrade_power_metrics(metrics, json_object_get(upgrade, "power"));
     json_decref(upgrade);
 }
 
 /* --- the process --- */
 
-static int64_t count_files(void)
+static int64_t count_open_descriptors(void)
 {
     int64_t count = -1; /* the folder itself */
     DIR *LISTED folder = opendir("/proc/self/fd");
@@ -167,7 +178,8 @@ static int64_t count_files(void)
     return count;
 }
 
-static void write_process(struct metrics *metrics)
+/* Writes Prometheus' standard metrics of memory, CPU time and open descriptors. */
+static void write_process_metrics(struct metrics *metrics)
 {
     struct timespec used = {0};
     long pages = 0;
@@ -182,12 +194,14 @@ static void write_process(struct metrics *metrics)
     metrics_family(metrics, "process_cpu_seconds", METRIC_COUNTER,
                    "Total user and system CPU time spent in seconds.");
     metrics_ms(metrics, (int64_t)used.tv_sec * 1000 + used.tv_nsec / 1000000);
-    metrics_gauge(metrics, "process_open_fds", "Number of open file descriptors.", count_files());
+    metrics_gauge(metrics, "process_open_fds", "Number of open file descriptors.",
+                  count_open_descriptors());
 }
 
 /* --- what the operator should know --- */
 
-static void write_concerns(struct metrics *metrics, const struct agent *agent)
+/* Writes the level of the most urgent concern of each kind, and the number of warnings. */
+static void write_concern_metrics(struct metrics *metrics, const struct agent *agent)
 {
     struct concerns *all = concerns_collect(agent);
     uint32_t warnings = 0;
@@ -214,14 +228,14 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
     const char *type = metrics_type(metrics);
     metrics_gauge(metrics, "stagger_ready", "1: the agent follows the chain, and its core runs.",
                   agent_follows(agent));
-    write_concerns(metrics, agent);
+    write_concern_metrics(metrics, agent);
     if (agent_is_ready(agent) && agent->feed)
-        write_network(metrics, agent);
+        write_network_metrics(metrics, agent);
     if (agent->turn.started)
-        write_turn(metrics, agent);
+        write_turn_metrics(metrics, agent);
     if (agent->feed)
-        write_node(metrics, feed_own(agent->feed));
-    write_upgrade(metrics, agent);
-    write_process(metrics);
+        write_node_metrics(metrics, feed_own(agent->feed));
+    write_upgrade_metrics(metrics, agent);
+    write_process_metrics(metrics);
     web_answer(exchange, 200, type, metrics_end(&metrics));
 }

@@ -1,12 +1,14 @@
-/* What the operator should know (concern.h), told unasked: messages.h knows what was told before. */
+/* Reports the agent's concerns (concern.h) to the log and to the notifier (messages.h), which knows
+ * what has been sent before. */
 #include "node/agent/internal.h"
 #include "node/stand/concern.h"
 #include "node/surface/messages.h"
 #include "proto/base/text.h"
 
-#define LOOK_MS 3000
+#define CHECK_MS 3000
 #define WARN_MS 10000
 
+/* Returns whether a warning with this text_gist() is among those that were logged lately. */
 static bool was_warned(const struct agent_voice *voice, uint32_t gist)
 {
     for (uint32_t i = 0; i < AGENT_WARNED_MAX; i++)
@@ -15,8 +17,8 @@ static bool was_warned(const struct agent_voice *voice, uint32_t gist)
     return false;
 }
 
-/* Warnings that are new go to the log. */
-static void write_log(struct agent *agent, const struct concerns *all)
+/* Logs each concern above the level info that has not been logged lately. */
+static void log_new_warnings(struct agent *agent, const struct concerns *all)
 {
     struct agent_voice *voice = &agent->voice;
     voice->warned_ms = zclock_mono();
@@ -34,7 +36,7 @@ void agent_news_look(struct agent *agent)
 {
     struct agent_voice *voice = &agent->voice;
     bool urgent = voice->urgent != voice->told;
-    if (!agent->concerns || (!urgent && zclock_mono() - voice->told_ms < LOOK_MS))
+    if (!agent->concerns || (!urgent && zclock_mono() - voice->told_ms < CHECK_MS))
         return;
     voice->told_ms = zclock_mono();
     voice->told = voice->urgent;
@@ -44,14 +46,14 @@ void agent_news_look(struct agent *agent)
     struct concerns *all = concerns_collect(agent);
     if (agent->follow.stage != AGENT_CONNECTING &&
         (urgent || zclock_mono() - voice->warned_ms >= WARN_MS))
-        write_log(agent, all);
+        log_new_warnings(agent, all);
     concerns_remember(agent, all);
     if (agent->messages)
         messages_look(agent->messages, agent->self.moniker, agent->self.chain_id, all);
     free(all);
 }
 
-static void on_say(void *owner, enum coord_level level, const char *text)
+static void on_notifier_log(void *owner, enum coord_level level, const char *text)
 {
     agent_say(owner, level, "%s", text);
 }
@@ -61,7 +63,7 @@ void agent_news_start(struct agent *agent)
     const struct messages_config config = {.loop = agent->loop,
                                            .settings = agent->settings,
                                            .owner = agent,
-                                           .say = on_say,
+                                           .say = on_notifier_log,
                                            .ended = concerns_end_of};
     concerns_begin(agent);
     agent->messages = messages_create(&config);

@@ -1,4 +1,5 @@
-/* What the page shows of this agent and its network: collected once a second, while somebody looks. */
+/* Builds the state of the live page, about this agent and its network, once a second while a page
+ * is open. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -18,52 +19,58 @@
 #define STILL_MIN_MS 5000
 #define RESTING_MS 660000 /* where blocks without transactions are rare */
 #define KEEP_MS 300000    /* between two writes of the day */
-#define NAMED_MAX 50      /* of those whose YES is missing */
+#define NAMED_MAX 50      /* validators with a missing YES that are named */
 
-/* A state holds no null: what is NULL is left out by json_pack() behind "o*". */
-static json_t *some(const char *text)
+/* Returns a JSON string, or NULL for an empty text. A state must not contain null, and json_pack()
+ * leaves out a NULL for "o*". */
+static json_t *make_text_or_null(const char *text)
 {
     return text && *text ? json_text(text) : NULL;
 }
 
 /* --- this validator --- */
 
-static json_t *when_json(const struct agent_estimate *estimate)
+/* Returns the next expected event of the turn with its rounded time, or NULL if there is none. */
+static json_t *make_estimate_json(const struct agent_estimate *estimate)
 {
     int64_t at_ms = agent_now().ms + estimate->in_ms;
-    return estimate->what
-               ? json_pack("{s:s, s:o, s:o*}", "what", estimate->what, "from",
-                           json_text(estimate->from), "at",
-                           estimate->known ? json_integer(at_ms / ROUGHLY_MS * ROUGHLY_MS) : NULL)
-               : NULL;
+    if (!estimate->what)
+        return NULL;
+    return json_pack("{s:s, s:o, s:o*}", "what", estimate->what, "from", json_text(estimate->from),
+                     "at", estimate->known ? json_integer(at_ms / ROUGHLY_MS * ROUGHLY_MS) : NULL);
 }
 
-static json_t *node_json(const struct agent *agent)
+/* Returns the node's version, the work in progress on it, and whether it answers or is catching
+ * up. */
+static json_t *make_node_json(const struct agent *agent)
 {
     const struct feed_own *own = agent->feed ? agent_own(agent) : NULL;
     const struct runtime *runtime = agent->runtime;
     return json_pack("{s:o*, s:o*, s:o*, s:o*}", "version",
-                     runtime ? some(runtime_installed(runtime)) : NULL, "work",
-                     runtime ? some(agent->node.text) : NULL, "answers",
+                     runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",
+                     runtime ? make_text_or_null(agent->node.text) : NULL, "answers",
                      own ? json_boolean(own->answers) : NULL, "behind",
                      own ? json_boolean(own->ours && own->catching_up) : NULL);
 }
 
-static json_t *mine_json(const struct agent *agent, const struct agent_stand *stand)
+/* Returns the page's "mine" object: this validator's status, position in the queue, signatures and
+ * node. */
+static json_t *make_own_validator_json(const struct agent *agent, const struct agent_stand *stand)
 {
     const struct agent_estimate estimate = agent_estimate(agent, stand);
     return json_pack(
         "{s:o*, s:o*, s:s, s:o*, s:o*, s:o*, s:b, s:o*, s:o*, s:s, s:o}", "name",
-        some(agent->self.moniker), "number",
+        make_text_or_null(agent->self.moniker), "number",
         agent_is_ready(agent) ? json_integer(agent->core.self) : NULL, "sentence", stand->sentence,
         "why", stand->why.code ? json_text(stand->why.sentence) : NULL, "when",
-        when_json(&estimate), "place", stand->place > 0 ? json_integer(stand->place) : NULL,
-        "permit", stand->permit, "target", some(stand->target), "reason", some(agent->turn.reason),
-        "signs", agent->page->signs, "node", node_json(agent));
+        make_estimate_json(&estimate), "place",
+        stand->place > 0 ? json_integer(stand->place) : NULL, "permit", stand->permit, "target",
+        make_text_or_null(stand->target), "reason", make_text_or_null(agent->turn.reason), "signs",
+        agent->page->signs, "node", make_node_json(agent));
 }
 
-/* By number, so that a new sentence is all that is sent. */
-static json_t *said_json(const struct agent *agent)
+/* Returns the latest log lines, keyed by their number so that a patch carries only the new ones. */
+static json_t *make_log_json(const struct agent *agent)
 {
     const struct agent_voice *voice = &agent->voice;
     json_t *all = json_object();
@@ -80,16 +87,18 @@ static json_t *said_json(const struct agent *agent)
     return all;
 }
 
-/* --- the upgrade: how far it is, what the agents say of it, and how the latest has ended --- */
+/* --- the upgrade: its progress, what the agents report, and its outcome --- */
 
-/* The page's letter for each word. */
-static const char letters[ROLL_WORD_COUNT + 1] = {
+/* The page's letter for each state that an agent can report in an upgrade. */
+static const char state_letters[ROLL_WORD_COUNT + 1] = {
     [ROLL_SILENT] = '-',   [ROLL_PREPARING] = 'p', [ROLL_READY] = 'r',    [ROLL_HALTED] = 'h',
     [ROLL_BUILDING] = 'b', [ROLL_WAITING] = 'w',   [ROLL_LAUNCHED] = 'l', [ROLL_ENROLLED] = 'e',
     [ROLL_STALLED] = 's',  [ROLL_BARRED] = 'l',    [ROLL_GIVEN_UP] = 'x', [ROLL_PROVEN] = 'v',
 };
 
-static json_t *roll_json(const struct agent *agent)
+/* Returns the name and the reported upgrade state of each validator while the chain has halted for
+ * an upgrade, or else NULL. */
+static json_t *make_upgrade_roll_json(const struct agent *agent)
 {
     const struct halt_told told = halt_told(agent);
     if (!told.ladder || !agent->follow.halted || told.roll->count == 0)
@@ -101,7 +110,7 @@ static json_t *roll_json(const struct agent *agent)
             i == told.self ? ladder_record(told.ladder) : told.roll->voices[i].record;
         const struct query_record *record =
             chain_record_of(chain_facts(agent->chain), told.voters[i].account);
-        states[i] = letters[said.word];
+        states[i] = state_letters[said.word];
         snprintf(key, sizeof key, "%" PRIu32, i);
         json_object_set_new(names, key,
                             json_pack("[o, o]", json_text(record ? record->moniker : ""),
@@ -114,8 +123,9 @@ static json_t *roll_json(const struct agent *agent)
     return roll;
 }
 
-/* As `status --json` has it; what changes with every second is told as a moment. */
-static json_t *coming_json(const struct agent *agent)
+/* Returns the upgrade as `status --json` has it, without nulls and the members that change every
+ * second. Returns NULL if there is none. */
+static json_t *make_upgrade_json(const struct agent *agent)
 {
     json_t *upgrade = upgrade_json(agent), *value;
     const char *key;
@@ -131,7 +141,9 @@ static json_t *coming_json(const struct agent *agent)
     return upgrade;
 }
 
-static json_t *verdict_json(const struct agent *agent)
+/* Returns the outcome of an upgrade that is final, whether the new version stays or not, or else
+ * NULL. */
+static json_t *make_verdict_json(const struct agent *agent)
 {
     const struct halt_told told = halt_told(agent);
     char text[200];
@@ -147,10 +159,11 @@ static json_t *verdict_json(const struct agent *agent)
                      told.attempt.new_program, "text", text);
 }
 
-/* --- the upgrade that comes next, as anybody can read it from the chain --- */
+/* --- the next upgrade, as anyone can read it from the chain --- */
 
-/* Those who have not voted YES, and how many; NULL on DCL, where trustees vote and no validator lacks anything. */
-static json_t *lacking_json(const struct chain *chain, const struct chain_ballot *ballot)
+/* Returns the names and the number of validators that have not voted YES. Returns NULL on DCL,
+ * where trustees vote instead. */
+static json_t *make_missing_votes_json(const struct chain *chain, const struct chain_ballot *ballot)
 {
     const struct chain_facts *facts = chain_facts(chain);
     uint32_t count = 0;
@@ -175,11 +188,11 @@ json_t *page_plan(const struct chain *chain)
         json_pack("{s:o, s:b, s:b, s:o}", "name", json_text(plan->name), "scheduled",
                   ballot->scheduled, "stops", !plan->instate, timed ? "time" : "height",
                   json_integer(timed ? chain_upgrade_time(plan).ms : plan->height));
-    json_object_update_new(object, lacking_json(chain, ballot));
+    json_object_update_new(object, make_missing_votes_json(chain, ballot));
     return object;
 }
 
-/* --- all of it --- */
+/* --- the whole state --- */
 
 void agent_page_keep(struct agent *agent)
 {
@@ -191,37 +204,40 @@ void agent_page_keep(struct agent *agent)
     }
 }
 
-/* While no chain is read the network stays as it was, but for what agents say of the upgrade. */
-static json_t *network_json(struct agent *agent)
+/* Returns the summary of the network. While no blocks are read it stays as it was, except for what
+ * agents report about the upgrade. */
+static json_t *make_network_json(struct agent *agent)
 {
     const struct agent_page *page = agent->page;
     agent_page_keep(agent);
     json_t *network = page->network ? json_copy(page->network) : json_object();
-    json_object_update_new(network, roll_json(agent));
+    json_object_update_new(network, make_upgrade_roll_json(agent));
     json_object_update_new(network, agent_open_page(agent));
     return network;
 }
 
-static json_t *state_json(struct agent *agent)
+/* Returns the whole state of the live page as a new JSON object. */
+static json_t *make_page_state(struct agent *agent)
 {
     const struct agent_stand stand = agent_stand(agent);
     struct concerns *all = concerns_collect(agent);
-    json_t *state = network_json(agent);
+    json_t *state = make_network_json(agent);
     json_object_update_new(state, concerns_json(agent, all));
     free(all);
-    json_object_update_new(state, json_pack("{s:b, s:o, s:o, s:o*, s:o*, s:o*}", "still",
-                                            stand.still || agent->follow.halted, "mine",
-                                            mine_json(agent, &stand), "said", said_json(agent),
-                                            "upgrade", coming_json(agent), "plan",
-                                            agent->chain ? page_plan(agent->chain) : NULL,
-                                            "verdict", verdict_json(agent)));
+    json_object_update_new(state,
+                           json_pack("{s:b, s:o, s:o, s:o*, s:o*, s:o*}", "still",
+                                     stand.still || agent->follow.halted, "mine",
+                                     make_own_validator_json(agent, &stand), "said",
+                                     make_log_json(agent), "upgrade", make_upgrade_json(agent),
+                                     "plan", agent->chain ? page_plan(agent->chain) : NULL,
+                                     "verdict", make_verdict_json(agent)));
     return state;
 }
 
-static void show(void *owner)
+static void publish_page_state(void *owner)
 {
     struct agent *agent = owner;
-    page_show(agent->page->page, state_json(agent), page_once(&agent->page->day));
+    page_show(agent->page->page, make_page_state(agent), page_once(&agent->page->day));
 }
 
 json_t *page_once(const struct day *day)
@@ -238,7 +254,7 @@ void page_block(struct day *day, const struct view *view)
 {
     const struct draw *draw = onlooker_draw(view);
     if (view_head(view).n == view_first(view).n)
-        return; /* no commit has told yet who is live */
+        return; /* no commit shows yet who is live */
     const struct day_block block = {
         .time = view_pulse(view, view_head(view))->time,
         .height = view_head(view),
@@ -249,8 +265,9 @@ void page_block(struct day *day, const struct view *view)
     day_add(day, &block, page_silence_ms(view_empty_blocks(view)));
 }
 
-/* A view that was kept knows some blocks already. */
-static void keep_signs(struct agent *agent)
+/* Appends whether this validator signed the latest block to the page's history. An empty history is
+ * first filled from the blocks that the view has. */
+static void record_own_signatures(struct agent *agent)
 {
     const struct view *view = feed_view(agent->feed);
     uint32_t self = view_find(view, agent->self.validator);
@@ -274,10 +291,10 @@ void agent_page_block(struct agent *agent)
     if (!agent->page)
         return;
     page_block(&agent->page->day, feed_view(agent->feed));
-    keep_signs(agent);
+    record_own_signatures(agent);
 }
 
-static void keep_day(struct agent *agent)
+static void save_day_history(struct agent *agent)
 {
     struct fault fault;
     if (!day_write(&agent->page->day, agent_dir(agent), &fault))
@@ -290,18 +307,18 @@ void agent_page_beat(struct agent *agent)
     if (!agent->page)
         return;
     if (web_streams(agent->web) > 0)
-        show(agent);
+        publish_page_state(agent);
     if (zclock_mono() - agent->page->kept_ms >= KEEP_MS)
-        keep_day(agent);
+        save_day_history(agent);
 }
 
-/* --- life --- */
+/* --- creation and destruction --- */
 
 void agent_page_start(struct agent *agent)
 {
     struct agent_page *page = agent->page = calloc(1, sizeof *page);
     assert(page);
-    page->page = page_create(agent->web, show, agent);
+    page->page = page_create(agent->web, publish_page_state, agent);
     day_read(&page->day, agent_dir(agent));
     page->kept_ms = zclock_mono();
 }
@@ -311,7 +328,7 @@ void agent_page_stop(struct agent *agent)
     if (!agent->page)
         return;
     if (agent->page->day.count > 0)
-        keep_day(agent);
+        save_day_history(agent);
     page_destroy(&agent->page->page);
     json_decref(agent->page->network);
     free(agent->page);

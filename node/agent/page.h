@@ -1,4 +1,4 @@
-/* The page of this agent (surface/page.h): what it needs between two looks. */
+/* The state that the agent keeps for its live page (surface/page.h). */
 #ifndef STAGGER_NODE_AGENT_PAGE_H
 #define STAGGER_NODE_AGENT_PAGE_H
 
@@ -7,27 +7,34 @@
 #include "node/surface/day.h"
 #include "node/surface/page.h"
 
-#define PAGE_SIGNS 100 /* of our latest blocks it is shown whether we signed them */
+#define PAGE_SIGNS 100 /* the page shows this validator's signatures for this many blocks */
 
 struct agent_page {
     struct page *page;
     struct day day;
     int64_t kept_ms;            /* zclock_mono() of the day's latest write */
-    json_t *network;            /* as the blocks had it last */
+    json_t *network;            /* the latest summary of the network */
     char signs[PAGE_SIGNS + 1]; /* "1" signed, "0" missed, "." not in the set; the latest last */
 };
 
 void agent_page_start(struct agent *agent);
 void agent_page_stop(struct agent *agent);
-void agent_page_keep(struct agent *agent); /* the blocks that are known are about to be left */
+/* Saves the current summary of the network, so that the page can still show it once the feed is
+ * gone. */
+void agent_page_keep(struct agent *agent);
 
 /* --- for `stagger watch` as well --- */
 
-void page_block(struct day *day, const struct view *view); /* the view has taken one more */
-/* The first of the pending upgrades for who only looks: name, scheduled, stops (the chain does, for it), time (Unix ms) or height,
- * and on KIRA lacking and names: whose YES is missing. NULL: none is pending, or CHAIN_VOTES was not asked for. */
+/* Adds the view's latest block to the day's history. */
+void page_block(struct day *day, const struct view *view);
+/* Returns the first pending upgrade as JSON: name, scheduled, stops (the chain halts for it), and
+ * time (Unix ms) or height. On KIRA, lacking and names give the missing YES votes. Returns NULL if
+ * none is pending, or CHAIN_VOTES was not queried. */
 json_t *page_plan(const struct chain *chain);
-int64_t page_silence_ms(bool empty_blocks); /* a shorter one is no standstill on any chain */
-json_t *page_once(const struct day *day);   /* what only a first state holds */
+/* Returns the shortest time without a block that can count as a stop of the chain. */
+int64_t page_silence_ms(bool empty_blocks);
+/* Returns the members that only a client's first state has: the day's history and the current
+ * time. */
+json_t *page_once(const struct day *day);
 
 #endif

@@ -1,4 +1,5 @@
-/* What stands against an operator's command. A command that is typed and a remedy that is about to be shown pass the same check. */
+/* Decides whether the agent refuses an operator's command. A typed command and a suggested remedy
+ * pass the same check. */
 #include <string.h>
 
 #include "node/agent/desk.h"
@@ -9,8 +10,9 @@
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
 
-/* Why the core would refuse it; REASON_NONE: it would not. Refusals of a command are told apart from those of the turn that it
- * asks for: the state machine never gives these four reasons, and a force that is not refused is on its way at once. */
+/* Runs a command on a copy of the core, and returns why it would be refused, or REASON_NONE. Only
+ * refusals of the command count, not those of the turn that it requests: the state machine never
+ * gives these four reasons, and an accepted force starts at once. */
 enum coord_reason agent_rehearse(const struct agent *agent, enum coord_command command)
 {
     struct coord core = agent->core;
@@ -35,11 +37,14 @@ enum coord_reason agent_rehearse(const struct agent *agent, enum coord_command c
     return REASON_NONE;
 }
 
+/* Returns whether the core runs and can take commands. */
 bool agent_hears_commands(const struct agent *agent)
 {
     return agent->turn.started && (agent->follow.ready || agent->follow.blind) && agent_view(agent);
 }
 
+/* Returns the expected downtime of a request: the given or configured time, plus for a restart the
+ * blocks that the node does not sign after it starts. */
 int64_t agent_expected_ms(const struct agent *agent, const struct agent_request *request)
 {
     int64_t ms = request->expected_ms != EXPECTED_UNSAID
@@ -49,13 +54,17 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
     return starts ? ms + guard_unsigned_blocks(agent) * agent_block_ms(agent) : ms;
 }
 
+/* Returns whether the request can be carried out without a chain: a change of version for a node
+ * that its own settings have halted. */
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request)
 {
     return request->question == ASK_REBOOT && *request->target && agent->node.halted;
 }
 
-/* Who cannot be paused and is too heavy never gets a turn. A force is the operator's own risk. */
-static json_t *refused_for_good(const struct agent *agent, const struct agent_request *request)
+/* Returns a refusal if the validator could never get the requested turn, as with too much power on
+ * a chain without a pause, or else NULL. A forced request is the operator's own risk. */
+static json_t *refuse_if_never_permitted(const struct agent *agent,
+                                         const struct agent_request *request)
 {
     bool begins = (request->question == ASK_REBOOT || request->question == ASK_PAUSE) &&
                   !request->force && settings_watches_only(agent->settings) &&
@@ -70,8 +79,9 @@ static json_t *refused_for_good(const struct agent *agent, const struct agent_re
                : NULL;
 }
 
-/* What stands against any command; NULL: nothing. */
-static json_t *refused(const struct agent *agent, const struct agent_request *request)
+/* Applies the checks that all commands share: the target version, a running upgrade and the agent's
+ * readiness. Returns the JSON refusal, or NULL. */
+static json_t *find_general_refusal(const struct agent *agent, const struct agent_request *request)
 {
     char boot[BOOT_ID_MAX], text[FAULT_MAX];
     if (request->question == ASK_REBOOT && *request->target &&
@@ -94,10 +104,12 @@ static json_t *refused(const struct agent *agent, const struct agent_request *re
                             "until_boot: /proc/sys/kernel/random/boot_id cannot be read, so a "
                             "reboot would not be noticed; run `stagger unpause` after it");
     json_t *halted = begins ? upgrade_refusal(agent, "turn") : NULL;
-    return halted ? halted : refused_for_good(agent, request);
+    return halted ? halted : refuse_if_never_permitted(agent, request);
 }
 
-/* A script might cancel whatever is left when it ends, so a version that signs stays unless the option asks for its return. */
+/* Returns whether this `cancel` request rolls back to the previous version. A script might cancel
+ * whatever is left when it ends, so a version that signs stays unless the request asks for the
+ * rollback. */
 bool agent_cancels_version(const struct agent *agent, const struct agent_request *request)
 {
     if (request->question != ASK_CANCEL || !guard_has_previous(agent))
@@ -108,6 +120,7 @@ bool agent_cancels_version(const struct agent *agent, const struct agent_request
            (request->restore || (guard_can_return(agent) && !agent_version_signs(agent)));
 }
 
+/* Converts a `cancel` request into the restart that restores the previous version. */
 struct agent_request agent_make_return(const struct agent *agent,
                                        const struct agent_request *cancel)
 {
@@ -122,6 +135,8 @@ struct agent_request agent_make_return(const struct agent *agent,
     return back;
 }
 
+/* Returns the refusal of a restart during maintenance or without a driver that can start the node,
+ * or else NULL. */
 static json_t *refuse_reboot(const struct agent *agent, const struct agent_request *request)
 {
     if (agent_is_in_maintenance(agent) && !request->end_maintenance)
@@ -136,9 +151,11 @@ static json_t *refuse_reboot(const struct agent *agent, const struct agent_reque
     return NULL;
 }
 
+/* Returns the JSON refusal of a request, or NULL if it can go to the core, which might still refuse
+ * it. */
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
 {
-    json_t *refusal = refused(agent, request);
+    json_t *refusal = find_general_refusal(agent, request);
     if (refusal || request->question != ASK_REBOOT)
         return refusal;
     bool is_busy = !agent_needs_no_chain(agent, request) &&
@@ -146,6 +163,8 @@ json_t *agent_refusal(const struct agent *agent, const struct agent_request *req
     return is_busy ? NULL : refuse_reboot(agent, request);
 }
 
+/* Returns whether this stagger command line would be accepted now, without carrying it out. A line
+ * that is not a request to the agent counts as accepted. */
 bool agent_accepts(const struct agent *agent, const struct shell_line *command)
 {
     struct agent_request request;

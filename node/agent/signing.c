@@ -5,6 +5,8 @@
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 
+/* Returns the refusal of `stagger signing-state restore` or `reset` if there is nothing to choose,
+ * or the node runs during a restore. Otherwise it returns NULL. */
 json_t *agent_refuse_choice(const struct agent *agent, enum signing_choice choice)
 {
     const struct guarded_signing *signing = &agent->guard.signing;
@@ -22,6 +24,8 @@ json_t *agent_refuse_choice(const struct agent *agent, enum signing_choice choic
     return NULL;
 }
 
+/* Restores the agent's copy of the signing state to the node, or drops the copy, and returns the
+ * command's JSON answer or refusal. */
 json_t *agent_choose_signing_state(struct agent *agent, enum signing_choice choice)
 {
     struct fault fault;

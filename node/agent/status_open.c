@@ -1,4 +1,5 @@
-/* Where nobody can be paused: who stands in line at the latest boundary, and whether our node may stop. */
+/* Status, metrics and `ok-to-stop` on a chain without a pause: the queue at the latest boundary,
+ * and whether this node can stop. */
 
 #include "node/agent/internal.h"
 #include "node/feed/turns.h"
@@ -79,8 +80,9 @@ void agent_open_metrics(const struct agent *agent, struct metrics *metrics)
 
 /* --- ok to stop? --- */
 
-/* Before there is a draw: whether more than two thirds of the power are left to make blocks. */
-static bool others_go_on(const struct view *view, uint32_t self)
+/* Returns whether more than two thirds of the voting power stay live without this validator. It
+ * serves before there is a draw. */
+static bool others_keep_quorum(const struct view *view, uint32_t self)
 {
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
     int64_t ours = view_live(view, self) ? view_validator(view, self)->power : 0;
@@ -107,7 +109,7 @@ const char *agent_judge_open(const struct agent *agent, json_t *reasons)
     else if (against != REASON_NONE)
         agent_add_core(reasons, against);
     else if (!boundaries_latest(agent->follow.boundaries, &latest) &&
-             others_go_on(view, agent->core.self))
+             others_keep_quorum(view, agent->core.self))
         return "the others continue without this node, which misses blocks then; no turns are "
                "drawn yet that would keep others from stopping at the same time";
     else if (!permit.fits)

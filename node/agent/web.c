@@ -1,4 +1,4 @@
-/* What the web listener shows of this agent. */
+/* The agent's routes on the web listener. */
 #include <stdlib.h>
 
 #include "node/agent/host.h"
@@ -7,13 +7,16 @@
 #include "node/base/json_value.h"
 #include "node/stand/concern.h"
 
-/* The loop answers, so the agent lives; what it waits for is no reason to start it anew. */
+/* Answers /healthz with 200 always. An answer shows that the loop is alive, and waiting for
+ * something is no reason for a restart. */
 static void on_healthz(void *owner, struct web_exchange *exchange)
 {
     (void)owner;
     web_answer_line(exchange, 200, "ok");
 }
 
+/* Answers /readyz with 200 if the agent follows the chain, and otherwise with 503 and the
+ * reason. */
 static void on_readyz(void *owner, struct web_exchange *exchange)
 {
     const struct agent *agent = owner;
@@ -24,7 +27,8 @@ static void on_readyz(void *owner, struct web_exchange *exchange)
         web_answer_line(exchange, 503, *waits ? waits : agent_stand(agent).sentence);
 }
 
-/* For `stagger watch --agent`, which shows several at once. */
+/* Answers /concerns with the agent's concerns as JSON, for `stagger watch --agent`, which shows
+ * several agents at once. */
 static void on_concerns(void *owner, struct web_exchange *exchange)
 {
     const struct agent *agent = owner;

@@ -18,7 +18,8 @@
 #define HERE "./stagger"
 #define SUFFIX ".conf"
 
-static bool is_there(const char *folder, const char *name)
+/* Returns whether the path `folder` + `name` exists. `name` starts with a slash. */
+static bool file_exists_in(const char *folder, const char *name)
 {
     char path[PATH_MAX + 40];
     (void)snprintf(path, sizeof path, "%s%s", folder, name);
@@ -36,14 +37,14 @@ bool settings_installed(char path[SETTINGS_PATH_MAX])
         return true;
     folder[size] = '\0';
     *strrchr(folder, '/') = '\0';
-    if (is_there(folder, "/CMakeCache.txt"))
+    if (file_exists_in(folder, "/CMakeCache.txt"))
         return false;
     char *last = strrchr(folder, '/');
     if (!last || strcmp(last, "/bin") != 0)
         return true;
     *last = '\0';
     if (strcmp(folder, "/usr") != 0 && strcmp(folder, "/usr/local") != 0 &&
-        is_there(folder, "/etc/stagger"))
+        file_exists_in(folder, "/etc/stagger"))
         (void)snprintf(path, SETTINGS_PATH_MAX, "%.4000s/etc" CONFIG, folder);
     return true;
 }
@@ -139,8 +140,9 @@ const char *settings_find_agent_dir(const struct settings *settings)
                : dir;
 }
 
-/* Somebody may stand in /var/lib, where the installed agent's own folder is ./stagger. */
-static bool is_of(const char *config)
+/* Returns whether this configuration's agent.dir is the same folder as ./stagger. That is so for
+ * the installed agent if the working directory is /var/lib. */
+static bool config_uses_local_dir(const char *config)
 {
     struct settings *settings = settings_create();
     struct fault unused;
@@ -154,10 +156,10 @@ static bool is_of(const char *config)
 bool settings_read_installed(struct settings *settings, struct fault *fault)
 {
     char path[SETTINGS_PATH_MAX];
-    bool agent_is_here =
-        !settings_is_planted(HERE) && (is_there(HERE, "/agent.json") || is_there(HERE, "/control"));
+    bool agent_is_here = !settings_is_planted(HERE) &&
+                         (file_exists_in(HERE, "/agent.json") || file_exists_in(HERE, "/control"));
     if (!settings_installed(path) || (access(path, F_OK) != 0 && errno != EACCES) ||
-        settings_is_example(path, path) || (agent_is_here && !is_of(path)))
+        settings_is_example(path, path) || (agent_is_here && !config_uses_local_dir(path)))
         return true;
     settings->unnamed = true;
     return settings_read_file(settings, path, fault) && settings_place_agent(settings, path, fault);
