@@ -321,6 +321,17 @@ static void check_backups(struct check *check)
         note(check, "process.home: there is no data/ in it, so turns make no backup");
 }
 
+/* Runs the binary as the user who will run the node: `setup` is still root when it checks the settings of an agent that is root. */
+static void check_arguments(struct check *check, const char *binary, const char *home)
+{
+    const struct rights_owner present = rights_find_present();
+    const struct rights_owner owner =
+        home_has_root_node(home) ? rights_find_controller(binary) : home_find_owner(home);
+    RIGHTS_OF(present.uid == 0 ? owner : present);
+    if (!program_starts(binary, home, text_of(check, SETTING_PROCESS_ARGS), &check->fault))
+        refuse(check, SETTING_PROCESS_ARGS, "%s", check->fault.text);
+}
+
 static void check_process(struct check *check)
 {
     const struct settings *settings = check->settings;
@@ -331,8 +342,7 @@ static void check_process(struct check *check)
                            cosmovisor_binary(&tree, NULL, path, fault)) ||
         !check_rights(check, tree.home))
         return;
-    if (!program_starts(path, tree.home, text_of(check, SETTING_PROCESS_ARGS), fault))
-        refuse(check, SETTING_PROCESS_ARGS, "%s", fault->text);
+    check_arguments(check, path, tree.home);
     if (!cosmovisor_is_ours(&tree, fault))
         note(check, fault->text);
     expect(check, preupgrade_check(&tree, fault));
