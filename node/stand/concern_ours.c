@@ -474,7 +474,7 @@ static bool has_critical_concern(const struct concerns *all)
     return false;
 }
 
-/* The distance to jail sets the urgency, also where missed blocks are planned, as in a turn or a maintenance. */
+/* The distance to jail sets the urgency, even if missed blocks are planned, as in a turn or a maintenance. */
 static void look_jail(const struct agent *agent, struct concerns *all)
 {
     const struct query_slashing *limit = &agent_facts(agent)->patience.limit;

@@ -68,7 +68,7 @@ static struct trial_record *begin_trial(void)
     return record;
 }
 
-/* Returns a concern about missed blocks; its text is "" if there is none. */
+/* Returns a concern about missed blocks; without one, its text is "". */
 static struct concern find_signing_concern(void)
 {
     struct concerns *all = calloc(1, sizeof *all);
