@@ -1,13 +1,14 @@
-/* What our account lacks: coins for a turn, a vote for an upgrade. */
+/* Advises on what the validator's account lacks: coins for a turn, or a vote for an upgrade. */
 #include <inttypes.h>
 
 #include "node/feed/turns.h"
 #include "node/stand/stand.h"
 #include "proto/base/bech32.h"
 
-/* From whichever wallet has coins: the validator's own has too few. */
-static bool write_funds(const struct agent *agent, uint64_t fees, const char *what,
-                        struct advice *advice)
+/* Advises sending coins from another wallet if the balance is below `fees`, the cost of `what`.
+ * Returns whether it has given advice. */
+static bool advise_funding(const struct agent *agent, uint64_t fees, const char *what,
+                           struct advice *advice)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     const char *denom = chain_denom(agent->chain);
@@ -29,8 +30,8 @@ static bool write_funds(const struct agent *agent, uint64_t fees, const char *wh
 
 bool agent_funds_sentence(const struct agent *agent, struct advice *advice)
 {
-    return agent->chain && write_funds(agent, chain_facts(agent->chain)->turn_fees,
-                                       "a turn (join, pause, unpause, activate)", advice);
+    return agent->chain && advise_funding(agent, chain_facts(agent->chain)->turn_fees,
+                                          "a turn (join, pause, unpause, activate)", advice);
 }
 
 bool agent_stranded_sentence(const struct agent *agent, struct advice *advice)
@@ -42,7 +43,7 @@ bool agent_stranded_sentence(const struct agent *agent, struct advice *advice)
            chain_fee(chain_driver_of(agent->chain),
                      agent->core.own.status == COORD_INACTIVE ? TX_DO_ACTIVATE : TX_DO_UNPAUSE,
                      &facts->properties, &facts->fees, &fee, &unknown) &&
-           write_funds(agent, fee, "the return to the set", advice);
+           advise_funding(agent, fee, "the return to the set", advice);
 }
 
 struct shell_line agent_vote_remedy(const struct query_plan *plan)

@@ -29,6 +29,7 @@ struct concern *concern_advise(const struct agent *agent, struct concern *concer
     return concern;
 }
 
+/* Returns the remedy with its effect as advice, or empty advice if it is not safe. */
 static struct advice advise_if_safe(const struct agent *agent, struct shell_line remedy,
                                     const char *effect)
 {
@@ -101,7 +102,8 @@ struct candidates {
     char name[RUNTIME_TARGET_MAX];
 };
 
-static void take_candidate(void *owner, const char *name)
+/* Counts the version as a candidate, unless it has failed before. */
+static void on_unused_version_found(void *owner, const char *name)
 {
     struct candidates *all = owner;
     if (guard_has_failed(all->agent, name))
@@ -114,7 +116,8 @@ struct advice advise_release(const struct agent *agent)
 {
     struct candidates all = {.agent = agent};
     if (runtime_driver(agent->settings)->keeps_tree)
-        halted_list_unused(agent->settings, agent->guard.progress.height, take_candidate, &all);
+        halted_list_unused(agent->settings, agent->guard.progress.height, on_unused_version_found,
+                           &all);
     if (all.count != 1)
         return (struct advice){.text = ""};
     return advise_if_safe(agent, SHELL_LINE("stagger", "reboot", "--to", all.name),

@@ -1,4 +1,4 @@
-/* Reasons in words, for whoever has one to give: a file of its own, so that they do not call back into stand.c. */
+/* Formats a reason. It is a separate file so that its users need not call back into stand.c. */
 #include <stdarg.h>
 
 #include "node/stand/stand.h"

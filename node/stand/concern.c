@@ -1,3 +1,4 @@
+/* Collects and sorts the concerns, and converts them to JSON (concern.h). */
 #include "node/stand/concern.h"
 
 #include <assert.h>
@@ -6,11 +7,12 @@
 
 #include "node/base/json_value.h"
 #include "node/stand/stand.h"
+/* --- collecting --- */
 
 /* --- all of them --- */
 
-/* Equal ones stay in the order in which they were found. */
-static void sort(struct concerns *all)
+/* Equal concerns stay in the order in which they were found. */
+static void sort_by_urgency(struct concerns *all)
 {
     for (uint32_t i = 1; i < all->count; i++) {
         const struct concern moved = all->list[i];
@@ -37,13 +39,13 @@ struct concerns *concerns_collect(const struct agent *agent)
     concerns_of_earlier_run(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         concern_recall(agent, &all->list[i]);
-    sort(all);
+    sort_by_urgency(all);
     return all;
 }
 
-/* --- for who reads them --- */
+/* --- as JSON --- */
 
-/* One line for who has ten seconds: the worst of them, or how well it goes. */
+/* Writes the one-line summary: the worst concern, or else the validator's status. */
 static void write_headline(const struct agent *agent, const struct concerns *all, char *text,
                            size_t size)
 {
@@ -66,7 +68,7 @@ static void add_remedy(json_t *object, const struct shell_line *remedy)
     json_set(object, "remedy_words", words);
 }
 
-static json_t *concern_json(const struct concern *concern)
+static json_t *build_concern_json(const struct concern *concern)
 {
     static const char *const whose[] = {"validator", "upgrade", "network"};
     json_t *object = json_pack(
@@ -82,7 +84,7 @@ json_t *concerns_json(const struct agent *agent, const struct concerns *all)
     json_t *list = json_array();
     char headline[MESSAGE_TEXT_MAX];
     for (uint32_t i = 0; i < all->count; i++)
-        json_array_append_new(list, concern_json(&all->list[i]));
+        json_array_append_new(list, build_concern_json(&all->list[i]));
     write_headline(agent, all, headline, sizeof headline);
     return json_pack("{s:o, s:o, s:o}", "headline", json_text(headline), "concerns", list, "past",
                      concerns_past_json(agent));

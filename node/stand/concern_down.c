@@ -1,20 +1,23 @@
-/* Our node is meant to run and does not: an emergency, whoever was at work on it. It is over when the node answers again. */
+/* Detects that the node is down although it should run. That is an emergency, whoever was
+ * working on it, until the node answers again. */
 #include "node/feed/turns.h"
 #include "node/runtime/remedy.h"
 #include "node/stand/concern.h"
 #include "node/stand/stand.h"
 #include "node/guard/guard.h"
 
-/* So long may a node be silent that is in the set: people hear of it within a minute. */
+/* A node in the set counts as down after this time, so that people hear of it within a minute. */
 #define GONE_MS 15000
-/* Of limits.retry: likewise out of the set, where it has just been started; and one that replays what it missed. */
+/* In multiples of limits.retry: the same for a node that is out of the set and has just been
+ * started, and for one that replays blocks. */
 #define GONE_RETRIES 4
 #define SILENT_RETRIES 120
 #define UNHEARD_BLOCKS 2
 #define AROUND_MS 3000
 #define LEAST_BLOCKS 3 /* the first blocks of a chain, and of a return, lack signatures of many */
 
-/* A turn may have it down, and people behind a pause; but not when it cannot be started again. */
+/* Returns whether the node should be running. A turn or a maintenance may have it down, but not
+ * if it cannot be started again. */
 static bool is_meant_to_run(const struct agent *agent)
 {
     if (agent->life.rests || agent->follow.halted)
@@ -29,8 +32,9 @@ bool agent_node_answers(const struct agent *agent)
                                                : feed_own(agent->feed)->answers;
 }
 
-/* How long its signatures have been missing, or blocks where nobody else could tell; 0: they are not. */
-static int64_t missed_ms(const struct agent *agent)
+/* Returns how long the validator's signatures have been missing, or the blocks themselves if
+ * none come. Returns 0 if neither is. */
+static int64_t measure_unsigned_ms(const struct agent *agent)
 {
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
     if (!view || agent_silent_ms(agent, HALTED_MS) > 0)
@@ -43,19 +47,21 @@ static int64_t missed_ms(const struct agent *agent)
     return since.ms > 0 && since.ms < agent_now().ms ? agent_now().ms - since.ms : GONE_MS;
 }
 
-/* Who answers between two falls and signs nothing is not back. */
+/* A node that answers between two crashes and signs nothing does not count as back. */
 void agent_down_beat(struct agent *agent)
 {
     int64_t *gone_ms = &agent->node.gone_ms;
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     bool asked = agent->turn.started || (all && all->count > 0);
-    if (!asked || !is_meant_to_run(agent) || (agent_node_answers(agent) && missed_ms(agent) == 0))
+    if (!asked || !is_meant_to_run(agent) ||
+        (agent_node_answers(agent) && measure_unsigned_ms(agent) == 0))
         *gone_ms = 0;
     else if (*gone_ms == 0 && !agent_node_answers(agent))
         *gone_ms = zclock_mono();
 }
 
-static int64_t gone_for(const struct agent *agent)
+/* Returns how long the node has not answered, or 0 if it answers. */
+static int64_t measure_unanswered_ms(const struct agent *agent)
 {
     return agent->node.gone_ms > 0 && !agent_node_answers(agent)
                ? zclock_mono() - agent->node.gone_ms
@@ -64,10 +70,10 @@ static int64_t gone_for(const struct agent *agent)
 
 static bool is_silent_for_long(const struct agent *agent)
 {
-    return gone_for(agent) >= SILENT_RETRIES * agent->turn.policy.retry_ms;
+    return measure_unanswered_ms(agent) >= SILENT_RETRIES * agent->turn.policy.retry_ms;
 }
 
-static bool is_seen(const struct agent *agent)
+static bool can_runtime_see_node(const struct agent *agent)
 {
     return agent->runtime && runtime_sees_node(agent->runtime);
 }
@@ -75,23 +81,26 @@ static bool is_seen(const struct agent *agent)
 bool agent_signs_unheard(const struct agent *agent)
 {
     return !agent_node_answers(agent) && agent->feed && agent_is_ready(agent) &&
-           agent_in_set(agent) && gone_for(agent) >= GONE_MS && missed_ms(agent) == 0 &&
+           agent_in_set(agent) && measure_unanswered_ms(agent) >= GONE_MS &&
+           measure_unsigned_ms(agent) == 0 &&
            zclock_mono() - agent->follow.block_seen_ms <
                UNHEARD_BLOCKS * agent_pace_ms(agent) + AROUND_MS;
 }
 
-/* Whoever replays blocks says nothing for a while: where a process of it is seen and nobody misses it, it has its time. */
-static bool is_gone(const struct agent *agent)
+/* Returns whether the node has not answered for long enough to count as down. It gets more time
+ * if it is seen running and misses no blocks, because it might be replaying. */
+static bool is_node_down(const struct agent *agent)
 {
-    int64_t retries_ms = GONE_RETRIES * agent->turn.policy.retry_ms, missed = missed_ms(agent);
+    int64_t retries_ms = GONE_RETRIES * agent->turn.policy.retry_ms,
+            missed = measure_unsigned_ms(agent);
     /* an agent that has just been started does not know, and must not wait to find out */
     bool awaited = !agent->turn.started || (agent_is_ready(agent) && agent_in_set(agent));
     if (agent_node_answers(agent) || agent->node.gone_ms == 0)
         return false;
-    if (missed == 0 && (is_seen(agent) || agent_signs_unheard(agent)))
+    if (missed == 0 && (can_runtime_see_node(agent) || agent_signs_unheard(agent)))
         return is_silent_for_long(agent);
     return missed >= GONE_MS ||
-           gone_for(agent) >= (awaited && GONE_MS < retries_ms ? GONE_MS : retries_ms);
+           measure_unanswered_ms(agent) >= (awaited && GONE_MS < retries_ms ? GONE_MS : retries_ms);
 }
 
 /* The node need not be down for that. */
@@ -119,7 +128,7 @@ bool agent_is_worked_on(const struct agent *agent)
     return m->errand != ERRAND_NONE || (m->step != STEP_NONE && m->attempts == 0);
 }
 
-static struct advice say_it_hangs(const struct agent *agent)
+static struct advice advise_on_hanging_node(const struct agent *agent)
 {
     const struct advice mend = advise_undo_or_restart(agent), log = remedy_log(agent->settings);
     struct advice advice = {.remedy = shell_has_command(&mend.remedy) ? mend.remedy : log.remedy};
@@ -130,8 +139,9 @@ static struct advice say_it_hangs(const struct agent *agent)
     return advice;
 }
 
-/* One that its own settings have stopped says what to do. */
-static struct advice say_why_down(const struct agent *agent, const char *trouble)
+/* Explains that the node is down because of `trouble`, and how to start it. If its own settings
+ * have halted it, `trouble` already says what to do. */
+static struct advice advise_on_exited_node(const struct agent *agent, const char *trouble)
 {
     const struct advice next = agent->node.halted ? advise_release(agent) : advise_start(agent);
     struct advice advice = {.remedy = next.remedy};
@@ -140,7 +150,9 @@ static struct advice say_why_down(const struct agent *agent, const char *trouble
     return advice;
 }
 
-static struct advice say_it_is_silent(const struct agent *agent, bool out)
+/* Advises on a node that does not answer for no known reason. `out` means that a turn has the
+ * validator out of the set. */
+static struct advice advise_on_unreachable_node(const struct agent *agent, bool out)
 {
     const struct advice start = advise_start(agent), restart = advise_restart(agent);
     struct advice advice = {.remedy =
@@ -163,13 +175,13 @@ bool agent_down_sentence(const struct agent *agent, bool lasts, struct advice *a
     bool out = agent->turn.started && state >= COORD_PAUSED && state <= COORD_UNPAUSING;
     if (!*trouble && guard_is_crashing(agent))
         trouble = agent->guard.cause.last_exit;
-    if (!is_meant_to_run(agent) || ((lasts || !*trouble) && !is_gone(agent)))
+    if (!is_meant_to_run(agent) || ((lasts || !*trouble) && !is_node_down(agent)))
         return false;
     if (*trouble)
-        *advice = say_why_down(agent, trouble);
-    else if (is_seen(agent) && !out && !is_silent_for_long(agent))
-        *advice = say_it_hangs(agent);
+        *advice = advise_on_exited_node(agent, trouble);
+    else if (can_runtime_see_node(agent) && !out && !is_silent_for_long(agent))
+        *advice = advise_on_hanging_node(agent);
     else
-        *advice = say_it_is_silent(agent, out);
+        *advice = advise_on_unreachable_node(agent, out);
     return true;
 }

@@ -1,4 +1,4 @@
-/* What finding, remembering and telling concerns have in common. */
+/* Provides the helpers that finding, remembering and showing concerns have in common. */
 #include <stdarg.h>
 #include <string.h>
 

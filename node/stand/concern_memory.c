@@ -1,5 +1,6 @@
-/* Since when each concern has stood, and how the latest have ended: kept in DIR/concerns (`now`, `past`), or an agent
- * that starts in the middle of a night would take everything for new. Nothing else depends on that file. */
+/* Remembers since when each concern has lasted and how the latest ones ended, in DIR/concerns
+ * (`now`, `past`). Otherwise a restarted agent would report everything as new. Nothing else
+ * depends on that file. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,9 +13,9 @@
 #define NAME "concerns"
 #define VERSION 1
 #define SIZE_MAX_BYTES ((size_t)1 << 16)
-#define PAST_MS 900000  /* how something ended is told for so long */
+#define PAST_MS 900000  /* how long an ended concern is still shown */
 #define RETURN_MS 60000 /* a validator that can sign again does so in that time */
-#define BLINK_MS 10000  /* what is over sooner was nothing */
+#define BLINK_MS 10000  /* a shorter concern is not kept as past */
 #define GIST_MAX 120
 
 struct known_concern {
@@ -27,7 +28,7 @@ struct known_concern {
     int64_t listed_ms;  /* since when it is in the list */
     int64_t returns_ms; /* since when it is mended, 0: it is not */
     int64_t due_ms;     /* of the upgrade that it is about, 0: none is known */
-    int64_t ended_ms;   /* 0: it stands */
+    int64_t ended_ms;   /* 0 while it is active */
     char about[MESSAGE_ABOUT_MAX];
     char gist[GIST_MAX];
 };
@@ -38,16 +39,16 @@ struct concern_memory {
     struct known_concern past[CONCERNS_PAST]; /* the latest first */
 };
 
-static bool is_same(const struct known_concern *known, const struct concern *concern)
+static bool is_same_concern(const struct known_concern *known, const struct concern *concern)
 {
     return known->kind == concern->kind && message_case_same(known->about, concern->about);
 }
 
-static const struct known_concern *known_as(const struct concern_memory *memory,
-                                            const struct concern *concern)
+static const struct known_concern *find_remembered_concern(const struct concern_memory *memory,
+                                                           const struct concern *concern)
 {
     for (uint32_t i = 0; memory && i < memory->count; i++)
-        if (is_same(&memory->now[i], concern))
+        if (is_same_concern(&memory->now[i], concern))
             return &memory->now[i];
     return NULL;
 }
@@ -66,7 +67,7 @@ const char *concern_lingers(const struct agent *agent, enum message_kind kind)
 
 void concern_recall(const struct agent *agent, struct concern *concern)
 {
-    const struct known_concern *known = known_as(agent->concerns, concern);
+    const struct known_concern *known = find_remembered_concern(agent->concerns, concern);
     if (concern->since_ms <= 0)
         concern->since_ms = agent_now().ms;
     if (known && known->since_ms < concern->since_ms)
@@ -97,27 +98,30 @@ void concerns_of_earlier_run(const struct agent *agent, struct concerns *all)
     }
 }
 
-/* The chain no longer has a plan that had yet to come. */
-static bool is_cancelled(const struct agent *agent, const struct known_concern *known)
+/* Returns whether the chain has dropped, before its time, the plan that the concern was about. */
+static bool is_upgrade_cancelled(const struct agent *agent, const struct known_concern *known)
 {
     const struct chain_facts *facts = agent_facts(agent);
     return known->due_ms > agent_now().ms && facts->plan_at.known &&
            !(facts->next.present && message_case_same(known->about, facts->next.name));
 }
 
-static void end(const struct agent *agent, const struct known_concern *known,
-                struct known_concern past[CONCERNS_PAST])
+/* Puts the concern first in the list of ended ones, and drops the oldest. */
+static void record_concern_end(const struct agent *agent, const struct known_concern *known,
+                               struct known_concern past[CONCERNS_PAST])
 {
     memmove(&past[1], &past[0], (CONCERNS_PAST - 1) * sizeof past[0]);
     past[0] = *known;
-    past[0].cancelled = is_cancelled(agent, known);
+    past[0].cancelled = is_upgrade_cancelled(agent, known);
     past[0].ended_ms = agent_now().ms;
 }
 
-static struct known_concern known_now(const struct concern_memory *memory,
-                                      const struct concern *concern)
+/* Converts a present concern into its entry in the memory, keeping the times of an earlier
+ * entry. */
+static struct known_concern make_memory_entry(const struct concern_memory *memory,
+                                              const struct concern *concern)
 {
-    const struct known_concern *before = known_as(memory, concern);
+    const struct known_concern *before = find_remembered_concern(memory, concern);
     struct known_concern known = {.kind = concern->kind,
                                   .level = concern->level,
                                   .is_earlier = concern->is_earlier,
@@ -136,9 +140,9 @@ static struct known_concern known_now(const struct concern_memory *memory,
     return known;
 }
 
-/* --- the file; what a later release may add is passed over --- */
+/* --- the file; keys that a later release adds are ignored --- */
 
-static json_t *known_json(const struct known_concern *known)
+static json_t *build_entry_json(const struct known_concern *known)
 {
     json_t *object = json_pack("{s:s, s:s, s:o}", "kind", message_kind_name(known->kind), "about",
                                known->about, "gist", json_text(known->gist));
@@ -152,25 +156,28 @@ static json_t *known_json(const struct known_concern *known)
     return object;
 }
 
-static json_t *memory_json(const struct concern_memory *memory)
+static json_t *build_memory_json(const struct concern_memory *memory)
 {
     json_t *now = json_array(), *past = json_array();
     for (uint32_t i = 0; i < memory->count; i++)
-        json_array_append_new(now, known_json(&memory->now[i]));
+        json_array_append_new(now, build_entry_json(&memory->now[i]));
     for (uint32_t i = 0; i < CONCERNS_PAST && memory->past[i].ended_ms > 0; i++)
-        json_array_append_new(past, known_json(&memory->past[i]));
+        json_array_append_new(past, build_entry_json(&memory->past[i]));
     return json_pack("{s:i, s:o, s:o}", "version", VERSION, "now", now, "past", past);
 }
 
-static void keep(struct agent *agent)
+static void save_memory(struct agent *agent)
 {
     struct fault fault;
-    if (!json_save(agent_dir(agent), NAME, memory_json(agent->concerns), &fault))
+    if (!json_save(agent_dir(agent), NAME, build_memory_json(agent->concerns), &fault))
         agent_say(agent, LEVEL_DEBUG, "the agent cannot save since when its alerts have lasted: %s",
                   fault.text);
 }
 
-static bool take(struct known_concern *known, const json_t *list, size_t place, bool ended)
+/* Reads element `place` of the file's list of active or `ended` concerns. Returns false if it is
+ * not valid. */
+static bool parse_memory_entry(struct known_concern *known, const json_t *list, size_t place,
+                               bool ended)
 {
     json_t *object = json_array_get(list, place);
     const char *kind, *about, *gist;
@@ -195,7 +202,7 @@ static bool take(struct known_concern *known, const json_t *list, size_t place, 
     return true;
 }
 
-/* What cannot be read counts as nothing. */
+/* A file that cannot be read counts as empty. */
 void concerns_begin(struct agent *agent)
 {
     struct concern_memory *memory = agent->concerns = calloc(1, sizeof *memory);
@@ -210,9 +217,9 @@ void concerns_begin(struct agent *agent)
             : NULL;
     const json_t *now = json_object_get(object, "now"), *past = json_object_get(object, "past");
     for (size_t i = 0; i < json_array_size(now) && memory->count < CONCERNS_MAX; i++)
-        memory->count += take(&memory->now[memory->count], now, i, false);
+        memory->count += parse_memory_entry(&memory->now[memory->count], now, i, false);
     for (size_t i = 0, kept = 0; i < json_array_size(past) && kept < CONCERNS_PAST; i++)
-        kept += take(&memory->past[kept], past, i, true);
+        kept += parse_memory_entry(&memory->past[kept], past, i, true);
     json_decref(object);
     free(text);
 }
@@ -225,7 +232,7 @@ void concerns_destroy(struct agent *agent)
 
 /* --- what has changed --- */
 
-/* What cannot be known at the moment stays as it was. */
+/* A concern whose state is not known at the moment stays as it was. */
 void concerns_remember(struct agent *agent, const struct concerns *all)
 {
     struct concern_memory *memory = agent->concerns;
@@ -233,15 +240,15 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
     uint32_t kept = 0;
     bool changed = false;
     for (uint32_t k = 0; k < all->count; k++) {
-        now[k] = known_now(memory, &all->list[k]);
-        const struct known_concern *before = known_as(memory, &all->list[k]);
+        now[k] = make_memory_entry(memory, &all->list[k]);
+        const struct known_concern *before = find_remembered_concern(memory, &all->list[k]);
         changed |= !before || before->level != now[k].level;
     }
     for (uint32_t i = 0; i < memory->count; i++) {
         struct known_concern *known = &memory->now[i];
         bool listed = false;
         for (uint32_t k = 0; k < all->count && !listed; k++)
-            listed = is_same(known, &all->list[k]);
+            listed = is_same_concern(known, &all->list[k]);
         if (listed)
             continue;
         if (!(all->known >> known->kind & 1)) {
@@ -250,18 +257,19 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
         }
         changed = true;
         if (!known->once && agent_now().ms - known->listed_ms >= BLINK_MS)
-            end(agent, known, memory->past);
+            record_concern_end(agent, known, memory->past);
     }
     for (uint32_t k = 0; k < all->count && kept < CONCERNS_MAX; k++)
         memory->now[kept++] = now[k];
     memory->count = kept;
     if (changed)
-        keep(agent);
+        save_memory(agent);
 }
 
 /* --- how it ended --- */
 
-static const char *write_end(const struct known_concern *past, char text[MESSAGE_TEXT_MAX])
+static const char *describe_concern_end(const struct known_concern *past,
+                                        char text[MESSAGE_TEXT_MAX])
 {
     char took[INPUT_DURATION_MAX];
     snprintf(text, MESSAGE_TEXT_MAX, "%safter %s of \"%s\"",
@@ -279,7 +287,7 @@ const char *concerns_end_of(void *owner, enum message_kind kind, const char *abo
         const struct known_concern *past = &agent->concerns->past[i];
         if (past->kind == kind && message_case_same(past->about, about) &&
             agent_now().ms - past->ended_ms < PAST_MS) {
-            (void)write_end(past, text);
+            (void)describe_concern_end(past, text);
             concerns_stand(agent, stands, sizeof stands);
             snprintf(text + strlen(text), MESSAGE_TEXT_MAX - strlen(text), "; now %s", stands);
             return text;
@@ -298,10 +306,10 @@ json_t *concerns_past_json(const struct agent *agent)
         const struct message over = {.kind = ended->kind, .over = true};
         if (ended->ended_ms > 0 && agent_now().ms - ended->ended_ms < PAST_MS)
             json_array_append_new(
-                past,
-                json_pack("{s:s, s:o, s:s, s:o}", "kind", message_kind_name(ended->kind), "ended",
-                          agent_time_json((struct instant){ended->ended_ms}), "headline",
-                          message_headline(&over), "text", json_text(write_end(ended, text))));
+                past, json_pack("{s:s, s:o, s:s, s:o}", "kind", message_kind_name(ended->kind),
+                                "ended", agent_time_json((struct instant){ended->ended_ms}),
+                                "headline", message_headline(&over), "text",
+                                json_text(describe_concern_end(ended, text))));
     }
     return past;
 }

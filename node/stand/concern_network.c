@@ -1,4 +1,5 @@
-/* The chain and the others: nothing of this validator's own, but it may have to wait for them. */
+/* Finds the concerns about the chain and the other validators, for which this validator might
+ * have to wait. */
 #include <inttypes.h>
 
 #include "node/feed/onlooker.h"
@@ -11,10 +12,10 @@
 #define CALLED_MAX 5
 #define DOWN_MAX 300
 
-/* --- no block comes: to anybody, or to this node --- */
+/* --- no new blocks, on the chain or on this node --- */
 
-/* Who else has shown a later block than ours; 0: nobody who is known. */
-static uint64_t others_head(const struct agent *agent, uint64_t ours)
+/* Returns the others' height if it is more than one block ahead of `ours`, or else 0. */
+static uint64_t find_height_ahead(const struct agent *agent, uint64_t ours)
 {
     const struct coord_peers *peers = &agent->core.peers;
     uint64_t seen = guard_chain_height(agent);
@@ -23,8 +24,9 @@ static uint64_t others_head(const struct agent *agent, uint64_t ours)
     return seen > ours + 1 ? seen : 0;
 }
 
-/* Whether anybody else can tell: an agent, a node of chain.others, or the node's peers. */
-static bool hears_others(const struct agent *agent)
+/* Returns whether anyone else can confirm the chain's state: an agent, a node of chain.others,
+ * or the node's peers. */
+static bool can_hear_others(const struct agent *agent)
 {
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     for (uint32_t i = 1; all && i < all->count; i++)
@@ -34,7 +36,8 @@ static bool hears_others(const struct agent *agent)
            (agent->core.peers.known && agent->gossip && gossip_stats(agent->gossip).bound > 0);
 }
 
-static const char *name_of(const struct agent *agent, uint32_t validator, char text[80])
+/* Returns the validator's moniker, or else the start of its address, written to `text`. */
+static const char *get_validator_name(const struct agent *agent, uint32_t validator, char text[80])
 {
     const struct query_record *record = agent_seen(agent, validator).record;
     const uint8_t *address = view_validator(agent_view(agent), validator)->address;
@@ -42,8 +45,9 @@ static const char *name_of(const struct agent *agent, uint32_t validator, char t
     return record && *record->moniker ? record->moniker : text;
 }
 
-/* "; down: anna, 7A3F0122 and 12 more", whom to call; "" when nobody else is. */
-static const char *write_down(const struct agent *agent, char text[DOWN_MAX])
+/* Writes whom to call, as in "; down: anna, 7A3F0122 and 12 more", or "" if no other validator
+ * is down. */
+static const char *list_down_validators(const struct agent *agent, char text[DOWN_MAX])
 {
     const struct view *view = agent_view(agent);
     const struct height next = height_after(view_head(view), 1);
@@ -55,17 +59,19 @@ static const char *write_down(const struct agent *agent, char text[DOWN_MAX])
             count++ >= CALLED_MAX)
             continue;
         used += (size_t)snprintf(text + used, DOWN_MAX - used, "%s%.40s",
-                                 used ? ", " : "; down: ", name_of(agent, v, name));
+                                 used ? ", " : "; down: ", get_validator_name(agent, v, name));
     }
     if (count > CALLED_MAX)
         snprintf(text + used, DOWN_MAX - used, " and %zu more", count - CALLED_MAX);
     return text;
 }
 
-static void tell_still(const struct agent *agent, int64_t since_ms, struct concerns *all)
+/* Reports that no blocks come, and whether this node or the whole chain has stopped, if that can
+ * be told. */
+static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct concerns *all)
 {
     const struct view *view = agent_view(agent);
-    uint64_t head = view_head(view).n, theirs = others_head(agent, head);
+    uint64_t head = view_head(view).n, theirs = find_height_ahead(agent, head);
     const struct advice log = remedy_log(agent->settings), mend = advise_undo_or_restart(agent),
                         restart = advise_restart(agent);
     char down[DOWN_MAX];
@@ -78,11 +84,11 @@ static void tell_still(const struct agent *agent, int64_t since_ms, struct conce
                                    "not help, check its peers and its disk; %s",
                                    head, theirs, mend.text, log.text),
                        shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
-    else if (hears_others(agent))
+    else if (can_hear_others(agent))
         concern_add(all, MESSAGE_HALTED, MESSAGE_CRITICAL, "", since_ms,
                     "the chain has stopped for everyone, after block %" PRIu64 ": keep this node "
                     "running, and contact the other operators%s",
-                    head, write_down(agent, down));
+                    head, list_down_validators(agent, down));
     else
         concern_advise(
             agent,
@@ -97,19 +103,21 @@ static void tell_still(const struct agent *agent, int64_t since_ms, struct conce
             restart.remedy);
 }
 
-static void look_still(const struct agent *agent, struct concerns *all)
+static void check_block_production(const struct agent *agent, struct concerns *all)
 {
     int64_t silent_ms = agent->follow.ready ? agent_silent_ms(agent, HALTED_MS) : 0;
     bool tells = !agent->follow.halted && agent_node_answers(agent);
     concern_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
     if (silent_ms > 0 && tells && !concern_node_fails(all))
-        tell_still(agent, agent_now().ms - silent_ms, all);
+        report_no_blocks(agent, agent_now().ms - silent_ms, all);
 }
 
-/* --- too few --- */
+/* --- too few validators --- */
 
-/* Who has been away on a turn for longest: its operator has to help it, and nobody else. */
-static void look_overdue(const struct agent *agent, const struct draw *draw, struct concerns *all)
+/* Reports the validator that has been out for a turn the longest. Only its own operator can fix
+ * that. */
+static void report_overdue_validator(const struct agent *agent, const struct draw *draw,
+                                     struct concerns *all)
 {
     const struct view *view = agent_view(agent);
     char name[80];
@@ -122,12 +130,14 @@ static void look_overdue(const struct agent *agent, const struct draw *draw, str
         concern_add(
             all, MESSAGE_NETWORK, MESSAGE_INFO, "overdue", since.ms,
             "%.60s is overdue from its turn%s: its operator has to fix that, and turns continue",
-            name_of(agent, v, name), draw->overdue > 1 ? ", and others are too" : "");
+            get_validator_name(agent, v, name), draw->overdue > 1 ? ", and others are too" : "");
         return;
     }
 }
 
-static void look_few(const struct agent *agent, const struct draw *draw, struct concerns *all)
+/* Reports too few validators or too few live ones, frozen turns, or an overdue validator. */
+static void check_validator_count(const struct agent *agent, const struct draw *draw,
+                                  struct concerns *all)
 {
     const struct view *view = agent_view(agent);
     int64_t live = onlooker_live(view);
@@ -143,19 +153,20 @@ static void look_few(const struct agent *agent, const struct draw *draw, struct 
                     "node running; no turn starts%s",
                     live, onlooker_members(view),
                     view_by_power(view) ? "voting power is" : "validators are", draw->floor,
-                    write_down(agent, down));
+                    list_down_validators(agent, down));
     else if (agent->core.memory.frozen)
         concern_advise(agent,
                        concern_add(all, MESSAGE_FROZEN, MESSAGE_WARNING, "", 0, "%s",
                                    coord_reason_sentence(REASON_FROZEN)),
                        SHELL_LINE("stagger", "unfreeze"));
     else if (draw->overdue > 0)
-        look_overdue(agent, draw, all);
+        report_overdue_validator(agent, draw, all);
 }
 
 /* --- gossip --- */
 
-static void look_gossip(const struct agent *agent, struct concerns *all)
+/* Reports agents with a different charter, and that no other agent answers. */
+static void check_gossip(const struct agent *agent, struct concerns *all)
 {
     const char *seeds[SETTINGS_LIST_MAX];
     const struct gossip_stats stats = gossip_stats(agent->gossip);
@@ -179,7 +190,7 @@ static void look_gossip(const struct agent *agent, struct concerns *all)
             "gossip.seeds, and whether gossip.listen can be reached; turns still work, from the chain alone");
 }
 
-/* --- all of it --- */
+/* --- the entry point --- */
 
 void concerns_of_network(const struct agent *agent, struct concerns *all)
 {
@@ -187,10 +198,10 @@ void concerns_of_network(const struct agent *agent, struct concerns *all)
     bool ready = agent_is_ready(agent);
     concern_known(all, MESSAGE_FROZEN, agent->turn.started);
     if (agent->turn.started)
-        look_still(agent, all);
+        check_block_production(agent, all);
     concern_known(all, MESSAGE_NETWORK, ready && !concern_has(all, MESSAGE_HALTED));
     if (draw)
-        look_few(agent, draw, all);
+        check_validator_count(agent, draw, all);
     if (agent->turn.started && agent->gossip)
-        look_gossip(agent, all);
+        check_gossip(agent, all);
 }

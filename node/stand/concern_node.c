@@ -1,4 +1,5 @@
-/* The validator's node, and the agent itself: whether they run, and whether the node follows the chain. */
+/* Finds the concerns about the node and the agent: whether they run, and whether the node
+ * follows the chain. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -15,7 +16,8 @@
 #define GONE_MS 30000  /* a restart is no news */
 #define HANGS_BLOCKS 2 /* where it signs nothing */
 
-static void look_key(const struct agent *agent, const struct feed_own *own, struct concerns *all)
+static void report_wrong_key(const struct agent *agent, const struct feed_own *own,
+                             struct concerns *all)
 {
     static const char never[] =
         "nothing new is started until then. Never copy a node's "
@@ -42,9 +44,11 @@ static void look_key(const struct agent *agent, const struct feed_own *own, stru
             url, theirs, ours, never);
 }
 
-/* The agent asks for a turn by itself, or for the operator's word, unless he leads the node through upgrades by hand. Of one that is
- * down this has to be said in any case: its log does not help. */
-static void look_slept(const struct agent *agent, const char *name, bool down, struct concerns *all)
+/* Reports that the others have continued after an upgrade without this node. Normally the agent
+ * itself requests a turn or a confirmation, so this is only for upgrades by hand, and for a node
+ * that is down, whose log does not help. */
+static void report_missed_upgrade(const struct agent *agent, const char *name, bool down,
+                                  struct concerns *all)
 {
     bool by_hand = settings_choice(agent->settings, SETTING_UPGRADE_MODE) == UPGRADE_OFF;
     const struct advice install =
@@ -60,8 +64,10 @@ static void look_slept(const struct agent *agent, const char *name, bool down, s
             install.remedy);
 }
 
-static void tell_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
-                     struct concerns *all)
+/* Reports that the node is at block `own` and does not catch up with `head`. It is critical if
+ * it also signs nothing (`silent`). */
+static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
+                            struct concerns *all)
 {
     const struct advice log = remedy_log(agent->settings);
     const struct advice mend = silent ? advise_undo_or_restart(agent) : (struct advice){.text = ""};
@@ -75,9 +81,11 @@ static void tell_lag(const struct agent *agent, uint64_t own, uint64_t head, boo
     concern_advise(agent, concern, log.remedy);
 }
 
-/* Who signs nothing and shows no new block hangs; who signs all the same may be slow to tell. A node whose height rises is catching up,
- * whatever it says of itself. */
-static void look_lag(const struct agent *agent, const struct feed_own *own, struct concerns *all)
+/* Reports a node that is behind and not catching up. One that signs nothing and shows no new
+ * block hangs; one that signs might only be slow to report. A rising height means catching up,
+ * whatever the node says. */
+static void check_node_lag(const struct agent *agent, const struct feed_own *own,
+                           struct concerns *all)
 {
     uint64_t head = guard_chain_height(agent);
     bool is_unseen = head > feed_head(agent->feed).n; /* only its peers know these blocks */
@@ -96,19 +104,20 @@ static void look_lag(const struct agent *agent, const struct feed_own *own, stru
                                    *release.text ? "; " : "", release.text),
                        release.remedy);
     } else if (lags && *missed) {
-        look_slept(agent, missed, false, all);
+        report_missed_upgrade(agent, missed, false, all);
     } else if (lags) {
-        tell_lag(agent, own->latest.n, head, silent, all);
+        report_node_lag(agent, own->latest.n, head, silent, all);
     }
 }
 
-static void look_blocks(const struct agent *agent, struct concerns *all)
+/* Checks that a node that answers has the right key, is not on a fork, and does not lag. */
+static void check_node_blocks(const struct agent *agent, struct concerns *all)
 {
     const struct feed_own *own = feed_own(agent->feed);
     if (!own->answers || !own->ours)
         return;
     if (!agent_is_ours(agent, own->address))
-        look_key(agent, own, all);
+        report_wrong_key(agent, own, all);
     if (own->conflict)
         concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "fork", 0,
                     "its node is on a fork, or its data is damaged: %s has a different block "
@@ -116,26 +125,28 @@ static void look_blocks(const struct agent *agent, struct concerns *all)
                     "snapshot",
                     rpc_endpoint_url(agent->rpc, 0), own->latest.n);
     else if (!agent->follow.halted && !concern_node_fails(all))
-        look_lag(agent, own, all);
+        check_node_lag(agent, own, all);
 }
 
 /* --- why it does not work --- */
 
-static int64_t gone_since(const struct agent *agent)
+/* Returns the wall time since which the node has not answered, or 0. */
+static int64_t get_down_since_ms(const struct agent *agent)
 {
     int64_t gone_ms = agent->node.gone_ms;
     return gone_ms > 0 ? agent_now().ms - (zclock_mono() - gone_ms) : 0;
 }
 
-/* Of the two choices, the one that cannot lead to a second signature is the remedy. */
-static void tell_choice(const struct agent *agent, struct concerns *all)
+/* Reports that the operator must restore or reset the signing state. The remedy is the choice
+ * that cannot lead to a second signature. */
+static void report_lowered_signing_state(const struct agent *agent, struct concerns *all)
 {
     const struct guarded_signing *signing = &agent->guard.signing;
     bool has_halted = agent->guard.answer == START_NOT_BELOW_HALT;
     concern_advise(
         agent,
         concern_add(
-            all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", gone_since(agent),
+            all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
             "its node is not started, since its signing state is lower than before and it could sign a height twice: "
             "`stagger signing-state restore` puts back the highest that the agent has seen, of height %" PRIu64
             "%s; "
@@ -169,7 +180,8 @@ static struct advice advise_against_cause(const struct agent *agent, enum failur
     return advice;
 }
 
-static void tell_cause(const struct agent *agent, struct concerns *all)
+/* Reports the failure that the node's log shows, with its remedy. */
+static void report_logged_failure(const struct agent *agent, struct concerns *all)
 {
     static const char *const meanings[] = {
         [FAILURE_CONSENSUS] = "its node has stopped taking blocks",
@@ -180,14 +192,15 @@ static void tell_cause(const struct agent *agent, struct concerns *all)
     const struct advice advice = advise_against_cause(agent, cause->kind),
                         log = remedy_log(agent->settings);
     struct concern *concern =
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", gone_since(agent),
+        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
                     "%s: \"%s\"; %s", meanings[cause->kind], cause->text, advice.text);
     concern_advise(agent, concern, advice.remedy);
     concern_advise(agent, concern, log.remedy);
 }
 
-/* A node that stops at a planned height says so as a failure, and the upgrade tells about that. */
-static bool has_cause(const struct agent *agent)
+/* Returns whether the node's log shows a failure to report. A planned halt also logs one, which
+ * is left to the upgrade's concerns. */
+static bool has_logged_failure(const struct agent *agent)
 {
     enum failure_kind kind = agent->guard.cause.line.kind;
     bool is_planned = agent->node.halted || *agent->node.missed || agent->follow.halted;
@@ -195,14 +208,16 @@ static bool has_cause(const struct agent *agent)
            (kind >= FAILURE_WRONG_HASH || (kind == FAILURE_CONSENSUS && !is_planned));
 }
 
-/* While blocks are read a word about them may be followed by the next ones. */
-static bool is_held_up(const struct agent *agent)
+/* Returns whether the agent waits without progress. While it reads blocks it gets some time,
+ * because more might follow. */
+static bool is_agent_blocked(const struct agent *agent)
 {
     return !agent->voice.progresses && (agent->follow.stage != AGENT_READING ||
                                         zclock_mono() - agent->voice.waits_ms > GONE_MS);
 }
 
-static void look_disk(const struct agent *agent, struct concerns *all)
+/* Reports a journal that cannot be written, or a full disk below agent.dir. */
+static void check_agent_disk(const struct agent *agent, struct concerns *all)
 {
     const char *store = agent->journal ? journal_trouble(agent->journal) : NULL;
     const struct advice room = remedy_advise(SHELL_LINE("df", "-h", agent_dir(agent)), "");
@@ -235,32 +250,32 @@ void concerns_of_node(const struct agent *agent, struct concerns *all)
     const char *waits = agent->voice.waiting_for;
     struct advice advice;
     concern_known(all, MESSAGE_NODE, is_known_to_work(agent));
-    look_disk(agent, all);
+    check_agent_disk(agent, all);
     bool down = ours && agent_down_sentence(agent, false, &advice);
     if (guard_awaits_choice(agent))
-        tell_choice(agent, all);
-    else if (has_cause(agent))
-        tell_cause(agent, all);
+        report_lowered_signing_state(agent, all);
+    else if (has_logged_failure(agent))
+        report_logged_failure(agent, all);
     else if (down && *agent->node.missed && !agent_is_worked_on(agent))
-        look_slept(agent, agent->node.missed, true, all);
+        report_missed_upgrade(agent, agent->node.missed, true, all);
     else if (down)
         concern_advise(agent,
-                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", gone_since(agent),
-                                   "%s", advice.text),
+                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down",
+                                   get_down_since_ms(agent), "%s", advice.text),
                        advice.remedy);
     else if (ours && agent_signs_unheard(agent))
         concern_add(all, MESSAGE_NODE, MESSAGE_WARNING, "rpc", 0,
                     "its node signs, but does not answer the agent, which starts no turns until it "
                     "does: check chain.node, and the node's RPC: %.250s",
                     feed_own(agent->feed)->why);
-    else if (ours && *waits && is_held_up(agent) && !agent_is_outside(agent))
+    else if (ours && *waits && is_agent_blocked(agent) && !agent_is_outside(agent))
         concern_advise(agent,
                        concern_add(all, MESSAGE_NODE, is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR,
                                    "agent", 0, "%s", waits),
                        agent_is_in_maintenance(agent) ? SHELL_LINE("stagger", "unpause")
                                                       : SHELL_LINE("stagger", "forget"));
     if (agent->turn.started && agent->feed && agent->follow.ready)
-        look_blocks(agent, all);
+        check_node_blocks(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         all->list[i].settle_ms = GONE_MS;
 }

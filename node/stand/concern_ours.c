@@ -1,4 +1,5 @@
-/* This validator: its place in the set, its signatures, its turn, and what it should have before the next one. */
+/* Finds the concerns about this validator: its membership in the set, its signatures, its turn,
+ * and what it needs before the next one. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -25,22 +26,24 @@
 #define MINUTE_MS 60000
 #define DAY_CHARS 10 /* "2026-12-22" */
 
-/* A turn, its own or by hand, is under way. */
-static bool is_away(const struct agent *agent)
+/* A maintenance by hand counts as a turn. */
+static bool is_turn_in_progress(const struct agent *agent)
 {
     return agent->turn.started && !coord_between_turns(agent->core.memory.state);
 }
 
-/* --- its place in the set --- */
+/* --- membership in the set --- */
 
-/* Another restart would only cost it the blocks until it signs. */
+/* Returns whether the node was started so recently that another restart would only cost more
+ * blocks. */
 static bool is_just_started(const struct agent *agent)
 {
     int64_t started_ms = agent->asks.node_started_ms;
     return started_ms > 0 && zclock_mono() - started_ms < SETTLE_MS;
 }
 
-static struct advice advise_signature(const struct agent *agent)
+/* Advises on a validator that signs nothing: wait, undo the change, or restart. */
+static struct advice advise_on_no_signature(const struct agent *agent)
 {
     const struct advice undo = advise_undo(agent);
     if (agent->core.memory.step == STEP_RESTORE)
@@ -52,21 +55,24 @@ static struct advice advise_signature(const struct agent *agent)
     return advise_restart(agent);
 }
 
-/* Blocks that were missed before the present version's first signature are no reason to give it up. */
-static struct advice advise_share(const struct agent *agent)
+/* Advises undoing a version on trial if it misses blocks. Those before its first signature do
+ * not count. */
+static struct advice advise_on_missed_blocks(const struct agent *agent)
 {
     return agent->guard.trial.evidence.misses > 0 ? advise_undo(agent)
                                                   : (struct advice){.text = ""};
 }
 
-/* Where to look when it does not sign, and what to do when it signs nothing at all. */
-static struct advice why_silent(const struct agent *agent, bool at_all)
+/* Explains where to look if the validator misses blocks, and what to do if it signs none
+ * `at_all`. */
+static struct advice explain_missing_signatures(const struct agent *agent, bool at_all)
 {
     const struct feed_own *own = agent_own(agent);
     const struct advice log = remedy_log(agent->settings);
     uint64_t head = guard_chain_height(agent);
     bool is_behind = own->ours && own->latest.n + CONCERN_BEHIND_BLOCKS < head;
-    const struct advice mend = at_all ? advise_signature(agent) : advise_share(agent);
+    const struct advice mend =
+        at_all ? advise_on_no_signature(agent) : advise_on_missed_blocks(agent);
     struct advice why = {.remedy = shell_has_command(&mend.remedy) && !is_behind ? mend.remedy
                                                                                  : log.remedy};
     if (is_behind)
@@ -87,8 +93,8 @@ static struct advice why_silent(const struct agent *agent, bool at_all)
     return why;
 }
 
-/* "19:33 UTC"; of another day all of it. */
-static const char *clock_text(int64_t at_ms, char text[TURNS_TIME_MAX])
+/* Writes "19:33 UTC" for a time of today, and otherwise the full date and time. */
+static const char *format_clock_time(int64_t at_ms, char text[TURNS_TIME_MAX])
 {
     char at[TURNS_TIME_MAX], now[TURNS_TIME_MAX];
     bool today = strncmp(turns_time((struct instant){at_ms}, at), turns_time(agent_now(), now),
@@ -98,11 +104,11 @@ static const char *clock_text(int64_t at_ms, char text[TURNS_TIME_MAX])
     return text;
 }
 
-/* It is in the set. */
-static void tell_silent(const struct agent *agent, enum message_kind kind, struct instant since,
-                        struct concerns *all)
+/* Reports that the validator is in the set and has signed nothing since `since`. */
+static void report_not_signing(const struct agent *agent, enum message_kind kind,
+                               struct instant since, struct concerns *all)
 {
-    const struct advice why = why_silent(agent, true);
+    const struct advice why = explain_missing_signatures(agent, true);
     char time[TURNS_TIME_MAX];
     struct concern *concern = concern_add(all, kind, MESSAGE_CRITICAL, "", since.ms, "%s", "");
     if (!concern)
@@ -111,33 +117,35 @@ static void tell_silent(const struct agent *agent, enum message_kind kind, struc
     concern_advise(agent, concern, why.remedy);
     text_fit(concern->text, sizeof concern->text, "%s has signed nothing since %s: %s",
              *agent->self.moniker ? agent->self.moniker : "this validator",
-             clock_text(concern->since_ms, time), why.text);
+             format_clock_time(concern->since_ms, time), why.text);
 }
 
-/* By a pause of our own. */
-static bool is_on_turn(const struct agent *agent)
+/* Returns whether the validator has paused itself for a turn that is not over yet. */
+static bool is_paused_for_turn(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     return agent->turn.started && m->pause.n > 0 && m->state >= COORD_PAUSED &&
            m->state <= COORD_SETTLING;
 }
 
-/* Since when we are out, by the chain where it tells. */
-static int64_t out_since(const struct agent *agent)
+/* Returns since when the validator has been out of the set, by the chain, or 0 if that is not
+ * known. */
+static int64_t get_out_since_ms(const struct agent *agent)
 {
     if (!agent_is_ready(agent))
         return 0;
     const struct feed_validator seen = agent_seen(agent, agent->core.self);
-    return is_on_turn(agent) ? seen.pause_ms.ms : seen.since_ms.ms;
+    return is_paused_for_turn(agent) ? seen.pause_ms.ms : seen.since_ms.ms;
 }
 
-static int64_t out_ms(const struct agent *agent)
+static int64_t measure_time_out_of_set(const struct agent *agent)
 {
-    int64_t since_ms = out_since(agent), now_ms = agent_clock(agent).ms;
+    int64_t since_ms = get_out_since_ms(agent), now_ms = agent_clock(agent).ms;
     return since_ms > 0 && since_ms < now_ms ? now_ms - since_ms : 0;
 }
 
-static int64_t meant_ms(const struct agent *agent)
+/* Returns the expected time of the work, plus that for leaving the set and returning. */
+static int64_t compute_planned_turn_ms(const struct agent *agent)
 {
     int64_t expected_ms = agent->core.memory.expected_ms;
     if (expected_ms <= 0)
@@ -146,21 +154,22 @@ static int64_t meant_ms(const struct agent *agent)
 }
 
 /* Longer than was meant. */
-static bool is_overrun(const struct agent *agent)
+static bool is_turn_overdue(const struct agent *agent)
 {
-    return is_on_turn(agent) && out_ms(agent) > meant_ms(agent);
+    return is_paused_for_turn(agent) &&
+           measure_time_out_of_set(agent) > compute_planned_turn_ms(agent);
 }
 
-/* In the set again, and given a minute to sign. */
-static bool is_returning(const struct agent *agent)
+/* Returns whether the validator is in the set again, and still within its minute to sign. */
+static bool has_just_rejoined(const struct agent *agent)
 {
     return agent->core.memory.state == COORD_SETTLING && agent_is_ready(agent) &&
            agent_in_set(agent) &&
            agent_clock(agent).ms - agent_seen(agent, agent->core.self).since_ms.ms < RETURN_MS;
 }
 
-/* A start between turns, after the journal was lost, belongs to none. */
-static bool is_tried_again(const struct agent *agent)
+/* A start between turns, after the journal was lost, does not count. */
+static bool is_step_being_retried(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool plain = m->step == STEP_START && m->state == COORD_IDLE && !m->trial;
@@ -168,7 +177,7 @@ static bool is_tried_again(const struct agent *agent)
 }
 
 /* Returns what is best known about a turn that takes long. */
-static const char *why_late(const struct agent *agent, const struct agent_stand *stand)
+static const char *explain_turn_delay(const struct agent *agent, const struct agent_stand *stand)
 {
     const char *const texts[] = {stand->why.code ? stand->why.sentence : "", agent->node.trouble,
                                  agent->node.failure, agent->node.text};
@@ -178,7 +187,8 @@ static const char *why_late(const struct agent *agent, const struct agent_stand 
     return stand->sentence;
 }
 
-static void tell_overrun(const struct agent *agent, struct concerns *all, int64_t away_ms)
+/* Reports a turn or maintenance that has lasted `away_ms`, which is longer than planned. */
+static void report_overdue_turn(const struct agent *agent, struct concerns *all, int64_t away_ms)
 {
     const struct coord_memory *m = &agent->core.memory;
     const struct agent_stand stand = agent_stand(agent);
@@ -208,14 +218,15 @@ static void tell_overrun(const struct agent *agent, struct concerns *all, int64_
     struct concern *concern = concern_add(
         all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", since_ms,
         "its turn is taking longer than the planned %s: %s so far%s; %s%s%.300s; %s", meant, took,
-        jail, undo.text, *undo.text ? "; " : "", why_late(agent, &stand), log.text);
+        jail, undo.text, *undo.text ? "; " : "", explain_turn_delay(agent, &stand), log.text);
     concern_advise(agent, concern, undo.remedy);
     concern_advise(agent, concern, stand.why.remedy);
     concern_advise(agent, concern, log.remedy);
 }
 
-/* What kept it from signing is mended; true: then its signature is awaited for a moment, and nothing else is wrong. */
-static bool look_return(const struct agent *agent, struct concerns *all)
+/* If a concern that kept the validator from signing has just been fixed, reports that its
+ * signature is awaited, and returns true. */
+static bool report_awaited_signature(const struct agent *agent, struct concerns *all)
 {
     static const enum message_kind kinds[] = {MESSAGE_NODE, MESSAGE_AWAY};
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
@@ -231,8 +242,9 @@ static bool look_return(const struct agent *agent, struct concerns *all)
     return false;
 }
 
-/* Where nobody can be paused the chain counts what it does not sign. */
-static void look_stopped(const struct agent *agent, struct concerns *all)
+/* On a chain without a pause, which counts missed blocks, reports an overdue turn or a wrong
+ * runtime.signs_on. */
+static void check_unpaused_downtime(const struct agent *agent, struct concerns *all)
 {
     int64_t away_ms = agent_away_ms(agent);
     if (away_ms > 0 && settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
@@ -240,19 +252,21 @@ static void look_stopped(const struct agent *agent, struct concerns *all)
         concern_add(all, MESSAGE_SIGNING, MESSAGE_ERROR, "", 0,
                     "runtime.signs_on says that others sign while this node is down, but blocks "
                     "lack the signature: correct it, so that the next restart waits for its turn");
-    if (away_ms > meant_ms(agent))
-        tell_overrun(agent, all, away_ms);
+    if (away_ms > compute_planned_turn_ms(agent))
+        report_overdue_turn(agent, all, away_ms);
 }
 
-/* Out of the set, and without the coins that lead back. */
+/* Returns whether the validator is out of the set and cannot pay for its return. `advice` then
+ * says how to fund it. */
 static bool is_stranded(const struct agent *agent, struct advice *advice)
 {
-    bool out = agent_is_ready(agent) ? !agent_in_set(agent) : is_on_turn(agent);
+    bool out = agent_is_ready(agent) ? !agent_in_set(agent) : is_paused_for_turn(agent);
     return agent->turn.started && out && agent_stranded_sentence(agent, advice);
 }
 
-/* Work by hand that needed no pause, as no chain missed the validator then. */
-static void look_unpaused(const struct agent *agent, struct concerns *all)
+/* Reports a maintenance that began without a pause while the chain had halted, once the chain
+ * makes blocks again. */
+static void check_maintenance_without_pause(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
     if (coord_in_maintenance(m) && m->pause.n == 0 && agent_is_ready(agent) &&
@@ -268,7 +282,7 @@ static void look_unpaused(const struct agent *agent, struct concerns *all)
             SHELL_LINE("stagger", "unpause"));
 }
 
-static void tell_migration(const struct agent *agent, struct concerns *all)
+static void report_slow_migration(const struct agent *agent, struct concerns *all)
 {
     const struct advice log = remedy_log(agent->settings);
     concern_advise(
@@ -281,27 +295,29 @@ static void tell_migration(const struct agent *agent, struct concerns *all)
         log.remedy);
 }
 
-static void look_turn_away(const struct agent *agent, struct concerns *all)
+/* Reports a turn that takes too long, or after which the validator does not sign. */
+static void check_turn_progress(const struct agent *agent, struct concerns *all)
 {
-    bool turn = is_on_turn(agent);
+    bool turn = is_paused_for_turn(agent);
     struct instant since;
     if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER) {
-        tell_migration(agent, all);
+        report_slow_migration(agent, all);
         return;
     }
-    look_unpaused(agent, all);
+    check_maintenance_without_pause(agent, all);
     if (settings_watches_only(agent->settings) && agent->chain)
-        look_stopped(agent, all);
+        check_unpaused_downtime(agent, all);
     if (agent->core.memory.state == COORD_SETTLING && agent_signs_nothing(agent, SETTLE_MS, &since))
-        tell_silent(agent, MESSAGE_AWAY, since, all);
-    else if (turn && is_overrun(agent) && is_returning(agent))
-        (void)look_return(agent, all);
-    else if (turn && is_overrun(agent) && !is_tried_again(agent))
-        tell_overrun(agent, all, out_ms(agent));
+        report_not_signing(agent, MESSAGE_AWAY, since, all);
+    else if (turn && is_turn_overdue(agent) && has_just_rejoined(agent))
+        (void)report_awaited_signature(agent, all);
+    else if (turn && is_turn_overdue(agent) && !is_step_being_retried(agent))
+        report_overdue_turn(agent, all, measure_time_out_of_set(agent));
 }
 
-/* A node that has halted for an upgrade cannot return before that is installed, whatever the chain says. */
-static struct advice why_out(const struct agent *agent)
+/* Explains why the validator is out of the set. A node that has halted for an upgrade cannot
+ * return before that is installed, whatever the chain says. */
+static struct advice explain_out_of_set(const struct agent *agent)
 {
     const struct agent_stand stand = agent_stand(agent);
     const char *missed = agent->node.missed;
@@ -337,16 +353,17 @@ static bool is_known_to_sign(const struct agent *agent)
              agent_own(agent)->latest.n >= view_head(agent_view(agent)).n);
 }
 
-/* Without a pause of ours it is the chain that keeps us out, whatever the agent does about it. */
-static void look_away(const struct agent *agent, struct concerns *all)
+/* Reports a validator that is out of the set other than for a turn that goes as planned. Without
+ * its own pause it is the chain that keeps it out, whatever the agent does. */
+static void check_set_membership(const struct agent *agent, struct concerns *all)
 {
-    bool turn = is_on_turn(agent), ready = agent_is_ready(agent);
+    bool turn = is_paused_for_turn(agent), ready = agent_is_ready(agent);
     bool outside = agent_is_outside(agent) && *agent->voice.waiting_for;
     struct advice why;
     concern_known(all, MESSAGE_AWAY, is_known_to_sign(agent));
     if (is_stranded(agent, &why)) {
         concern_advise(agent,
-                       concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", out_since(agent),
+                       concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
                                    "it is out of the set and cannot pay for its return: %s",
                                    why.text),
                        why.remedy);
@@ -365,13 +382,13 @@ static void look_away(const struct agent *agent, struct concerns *all)
     bool is_excluded =
         inactive || (ready && settings_watches_only(agent->settings) && !agent_in_set(agent));
     if (!is_excluded)
-        look_turn_away(agent, all);
+        check_turn_progress(agent, all);
     if (!is_excluded &&
         (turn || !ready || agent_in_set(agent) || agent->core.memory.state == COORD_SETTLING))
         return;
-    why = why_out(agent);
+    why = explain_out_of_set(agent);
     concern_advise(agent,
-                   concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", out_since(agent),
+                   concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
                                "it is not in the set: %s", why.text),
                    why.remedy);
 }
@@ -380,11 +397,12 @@ static void look_away(const struct agent *agent, struct concerns *all)
 
 struct missed {
     uint32_t blocks, count, lately;
-    uint32_t times;   /* that it missed some, and signed again */
-    uint32_t longest; /* how many at a time */
+    uint32_t times;   /* runs of missed blocks after which it signed again */
+    uint32_t longest; /* the length of the longest run */
 };
 
-static struct missed count_missed(const struct agent *agent)
+/* Counts the validator's missed blocks among the latest ones in the view. */
+static struct missed count_missed_blocks(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
     struct missed missed = {0};
@@ -407,7 +425,8 @@ static struct missed count_missed(const struct agent *agent)
     return missed;
 }
 
-/* At this rate, or after so many, the chain will jail it. */
+/* Returns whether the validator is close to jail, or will get there at its present rate of
+ * missed blocks. */
 static bool is_bound_for_jail(const struct agent *agent, const struct missed *missed)
 {
     const struct query_slashing *limit = &agent_facts(agent)->patience.limit;
@@ -420,16 +439,17 @@ static bool is_bound_for_jail(const struct agent *agent, const struct missed *mi
             missed->count * limit->window > missed->blocks * forgiven);
 }
 
-/* One outage that is over is no news: who misses blocks now and then has done so twice. */
-static void look_share(const struct agent *agent, struct concerns *all)
+/* Reports a validator that misses blocks repeatedly or is bound for jail. A single outage that
+ * is over is not reported. */
+static void check_missed_blocks(const struct agent *agent, struct concerns *all)
 {
-    const struct missed missed = count_missed(agent);
+    const struct missed missed = count_missed_blocks(agent);
     bool is_urgent = is_bound_for_jail(agent, &missed);
     char jail[80] = "";
     if (!is_urgent && (missed.lately == 0 || missed.times <= 1 ||
                        (missed.count - missed.longest) * MISSED_SHARE < missed.blocks))
         return;
-    const struct advice why = why_silent(agent, false);
+    const struct advice why = explain_missing_signatures(agent, false);
     if (is_urgent)
         snprintf(jail, sizeof jail, ", and the chain jails it after %" PRId64 " more",
                  agent_misses_left(agent));
@@ -441,9 +461,11 @@ static void look_share(const struct agent *agent, struct concerns *all)
                    why.remedy);
 }
 
-static void look_signing(const struct agent *agent, struct concerns *all)
+/* Reports a validator in the set that signs nothing or misses blocks, unless another concern
+ * explains that. */
+static void check_signatures(const struct agent *agent, struct concerns *all)
 {
-    bool excused = is_away(agent) || agent->follow.halted || *agent->node.missed;
+    bool excused = is_turn_in_progress(agent) || agent->follow.halted || *agent->node.missed;
     if (!agent_is_ready(agent) || excused || !agent_in_set(agent) || concern_node_fails(all) ||
         agent_silent_ms(agent, HALTED_MS) > 0)
         return;
@@ -451,16 +473,16 @@ static void look_signing(const struct agent *agent, struct concerns *all)
     bool answers = !agent->feed || feed_own(agent->feed)->answers;
     struct instant since;
     if (concern_lingers(agent, MESSAGE_AWAY) && agent_signs_nothing(agent, SETTLE_MS, &since)) {
-        tell_silent(agent, MESSAGE_AWAY, since, all); /* which is not over before it signs */
+        report_not_signing(agent, MESSAGE_AWAY, since, all); /* which is not over before it signs */
         return;
     }
-    if (!live && answers && look_return(agent, all))
+    if (!live && answers && report_awaited_signature(agent, all))
         return;
     concern_known(all, MESSAGE_SIGNING, is_known_to_sign(agent));
     if (answers && agent_signs_nothing(agent, SILENT_MS, &since))
-        tell_silent(agent, MESSAGE_SIGNING, since, all);
+        report_not_signing(agent, MESSAGE_SIGNING, since, all);
     else
-        look_share(agent, all);
+        check_missed_blocks(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_SIGNING)
             all->list[i].settle_ms = SILENT_MS;
@@ -474,8 +496,9 @@ static bool has_critical_concern(const struct concerns *all)
     return false;
 }
 
-/* The distance to jail sets the urgency, even if missed blocks are planned, as in a turn or a maintenance. */
-static void look_jail(const struct agent *agent, struct concerns *all)
+/* Reports a validator that is close to jail, even if its missed blocks are planned, as in a turn
+ * or a maintenance. */
+static void check_jail_distance(const struct agent *agent, struct concerns *all)
 {
     const struct query_slashing *limit = &agent_facts(agent)->patience.limit;
     char left[INPUT_DURATION_MAX];
@@ -485,7 +508,7 @@ static void look_jail(const struct agent *agent, struct concerns *all)
     bool is_stopped = agent_is_away(agent) && !agent_node_answers(agent) &&
                       !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
     int64_t jail_ms = agent_jail_in_ms(agent);
-    if ((!is_stopped && count_missed(agent).lately == 0) ||
+    if ((!is_stopped && count_missed_blocks(agent).lately == 0) ||
         jail_ms > (int64_t)(limit->window - limit->must) * agent_pace_ms(agent) / NEAR_JAIL)
         return;
     const struct advice next =
@@ -501,12 +524,13 @@ static void look_jail(const struct agent *agent, struct concerns *all)
 
 /* --- its turn --- */
 
-/* The same matter as the turn that fails by it in the end. */
-static void tell_tries(const struct agent *agent, struct concerns *all)
+/* Reports a step that is being retried, as the same kind of concern as the failed turn that can
+ * follow. */
+static void report_failed_try(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
     const char *why = agent->node.failure;
-    bool overrun = is_overrun(agent), back = m->step == STEP_RESTORE;
+    bool overrun = is_turn_overdue(agent), back = m->step == STEP_RESTORE;
     char of[32] = "";
     if (!back)
         snprintf(of, sizeof of, " of %" PRIu32, agent->turn.policy.attempts_max);
@@ -521,8 +545,9 @@ static void tell_tries(const struct agent *agent, struct concerns *all)
                    back ? SHELL_LINE("stagger", "explain") : (struct shell_line){.count = 0});
 }
 
-/* Who asks again has seen it. A version that has failed its trial is not named again. */
-static void tell_failed(const struct agent *agent, struct concerns *all)
+/* Reports that the last turn failed, until another is requested. It does not advise a version
+ * that has failed its trial. */
+static void report_failed_turn(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
     const char *why = agent->node.failure;
@@ -546,25 +571,26 @@ static void tell_failed(const struct agent *agent, struct concerns *all)
         SHELL_LINE("stagger", "explain"));
 }
 
-static void look_turn(const struct agent *agent, struct concerns *all)
+static void check_turn_failure(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
     concern_known(all, MESSAGE_FAILED, agent->turn.started);
-    if (agent->turn.started && is_tried_again(agent))
-        tell_tries(agent, all);
+    if (agent->turn.started && is_step_being_retried(agent))
+        report_failed_try(agent, all);
     else if (agent->turn.started && m->failed && m->errand == ERRAND_NONE)
-        tell_failed(agent, all);
+        report_failed_turn(agent, all);
 }
 
-/* --- by day --- */
+/* --- concerns that are not urgent --- */
 
-static struct concern *care(struct concerns *all, const char *about, const char *text)
+static struct concern *add_minor_concern(struct concerns *all, const char *about, const char *text)
 {
     return concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "%s", text);
 }
 
-/* Endpoints are compared now and then, our node is looked at all the time: whether it answers and is in step is known better. */
-static void look_endpoints(const struct agent *agent, struct concerns *all)
+/* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
+ * and is in sync is left to the feed, which knows better. */
+static void check_endpoints(const struct agent *agent, struct concerns *all)
 {
     const char *line;
     enum chain_verdict verdict = chain_comparison(agent->chain)->witnesses[0].verdict;
@@ -585,7 +611,7 @@ static void look_endpoints(const struct agent *agent, struct concerns *all)
     }
 }
 
-static void look_clock(const struct agent *agent, struct concerns *all)
+static void check_host_clock(const struct agent *agent, struct concerns *all)
 {
     int64_t off_ms = agent->follow.clock_off_ms;
     char by[INPUT_DURATION_MAX];
@@ -601,39 +627,41 @@ static void look_clock(const struct agent *agent, struct concerns *all)
             SHELL_LINE("timedatectl", "set-ntp", "true"));
 }
 
-static void look_care(const struct agent *agent, struct concerns *all)
+/* Reports what is not urgent: endpoints, the web page, notifications, the host, its clock, and
+ * funds. */
+static void check_minor_concerns(const struct agent *agent, struct concerns *all)
 {
     const char *unseen = agent->web ? web_trouble(agent->web) : "";
     struct advice funds;
     concern_known(all, MESSAGE_CARE, agent->turn.started && agent_node_answers(agent));
     if (agent->chain && !agent->life.rests) /* it is asked for nothing then */
-        look_endpoints(agent, all);
+        check_endpoints(agent, all);
     if (*unseen)
         concern_add(
             all, MESSAGE_CARE, MESSAGE_WARNING, "web", 0,
             "web.listen: the page cannot be served at %.80s: %s; trying again every few seconds",
             settings_text(agent->settings, SETTING_WEB_LISTEN), unseen);
     if (*agent->voice.unheard)
-        concern_advise(agent, care(all, "notify", agent->voice.unheard),
+        concern_advise(agent, add_minor_concern(all, "notify", agent->voice.unheard),
                        SHELL_LINE("stagger", "notify", "--test"));
     if (*agent->voice.host_trouble)
-        concern_advise(agent, care(all, "host", agent->voice.host_trouble),
+        concern_advise(agent, add_minor_concern(all, "host", agent->voice.host_trouble),
                        remedy_boot(agent->settings));
     if (!agent->turn.started)
         return;
-    look_clock(agent, all);
+    check_host_clock(agent, all);
     if (agent->core.own.known && !agent->core.own.funded && !is_stranded(agent, &funds) &&
         agent_funds_sentence(agent, &funds))
-        concern_advise(agent, care(all, "funds", funds.text), funds.remedy);
+        concern_advise(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
 }
 
-/* --- all of it --- */
+/* --- the entry point --- */
 
 void concerns_of_validator(const struct agent *agent, struct concerns *all)
 {
-    look_away(agent, all);
-    look_signing(agent, all);
-    look_turn(agent, all);
-    look_jail(agent, all);
-    look_care(agent, all);
+    check_set_membership(agent, all);
+    check_signatures(agent, all);
+    check_turn_failure(agent, all);
+    check_jail_distance(agent, all);
+    check_minor_concerns(agent, all);
 }

@@ -1,4 +1,5 @@
-/* The next upgrade: what is to be voted, what is missing for it, how the halt goes, and how it ended. */
+/* Finds the concerns about the next upgrade: its vote, what is missing for it, how the halt
+ * goes, and how it ended. */
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
@@ -19,7 +20,7 @@
 #define FEW_MS 300000         /* and whoever changes his node by hand is done */
 #define CALLED_MAX 5
 
-static const char *behind_colon(const char *text)
+static const char *skip_to_after_colon(const char *text)
 {
     const char *colon = strstr(text, ": ");
     return colon ? colon + 2 : text;
@@ -27,9 +28,9 @@ static const char *behind_colon(const char *text)
 
 /* --- the vote --- */
 
-/* With what the proposal says for itself. */
-static struct concern *add_vote(struct concerns *all, const char *about,
-                                const struct query_plan *plan, const char *text)
+/* Adds `text`, followed by the proposal's title, description and memo. */
+static struct concern *add_vote_concern(struct concerns *all, const char *about,
+                                        const struct query_plan *plan, const char *text)
 {
     const char *title = strcmp(plan->title, plan->name) == 0 ? "" : plan->title;
     return concern_add(all, MESSAGE_VOTE, MESSAGE_WARNING, about, 0, "%s%s%.130s%s%.250s%s%.250s",
@@ -38,7 +39,8 @@ static struct concern *add_vote(struct concerns *all, const char *about,
                        *plan->memo ? "; memo: " : "", plan->memo);
 }
 
-static void look_vote(const struct agent *agent, struct concerns *all)
+/* Reports a proposal for an upgrade, or for its cancellation, that lacks this validator's vote. */
+static void check_upgrade_votes(const struct agent *agent, struct concerns *all)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct chain_ballot *cancel;
@@ -49,38 +51,41 @@ static void look_vote(const struct agent *agent, struct concerns *all)
     concern_known(all, MESSAGE_VOTE, facts->plan_at.known);
     if (agent_vote_sentence(agent, &vote)) {
         const struct query_plan *plan = &chain_unvoted(agent->chain, agent->self.account)->plan;
-        concern_advise(agent, add_vote(all, plan->name, plan, vote.text), vote.remedy);
+        concern_advise(agent, add_vote_concern(all, plan->name, plan, vote.text), vote.remedy);
     } else if ((cancel = chain_undecided(agent->chain, agent->self.account))) {
         snprintf(about, sizeof about, "proposal %" PRIu64, cancel->plan.proposal);
         snprintf(text, sizeof text,
                  "%s would cancel the upgrade %.60s, and this validator has not voted on it: "
                  "`stagger tx vote --proposal %" PRIu64 " --option yes`, or no",
                  about, cancel->plan.name, cancel->plan.proposal);
-        concern_advise(agent, add_vote(all, about, &cancel->plan, text),
+        concern_advise(agent, add_vote_concern(all, about, &cancel->plan, text),
                        agent_vote_remedy(&cancel->plan));
     }
 }
 
 /* --- what is missing --- */
 
-static bool lacks(const json_t *plan)
+/* Returns whether the node lacks something for the upgrade. Here and below, `plan` is the result
+ * of upgrade_json(). */
+static bool is_something_missing(const json_t *plan)
 {
     return json_object_get(plan, "needs") ? *in_text(plan, "needs") != '\0'
                                           : strcmp(in_text(plan, "program"), "ready") != 0;
 }
 
-/* What is being fetched or looked at may well be there in a moment; what is voted upon may still change. */
-static bool is_unready(const json_t *plan)
+/* Returns whether the upgrade lacks something or a confirmation. A binary that is being
+ * downloaded or tested does not count, nor does a plan that is being voted on. */
+static bool is_node_unready(const json_t *plan)
 {
     const char *program = in_text(plan, "program");
     if (strcmp(in_text(plan, "kind"), "proposed") == 0 || strcmp(program, "fetching") == 0 ||
         strcmp(program, "looking") == 0)
         return false;
-    return lacks(plan) || in_bool(plan, "asks");
+    return is_something_missing(plan) || in_bool(plan, "asks");
 }
 
-/* Until a plan's time or height; a guess is enough. */
-static int64_t left_ms(const struct agent *agent, const json_t *plan)
+/* Returns the rough time until the plan's time or height, or FEW_READY_MS if that is not known. */
+static int64_t estimate_time_left_ms(const struct agent *agent, const json_t *plan)
 {
     int64_t blocks = agent_is_ready(agent)
                          ? in_number(plan, "height") - (int64_t)view_head(agent_view(agent)).n
@@ -90,11 +95,11 @@ static int64_t left_ms(const struct agent *agent, const json_t *plan)
     return blocks > 0 ? blocks * agent_block_ms(agent) : FEW_READY_MS;
 }
 
-/* What is missing, in the words of who looked. */
-static const char *needs_in(const json_t *plan)
+/* Returns the upgrade's own text about what is missing. */
+static const char *get_needs_text(const json_t *plan)
 {
     const char *needs = in_text(plan, "needs");
-    return *needs ? needs : behind_colon(in_text(plan, "text"));
+    return *needs ? needs : skip_to_after_colon(in_text(plan, "text"));
 }
 
 /* Something else can be missing than the binary: room, rights, or the operator's confirmation. */
@@ -108,12 +113,15 @@ static struct shell_line find_plan_remedy(const struct agent *agent, const json_
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", in_text(plan, "name"),
                           driver->takes_image ? "--image" : "--file",
                           driver->takes_image ? "IMAGE" : "FILE");
-    return in_bool(plan, "asks") && !lacks(plan) ? SHELL_LINE("stagger", "upgrade", "go")
-                                                 : (struct shell_line){.count = 0};
+    return in_bool(plan, "asks") && !is_something_missing(plan)
+               ? SHELL_LINE("stagger", "upgrade", "go")
+               : (struct shell_line){.count = 0};
 }
 
-static void tell_unready(const struct agent *agent, const json_t *plan, int64_t in_ms,
-                         struct concerns *all)
+/* Reports what the upgrade that comes in `in_ms` still needs here. It is critical in the last
+ * hour. */
+static void report_node_unready(const struct agent *agent, const json_t *plan, int64_t in_ms,
+                                struct concerns *all)
 {
     bool soon = in_ms < SOON_MS, asks = in_bool(plan, "asks");
     char about[MESSAGE_ABOUT_MAX], left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 20];
@@ -127,10 +135,10 @@ static void tell_unready(const struct agent *agent, const json_t *plan, int64_t 
         snprintf(when, sizeof when, "is due now");
     else
         snprintf(when, sizeof when, in_ms > 0 ? "comes in %s" : "was due %s ago", left);
-    if (lacks(plan))
+    if (is_something_missing(plan))
         concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
                               "our node is not ready for upgrade %.60s, which %s: %s",
-                              in_text(plan, "name"), when, needs_in(plan));
+                              in_text(plan, "name"), when, get_needs_text(plan));
     else if (asks)
         concern = concern_add(
             all, MESSAGE_UNREADY, level, about, 0,
@@ -141,20 +149,23 @@ static void tell_unready(const struct agent *agent, const json_t *plan, int64_t 
         concern->due_ms = agent_now().ms + in_ms;
 }
 
-static void look_ready(const struct agent *agent, const json_t *plan, struct concerns *all)
+/* Reports that this node is not ready for the upgrade, or that the host must be rebooted. */
+static void check_own_readiness(const struct agent *agent, const json_t *plan, struct concerns *all)
 {
     enum coord_state state = agent->core.memory.state;
     bool now = false, between = state == COORD_IDLE || state == COORD_DONE;
     char boot[FAULT_MAX];
-    if (json_is_object(plan) && is_unready(plan))
-        tell_unready(agent, plan, left_ms(agent, plan), all);
+    if (json_is_object(plan) && is_node_unready(plan))
+        report_node_unready(agent, plan, estimate_time_left_ms(agent, plan), all);
     else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
              services_boot(agent->node.services, boot, &now) && now) /* a turn refuses the pause */
         concern_advise(agent, concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot),
                        remedy_boot(agent->settings));
 }
 
-static void look_others(const struct agent *agent, const json_t *plan, struct concerns *all)
+/* Warns in the last hours before an upgrade if too little voting power is ready. */
+static void check_network_readiness(const struct agent *agent, const json_t *plan,
+                                    struct concerns *all)
 {
     const json_t *power = json_object_get(plan, "power");
     int64_t in_ms = in_number(plan, "left_ms");
@@ -178,10 +189,10 @@ static void look_others(const struct agent *agent, const json_t *plan, struct co
 
 /* --- the halt: planned, and no alarm as long as it goes as it should --- */
 
-/* The others may well go on. */
-static void tell_stuck(const struct agent *agent, const json_t *plan, struct concerns *all)
+/* Reports that the chain has halted and this node cannot continue, although the others might. */
+static void report_node_stuck(const struct agent *agent, const json_t *plan, struct concerns *all)
 {
-    const char *needs = needs_in(plan);
+    const char *needs = get_needs_text(plan);
     const struct advice log = remedy_log(agent->settings);
     const struct shell_line remedy = find_plan_remedy(agent, plan);
     bool has_remedy = shell_has_command(&remedy);
@@ -205,8 +216,9 @@ static void tell_stuck(const struct agent *agent, const json_t *plan, struct con
                        has_remedy ? remedy : log.remedy);
 }
 
-/* "anna, 7A3F and 12 more"; who is missing, but for ourselves. */
-static void write_missing(const struct agent *agent, const json_t *plan, char *text, size_t size)
+/* Writes the other validators that the upgrade waits for, as in "anna, 7A3F and 12 more". */
+static void list_awaited_validators(const struct agent *agent, const json_t *plan, char *text,
+                                    size_t size)
 {
     char own[2 * ADDRESS_SIZE + 1];
     const json_t *who;
@@ -225,17 +237,24 @@ static void write_missing(const struct agent *agent, const json_t *plan, char *t
         snprintf(text + used, size - used, " and %zu more", count - CALLED_MAX);
 }
 
-/* The halt has found too few ready. Without an agent nobody tells that he has begun. */
-static bool tell_few(const struct agent *agent, const json_t *plan, bool stops, int64_t stood_ms,
-                     struct concerns *all)
+/* Reports, and returns true, if too little voting power continues after the halt. Validators
+ * without an agent are not counted, because nothing reports that they have begun. */
+static bool report_too_few_continuing(const struct agent *agent, const json_t *plan, bool stops,
+                                      int64_t stood_ms, struct concerns *all)
 {
     const json_t *power = json_object_get(plan, "power");
-    int64_t go = in_number(power, stops ? "launched" : stood_ms > GOES_MS ? "halted" : "ready");
+    const char *stage = "ready";
+
+    if (stops)
+        stage = "launched";
+    else if (stood_ms > GOES_MS)
+        stage = "halted";
+    int64_t go = in_number(power, stage);
     bool late = stood_ms > FEW_MS;
     char who[400], about[MESSAGE_ABOUT_MAX];
     if (!power || go >= in_number(power, "needed") || in_number(plan, "seen") > 0)
         return false;
-    write_missing(agent, plan, who, sizeof who);
+    list_awaited_validators(agent, plan, who, sizeof who);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), late ? "!" : "");
     concern_advise(agent,
                    concern_add(all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING,
@@ -250,35 +269,36 @@ static bool tell_few(const struct agent *agent, const json_t *plan, bool stops, 
     return true;
 }
 
-/* An attempt without blocks is given up by the agents after half an hour, and by people who know of it at once. */
-static void look_halt(const struct agent *agent, const json_t *plan, const struct halt_told *told,
-                      struct concerns *all)
+/* Reports whether the halt goes as planned, takes long or is stuck. Agents abandon an attempt
+ * without blocks after half an hour; operators who know of it can do so at once. */
+static void report_halt_progress(const struct agent *agent, const json_t *plan,
+                                 const struct halt_told *told, struct concerns *all)
 {
     bool stops = told->stops;
     int64_t silent_ms = agent_silent_ms(agent, 0), due_ms = -in_number(plan, "left_ms");
     int64_t stood_ms = silent_ms > due_ms ? silent_ms : due_ms;
     bool is_long = !stops && stood_ms > LONG_MS;
     char about[MESSAGE_ABOUT_MAX], stood[INPUT_DURATION_MAX], who[400] = "";
-    if (tell_few(agent, plan, stops, stood_ms, all))
+    if (report_too_few_continuing(agent, plan, stops, stood_ms, all))
         return;
     if (stops)
-        write_missing(agent, plan, who, sizeof who);
+        list_awaited_validators(agent, plan, who, sizeof who);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), stops || is_long ? "!" : "");
+    enum message_level level = MESSAGE_INFO;
+    const char *trouble = NULL, *advice = *who ? "; call " : "";
+    if (stops) {
+        level = MESSAGE_CRITICAL;
+        trouble = "is stuck";
+    } else if (is_long) {
+        level = MESSAGE_WARNING;
+        trouble = "has taken ";
+        advice = "; `stagger upgrade status` shows who is missing";
+    }
     struct concern *concern = concern_add(
-        all, MESSAGE_HALTED,
-        stops     ? MESSAGE_CRITICAL
-        : is_long ? MESSAGE_WARNING
-                  : MESSAGE_INFO,
-        about, stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
+        all, MESSAGE_HALTED, level, about, stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
         "upgrade %.60s %s%s: %.500s%s%s", in_text(plan, "name"),
-        stops     ? "is stuck"
-        : is_long ? "has taken "
-                  : "goes as planned",
-        is_long ? concern_duration(stood_ms, stood) : "", behind_colon(in_text(plan, "text")),
-        is_long ? "; `stagger upgrade status` shows who is missing"
-        : *who  ? "; call "
-                : "",
-        who);
+        trouble ? trouble : "goes as planned", is_long ? concern_duration(stood_ms, stood) : "",
+        skip_to_after_colon(in_text(plan, "text")), advice, who);
     concern_advise(agent, concern, told->remedy);
     if (is_long || stops)
         concern_advise(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
@@ -286,7 +306,8 @@ static void look_halt(const struct agent *agent, const json_t *plan, const struc
         concern->whose = CONCERN_UPGRADE;
 }
 
-static bool is_told(const struct concerns *all)
+/* Returns whether the list already reports on the upgrade's genesis, trial or verdict. */
+static bool has_attempt_concern(const struct concerns *all)
 {
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_DIGEST || all->list[i].kind == MESSAGE_TRIAL ||
@@ -295,9 +316,10 @@ static bool is_told(const struct concerns *all)
     return false;
 }
 
-/* At a halt it is known that nothing is missing when the program is seen, and never that blocks come again. */
-static void look_plan(const struct agent *agent, const struct halt_told *told, const json_t *plan,
-                      struct concerns *all)
+/* Reports on the halt if the chain has halted, and otherwise on readiness. During a halt, only a
+ * ready binary shows that nothing is missing, and nothing shows that blocks come again. */
+static void check_upgrade_plan(const struct agent *agent, const struct halt_told *told,
+                               const json_t *plan, struct concerns *all)
 {
     const struct chain_facts *facts = agent_facts(agent);
     /* a plan that the others have carried out, and that is being looked at again for this node */
@@ -307,23 +329,25 @@ static void look_plan(const struct agent *agent, const struct halt_told *told, c
     bool stands = agent->follow.halted;
     bool there = told->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
     concern_known(all, MESSAGE_UNREADY, stands && there);
-    if (stands && (agent->node.fails || is_unready(plan))) {
-        tell_stuck(agent, plan, all);
+    if (stands && (agent->node.fails || is_node_unready(plan))) {
+        report_node_stuck(agent, plan, all);
     } else if (stands) {
-        if (!is_told(all)) /* how far it is */
-            look_halt(agent, plan, told, all);
+        if (!has_attempt_concern(all)) /* how far it is */
+            report_halt_progress(agent, plan, told, all);
     } else if (known) {
         concern_known(all, MESSAGE_UNREADY, true);
         concern_known(all, MESSAGE_FEW_READY, true);
-        look_ready(agent, plan, all);
-        look_others(agent, plan, all);
+        check_own_readiness(agent, plan, all);
+        check_network_readiness(agent, plan, all);
     }
 }
 
 /* --- its genesis and its end --- */
 
-static void look_digest(const struct agent *agent, const struct halt_told *told,
-                        struct concerns *all)
+/* Reports that a third of the voting power, or as much as has this node's genesis, has a
+ * different one. */
+static void check_genesis_agreement(const struct agent *agent, const struct halt_told *told,
+                                    struct concerns *all)
 {
     const struct ladder_memory *m = &told->ladder->memory;
     const struct roll_question same = {
@@ -346,8 +370,10 @@ static void look_digest(const struct agent *agent, const struct halt_told *told,
             SHELL_LINE("stagger", "upgrade", "retry"));
 }
 
-static struct concern *add_event(struct concerns *all, enum message_kind kind,
-                                 enum message_level level, const char *about, const char *text)
+/* Adds a concern. Below the level of an error it is a single event, whose end is not reported. */
+static struct concern *add_event_concern(struct concerns *all, enum message_kind kind,
+                                         enum message_level level, const char *about,
+                                         const char *text)
 {
     struct concern *concern = concern_add(all, kind, level, about, 0, "%s", text);
     if (concern)
@@ -355,7 +381,9 @@ static struct concern *add_event(struct concerns *all, enum message_kind kind,
     return concern;
 }
 
-static void look_trial(const struct halt_told *told, const json_t *plan, struct concerns *all)
+/* Reports that the new chain makes blocks and can still be rolled back. */
+static void report_upgrade_trial(const struct halt_told *told, const json_t *plan,
+                                 struct concerns *all)
 {
     char text[MESSAGE_TEXT_MAX];
     if (told->ladder->memory.state != LADDER_ENROLLED || !told->attempt.new_program)
@@ -366,11 +394,12 @@ static void look_trial(const struct halt_told *told, const json_t *plan, struct 
              "the halt is lost%s%s",
              told->name, in_number(plan, "proof"), *transactions ? "; transactions are " : "",
              transactions);
-    add_event(all, MESSAGE_TRIAL, MESSAGE_INFO, told->name, text);
+    add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, told->name, text);
 }
 
-static void look_verdict(const struct agent *agent, const struct halt_told *told,
-                         const json_t *plan, struct concerns *all)
+/* Reports that the upgrade is final, or that an attempt has failed. */
+static void report_upgrade_verdict(const struct agent *agent, const struct halt_told *told,
+                                   const json_t *plan, struct concerns *all)
 {
     const struct ladder_memory *m = &told->ladder->memory;
     bool proven = m->state == LADDER_PROVEN, fresh = told->attempt.new_program;
@@ -384,17 +413,18 @@ static void look_verdict(const struct agent *agent, const struct halt_told *told
                  fresh ? "is over, and the chain continues with the new version"
                        : "was abandoned, and the chain continues with the old version",
                  m->seen.n);
-        add_event(all, MESSAGE_VERDICT, fresh ? MESSAGE_INFO : MESSAGE_WARNING, about, text);
+        add_event_concern(all, MESSAGE_VERDICT, fresh ? MESSAGE_INFO : MESSAGE_WARNING, about,
+                          text);
     } else if (left > 0) {
         snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", told->name,
                  fresh ? "tries it again" : "returns to the old version",
-                 behind_colon(in_text(plan, "text")));
-        concern_advise(agent, add_event(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
+                 skip_to_after_colon(in_text(plan, "text")));
+        concern_advise(agent, add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
                        told->remedy);
     }
 }
 
-/* --- all of it --- */
+/* --- the entry point --- */
 
 void concerns_of_upgrade(const struct agent *agent, struct concerns *all)
 {
@@ -404,12 +434,12 @@ void concerns_of_upgrade(const struct agent *agent, struct concerns *all)
     concern_known(all, MESSAGE_DIGEST, some || agent->turn.started);
     concern_known(all, MESSAGE_TRIAL, some || agent->turn.started);
     concern_known(all, MESSAGE_VERDICT, some || agent->turn.started);
-    look_vote(agent, all);
+    check_upgrade_votes(agent, all);
     if (some) {
-        look_digest(agent, &told, all);
-        look_verdict(agent, &told, plan, all);
-        look_trial(&told, plan, all);
+        check_genesis_agreement(agent, &told, all);
+        report_upgrade_verdict(agent, &told, plan, all);
+        report_upgrade_trial(&told, plan, all);
     }
-    look_plan(agent, &told, plan, all);
+    check_upgrade_plan(agent, &told, plan, all);
     json_decref(plan);
 }

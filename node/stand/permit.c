@@ -1,3 +1,4 @@
+/* Decides whether the node may stop on a chain without a pause, and advises on jail (stand.h). */
 #include <inttypes.h>
 
 #include "node/feed/turns.h"
@@ -11,7 +12,7 @@
 
 /* --- the draw --- */
 
-static struct agent_reason before_first(const struct boundaries *boundaries)
+static struct agent_reason explain_no_draw_yet(const struct boundaries *boundaries)
 {
     struct height first = boundaries_first(boundaries);
     if (first.n == HEIGHT_NEVER.n)
@@ -24,8 +25,9 @@ static struct agent_reason before_first(const struct boundaries *boundaries)
                          first.n);
 }
 
-static struct agent_reason in_words(const struct boundary *latest, struct open_answer answer,
-                                    uint32_t place)
+/* Puts the draw's refusal into words. `place` is the validator's position in the queue. */
+static struct agent_reason explain_draw_refusal(const struct boundary *latest,
+                                                struct open_answer answer, uint32_t place)
 {
     bool lasts = answer.reason == OPEN_TOO_HEAVY || answer.reason == OPEN_NOT_MEMBER;
     const char *code = open_reason_code(answer.reason);
@@ -39,12 +41,13 @@ static struct agent_reason in_words(const struct boundary *latest, struct open_a
                          open_reason_sentence(answer.reason));
 }
 
-static struct agent_permit by_draw(const struct agent *agent)
+/* Returns whether the latest draw lets the node stop now, or else why not. */
+static struct agent_permit find_permit_in_draw(const struct agent *agent)
 {
     const struct boundaries *boundaries = agent->follow.boundaries;
     struct boundary latest;
     if (!boundaries_latest(boundaries, &latest))
-        return (struct agent_permit){.why = before_first(boundaries)};
+        return (struct agent_permit){.why = explain_no_draw_yet(boundaries)};
     uint32_t member = boundary_member(&latest, agent->self.validator);
     struct open_answer answer = open_answer(latest.draw, latest.at, member, agent_is_fresh(agent));
     enum open_stop stop =
@@ -53,7 +56,7 @@ static struct agent_permit by_draw(const struct agent *agent)
     bool fits = answer.reason == OPEN_PERMIT || answer.reason >= OPEN_NEW_PACE;
     struct agent_permit permit = {.fits = fits, .place = stands ? answer.before + 1 : 0};
     if (answer.reason != OPEN_PERMIT)
-        permit.why = in_words(&latest, answer, permit.place);
+        permit.why = explain_draw_refusal(&latest, answer, permit.place);
     else if (stop != OPEN_STOP)
         permit.why =
             agent_because("lapsed", stop == OPEN_STOP_CLOCK, "%s", open_stop_sentence(stop));
@@ -63,7 +66,7 @@ static struct agent_permit by_draw(const struct agent *agent)
     return permit;
 }
 
-/* --- all of it --- */
+/* --- the permit --- */
 
 struct agent_permit agent_permit(const struct agent *agent, int64_t expected_ms)
 {
@@ -74,12 +77,13 @@ struct agent_permit agent_permit(const struct agent *agent, int64_t expected_ms)
     if (settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON))
         return (struct agent_permit){.fits = true};
     permit.why = agent_too_long(agent, expected_ms);
-    return permit.why.code ? permit : by_draw(agent);
+    return permit.why.code ? permit : find_permit_in_draw(agent);
 }
 
-/* Nobody misses a node that signs nothing, or any on a chain that has halted; and one that answers nobody, with nobody else to tell of the
- * chain, is helped by a stop. */
-static bool is_missed(const struct agent *agent)
+/* Returns whether the network would miss the node. It would not if the node signs nothing or the
+ * chain has halted. A node that does not answer, with no other source of blocks, is helped by a
+ * stop. */
+static bool is_node_needed(const struct agent *agent)
 {
     bool answers = agent_own(agent)->answers;
     return agent_is_ready(agent) && !agent->core.node.halted &&
@@ -91,7 +95,7 @@ int64_t agent_permit_stays_ms(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool upgrade = agent->node.holder == HELD_BY_UPGRADE; /* nobody goes on without it */
-    bool free = !agent->follow.boundaries || upgrade || m->forced || !is_missed(agent);
+    bool free = !agent->follow.boundaries || upgrade || m->forced || !is_node_needed(agent);
     return free || !agent_permit(agent, m->expected_ms).why.code ? 0 : LOOK_MS;
 }
 
@@ -102,8 +106,8 @@ int64_t agent_permit_stays_ms(const struct agent *agent)
 
 static const struct agent_reason nothing = {.code = NULL};
 
-/* "14m" */
-static const char *length(int64_t ms, char text[INPUT_DURATION_MAX])
+/* Writes the duration rounded down to minutes, as in "14m", or to seconds below a minute. */
+static const char *format_rounded_duration(int64_t ms, char text[INPUT_DURATION_MAX])
 {
     input_duration_text(ms < MINUTE_MS ? ms / 1000 * 1000 : ms / MINUTE_MS * MINUTE_MS, text);
     return text;
@@ -116,11 +120,14 @@ int64_t agent_wanted_ms(const struct agent *agent)
                                     : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
 }
 
-/* Until the chain jails it, if it signs nothing from now on; INT64_MAX: it does not, 0: nobody has told yet. */
-static int64_t patience_ms(const struct agent *agent)
+/* Returns the time until the chain jails the validator if it signs nothing from now on:
+ * INT64_MAX for never, 0 if that is not known. */
+static int64_t compute_forgiven_ms(const struct agent *agent)
 {
     int64_t left = agent_misses_left(agent);
-    return left < 0 ? 0 : left == INT64_MAX ? left : left * agent_pace_ms(agent);
+    if (left < 0)
+        return 0;
+    return left == INT64_MAX ? left : left * agent_pace_ms(agent);
 }
 
 int64_t agent_away_ms(const struct agent *agent)
@@ -136,20 +143,24 @@ int64_t agent_away_ms(const struct agent *agent)
 
 int64_t agent_jail_in_ms(const struct agent *agent)
 {
-    int64_t left_ms = patience_ms(agent);
+    int64_t left_ms = compute_forgiven_ms(agent);
     int64_t since_ms = zclock_mono() - agent_facts(agent)->self_at.read_ms;
-    return left_ms == INT64_MAX ? left_ms : left_ms > since_ms ? left_ms - since_ms : 0;
+    if (left_ms == INT64_MAX)
+        return left_ms;
+    return left_ms > since_ms ? left_ms - since_ms : 0;
 }
 
-/* Of the chain: what its operator's commands begin with. */
-static const char *program_of(const struct agent *agent)
+/* Returns the name of the chain's command-line program, for advice. */
+static const char *get_chain_command(const struct agent *agent)
 {
     const char *name = settings_text(agent->settings, SETTING_PROCESS_NAME);
     const char *told = agent_facts(agent)->patience.program;
-    return name ? name : *told ? told : "PROGRAM";
+    if (name)
+        return name;
+    return *told ? told : "PROGRAM";
 }
 
-static const char *chain_id_of(const struct agent *agent)
+static const char *get_chain_id(const struct agent *agent)
 {
     return agent->self.chain_id[0] ? agent->self.chain_id : agent_facts(agent)->status.chain_id;
 }
@@ -164,7 +175,7 @@ struct advice agent_jail_sentence(const struct agent *agent)
             advice.text, sizeof advice.text,
             "this validator has signed one height twice, and the chain never takes it back: keep "
             "its node stopped, look for a second node with its key, and start again with a new key");
-    } else if (strcmp(program_of(agent), "story") ==
+    } else if (strcmp(get_chain_command(agent), "story") ==
                0) { /* it has a transaction of its own for that */
         advice.remedy = SHELL_LINE("story", "validator", "unjail", "--help");
         snprintf(advice.text, sizeof advice.text,
@@ -172,8 +183,8 @@ struct advice agent_jail_sentence(const struct agent *agent)
                  "its operator's key returns it to the set. Let the node catch up first",
                  shell_write_line(&advice.remedy, line));
     } else {
-        advice.remedy = SHELL_LINE(program_of(agent), "tx", "slashing", "unjail", "--chain-id",
-                                   chain_id_of(agent), "--from", "KEY");
+        advice.remedy = SHELL_LINE(get_chain_command(agent), "tx", "slashing", "unjail",
+                                   "--chain-id", get_chain_id(agent), "--from", "KEY");
         snprintf(
             advice.text, sizeof advice.text,
             "the chain has jailed this validator%s%s: its operator's key returns it to the "
@@ -212,8 +223,9 @@ struct advice agent_outside_sentence(const struct agent *agent)
     if (p->who.found && (p->who.jailed || p->own.for_good))
         return agent_jail_sentence(agent);
     if (p->who.found)
-        advice.remedy = SHELL_LINE(program_of(agent), "tx", "staking", "delegate", p->who.address,
-                                   "AMOUNT", "--chain-id", chain_id_of(agent), "--from", "KEY");
+        advice.remedy =
+            SHELL_LINE(get_chain_command(agent), "tx", "staking", "delegate", p->who.address,
+                       "AMOUNT", "--chain-id", get_chain_id(agent), "--from", "KEY");
     if (p->who.found)
         snprintf(text, size,
                  "this validator is not in the set, but it is not jailed: others have more stake. "
@@ -224,12 +236,12 @@ struct advice agent_outside_sentence(const struct agent *agent)
                  "%s signs for no validator of chain %s, which cannot tell why, since stakes are "
                  "kept elsewhere: check there whether it is jailed, and return it to the set there "
                  "once the node has caught up; or set chain.node to the validator's own node",
-                 rpc_endpoint_url(agent->rpc, 0), chain_id_of(agent));
+                 rpc_endpoint_url(agent->rpc, 0), get_chain_id(agent));
     else
         snprintf(
             text, size,
             "%s signs for no validator of chain %s: set chain.node to the validator's own node",
-            rpc_endpoint_url(agent->rpc, 0), chain_id_of(agent));
+            rpc_endpoint_url(agent->rpc, 0), get_chain_id(agent));
     return advice;
 }
 
@@ -240,7 +252,9 @@ bool agent_is_fresh(const struct agent *agent)
     return p->known && p->own.missed <= 1 && window_ms > OPEN_TURN_MS + 2 * MINUTE_MS;
 }
 
-static struct agent_reason before_upgrade(const struct agent *agent, int64_t expected_ms)
+/* Refuses work that would not end well before a scheduled upgrade's height. The code is NULL
+ * otherwise. */
+static struct agent_reason check_upgrade_window(const struct agent *agent, int64_t expected_ms)
 {
     const struct query_plan *next = &agent_facts(agent)->next;
     uint64_t head = view_head(agent_view(agent)).n;
@@ -258,7 +272,7 @@ static struct agent_reason before_upgrade(const struct agent *agent, int64_t exp
 /* A quarter leaves room for the blocks that are missed until the turn comes. */
 int64_t agent_fit_expected_ms(const struct agent *agent, int64_t expected_ms)
 {
-    int64_t left_ms = patience_ms(agent);
+    int64_t left_ms = compute_forgiven_ms(agent);
     if (!settings_watches_only(agent->settings))
         return expected_ms;
     if (expected_ms > left_ms / 2 && left_ms / 4 >= RESTART_MS)
@@ -268,23 +282,24 @@ int64_t agent_fit_expected_ms(const struct agent *agent, int64_t expected_ms)
 
 struct agent_reason agent_too_long(const struct agent *agent, int64_t expected_ms)
 {
-    int64_t left_ms = patience_ms(agent);
+    int64_t left_ms = compute_forgiven_ms(agent);
     char wanted[INPUT_DURATION_MAX], left[INPUT_DURATION_MAX], half[INPUT_DURATION_MAX];
     if (!agent_facts(agent)->patience.known)
         return agent_because(
             "patience", false,
             "the chain has not answered yet after how many missed blocks it jails a validator");
-    length(expected_ms, wanted);
+    format_rounded_duration(expected_ms, wanted);
     if (expected_ms > left_ms / 2)
         return agent_because("jail", true,
                              "the work takes %s, and the chain jails this validator after %s of "
                              "downtime from now: a turn can use half of that, %s. Pass --expected "
                              "if it is shorter, or wait until missed blocks are forgotten",
-                             wanted, length(left_ms, left), length(left_ms / 2, half));
+                             wanted, format_rounded_duration(left_ms, left),
+                             format_rounded_duration(left_ms / 2, half));
     if (expected_ms > OPEN_TURN_MS)
         return agent_because("too-long", true,
                              "the work takes %s, and others expect a node back within %s: split "
                              "the work, or choose a quiet moment for `stagger pause --force`",
-                             wanted, length(OPEN_TURN_MS, half));
-    return before_upgrade(agent, expected_ms);
+                             wanted, format_rounded_duration(OPEN_TURN_MS, half));
+    return check_upgrade_window(agent, expected_ms);
 }

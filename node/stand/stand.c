@@ -1,11 +1,11 @@
-/* How the validator stands, put together in one place. */
+/* Puts the validator's status together (stand.h). */
 #include <string.h>
 
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/stand/stand.h"
 
-static enum agent_set set_of(const struct agent *agent)
+static enum agent_set classify_membership(const struct agent *agent)
 {
     if (!agent_is_ready(agent))
         return SET_UNKNOWN;
@@ -16,7 +16,7 @@ static enum agent_set set_of(const struct agent *agent)
 
 /* --- the state in words --- */
 
-static const char *between_turns(const struct agent *agent, const struct agent_stand *stand)
+static const char *describe_idle_state(const struct agent *agent, const struct agent_stand *stand)
 {
     if (stand->wanted)
         return "a turn is requested; the agent has not joined the queue yet";
@@ -31,15 +31,18 @@ static const char *between_turns(const struct agent *agent, const struct agent_s
     return agent->core.memory.state == COORD_DONE ? "the turn is over" : "no turn is in progress";
 }
 
-/* Who was missed by nobody is worked on without a pause. */
-static const char *offline(const struct agent *agent, const struct agent_stand *stand)
+/* Describes the state in which the node is worked on. A validator that the network did not need
+ * can still be in the set then. */
+static const char *describe_offline_state(const struct agent *agent,
+                                          const struct agent_stand *stand)
 {
     bool by_hand = agent->core.memory.errand == ERRAND_MAINTENANCE;
-    if (settings_watches_only(agent->settings) && agent->core.memory.step == STEP_STOP)
-        return agent->node.lapsed_ms
-                   ? "a hook took too long: the node keeps running until the next turn"
-               : agent_is_away(agent) ? "its turn: stop the node now"
-                                      : "its turn: the node is being stopped";
+    if (settings_watches_only(agent->settings) && agent->core.memory.step == STEP_STOP) {
+        if (agent->node.lapsed_ms)
+            return "a hook took too long: the node keeps running until the next turn";
+        return agent_is_away(agent) ? "its turn: stop the node now"
+                                    : "its turn: the node is being stopped";
+    }
     if (settings_watches_only(agent->settings) && by_hand)
         return "the node is stopped for work by hand; `stagger unpause` starts it";
     if (stand->set == SET_SIGNING || stand->set == SET_SILENT)
@@ -53,7 +56,8 @@ static const char *offline(const struct agent *agent, const struct agent_stand *
                : "out of the set; you can stop the node now, and `stagger unpause` later";
 }
 
-static const char *sentence_of(const struct agent *agent, const struct agent_stand *stand)
+/* Returns the sentence for the agent's present state. */
+static const char *describe_state(const struct agent *agent, const struct agent_stand *stand)
 {
     static const char *const moving[COORD_STATE_COUNT] = {
         [COORD_JOINING] = "joining the queue for a turn",
@@ -79,14 +83,16 @@ static const char *sentence_of(const struct agent *agent, const struct agent_sta
     if (state == COORD_SETTLING)
         return out ? "unpaused; the validator is in the set again two blocks later"
                    : "in the set again; waiting for its signature";
-    return moving[state]            ? moving[state]
-           : state == COORD_OFFLINE ? offline(agent, stand)
-                                    : between_turns(agent, stand);
+    if (moving[state])
+        return moving[state];
+    return state == COORD_OFFLINE ? describe_offline_state(agent, stand)
+                                  : describe_idle_state(agent, stand);
 }
 
-/* --- the line and the target --- */
+/* --- the queue and the target --- */
 
-static void find_place(const struct agent *agent, struct agent_stand *stand)
+/* Sets the position in the queue, and whether the validator has a permit, in `stand`. */
+static void find_queue_position(const struct agent *agent, struct agent_stand *stand)
 {
     if (settings_watches_only(agent->settings)) {
         if (agent->core.memory.state == COORD_WAITING)
@@ -101,8 +107,8 @@ static void find_place(const struct agent *agent, struct agent_stand *stand)
     stand->place = rank == UINT32_MAX ? 0 : rank + 1;
 }
 
-/* What is still to be installed: nothing when the work is done or being undone. */
-static const char *target_of(const struct agent *agent)
+/* Returns the version that is still to be installed, or "" if the work is done or being undone. */
+static const char *find_pending_target(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool open =
@@ -114,19 +120,19 @@ static const char *target_of(const struct agent *agent)
     return strcmp(target, runtime_installed(agent->runtime)) == 0 ? "" : target;
 }
 
-/* --- all of it --- */
+/* --- the entry point --- */
 
 struct agent_stand agent_stand(const struct agent *agent)
 {
     struct agent_stand stand = {
-        .set = set_of(agent),
+        .set = classify_membership(agent),
         .wanted = agent->turn.started && agent->core.memory.errand != ERRAND_NONE,
-        .target = target_of(agent),
+        .target = find_pending_target(agent),
     };
     stand.still =
         agent_is_ready(agent) && (agent->follow.halted || agent_silent_ms(agent, HALTED_MS) > 0);
-    stand.sentence = sentence_of(agent, &stand);
-    find_place(agent, &stand);
+    stand.sentence = describe_state(agent, &stand);
+    find_queue_position(agent, &stand);
     stand.why = agent_why(agent, &stand);
     return stand;
 }
@@ -146,7 +152,7 @@ json_t *agent_reason_json(const struct agent_reason *why)
                : json_null();
 }
 
-static json_t *estimate_json(const struct agent_estimate *e)
+static json_t *build_estimate_json(const struct agent_estimate *e)
 {
     if (!e->what)
         return json_null();
@@ -159,5 +165,5 @@ json_t *agent_stand_json(const struct agent *agent, const struct agent_stand *st
 {
     const struct agent_estimate estimate = agent_estimate(agent, stand);
     return json_pack("{s:s, s:o, s:o}", "state_sentence", stand->sentence, "why",
-                     agent_reason_json(&stand->why), "estimate", estimate_json(&estimate));
+                     agent_reason_json(&stand->why), "estimate", build_estimate_json(&estimate));
 }

@@ -1,4 +1,5 @@
-/* How the validator stands, computed once and then only printed (stand.c). What its operator should know of it is in concern.h.
+/* Computes the validator's status once, for all outputs (stand.c). What its operator should know
+ * about it is in concern.h.
  *
  *     core, view, feed, runtime --> agent_stand() --> struct agent_stand --> JSON (agent/status*.c) --> node/command/status_page.c
  *
@@ -42,9 +43,10 @@ struct agent_stand {
     struct agent_reason why;
 };
 
+/* Returns the validator's present status. */
 struct agent_stand agent_stand(const struct agent *agent);
 
-/* How long until our turn, or until we are back; rough, and says from what. */
+/* A rough time until this validator's turn or return, with its basis. */
 struct agent_estimate {
     bool known;
     const char *what; /* "turn", "return"; NULL: nothing to be estimated */
@@ -52,43 +54,49 @@ struct agent_estimate {
     char from[FAULT_MAX];
 };
 
-/* when.c. It goes through the whole set, so it is no part of agent_stand(), which is asked for at every event. */
+/* Estimates the time until the turn or the return (when.c). It is separate from agent_stand(),
+ * which runs at every event, because it goes through the whole set. */
 struct agent_estimate agent_estimate(const struct agent *agent, const struct agent_stand *stand);
-/* How long the chain still keeps us INACTIVE, by its own clock; 0: not, or not known. */
+/* Returns how long the chain still keeps the validator INACTIVE, by the chain's clock; 0 if it
+ * does not, or that is unknown. */
 int64_t agent_inactive_ms(const struct agent *agent);
-/* By the feed, or as far as the view knows where there is none. */
+/* Returns a validator's membership and last pause, from the feed or, without one, from the view. */
 struct feed_validator agent_seen(const struct agent *agent, uint32_t validator);
 
-/* why.c: agent_stand().why, from what else stands there. */
+/* Returns why the agent makes no progress, from the other fields of `stand` (why.c). */
 struct agent_reason agent_why(const struct agent *agent, const struct agent_stand *stand);
 __attribute__((format(printf, 3, 4))) struct agent_reason agent_because(const char *code,
                                                                         bool lasts,
                                                                         const char *format, ...);
-/* Why the draw gave us nothing, with our place. */
+/* Explains why the draw gave this validator no permit, with its position in the queue. */
 struct agent_reason agent_no_place(const struct draw *draw, enum view_reason reason, uint32_t rank);
 
 /* --- as JSON: new references; null where there is none --- */
 
 json_t *agent_reason_json(const struct agent_reason *why);
-/* state_sentence, why and estimate, which belong together. */
+/* Returns the keys state_sentence, why and estimate, which belong together. */
 json_t *agent_stand_json(const struct agent *agent, const struct agent_stand *stand);
 json_t *agent_time_json(struct instant time);
 
-/* --- what is wrong, and the line to type --- */
+/* --- problems, each with the command that fixes it --- */
 
-/* False when the account can pay a turn, or nobody knows. */
+/* Advises how to fund the account if it cannot pay for a turn. Returns false if it can, or that
+ * is unknown. */
 MUST_CHECK bool agent_funds_sentence(const struct agent *agent, struct advice *advice);
-/* It cannot even pay the return into the set. */
+/* Does the same if the account cannot even pay for the return to the set. */
 MUST_CHECK bool agent_stranded_sentence(const struct agent *agent, struct advice *advice);
-/* Our node is meant to run, and does not: why, and the line to type (concern_down.c). False: it does, or a turn has it down.
- * lasts: not while it may well be back in a moment. */
+/* Explains why the node is down although it should run, with a remedy (concern_down.c). Returns
+ * false if it runs or a turn has it down; with `lasts`, also while it might be back in a moment. */
 MUST_CHECK bool agent_down_sentence(const struct agent *agent, bool lasts, struct advice *advice);
 bool agent_signs_unheard(const struct agent *agent); /* it signs, and its RPC does not answer */
-void agent_down_beat(struct agent *agent);           /* each second */
+/* Updates since when the node has not answered; call it each second. */
+void agent_down_beat(struct agent *agent);
 bool agent_node_answers(const struct agent *agent);
-/* In the set, and for so long every block has lacked its signature: since when, as far as the view remembers (concern_down.c). */
+/* Returns whether the validator is in the set and all blocks of at least `least_ms` lack its
+ * signature. `since` receives the first such block's time, as far as the view remembers
+ * (concern_down.c). */
 bool agent_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since);
-/* Which upgrade lacks our YES, and what to do; false: none does. */
+/* Advises about an upgrade that lacks this validator's YES vote. Returns false if there is none. */
 MUST_CHECK bool agent_vote_sentence(const struct agent *agent, struct advice *advice);
 
 struct shell_line agent_vote_remedy(const struct query_plan *plan);
@@ -108,47 +116,51 @@ struct advice advise_release(
 /* Returns whether the node follows the chain, and the validator signs with it if it is in the set. */
 bool agent_version_signs(const struct agent *agent);
 
-/* --- permit.c: on a chain that can pause nobody, whether our node may stop, by the open draw (coord/open.h), and by what the chain forgives --- */
+/* --- permit.c: whether the node may stop on a chain without a pause, by the open draw (coord/open.h) and by the missed blocks that the chain forgives --- */
 
 struct agent_permit {
-    struct agent_reason why; /* it may not; code NULL: it may, at this moment */
-    bool fits;               /* it would if the line began with us */
+    struct agent_reason why; /* why it must not stop; code NULL if it may now */
+    bool fits;               /* it could stop if it were first in the queue */
     uint32_t place;          /* in line at the latest boundary, from 1; 0: in none */
 };
 
-/* For work of so long. */
+/* Decides whether the node may stop now, for work that takes `expected_ms`. */
 struct agent_permit agent_permit(const struct agent *agent, int64_t expected_ms);
 
-/* The node is about to be stopped, for a turn perhaps some time behind its permit. 0: it may be; else when to ask again. */
+/* Checks the permit again just before the node is stopped, which can be some time after it was
+ * given. Returns 0 if the node may stop, or else the milliseconds until the next check. */
 int64_t agent_permit_stays_ms(const struct agent *agent);
 
-/* How long the validator may be away. */
-
-/* How long the work takes that is wanted, or would. */
+/* Returns the expected duration of the requested work, or agent.expected if none is requested. */
 int64_t agent_wanted_ms(const struct agent *agent);
 
-/* Our node is stopped for a turn, or not back yet: since when, 0: not so. And until the chain jails the validator for that. */
+/* Returns how long the node has been down for a turn, or 0 if it is not. */
 int64_t agent_away_ms(const struct agent *agent);
+/* Returns the time until the chain jails the validator if it signs nothing: INT64_MAX for never,
+ * 0 if that is not known. */
 int64_t agent_jail_in_ms(const struct agent *agent);
 
-/* What to do about a validator in jail; the key for it is on no host. */
+/* Advises how to get the validator out of jail. The key for that is on no host. */
 struct advice agent_jail_sentence(const struct agent *agent);
 
-/* Our own node has told for which validator it signs: while it starts its latest block may be all that it shows. */
+/* Returns whether the node has reported for which validator it signs. While it starts, it might
+ * show only its latest block. */
 bool agent_names_validator(const struct agent *agent);
 
-/* No block has been read yet, and the validator of our node is in no set; why (CHAIN_SELF tells), and what to do. */
+/* Returns whether the node's validator is not in the set, before any block has been read. */
 bool agent_is_outside(const struct agent *agent);
+/* Explains why the validator is not in the set (from CHAIN_SELF), and what to do. */
 struct advice agent_outside_sentence(const struct agent *agent);
 
 /* Returns expected_ms, or less if a turn of that length would be refused. It is for the return to a previous version, which cannot wait
  * until missed blocks are forgotten. */
 int64_t agent_fit_expected_ms(const struct agent *agent, int64_t expected_ms);
 
-/* Why work of so long must not begin now; code NULL: it may. */
+/* Returns why work that takes `expected_ms` must not begin now. The code is NULL if it may. */
 struct agent_reason agent_too_long(const struct agent *agent, int64_t expected_ms);
 
-/* The chain has counted nothing against us for longer than any turn may take. */
+/* Returns whether the chain has counted no missed blocks against the validator for longer than
+ * any turn may take. */
 bool agent_is_fresh(const struct agent *agent);
 
 #endif

@@ -1,4 +1,5 @@
-/* Why nothing happens: one reason, and whether blocks alone lift it. */
+/* Finds the one reason why the agent makes no progress, and whether new blocks alone will lift
+ * it. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -34,8 +35,8 @@ static const struct agent_reason nothing = {.code = NULL};
 
 /* --- in the core's words --- */
 
-/* The node as it is, where the core says only that it is not as it should be. */
-static struct agent_reason because_node(const struct agent *agent, const char *code)
+/* Says what is wrong with the node, where the core says only that it is not in sync. */
+static struct agent_reason explain_node_state(const struct agent *agent, const char *code)
 {
     static const uint8_t untold[ADDRESS_SIZE];
     const struct coord_node *node = &agent->core.node;
@@ -59,8 +60,9 @@ static struct agent_reason because_node(const struct agent *agent, const char *c
         agent->feed ? lag : node->lag, node->catching_up ? " and catching up" : "");
 }
 
-/* What is left to do before the validator returns by itself; false: the core's own words will do. */
-static bool write_by_upgrade(const struct agent *agent, char *text, size_t size)
+/* Writes what remains before a validator that an upgrade has paused returns by itself. Returns
+ * false if the core's own sentence is better. */
+static bool explain_pause_by_upgrade(const struct agent *agent, char *text, size_t size)
 {
     const struct settings *settings = agent->settings;
     bool installed = agent->core.own.upgraded;
@@ -74,7 +76,7 @@ static bool write_by_upgrade(const struct agent *agent, char *text, size_t size)
     return installed || by_hand;
 }
 
-/* Our own command overrules nobody. */
+/* Only the trustees can enable the validator again; stagger's own command cannot overrule them. */
 static struct advice advise_trustees(const struct agent *agent)
 {
     struct advice advice = {.remedy = SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
@@ -119,7 +121,7 @@ static struct advice explain_reason(const struct agent *agent, enum coord_reason
         (patience->who.found || patience->staked_elsewhere))
         return agent_outside_sentence(agent);
     if ((reason == REASON_ALERT && alerts_sentence(agent->alerts, advice.text, FAULT_MAX)) ||
-        (reason == REASON_BY_UPGRADE && write_by_upgrade(agent, advice.text, FAULT_MAX)) ||
+        (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, advice.text, FAULT_MAX)) ||
         (reason == REASON_FUNDS && agent_funds_sentence(agent, &advice)) ||
         (reason == REASON_NO_YES_VOTE && agent_vote_sentence(agent, &advice)))
         return advice;
@@ -128,29 +130,32 @@ static struct advice explain_reason(const struct agent *agent, enum coord_reason
     return advice;
 }
 
-static struct agent_reason because_advice(const char *code, bool lasts, const struct advice *advice)
+static struct agent_reason make_reason_from_advice(const char *code, bool lasts,
+                                                   const struct advice *advice)
 {
     struct agent_reason why = agent_because(code, lasts, "%s", advice->text);
     why.remedy = advice->remedy;
     return why;
 }
 
-static struct agent_reason because_core(const struct agent *agent, enum coord_reason reason)
+/* Converts the core's reason into one with a sentence and a remedy. Its code is NULL for
+ * REASON_NONE. */
+static struct agent_reason explain_core_refusal(const struct agent *agent, enum coord_reason reason)
 {
     const char *code = coord_reason_code(reason);
     bool lasts = !(passing >> reason & 1);
     if (reason == REASON_NONE)
         return nothing;
     if (reason == REASON_CATCHING_UP && agent->core.node.known)
-        return because_node(agent, code);
+        return explain_node_state(agent, code);
     if (reason == REASON_RECOVERING && agent_own(agent)->why[0])
         return agent_because(code, lasts, "%.300s; start the node, or correct chain.node",
                              agent_own(agent)->why);
     const struct advice advice = explain_reason(agent, reason);
-    return because_advice(code, lasts, &advice);
+    return make_reason_from_advice(code, lasts, &advice);
 }
 
-static struct agent_reason because_still(const struct agent *agent)
+static struct agent_reason explain_no_blocks(const struct agent *agent)
 {
     bool ours = agent->node.holder == HELD_FOR_UPGRADE || agent->node.holder == HELD_BY_UPGRADE;
     if (ours && agent->core.node.catching_up) /* the others may have gone on */
@@ -163,13 +168,13 @@ static struct agent_reason because_still(const struct agent *agent)
     return agent_because("still", true, "the chain makes no new blocks; the agent waits for one");
 }
 
-/* What became of the transaction that the chain has refused. */
-static bool is_refused(const struct agent *agent)
+/* Returns whether the chain has refused the last transaction, and its error is known. */
+static bool was_transaction_refused(const struct agent *agent)
 {
     return agent->core.memory.flight.refused && agent->send.trouble[0];
 }
 
-/* --- in line --- */
+/* --- in the queue --- */
 
 struct agent_reason agent_no_place(const struct draw *d, enum view_reason reason, uint32_t rank)
 {
@@ -183,22 +188,23 @@ struct agent_reason agent_no_place(const struct draw *d, enum view_reason reason
                          view_reason_sentence(reason));
 }
 
-static struct agent_reason why_open(const struct agent *agent)
+/* Returns why the node may not stop yet, on a chain without a pause. */
+static struct agent_reason explain_wait_in_open_draw(const struct agent *agent)
 {
     enum coord_reason against = coord_may_stop(&agent->core, agent_view(agent));
-    return against != REASON_NONE ? because_core(agent, against)
+    return against != REASON_NONE ? explain_core_refusal(agent, against)
                                   : agent_permit(agent, agent->core.memory.expected_ms).why;
 }
 
-/* What the present draw says, and with a permit in hand what keeps us from using it. */
-static struct agent_reason why_in_line(const struct agent *agent)
+/* Returns what the present draw says or, with a permit, what keeps the validator from using it. */
+static struct agent_reason explain_wait_in_queue(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
     const struct draw *d = agent_draw(agent);
     enum coord_reason against = coord_may_join(&agent->core, view);
     uint32_t rank;
     if (standing >> against & 1)
-        return because_core(agent, against);
+        return explain_core_refusal(agent, against);
     if (!d)
         return agent_because("no-draw", false, "the chain is too young for a first draw");
     enum view_reason reason = view_reason(view, d, agent->core.self, &rank);
@@ -206,19 +212,20 @@ static struct agent_reason why_in_line(const struct agent *agent)
         return agent_because("recheck", false,
                              "this validator has a permit, and uses it with the next block");
     if (reason == VIEW_PERMIT)
-        return because_core(agent, coord_may_pause(&agent->core, view, d, rank));
+        return explain_core_refusal(agent, coord_may_pause(&agent->core, view, d, rank));
     if (undrawn >> reason & 1)
         return agent_because("next-draw", false,
                              "the next draw is the first that counts this join");
     return agent_no_place(d, reason, rank);
 }
 
-/* --- out, and on the way back --- */
+/* --- out of the set, and returning --- */
 
 #define AGAIN_MAX (TURNS_TIME_MAX + 20)
 
-/* "; tried again at 2026-12-22T07:00:30Z"; a moment, since whoever watches hears of each new sentence. */
-static const char *again_at(struct instant at, char text[AGAIN_MAX])
+/* Writes "; tried again at 2026-12-22T07:00:30Z", or "". It is a fixed time, because watchers
+ * are shown each new sentence. */
+static const char *format_retry_time(struct instant at, char text[AGAIN_MAX])
 {
     char time[TURNS_TIME_MAX];
     bool known = at.ms != INSTANT_NEVER.ms;
@@ -227,8 +234,9 @@ static const char *again_at(struct instant at, char text[AGAIN_MAX])
     return text;
 }
 
-/* A step that goes well needs no reason. What has no end of its own is told when it has taken as long as a hook may. */
-static struct agent_reason why_at_work(const struct agent *agent)
+/* Returns why the node's step does not end. One that goes well needs no reason; one without its
+ * own time limit is reported once it has taken as long as a hook may. */
+static struct agent_reason explain_step_delay(const struct agent *agent)
 {
     static const char *const steps[] = {"", "stopping", "reinitialising", "starting", "restoring"};
     const struct agent_node *node = &agent->node;
@@ -240,7 +248,7 @@ static struct agent_reason why_at_work(const struct agent *agent)
     if (agent->core.again.ms != INSTANT_NEVER.ms)
         return agent_because("step", true, "%s the node has failed%s%.200s%s", steps[step],
                              *node->failure ? ": " : "", node->failure,
-                             again_at(agent->core.again, again));
+                             format_retry_time(agent->core.again, again));
     if (node->waits != STEP_NONE && node->holder == HELD_BY_UPGRADE)
         return agent_because("upgrade", true,
                              "an upgrade is using the node; the turn continues after the upgrade");
@@ -256,27 +264,29 @@ static struct agent_reason why_at_work(const struct agent *agent)
                          *node->text ? node->text : "its log may show why");
 }
 
-static struct agent_reason why_not_back(const struct agent *agent, const struct agent_stand *stand)
+/* Returns why the validator has not returned to the set yet. */
+static struct agent_reason explain_return_delay(const struct agent *agent,
+                                                const struct agent_stand *stand)
 {
     const struct coord_node *node = &agent->core.node;
     enum coord_reason told = agent->core.told;
     char time[TURNS_TIME_MAX], again[AGAIN_MAX];
     if (told == REASON_JAILED || told == REASON_TRUSTEES)
-        return because_core(agent, told);
+        return explain_core_refusal(agent, told);
     if (stand->still)
-        return because_still(agent);
+        return explain_no_blocks(agent);
     if (agent_inactive_ms(agent) > 0)
         return agent_because(
             "inactive", false,
             "the chain made this validator INACTIVE because it missed blocks, and allows its "
             "return from %s; the agent does that by itself: keep the node running",
             turns_time(agent->core.own.inactive_until, time));
-    if (is_refused(agent))
+    if (was_transaction_refused(agent))
         return agent_because("send", true, "%.250s%s", agent->send.trouble,
-                             again_at(agent->core.retry, again));
+                             format_retry_time(agent->core.retry, again));
     if (!node->known || !node->reachable)
         return agent_because("node", true, "this node does not answer yet%s",
-                             again_at(agent->core.again, again));
+                             format_retry_time(agent->core.again, again));
     if (!agent->core.own.known)
         return agent_because("self", false,
                              "no node has reported its status yet; asking again every second");
@@ -284,29 +294,33 @@ static struct agent_reason why_not_back(const struct agent *agent, const struct 
         return nothing;
     if (node->reachable && node->key_matches && !node->catching_up && !node->lag)
         return agent_because("node", false, "this node has shown no new block yet");
-    return because_node(agent, "node");
+    return explain_node_state(agent, "node");
 }
 
 /* --- between turns --- */
 
-static struct agent_reason why_between_turns(const struct agent *agent,
-                                             const struct agent_stand *stand)
+/* Returns why the validator is out of the set between turns, or why it does not join the queue. */
+static struct agent_reason explain_wait_between_turns(const struct agent *agent,
+                                                      const struct agent_stand *stand)
 {
     const struct coord_memory *m = &agent->core.memory;
     enum coord_reason told = agent->core.told;
     if (stand->set == SET_OUT)
-        return because_core(agent, outside >> told & 1 ? told : REASON_NOT_MEMBER);
-    if (!stand->wanted)
-        return because_core(agent, m->held ? REASON_HOLD : m->frozen ? REASON_FROZEN : REASON_NONE);
+        return explain_core_refusal(agent, outside >> told & 1 ? told : REASON_NOT_MEMBER);
+    if (!stand->wanted) {
+        if (m->held)
+            return explain_core_refusal(agent, REASON_HOLD);
+        return explain_core_refusal(agent, m->frozen ? REASON_FROZEN : REASON_NONE);
+    }
     if (m->flight.kind != TX_OTHER && !m->flight.refused)
         return nothing;
     enum coord_reason reason = coord_may_join(&agent->core, agent_view(agent));
-    return reason == REASON_NONE && is_refused(agent)
+    return reason == REASON_NONE && was_transaction_refused(agent)
                ? agent_because("send", true, "%s", agent->send.trouble)
-               : because_core(agent, reason);
+               : explain_core_refusal(agent, reason);
 }
 
-/* --- all of it --- */
+/* --- the entry point --- */
 
 struct agent_reason agent_why(const struct agent *agent, const struct agent_stand *stand)
 {
@@ -317,21 +331,22 @@ struct agent_reason agent_why(const struct agent *agent, const struct agent_stan
     if (!agent->turn.started)
         return agent_because("agent", false, "%s", stand->sentence);
     if (agent->core.store_broken)
-        return because_core(agent, REASON_STORE);
+        return explain_core_refusal(agent, REASON_STORE);
     if (agent_down_sentence(agent, true, &down))
-        return because_advice("node", true, &down);
+        return make_reason_from_advice("node", true, &down);
     if (state == COORD_SYNCING || state == COORD_UNPAUSING)
-        return why_not_back(agent, stand);
+        return explain_return_delay(agent, stand);
     if (state == COORD_OFFLINE)
-        return why_at_work(agent);
+        return explain_step_delay(agent);
     if (!agent_is_ready(agent))
-        return because_core(agent, REASON_CATCHING_UP);
+        return explain_core_refusal(agent, REASON_CATCHING_UP);
     bool resting = (state == COORD_IDLE || state == COORD_DONE) && !stand->wanted;
     if (stand->still && !resting)
-        return because_still(agent);
+        return explain_no_blocks(agent);
     if (state == COORD_WAITING)
-        return settings_watches_only(agent->settings) ? why_open(agent) : why_in_line(agent);
+        return settings_watches_only(agent->settings) ? explain_wait_in_open_draw(agent)
+                                                      : explain_wait_in_queue(agent);
     if (resting || state == COORD_IDLE || state == COORD_DONE || state == COORD_JOINING)
-        return why_between_turns(agent, stand);
+        return explain_wait_between_turns(agent, stand);
     return nothing;
 }

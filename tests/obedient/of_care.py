@@ -50,7 +50,7 @@ def send_coins(source: Account, target: Account, amount: int) -> None:
     assert done["tx_result"]["code"] == 0, done
 
 
-@scene("look_endpoints", "has a problem")
+@scene("check_endpoints", "has a problem")
 def other_node_gone(world: World) -> Acts:
     """A node of chain.others is down."""
     net = world.devnet()
@@ -59,7 +59,7 @@ def other_node_gone(world: World) -> Acts:
     return {"a node of chain.others": lambda: net.node("start", 1)}
 
 
-@scene("look_clock", "this host's clock is")
+@scene("check_host_clock", "this host's clock is")
 def clock_off(world: World) -> None:
     """This host's clock is slow, and nothing sets it."""
     if not FAKETIME:
@@ -71,7 +71,7 @@ def clock_off(world: World) -> None:
     world.ready(0, None, **clock_of(clock))
 
 
-@scene("look_care", "web.listen: the page cannot be served")
+@scene("check_minor_concerns", "web.listen: the page cannot be served")
 def page_taken(world: World) -> Acts:
     """A different process uses the page's port."""
     world.devnet()
@@ -95,7 +95,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@scene("look_care", '"notify"', "accepts no messages", limit_s=200)
+@scene("check_minor_concerns", '"notify"', "accepts no messages", limit_s=200)
 def messages_refused(world: World) -> Acts:
     """Messages are refused."""
     net = world.devnet()
@@ -108,7 +108,7 @@ def messages_refused(world: World) -> Acts:
     return {"accepts no messages": lambda: setattr(Receiver, "status", 200)}
 
 
-@scene("look_care", '"host"', "although this host has rebooted for it")
+@scene("check_minor_concerns", '"host"', "although this host has rebooted for it")
 def boot_file(world: World) -> Acts:
     """The file that requests a reboot is still there after the reboot."""
     net = world.devnet()
@@ -120,7 +120,7 @@ def boot_file(world: World) -> Acts:
     return {"remove it": wanted.unlink}
 
 
-@scene("look_care", '"host"', "requests a second reboot within a day")
+@scene("check_minor_concerns", '"host"', "requests a second reboot within a day")
 def second_boot(world: World) -> None:
     """The file that requests a reboot is written again after that reboot. It is in /run, which each boot empties."""
     world.devnet()
@@ -133,7 +133,7 @@ def second_boot(world: World) -> None:
     wanted.touch()
 
 
-@scene("look_care", '"funds"', "join, pause, unpause, activate")
+@scene("check_minor_concerns", '"funds"', "join, pause, unpause, activate")
 def poor(world: World) -> Acts:
     """The account is almost empty."""
     net = world.devnet()
@@ -143,7 +143,7 @@ def poor(world: World) -> Acts:
     return {"sends what is missing": lambda: send_coins(others, ours, 100000)}
 
 
-@scene("look_gossip", "is not this agent's")
+@scene("check_gossip", "is not this agent's")
 def other_charter(world: World) -> Acts:
     """Two agents have different [charter] settings."""
     world.devnet()
@@ -155,7 +155,7 @@ def other_charter(world: World) -> Acts:
     return {r"agree on the settings in \[charter\]": lambda: world.change(1, charter__joins_max="20")}
 
 
-@scene("look_gossip", "no other agent has answered for a while", limit_s=150)
+@scene("check_gossip", "no other agent has answered for a while", limit_s=150)
 def alone(world: World) -> Acts:
     """gossip.seeds lists an address where no agent listens."""
     world.devnet()

@@ -15,7 +15,7 @@ def hide_peers(world: World) -> str:
     return str(world.stack.enter_context(node).here)
 
 
-@scene("tell_still", "only this node has stopped")
+@scene("report_no_blocks", "only this node has stopped")
 def cut_off(world: World) -> Acts:
     """Its node has lost its peers and gets no more blocks, and a second agent reports later ones."""
     world.devnet()
@@ -28,7 +28,7 @@ def cut_off(world: World) -> Acts:
     return {"check its peers and its disk|restart it": lambda: world.take_back(0)}
 
 
-@scene("tell_lag", "is not catching up")
+@scene("report_node_lag", "is not catching up")
 def behind_its_peers(world: World) -> Acts:
     """Its node takes in no more blocks, and only its peers report later ones."""
     world.devnet()
@@ -44,7 +44,7 @@ def halted(net: Devnet) -> Acts:
     return {"contact the other operators": lambda: [net.node("start", node) for node in (1, 2)]}
 
 
-@scene("tell_still", "the chain has stopped for everyone", chains=("kira", "cosmos"))
+@scene("report_no_blocks", "the chain has stopped for everyone", chains=("kira", "cosmos"))
 def chain_halted(world: World) -> Acts:
     """Too many are down, and a node of chain.others has no new blocks either."""
     net = world.devnet()
@@ -52,7 +52,7 @@ def chain_halted(world: World) -> Acts:
     return halted(net)
 
 
-@scene("tell_still", "the chain has stopped for everyone")
+@scene("report_no_blocks", "the chain has stopped for everyone")
 def peers_halted(world: World) -> Acts:
     """The same, and only the node's peers show it."""
     net = world.devnet()
@@ -60,7 +60,7 @@ def peers_halted(world: World) -> Acts:
     return halted(net)
 
 
-@scene("tell_still", "and no other node answers")
+@scene("report_no_blocks", "and no other node answers")
 def no_other_node(world: World) -> Acts:
     """The same, without any other node to ask and without peers."""
     net = world.devnet()
@@ -68,7 +68,7 @@ def no_other_node(world: World) -> Acts:
     return halted(net)
 
 
-@scene("look_few", "low-validator state")
+@scene("check_validator_count", "low-validator state")
 def low(world: World) -> Acts:
     """The set has fewer validators than the chain's minimum."""
     net = world.devnet("kira", 5, *QUICK, "--seats", "4", "--min-validators", "5")
@@ -76,7 +76,7 @@ def low(world: World) -> Acts:
     return {"until others join": lambda: net.node("claim", 4)}
 
 
-@scene("look_few", "no turn starts", informs=True)
+@scene("check_validator_count", "no turn starts", informs=True)
 def below_floor(world: World) -> None:
     """One validator is down, and the chain's minimum needs all of them."""
     net = world.devnet("kira", 5, *QUICK, "--min-validators", "5")
@@ -90,14 +90,14 @@ def make_neighbour_overdue(world: World, later: Callable[[], None]) -> None:
     later()
 
 
-@scene("look_overdue", "is overdue from its turn", informs=True)
+@scene("report_overdue_validator", "is overdue from its turn", informs=True)
 def overdue(world: World) -> None:
     later = start_devnet_with_clock(world)
     world.ready()
     make_neighbour_overdue(world, later)
 
 
-@scene("look_few", "REASON_FROZEN", "stagger unfreeze")
+@scene("check_validator_count", "REASON_FROZEN", "stagger unfreeze")
 def frozen(world: World) -> None:
     """One overdue validator is enough to freeze turns, by this operator's limit."""
     later = start_devnet_with_clock(world)

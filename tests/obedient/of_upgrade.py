@@ -43,7 +43,7 @@ def start_all_agents(world: World, version: str = GOOD, **settings: str) -> None
 
 # --- the vote ---
 
-@scene("look_vote", "plan->name, plan", "has not voted YES")
+@scene("check_upgrade_votes", "plan->name, plan", "has not voted YES")
 def not_voted(world: World) -> None:
     """An upgrade is in its voting period, and this validator has not voted."""
     world.devnet("kira", 4, *QUICK, "--proposal-time", "60s")
@@ -51,7 +51,7 @@ def not_voted(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=900, votes=())
 
 
-@scene("look_vote", "&cancel->plan", "has not voted on it")
+@scene("check_upgrade_votes", "&cancel->plan", "has not voted on it")
 def called_off(world: World) -> None:
     """The upgrade has all votes, and a different validator proposes to cancel it."""
     world.devnet("kira", 4, *QUICK, "--proposal-time", "60s")
@@ -62,7 +62,7 @@ def called_off(world: World) -> None:
 
 # --- missing preparations ---
 
-@scene("tell_unready", "our node is not ready for upgrade")
+@scene("report_node_unready", "our node is not ready for upgrade")
 def no_program(world: World) -> Acts:
     """The new binary has not been installed."""
     world.devnet("kira", 4, *VOTES)
@@ -71,14 +71,14 @@ def no_program(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
 
 
-@scene("tell_unready", "until you confirm it", limit_s=150)
+@scene("report_node_unready", "until you confirm it", limit_s=150)
 def waits_for_word(world: World) -> None:
     """Everything is ready, but the upgrade needs the operator's confirmation."""
     start_single_validator(world, GOOD, upgrade__mode="ask")
     propose_upgrade(world, GOOD, "--instate")
 
 
-@scene("look_ready", says="requires a reboot of this host", limit_s=150)
+@scene("check_own_readiness", says="requires a reboot of this host", limit_s=150)
 def wants_a_boot(world: World) -> None:
     """The plan requires a reboot of all hosts."""
     world.devnet("kira", 4, *VOTES)
@@ -86,7 +86,7 @@ def wants_a_boot(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", "--reboot-required", ahead_s=900)
 
 
-@scene("look_others", "voting power is ready for upgrade", limit_s=150)
+@scene("check_network_readiness", "voting power is ready for upgrade", limit_s=150)
 def few_ready(world: World) -> Acts:
     """The other operators have not confirmed the upgrade."""
     world.devnet("kira", 4, *VOTES)
@@ -97,7 +97,7 @@ def few_ready(world: World) -> Acts:
 
 # --- the halt ---
 
-@scene("tell_stuck", "is stuck in upgrade", limit_s=200)
+@scene("report_node_stuck", "is stuck in upgrade", limit_s=200)
 def halts_without(world: World) -> Acts:
     """The chain has halted for it, and the binary is missing."""
     start_single_validator(world)
@@ -119,13 +119,13 @@ def schedule_upgrade_at_height(world: World) -> int:
     return height
 
 
-@scene("tell_unready", "our node is not ready for upgrade", "there is no such file|no program", limit_s=150, chains=("dcl", "cosmos"))
+@scene("report_node_unready", "our node is not ready for upgrade", "there is no such file|no program", limit_s=150, chains=("dcl", "cosmos"))
 def no_program_for_height(world: World) -> Acts:
     schedule_upgrade_at_height(world)
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
-@scene("tell_stuck", "is stuck in upgrade", limit_s=200, chains=("dcl", "cosmos"))
+@scene("report_node_stuck", "is stuck in upgrade", limit_s=200, chains=("dcl", "cosmos"))
 def fails_at_height(world: World) -> Acts:
     """The new version exits at each start. The operator supplies a working one when status asks for it."""
     height = schedule_upgrade_at_height(world)
@@ -139,13 +139,13 @@ def fails_at_height(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
-@scene("look_halt", "goes as planned", informs=True, limit_s=150)
+@scene("report_halt_progress", "goes as planned", informs=True, limit_s=150)
 def as_planned(world: World) -> None:
     start_single_validator(world, GOOD)
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
-@scene("tell_stuck", "needs your confirmation", "has halted for upgrade", limit_s=150)
+@scene("report_node_stuck", "needs your confirmation", "has halted for upgrade", limit_s=150)
 def halted_without_a_word(world: World) -> None:
     """Everything is ready, but the operator has not confirmed the upgrade by the halt."""
     start_single_validator(world, GOOD, upgrade__mode="ask")
@@ -162,7 +162,7 @@ def upgrade_only_the_others(world: World, mode: str) -> None:
         world.by_hand(number, GOOD)
 
 
-@scene("look_away", "it is not in the set", "the others continue without it", limit_s=200)
+@scene("check_set_membership", "it is not in the set", "the others continue without it", limit_s=200)
 def slept_long(world: World) -> None:
     """The others have upgraded, and the chain has since made this validator INACTIVE."""
     later = start_devnet_with_clock(world, *VOTES)
@@ -171,14 +171,14 @@ def slept_long(world: World) -> None:
     later()
 
 
-@scene("look_slept", says="the others have continued", limit_s=200)
+@scene("report_missed_upgrade", says="the others have continued", limit_s=200)
 def slept_by_hand(world: World) -> None:
     """The operator upgrades the node by hand, and has forgotten this upgrade."""
     world.devnet("kira", 4, *VOTES)
     upgrade_only_the_others(world, "off")
 
 
-@scene("look_slept", says="the others have continued", limit_s=200)
+@scene("report_missed_upgrade", says="the others have continued", limit_s=200)
 def down_at_the_halt(world: World) -> Acts:
     """The host was down, and has no new version."""
     net = world.devnet("kira", 4, *VOTES)
@@ -193,14 +193,14 @@ def down_at_the_halt(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
 
 
-@scene("tell_unready", "will not start here until you confirm it", "until you confirm it", limit_s=200)
+@scene("report_node_unready", "will not start here until you confirm it", "until you confirm it", limit_s=200)
 def slept(world: World) -> None:
     """The operator has not confirmed it."""
     world.devnet("kira", 4, *VOTES)
     upgrade_only_the_others(world, "ask")
 
 
-@scene("tell_few", says="voting power is continuing", limit_s=200)
+@scene("report_too_few_continuing", says="voting power is continuing", limit_s=200)
 def few_go(world: World) -> Acts:
     """The other operators have not confirmed the upgrade by the halt."""
     world.devnet("kira", 4, *VOTES)
@@ -210,7 +210,7 @@ def few_go(world: World) -> Acts:
     return {"; call ": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
 
 
-@scene("look_digest", "has a different genesis", limit_s=200)
+@scene("check_genesis_agreement", "has a different genesis", limit_s=200)
 def other_genesis(world: World) -> Acts:
     """A different validator's binary exports a different state."""
     world.devnet("kira", 2, *VOTES)
@@ -228,26 +228,26 @@ def other_genesis(world: World) -> Acts:
     return {"compare the exports": fix_export_and_retry}
 
 
-@scene("look_trial", says="can be rolled back until block", informs=True, limit_s=150)
+@scene("report_upgrade_trial", says="can be rolled back until block", informs=True, limit_s=150)
 def on_trial(world: World) -> None:
     start_single_validator(world, GOOD)
     propose_upgrade(world, GOOD, "--instate")
 
 
-@scene("look_verdict", "MESSAGE_WARNING, about", "You need to do nothing", informs=True, limit_s=200)
+@scene("report_upgrade_verdict", "MESSAGE_WARNING, about", "You need to do nothing", informs=True, limit_s=200)
 def proven(world: World) -> None:
     start_single_validator(world, GOOD)
     propose_upgrade(world, GOOD, "--instate")
 
 
-@scene("look_verdict", "MESSAGE_ERROR, about", "has failed, and the network", informs=True, limit_s=200)
+@scene("report_upgrade_verdict", "MESSAGE_ERROR, about", "has failed, and the network", informs=True, limit_s=200)
 def fails(world: World) -> None:
     """The new version does not start."""
     start_single_validator(world, BAD)
     propose_upgrade(world, BAD, "--instate")
 
 
-@scene("look_away", "it is not in the set", "paused this validator at an upgrade", limit_s=150)
+@scene("check_set_membership", "it is not in the set", "paused this validator at an upgrade", limit_s=150)
 def paused_at_upgrade(world: World) -> None:
     """It has not voted, and the others have."""
     world.devnet("kira", 4, *VOTES)
@@ -255,7 +255,7 @@ def paused_at_upgrade(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", votes=(1, 2, 3))
 
 
-@scene("look_halt", "goes as planned", says="is stuck", limit_s=200)
+@scene("report_halt_progress", "goes as planned", says="is stuck", limit_s=200)
 def makes_no_blocks(world: World) -> Acts:
     """The new version starts everywhere, and signs nothing."""
     world.devnet("kira", 4, *VOTES)

@@ -15,7 +15,7 @@ from world import QUICK, Acts, SwitchableProxy, World, scene
 # --- its node ---
 
 
-@scene("concerns_of_node", "gone_since(agent)", "its node does not answer", chains=("kira", "dcl", "cosmos"))
+@scene("concerns_of_node", "get_down_since_ms(agent)", "its node does not answer", chains=("kira", "dcl", "cosmos"))
 def killed(world: World) -> Acts:
     """A node that the agent does not supervise is killed."""
     net = world.devnet()
@@ -34,7 +34,7 @@ def started_by_command(world: World) -> None:
     net.node("kill", 0)
 
 
-@scene("concerns_of_node", "gone_since(agent)", "its node is down")
+@scene("concerns_of_node", "get_down_since_ms(agent)", "its node is down")
 def port_taken(world: World) -> Acts:
     """The agent keeps restarting the node, whose port a different process uses."""
     net = world.devnet()
@@ -53,7 +53,7 @@ def port_taken(world: World) -> Acts:
     return {"used by another program": taken.close}
 
 
-@scene("concerns_of_node", "gone_since(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
+@scene("concerns_of_node", "get_down_since_ms(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
 def frozen_node(world: World) -> None:
     """The node's process is suspended."""
     world.devnet()
@@ -61,7 +61,7 @@ def frozen_node(world: World) -> None:
     world.signal(0, signal.SIGSTOP)
 
 
-@scene("concerns_of_node", "gone_since(agent)", "neither answers nor signs")
+@scene("concerns_of_node", "get_down_since_ms(agent)", "neither answers nor signs")
 def frozen_node_alone(world: World) -> None:
     """The node's process is suspended, and the agent knows no other node."""
     world.devnet()
@@ -79,7 +79,7 @@ def deaf_rpc(world: World) -> Acts:
     return {"check chain.node": lambda: door.leads_to(net.urls[0])}
 
 
-@scene("tell_lag", "is not catching up", chains=("kira", "dcl", "cosmos"))
+@scene("report_node_lag", "is not catching up", chains=("kira", "dcl", "cosmos"))
 def hangs(world: World) -> Acts:
     """The node answers, but accepts no more blocks."""
     world.devnet()
@@ -88,7 +88,7 @@ def hangs(world: World) -> Acts:
     return {"restart it": lambda: world.take_back(0)}
 
 
-@scene("look_lag", "halted", "halt-height")
+@scene("check_node_lag", "halted", "halt-height")
 def told_to_halt(world: World) -> Acts:
     """The node has stopped at its halt-height, and its process still runs."""
     world.devnet()
@@ -105,7 +105,7 @@ def told_to_halt(world: World) -> Acts:
     return {"take that out of": remove_halt_height}
 
 
-@scene("tell_choice", says="its signing state is lower than before", chains=("kira", "cosmos"))
+@scene("report_lowered_signing_state", says="its signing state is lower than before", chains=("kira", "cosmos"))
 def old_signing_state(world: World) -> None:
     """The host has crashed, and a snapshot with an empty signing state is unpacked before the agent is back."""
     net = world.devnet()
@@ -119,7 +119,7 @@ def old_signing_state(world: World) -> None:
     agent.start()
 
 
-@scene("tell_cause", says="its node's disk is full", chains=("cosmos",))
+@scene("report_logged_failure", says="its node's disk is full", chains=("cosmos",))
 def node_without_room(world: World) -> Acts:
     """The node panics with a full disk some seconds after each start."""
     world.devnet()
@@ -143,7 +143,7 @@ def still_stuck(world: World) -> Acts:
     return {"restart it": lambda: world.take_back(0)}
 
 
-@scene("look_key", "signs with a different key from the one that agent.dir remembers")
+@scene("report_wrong_key", "signs with a different key from the one that agent.dir remembers")
 def new_key(world: World) -> None:
     """The validator has got a new key, and the agent remembers the old one."""
     net = world.devnet("cosmos")
@@ -151,7 +151,7 @@ def new_key(world: World) -> None:
     world.change(chain__node=net.urls[0])
 
 
-@scene("look_key", "signs for a different validator", chains=("kira", "dcl"))
+@scene("report_wrong_key", "signs for a different validator", chains=("kira", "dcl"))
 def neighbour(world: World) -> Acts:
     """chain.node points to a different validator's node."""
     net = world.devnet()
@@ -159,7 +159,7 @@ def neighbour(world: World) -> Acts:
     return {"set chain.node to this validator's own node": lambda: world.change(chain__node=net.urls[0])}
 
 
-@scene("look_blocks", says="is on a fork")
+@scene("check_node_blocks", says="is on a fork")
 def fork(world: World) -> Acts:
     """Its data are those of a different chain with the same chain id."""
     net = world.devnet("kira", 4, *QUICK, "--seed", "7")
@@ -179,7 +179,7 @@ def fork(world: World) -> Acts:
     return {"restore the node from a snapshot": restore}
 
 
-@scene("look_disk", '"%s", store', "disk|journal")
+@scene("check_agent_disk", '"%s", store', "disk|journal")
 def disk_full(world: World) -> Acts:
     """The agent's disk has no free byte."""
     world.devnet()
@@ -196,7 +196,7 @@ def disk_full(world: World) -> Acts:
     return {"make room": filler.unlink}
 
 
-@scene("look_disk", "the disk with the agent's files is full")
+@scene("check_agent_disk", "the disk with the agent's files is full")
 def disk_almost_full(world: World) -> Acts:
     world.devnet()
     world.agent()
@@ -237,21 +237,21 @@ def never_seen(world: World) -> Acts:
 
 # --- its place in the set ---
 
-@scene("tell_overrun", "it has been paused by hand for longer than", chains=("kira", "dcl"))
+@scene("report_overdue_turn", "it has been paused by hand for longer than", chains=("kira", "dcl"))
 def forgotten(world: World) -> None:
     """A pause that the operator has forgotten."""
     world.devnet()
     world.ready().command("pause", "--reason", "a disk", "--expected", "1s", "--wait")
 
 
-@scene("look_jail", says="it is close to jail", chains=("cosmos",), limit_s=240)
+@scene("check_jail_distance", says="it is close to jail", chains=("cosmos",), limit_s=240)
 def paused_close_to_jail(world: World) -> None:
     """A pause that is planned for longer than the chain forgives."""
     world.devnet("cosmos", 4, *QUICK, "--signed-blocks-window", "400")
     world.ready(0, world.in_its_hands()).command("pause", "--reason", "a disk", "--expected", "1h", "--force", "--wait")
 
 
-@scene("look_unpaused", says="the chain makes blocks again", limit_s=120)
+@scene("check_maintenance_without_pause", says="the chain makes blocks again", limit_s=120)
 def paused_in_a_halt(world: World) -> Acts:
     """A maintenance during a halt needs no pause, so none was sent; then the chain continues."""
     net = world.devnet()
@@ -266,7 +266,7 @@ def paused_in_a_halt(world: World) -> Acts:
     return {"start its node": lambda: net.node("start", 0)}
 
 
-@scene("tell_overrun", "its turn is taking longer than")
+@scene("report_overdue_turn", "its turn is taking longer than")
 def slow_hook(world: World) -> None:
     """A hook hangs during the turn."""
     world.devnet()
@@ -274,14 +274,14 @@ def slow_hook(world: World) -> None:
     agent.command("reboot")
 
 
-@scene("look_away", "it is not in the set", chains=("kira", "dcl"))
+@scene("check_set_membership", "it is not in the set", chains=("kira", "dcl"))
 def paused_elsewhere(world: World) -> None:
     """The validator was paused with `stagger tx`, not through its agent."""
     world.devnet()
     world.ready().command("tx", "pause", "--wait", "--force")
 
 
-@scene("look_away", "cannot pay for its return")
+@scene("check_set_membership", "cannot pay for its return")
 def stranded(world: World) -> Acts:
     """Its account has been emptied since it was paused."""
     net = world.devnet()
@@ -292,7 +292,7 @@ def stranded(world: World) -> Acts:
     return {"sends what is missing|send it": lambda: send_coins(others, ours, 100000)}
 
 
-@scene("look_away", "voice.waiting_for", "signs for no validator")
+@scene("check_set_membership", "voice.waiting_for", "signs for no validator")
 def no_validator(world: World) -> Acts:
     """The node of a validator that has left the set, on a chain without pauses."""
     net = world.devnet("dcl")
@@ -303,7 +303,7 @@ def no_validator(world: World) -> Acts:
     return {"set chain.node to the validator's own node": lambda: world.change(chain__node=net.urls[0])}
 
 
-@scene("look_away", "it is not in the set", "trustees have disabled")
+@scene("check_set_membership", "it is not in the set", "trustees have disabled")
 def by_trustees(world: World) -> Acts:
     """DCL's trustees have disabled the validator."""
     net = world.devnet("dcl")
@@ -314,7 +314,7 @@ def by_trustees(world: World) -> Acts:
     return {"when they agree": lambda: Account(net, 0).run(enable(Account(net, 0)))}
 
 
-@scene("look_away", "it is not in the set", "INACTIVE", limit_s=200)
+@scene("check_set_membership", "it is not in the set", "INACTIVE", limit_s=200)
 def inactive(world: World) -> None:
     """The validator has missed too many blocks, and can return only after ten minutes."""
     later = start_devnet_with_clock(world)
@@ -327,7 +327,7 @@ def inactive(world: World) -> None:
     later()
 
 
-@scene("look_return", says="waiting for its first signature", informs=True)
+@scene("report_awaited_signature", says="waiting for its first signature", informs=True)
 def repaired(world: World) -> None:
     """The node is back, and has signed nothing yet."""
     net = world.devnet()
@@ -339,7 +339,7 @@ def repaired(world: World) -> None:
 
 # --- its signatures ---
 
-@scene("tell_silent", says="has signed nothing since", chains=("kira", "dcl", "cosmos"))
+@scene("report_not_signing", says="has signed nothing since", chains=("kira", "dcl", "cosmos"))
 def signs_nothing(world: World) -> Acts:
     """The node follows the chain, but its signer does not sign."""
     world.devnet()
@@ -348,7 +348,7 @@ def signs_nothing(world: World) -> Acts:
     return {"restart it|check its signer": lambda: world.take_back(0)}
 
 
-@scene("look_share", "it has missed", informs=True)
+@scene("check_missed_blocks", "it has missed", informs=True)
 def now_and_then(world: World) -> None:
     """The node goes down and returns several times."""
     net = world.devnet()
@@ -360,7 +360,7 @@ def now_and_then(world: World) -> None:
         world.until(lambda: world.signs(0), "it signs again")
 
 
-@scene("look_stopped", "runtime.signs_on says")
+@scene("check_unpaused_downtime", "runtime.signs_on says")
 def others_sign(world: World) -> Acts:
     """The settings say that a different host signs, and none does."""
     world.devnet("cosmos")
@@ -371,7 +371,7 @@ def others_sign(world: World) -> Acts:
 
 # --- its turn ---
 
-@scene("tell_tries", "has failed", informs=True)
+@scene("report_failed_try", "has failed", informs=True)
 def does_not_start(world: World) -> None:
     """The new version exits at each start."""
     world.devnet()
@@ -379,7 +379,7 @@ def does_not_start(world: World) -> None:
     agent.command("reboot", "--to", "v0.4.14-no-start")
 
 
-@scene("tell_failed", "its last turn failed", informs=True, chains=("kira", "dcl"))
+@scene("report_failed_turn", "its last turn failed", informs=True, chains=("kira", "dcl"))
 def turn_failed(world: World) -> None:
     """After its retries have failed, the previous version runs again."""
     world.devnet()
@@ -387,7 +387,7 @@ def turn_failed(world: World) -> None:
     agent.command("reboot", "--to", "v0.4.14-no-start")
 
 
-@scene("tell_failed", "its last turn failed", informs=True)
+@scene("report_failed_turn", "its last turn failed", informs=True)
 def dies_after_signing(world: World) -> None:
     """After each start, the new version signs some blocks and then exits."""
     world.devnet()
@@ -408,7 +408,7 @@ exit 2
     world.wait_for("turn failed.*: panic: no such table; `stagger explain` shows what was tried$", 60)
 
 
-@scene("tell_failed", "its last turn failed", informs=True, limit_s=150)
+@scene("report_failed_turn", "its last turn failed", informs=True, limit_s=150)
 def dies_without_supervisor(world: World) -> None:
     """The new version signs some blocks and exits. The operator's commands start the node, and no supervisor restarts it."""
     net = world.devnet()
@@ -429,7 +429,7 @@ def dies_without_supervisor(world: World) -> None:
     agent.command("reboot")
 
 
-@scene("tell_silent", says="has signed nothing since", limit_s=150, chains=("kira", "dcl"))
+@scene("report_not_signing", says="has signed nothing since", limit_s=150, chains=("kira", "dcl"))
 def deaf(world: World) -> None:
     """The new version runs, follows the chain, and signs nothing."""
     world.devnet()
@@ -438,7 +438,7 @@ def deaf(world: World) -> None:
     world.never = "stagger reboot"
 
 
-@scene("tell_tries", "has failed", informs=True, limit_s=200)
+@scene("report_failed_try", "has failed", informs=True, limit_s=200)
 def dies_later(world: World) -> None:
     """The new version exits some seconds after each start."""
     world.devnet()
@@ -447,7 +447,7 @@ def dies_later(world: World) -> None:
     agent.command("reboot", "--to", "v2")
 
 
-@scene("tell_migration", says="is still migrating", limit_s=150, chains=("cosmos",))
+@scene("report_slow_migration", says="is still migrating", limit_s=150, chains=("cosmos",))
 def long_migration(world: World) -> Acts:
     """There is no backup, and the new version works on its data for longer than its budget allows."""
     net = world.devnet("cosmos", 4, "--block-time", "400ms", "--timeout-propose", "400ms", "--signed-blocks-window", "200")
@@ -460,7 +460,7 @@ def long_migration(world: World) -> Acts:
     return {"is left alone": ready.touch}
 
 
-@scene("tell_tries", "has failed", "the return to its previous version", limit_s=200)
+@scene("report_failed_try", "has failed", "the return to its previous version", limit_s=200)
 def nothing_starts(world: World) -> Acts:
     """The new version does not start, and neither does the old one any more, for a reason that no restore removes."""
     net = world.devnet()

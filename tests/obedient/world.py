@@ -1,6 +1,6 @@
 """A devnet with agents, and a simulated operator who follows the advice of `stagger status` literally.
 
-    @scene("tell_overrun", "it has been paused by hand for longer than")
+    @scene("report_overdue_turn", "it has been paused by hand for longer than")
     def forgotten(world: World) -> None:
         agent = world.ready()                       # for validator 0
         agent.command("pause", "--expected", "1s", "--wait")
