@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Forgets the backup's name and reports why, if the early copy has failed. */
 static void on_copied(void *owner, bool ok, const char *text)
 {
     struct ahead *ahead = owner;
@@ -38,7 +39,7 @@ void ahead_take(struct ahead *ahead, const char *last, char name[BACKUP_NAME_MAX
     ahead->target[0] = ahead->name[0] = '\0';
 }
 
-/* What is not whole is worth nothing. */
+/* An unfinished copy is useless, so its name is forgotten. */
 void ahead_stop(struct ahead *ahead)
 {
     if (ahead->run)

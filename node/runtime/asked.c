@@ -15,22 +15,22 @@
 #include "proto/base/stranger.h"
 
 #define INFO_MAX ((size_t)1 << 20)
-#define ZERO_TIME "0001-01-01T00:00:00Z" /* as Go writes none */
+#define ZERO_TIME "0001-01-01T00:00:00Z" /* Go's zero time */
 #define DATA "data"
 #define CURRENT "cosmovisor/current"
 
-static void path_of(const struct cosmovisor *tree, const char *place,
-                    char path[COSMOVISOR_PATH_MAX])
+static void join_home_path(const struct cosmovisor *tree, const char *place,
+                           char path[COSMOVISOR_PATH_MAX])
 {
     snprintf(path, COSMOVISOR_PATH_MAX, "%s/%s", tree->home, place);
 }
 
-/* NULL when there is none that can be read. */
-static json_t *info_of(const struct cosmovisor *tree, const char *place)
+/* Returns the JSON in the file `place`, relative to the home; NULL if it cannot be read. */
+static json_t *load_json(const struct cosmovisor *tree, const char *place)
 {
     char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], *text;
     size_t size;
-    path_of(tree, place, path);
+    join_home_path(tree, place, path);
     if (!input_text(path, INFO_MAX, true, &text, &size, error))
         return NULL;
     json_t *info = json_loadb(text, size, 0, NULL);
@@ -38,10 +38,11 @@ static json_t *info_of(const struct cosmovisor *tree, const char *place)
     return info;
 }
 
-static struct height_plan plan_of(const struct cosmovisor *tree, const char *place)
+/* Reads the name and height from the upgrade-info.json at `place`. The height is 0 if there is no valid plan. */
+static struct height_plan read_plan(const struct cosmovisor *tree, const char *place)
 {
     struct height_plan plan = {.height = 0};
-    json_t *info = info_of(tree, place);
+    json_t *info = load_json(tree, place);
     const char *name = json_string_value(json_object_get(info, "name"));
     json_int_t height = json_integer_value(json_object_get(info, "height"));
     if (name && *name && strlen(name) < sizeof plan.name && height > 0) {
@@ -56,21 +57,21 @@ static struct height_plan plan_of(const struct cosmovisor *tree, const char *pla
 void asked_watch(const struct cosmovisor *tree, struct watch *watch)
 {
     char folder[COSMOVISOR_PATH_MAX];
-    path_of(tree, DATA, folder);
+    join_home_path(tree, DATA, folder);
     watch_renew(watch, folder);
 }
 
 bool asked_elsewhere(const struct cosmovisor *tree)
 {
     char config[COSMOVISOR_PATH_MAX], state[COSMOVISOR_PATH_MAX];
-    path_of(tree, "config", config);
-    path_of(tree, DATA "/application.db", state);
+    join_home_path(tree, "config", config);
+    join_home_path(tree, DATA "/application.db", state);
     return access(config, F_OK) != 0 && access(state, F_OK) != 0;
 }
 
 struct height_plan asked_last(const struct cosmovisor *tree)
 {
-    return plan_of(tree, DATA "/" ASKED_NAME);
+    return read_plan(tree, DATA "/" ASKED_NAME);
 }
 
 struct height_plan asked_read(const struct cosmovisor *tree)
@@ -79,51 +80,52 @@ struct height_plan asked_read(const struct cosmovisor *tree)
     struct height_plan plan = asked_last(tree);
     if (plan.height == 0 || cosmovisor_is_current(tree, plan.name))
         return nothing;
-    struct height_plan known = plan_of(tree, CURRENT "/" ASKED_NAME);
+    struct height_plan known = read_plan(tree, CURRENT "/" ASKED_NAME);
     return known.height == plan.height && strcasecmp(known.name, plan.name) == 0 ? nothing : plan;
 }
 
 struct height_plan asked_installed(const struct cosmovisor *tree)
 {
     static const struct height_plan nothing = {.height = 0};
-    struct height_plan plan = plan_of(tree, CURRENT "/" ASKED_NAME);
+    struct height_plan plan = read_plan(tree, CURRENT "/" ASKED_NAME);
     return plan.height > 0 && cosmovisor_is_current(tree, plan.name) ? plan : nothing;
 }
 
-/* What a version was installed for; one that follows it by a turn has the same. */
-static struct height_plan plan_in(const struct cosmovisor *tree, const char *version)
+/* Returns the plan for which a version was installed. A version that has replaced it in a turn has the same plan. */
+static struct height_plan read_version_plan(const struct cosmovisor *tree, const char *version)
 {
     char folder[COSMOVISOR_FOLDER_MAX], path[COSMOVISOR_PATH_MAX];
     if (!cosmovisor_binary(tree, version, path, NULL) || !cosmovisor_folder(tree, version, folder))
         return (struct height_plan){.height = 0};
     snprintf(path, sizeof path, "cosmovisor/%s/" ASKED_NAME, folder);
-    return plan_of(tree, path);
+    return read_plan(tree, path);
 }
 
 bool asked_is_past(const struct cosmovisor *tree, const char *version, struct height_plan *since)
 {
-    *since = plan_of(tree, CURRENT "/" ASKED_NAME);
-    bool done = since->height > 0 && strcasecmp(plan_in(tree, since->name).name, since->name) == 0;
+    *since = read_plan(tree, CURRENT "/" ASKED_NAME);
+    bool done = since->height > 0 &&
+                strcasecmp(read_version_plan(tree, since->name).name, since->name) == 0;
     if (!done || strcasecmp(version, since->name) == 0 || cosmovisor_is_current(tree, version))
         return false;
-    uint64_t height = plan_in(tree, version).height;
+    uint64_t height = read_version_plan(tree, version).height;
     return height > 0 ? height < since->height : strcmp(version, COSMOVISOR_GENESIS) == 0;
 }
 
 void asked_info(const struct cosmovisor *tree, char *info, size_t room)
 {
-    json_t *object = info_of(tree, DATA "/" ASKED_NAME);
+    json_t *object = load_json(tree, DATA "/" ASKED_NAME);
     const char *found = json_string_value(json_object_get(object, "info"));
     snprintf(info, room, "%s", found && strlen(found) < room ? found : "");
     json_decref(object);
 }
 
-/* Takes what is to be written. */
-static bool put(const struct cosmovisor *tree, const char *place, const char *name, json_t *info,
-                struct fault *fault)
+/* Writes `info` to the file `name` in the folder `place` of the home. Takes the reference to `info`. */
+static bool write_json(const struct cosmovisor *tree, const char *place, const char *name,
+                       json_t *info, struct fault *fault)
 {
     char folder[COSMOVISOR_PATH_MAX];
-    path_of(tree, place, folder);
+    join_home_path(tree, place, folder);
     char *text = json_dumps(info, JSON_COMPACT);
     int OPENED fd = disk_folder(folder, fault);
     bool good = text
@@ -135,11 +137,11 @@ static bool put(const struct cosmovisor *tree, const char *place, const char *na
     return good;
 }
 
-/* The file that stands there has its use until its block is stored: the new program takes its store upgrades from it. The list keeps what
- * is still to come, as cosmovisor has it: one that is past would hold up those behind it there. */
+/* The present file must stay until its block is stored, because the new binary takes its store upgrades from it. The batch file keeps
+ * only plans that are still to come, as cosmovisor does: there a past plan would block those after it. */
 void asked_next(const struct cosmovisor *tree, uint64_t stored)
 {
-    json_t *list = info_of(tree, DATA "/" ASKED_BATCH), *next = NULL, *left = json_array(), *at;
+    json_t *list = load_json(tree, DATA "/" ASKED_BATCH), *next = NULL, *left = json_array(), *at;
     json_int_t first = 0, noted = (json_int_t)asked_last(tree).height;
     struct fault unused; /* it is tried again */
     size_t i;
@@ -152,7 +154,7 @@ void asked_next(const struct cosmovisor *tree, uint64_t stored)
         }
     }
     if (next && asked_read(tree).height == 0 && (uint64_t)noted < stored &&
-        put(tree, DATA, ASKED_NAME, json_incref(next), &unused))
+        write_json(tree, DATA, ASKED_NAME, json_incref(next), &unused))
         noted = first;
     json_array_foreach(list, i, at)
     {
@@ -161,25 +163,26 @@ void asked_next(const struct cosmovisor *tree, uint64_t stored)
             (void)json_array_append(left, at);
     }
     if (json_array_size(left) < json_array_size(list))
-        (void)!put(tree, DATA, ASKED_BATCH, json_incref(left), &unused);
+        (void)!write_json(tree, DATA, ASKED_BATCH, json_incref(left), &unused);
     json_decref(left);
     json_decref(list);
 }
 
 bool asked_pass(const struct cosmovisor *tree, struct fault *fault)
 {
-    json_t *info = info_of(tree, DATA "/" ASKED_NAME);
-    return !info || put(tree, CURRENT, ASKED_NAME, info, fault);
+    json_t *info = load_json(tree, DATA "/" ASKED_NAME);
+    return !info || write_json(tree, CURRENT, ASKED_NAME, info, fault);
 }
 
 bool asked_write(const struct cosmovisor *tree, const struct height_plan *plan, const char *info,
                  struct fault *fault)
 {
     char folder[COSMOVISOR_PATH_MAX];
-    path_of(tree, DATA, folder);
-    (void)mkdir(folder, 0700); /* what is wrong with it is said by who writes into it */
-    return put(tree, DATA, ASKED_NAME,
-               json_pack("{s:s, s:s, s:I, s:o*}", "name", plan->name, "time", ZERO_TIME, "height",
-                         (json_int_t)plan->height, "info", *info ? json_string(info) : NULL),
-               fault);
+    join_home_path(tree, DATA, folder);
+    (void)mkdir(folder, 0700); /* a failure shows when the file is written */
+    return write_json(tree, DATA, ASKED_NAME,
+                      json_pack("{s:s, s:s, s:I, s:o*}", "name", plan->name, "time", ZERO_TIME,
+                                "height", (json_int_t)plan->height, "info",
+                                *info ? json_string(info) : NULL),
+                      fault);
 }

@@ -1,13 +1,12 @@
-/* data/upgrade-info.json: what a node leaves behind when it comes to the height of a plan and cannot execute it (x/upgrade
- * of Cosmos SDK), and what the tree of versions knows of it.
+/* Reads and writes data/upgrade-info.json, by which a node asks for an upgrade: x/upgrade of the Cosmos SDK writes it when the node
+ * reaches the height of a plan that it cannot execute.
  *
  *     HOME/data/upgrade-info.json                  {"name":"v1.6.0","time":"0001-01-01T00:00:00Z","height":51}
  *     HOME/cosmovisor/current/upgrade-info.json    the one that the current version was installed for, or has passed by
  *     HOME/data/upgrade-info.json.batch            a list of such plans, which `cosmovisor add-batch-upgrade` writes
  *
- * As for cosmovisor, nothing is asked for where both name the same. The file is written in place: one that cannot be read is
- * half of one, and there a moment later.
- */
+ * As in cosmovisor, no upgrade is pending if the first two files name the same plan. The node writes its file in place, so one that
+ * cannot be parsed is incomplete, and will be whole a moment later. */
 #ifndef STAGGER_NODE_ASKED_H
 #define STAGGER_NODE_ASKED_H
 
@@ -23,31 +22,35 @@ struct height_plan {
     uint64_t height; /* 0: there is none */
 };
 
-/* What the file in data/ names, and of that what is not yet answered; height 0: nothing. */
+/* Returns the plan in data/upgrade-info.json. Its height is 0 if there is none. */
 struct height_plan asked_last(const struct cosmovisor *tree);
+/* Returns that plan only if it is still pending: the current version was not installed for it and has not skipped it. */
 struct height_plan asked_read(const struct cosmovisor *tree);
-/* The one that the current version was installed for; height 0: none, or it is a later one that a turn has installed. */
+/* Returns the plan for which the current version was installed. Its height is 0 if there is none, or if a turn has installed a later
+ * version. */
 struct height_plan asked_installed(const struct cosmovisor *tree);
 
-/* Where nothing is asked for any more, the next plan of the list takes its place, as cosmovisor does it. stored: the node's latest block. */
+/* If no plan is pending, moves the next plan of the batch file to data/upgrade-info.json, as cosmovisor does. `stored` is the node's
+ * latest block. */
 void asked_next(const struct cosmovisor *tree, uint64_t stored);
 
-/* Where the node will write it is watched from now on. To be called now and then, since data/ may be exchanged. */
+/* Watches the folder in which the node will write the file. Call it periodically, since data/ can be replaced. */
 void asked_watch(const struct cosmovisor *tree, struct watch *watch);
 
-/* Whether the home is the tree's alone, and the node has its data, and with them that file, somewhere else. */
+/* Returns whether the home holds only cosmovisor's tree, so that the node has its data, and that file, elsewhere. */
 bool asked_elsewhere(const struct cosmovisor *tree);
 
-/* Whether the version is from before an upgrade that this tree has carried out, which is `since`: the chain cannot run with it. */
+/* Returns whether `version` predates an upgrade that this tree has carried out, so that the chain cannot run with it. Writes that
+ * upgrade to `since`. */
 bool asked_is_past(const struct cosmovisor *tree, const char *version, struct height_plan *since);
 
-/* The `info` of the plan in data/; "" when it has none or it does not fit. */
+/* Copies the `info` of the plan in data/; "" if it has none or it does not fit. */
 void asked_info(const struct cosmovisor *tree, char *info, size_t room);
 
-/* The current version goes on without it: nothing is asked for any more, also by cosmovisor. */
+/* Marks the plan as handled by the current version, so that it is no longer pending, even for cosmovisor. */
 MUST_CHECK bool asked_pass(const struct cosmovisor *tree, struct fault *fault);
 
-/* In the node's place, for the program that comes; `info` may be "". */
+/* Writes data/upgrade-info.json on the node's behalf, for the next binary to read. `info` can be "". */
 MUST_CHECK bool asked_write(const struct cosmovisor *tree, const struct height_plan *plan,
                             const char *info, struct fault *fault);
 

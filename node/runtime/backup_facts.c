@@ -27,6 +27,7 @@ const char *backup_health_name(enum backup_health health)
     return health_names[health];
 }
 
+/* Writes, in hex, a hash of the names, sizes and times of all files of the node's state. */
 static void write_fingerprint(const struct backup *backup, char text[FINGERPRINT_MAX])
 {
     struct place_outside place;
@@ -38,6 +39,7 @@ static void write_fingerprint(const struct backup *backup, char text[FINGERPRINT
     snprintf(text, FINGERPRINT_MAX, "%016" PRIx64, sum);
 }
 
+/* Returns a JSON object with the path of each part of the state that is outside of the data folder. */
 static json_t *list_places(const struct backup *backup)
 {
     json_t *places = json_object();
@@ -69,6 +71,7 @@ bool backup_facts_write(const struct backup *backup, int outside, struct fault *
     return good || fault_within(fault, NAME);
 }
 
+/* Returns the facts.json of the backup at `path`, or NULL. */
 static json_t *load_facts(const char *path)
 {
     char file[PATH_MAX + 64], error[INPUT_ERROR_MAX];

@@ -26,7 +26,7 @@
 
 const char *const backup_left_out[] = {PLACE_STATE, PLACE_HELD, MARK_NAME, BACKUP_OUTSIDE, NULL};
 
-/* --- whose they are --- */
+/* --- where backups are, and which node owns them --- */
 
 void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_MAX])
 {
@@ -70,7 +70,8 @@ struct mark_owner backup_owner(const struct backup *backup, const char *path)
                                .shares_place = !is_in_home && !place_is_within(path, backup->data)};
 }
 
-/* Several nodes, also of several users, can have one folder for their backups. What moved away with its home is nobody else's. */
+/* Several nodes, even of different users, can share a folder of backups. A mark whose data folder no longer exists is from a home that
+ * has moved, and not from a different node. */
 bool backup_is_anothers(const struct backup *backup, int folder, const char *name)
 {
     struct mark mark;
@@ -102,8 +103,8 @@ void backup_name(const char *last, char name[BACKUP_NAME_MAX])
     while (strcmp(name, last) <= 0 && now < end);
 }
 
-/* What follows the beginning and a moment; NULL: the name is another one. */
-static const char *behind_stamp(const char *name, const char *begin)
+/* Returns what follows the prefix `begin` and a timestamp in `name`; NULL if the name has a different form. */
+static const char *skip_timestamp(const char *name, const char *begin)
 {
     static const char shape[] = BACKUP_STAMP;
     if (strncmp(name, begin, strlen(begin)) != 0)
@@ -116,17 +117,16 @@ static const char *behind_stamp(const char *name, const char *begin)
     return name + strlen(shape);
 }
 
-/* One that we have made. */
 bool backup_is_ours(const char *name)
 {
-    const char *rest = behind_stamp(name, BACKUP_BEGIN);
+    const char *rest = skip_timestamp(name, BACKUP_BEGIN);
     return rest && !*rest;
 }
 
-/* What we have taken out of the way of one; "-2" and so on tell those of one second apart. */
+/* A suffix such as "-2" distinguishes folders from the same second. */
 bool backup_is_replaced(const char *name)
 {
-    const char *rest = behind_stamp(name, BACKUP_REPLACED);
+    const char *rest = skip_timestamp(name, BACKUP_REPLACED);
     return rest && (!*rest || (*rest == '-' && !rest[1 + strspn(rest + 1, "0123456789-")]));
 }
 
@@ -135,8 +135,7 @@ bool backup_is_copy(const char *name)
     return backup_is_ours(name) || backup_is_replaced(name);
 }
 
-/* It is younger than the backup that takes its place, which can be dated ahead (backup_name()). Twice within a second they would have
- * one name. */
+/* The name must not sort before the restored backup, which can be dated ahead (backup_name()). A number is added if the name is taken. */
 void backup_name_replaced(const struct backup *backup, const char *name,
                           char replaced[BACKUP_NAME_MAX])
 {
@@ -169,7 +168,7 @@ struct aged {
     char name[BACKUP_NAME_MAX], stamp[BACKUP_NAME_MAX]; /* "": its time is not known */
 };
 
-static int by_age(const void *a, const void *b)
+static int compare_by_age(const void *a, const void *b)
 {
     const struct aged *one = a, *other = b;
     int order = strverscmp(one->stamp, other->stamp);
@@ -191,8 +190,8 @@ static time_t find_cosmovisor_time(int folder, const char *name)
     return tells_hour ? about.st_mtime : begin;
 }
 
-/* One that its operator has named tells by its mark when it was made. */
-static void stamp_find(int folder, struct aged *aged)
+/* Fills in when a backup was made: from its name, or from its mark if the operator has named it. */
+static void find_timestamp(int folder, struct aged *aged)
 {
     char path[BACKUP_NAME_MAX + sizeof MARK_NAME];
     struct stat about;
@@ -207,15 +206,15 @@ static void stamp_find(int folder, struct aged *aged)
         backup_stamp("", made, aged->stamp);
 }
 
-static void sort(int folder, char (*names)[BACKUP_NAME_MAX], size_t count)
+static void sort_oldest_first(int folder, char (*names)[BACKUP_NAME_MAX], size_t count)
 {
     struct aged *all = calloc(count + 1, sizeof *all);
     assert(all);
     for (size_t i = 0; i < count; i++) {
         memcpy(all[i].name, names[i], BACKUP_NAME_MAX);
-        stamp_find(folder, &all[i]);
+        find_timestamp(folder, &all[i]);
     }
-    qsort(all, count, sizeof *all, by_age);
+    qsort(all, count, sizeof *all, compare_by_age);
     for (size_t i = 0; i < count; i++)
         memcpy(names[i], all[i].name, BACKUP_NAME_MAX);
     free(all);
@@ -243,7 +242,7 @@ bool backup_names_find(const struct backup *backup, const char *path,
         snprintf((*names)[(*count)++], BACKUP_NAME_MAX, "%.63s", name);
     }
     if (*count > 0)
-        sort(dirfd(folder), *names, *count);
+        sort_oldest_first(dirfd(folder), *names, *count);
     return true;
 }
 
@@ -259,7 +258,7 @@ bool backup_is_ahead(const char *name)
            ends_with(name, BACKUP_AHEAD_PART);
 }
 
-static bool is_part(const char *name)
+static bool is_unfinished_copy(const char *name)
 {
     return (strncmp(name, BACKUP_BEGIN, strlen(BACKUP_BEGIN)) == 0 ||
             strncmp(name, BACKUP_REPLACED, strlen(BACKUP_REPLACED)) == 0) &&
@@ -268,6 +267,7 @@ static bool is_part(const char *name)
 
 /* --- removal --- */
 
+/* Tries to flock() the folder, and returns true if another holder prevents that. Otherwise the lock is kept. */
 static bool is_locked_by_other(int folder, int kind)
 {
     return flock(folder, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
@@ -283,7 +283,7 @@ int backup_open_in_use(int above, const char *name, struct fault *fault)
     return -1;
 }
 
-/* Half of a copy must not look like a whole one, so it loses its name first. */
+/* The copy is renamed first, so that a half-removed one does not look complete. */
 bool backup_drop(const struct backup *backup, const char *path, const char *name,
                  struct fault *fault)
 {
@@ -308,7 +308,7 @@ void backup_remove_parts(const struct backup *backup, const char *path, bool has
     int OPENED folder = disk_folder(path, NULL);
     char(*names)[BACKUP_NAME_MAX];
     size_t count;
-    (void)!backup_names_find(backup, path, is_part, &names, &count, NULL);
+    (void)!backup_names_find(backup, path, is_unfinished_copy, &names, &count, NULL);
     while (count-- > 0) {
         int OPENED part = disk_folder_at(folder, names[count], NULL);
         if (part >= 0 && !is_locked_by_other(part, LOCK_EX) &&

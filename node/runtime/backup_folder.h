@@ -36,15 +36,17 @@ struct mark_owner backup_owner(const struct backup *backup, const char *path);
 /* Returns whether a backup belongs to a different node that exists, or to a different user. */
 bool backup_is_anothers(const struct backup *backup, int folder, const char *name);
 
-/* NAME: its beginning, and the moment. */
+/* Writes a name that consists of the prefix `begin` and the time in UTC. */
 void backup_stamp(const char *begin, time_t now, char name[BACKUP_NAME_MAX]);
 bool backup_is_ours(const char *name);     /* a backup that we have made */
-bool backup_is_replaced(const char *name); /* what stood in data/ */
+bool backup_is_replaced(const char *name); /* data that a restore has replaced */
 bool backup_is_copy(const char *name);     /* either of them */
 bool backup_is_ahead(const char *name);    /* copied ahead for an upgrade */
+/* Checks that a name which a user has given can be that of a complete backup. */
 MUST_CHECK bool backup_name_check(const char *name, struct fault *fault);
 
-/* Oldest first, and before them those whose time is not known; one allocation (free), also when it fails. */
+/* Lists this node's entries in the folder `path` that wanted() accepts: those of unknown age, then the others from the oldest. The
+ * caller frees *names, even after a fault. */
 MUST_CHECK bool backup_names_find(const struct backup *backup, const char *path,
                                   bool (*wanted)(const char *name), char (**names)[BACKUP_NAME_MAX],
                                   size_t *count, struct fault *fault);

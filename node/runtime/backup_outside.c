@@ -29,6 +29,7 @@ static int open_or_create(int above, const char *name, struct fault *fault)
     return folder;
 }
 
+/* Returns the arguments of tree_copy() for a part of the state that is outside of the data folder. */
 static struct tree_copy describe_copy(const struct backup *backup,
                                       const struct place_outside *place, int from, int to)
 {
@@ -39,6 +40,7 @@ static struct tree_copy describe_copy(const struct backup *backup,
                               .owner = backup->owner};
 }
 
+/* Copies one part of the state into its subfolder of `outside`, the backup's open folder BACKUP_OUTSIDE. */
 static bool copy_place(const struct backup *backup, const struct place_outside *place, int outside,
                        struct fault *fault)
 {
@@ -48,7 +50,8 @@ static bool copy_place(const struct backup *backup, const struct place_outside *
     return (to >= 0 && tree_copy(&copy, fault)) || fault_within(fault, place->path);
 }
 
-/* A folder that differs from the agent's copy might have run since, unless the agent itself is about to install it. */
+/* Adds the agent's copy of the version's files to the backup. It is left out if the version's folder differs from it and so might have
+ * run since, unless the agent itself is about to install that patch. */
 static bool copy_version(const struct backup *backup, const char *version, int outside,
                          struct fault *fault)
 {
@@ -91,6 +94,7 @@ bool outside_complete(const struct backup *backup, int to, struct fault *fault)
            (fsync(to) == 0 || disk_fault(BACKUP_OUTSIDE, fault));
 }
 
+/* Checks that one part of the state can be copied to the folder `beside`, and is writable for a restore. */
 static bool check_place(const struct backup *backup, const struct place_outside *place, int beside,
                         struct fault *fault)
 {

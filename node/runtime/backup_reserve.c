@@ -23,7 +23,8 @@ struct reserving {
     size_t disk_count;
 };
 
-static bool count_entries(void *owner, const char *folder)
+/* Enlarges the reserve by ENTRY_BYTES for each entry of the folder. */
+static bool add_room_for_entries(void *owner, const char *folder)
 {
     struct reserving *reserving = owner;
     DIR *LISTED list = opendir(folder);
@@ -45,7 +46,7 @@ static bool note_disk(struct reserving *reserving, const char *folder)
     return true;
 }
 
-/* A disk that is nearly full keeps its last bytes for the node. */
+/* Allocates the reserve file in a folder, unless the disk is nearly full: its last bytes are for the node. */
 static void fill_reserve(int folder, off_t bytes)
 {
     struct statvfs disk;
@@ -61,6 +62,7 @@ static void fill_reserve(int folder, off_t bytes)
         (void)unlinkat(folder, RESERVE, 0);
 }
 
+/* Creates the reserve file in the folder's TREE_STORE, if its disk has none yet. */
 static bool reserve_in_store(void *owner, const char *folder)
 {
     struct reserving *reserving = owner;
@@ -76,7 +78,7 @@ void backup_reserve_room(const struct backup *backup)
     struct reserving reserving = {.bytes = LEAST_BYTES};
     char above[COSMOVISOR_PATH_MAX];
     backup_find_above(backup, above);
-    (void)backup_visit_places(backup, count_entries, &reserving);
+    (void)backup_visit_places(backup, add_room_for_entries, &reserving);
     (void)note_disk(&reserving, backup->tree.home);
     if (backup->apart) {
         (void)reserve_in_store(&reserving, backup->data);
@@ -103,6 +105,7 @@ static void remove_reserve(const char *folder, const char *path)
         (void)unlinkat(opened, path, 0);
 }
 
+/* Removes the reserve file from the folder's TREE_STORE. */
 static bool release_in_store(void *owner, const char *folder)
 {
     (void)owner;

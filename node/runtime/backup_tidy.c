@@ -37,7 +37,8 @@ bool backup_is_full(const char *folder)
     return statvfs(folder, &about) == 0 && about.f_bavail * FULL_PART < about.f_blocks;
 }
 
-static void note_backup(struct copies *copies, const char *name)
+/* Records `name` as the latest backup, and as the latest usable or good one if the node's health at that time allows. */
+static void update_latest_backups(struct copies *copies, const char *name)
 {
     char path[PATH_MAX + BACKUP_NAME_MAX];
     snprintf(path, sizeof path, "%s/%s", copies->path, name);
@@ -59,17 +60,19 @@ static void keep_removable(struct copies *copies)
             continue;
         const char *name = memmove(copies->names[kept++], copies->names[i], BACKUP_NAME_MAX);
         if (backup_is_ours(name))
-            note_backup(copies, name);
+            update_latest_backups(copies, name);
     }
     copies->count = kept;
 }
 
+/* Returns whether routine tidying must keep this backup. */
 static bool is_spared(const struct copies *copies, const char *name)
 {
     return name == copies->latest || name == copies->latest_usable || name == copies->latest_good ||
            (copies->backup->spared && strcmp(name, copies->backup->spared) == 0);
 }
 
+/* Returns whether the folder holds the data of a failed version, which a rollback has replaced. */
 static bool is_given_up(const struct copies *copies, const char *name)
 {
     struct mark mark;
@@ -96,6 +99,7 @@ static const char *choose_for_room(const struct copies *copies)
     return copies->latest_usable;
 }
 
+/* Returns whether `path` is on a full disk that the node uses too. */
 static bool is_disk_full_at(const struct backup *backup, const char *path)
 {
     struct stat data, folder;

@@ -27,9 +27,9 @@ void beside_word(struct runtime_beside *beside, const char *format, ...)
     va_start(list, format);
     int size = vsnprintf(word, sizeof word, format, list);
     va_end(list);
-    char mark = strchr(word, '\'') ? '"' : '\'';
-    beside->bad |= size < 0 || (size_t)size >= sizeof word || strchr(word, mark);
-    snprintf(quoted, sizeof quoted, "%c%s%c", mark, word, mark);
+    char quote = strchr(word, '\'') ? '"' : '\'';
+    beside->bad |= size < 0 || (size_t)size >= sizeof word || strchr(word, quote);
+    snprintf(quoted, sizeof quoted, "%c%s%c", quote, word, quote);
     beside_text(beside, quoted);
 }
 
@@ -68,7 +68,7 @@ bool beside_tree_of(struct runtime_beside *beside, const struct cosmovisor *tree
     return beside_tree(beside, tree, version, fault);
 }
 
-static void mount_add(struct runtime_beside *beside, const char *folder)
+static void add_bind_mount(struct runtime_beside *beside, const char *folder)
 {
     beside_word(beside, "--mount=type=bind,source=%s,target=%s", folder, folder);
 }
@@ -79,7 +79,8 @@ const char *beside_engine(void)
     return !spawn_find("docker", path) && spawn_find("podman", path) ? "podman" : "docker";
 }
 
-/* It gets no mount, no network and no right, so it can be an image that the operator has not accepted. */
+/* Writes beside->confined: a command that runs the image without mounts, network or capabilities, so that it can be an image that the
+ * operator has not accepted. */
 static void write_confined_image(struct runtime_beside *beside, const struct beside_image *about)
 {
     struct runtime_beside alone = {.bad = false};
@@ -95,8 +96,8 @@ static void write_confined_image(struct runtime_beside *beside, const struct bes
     beside->bad |= alone.bad;
 }
 
-/* The home, and the folder that the data lie in when a link leads to them. The image is here, or is none: what somebody else has
- * published by its name is nothing that the council has voted for. */
+/* Mounts the home, and the folder that holds the data if data/ is a link. The image is never pulled: what someone has published under
+ * its name is not what the council has voted for. */
 bool beside_image(struct runtime_beside *beside, const struct beside_image *about,
                   struct fault *fault)
 {
@@ -116,15 +117,15 @@ bool beside_image(struct runtime_beside *beside, const struct beside_image *abou
     snprintf(beside->name, sizeof beside->name, "the image %.280s", about->image);
     beside_word(beside, "%s", beside_engine());
     beside_word(beside, "--host=unix://%s", about->socket);
-    /* no right but those that its files may ask for, which may be another user's */
+    /* only the capabilities that are needed for files of a different user */
     beside_text(beside, "run --rm --pull=never --network=none --log-driver=none --cap-drop=ALL "
                         "--cap-add=CHOWN --cap-add=DAC_OVERRIDE --cap-add=FOWNER");
     if (*about->user)
         beside_word(beside, "--user=%s", about->user);
     beside_word(beside, "--volumes-from=%s", about->container);
-    mount_add(beside, about->home);
+    add_bind_mount(beside, about->home);
     if (*data && !place_is_within(data, about->home))
-        mount_add(beside, data);
+        add_bind_mount(beside, data);
     beside_word(beside, "--entrypoint=%s", about->program);
     beside_word(beside, "%s", about->image);
     write_confined_image(beside, about);

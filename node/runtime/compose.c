@@ -11,8 +11,7 @@
 #define FIND_MS 10000
 #define CONTAINER "container "
 
-/* The first run for a plan notes the image of before; a tag that means another one by then is led back to it. No variable of ours is one
- * one of the environment, which Compose puts into its files. They are read by the step `look` too, long before the turn. Where those no longer name the service, ours alone would make an empty one of it. */
+/* The script that replaces a service's container. Its first run for a plan records the previous image; if that tag has moved by the time of a restore, it is pointed back. The script's variables must not be environment variables, which Compose substitutes into its files. The step `look` reads those files too, long before the turn: if they no longer list the service, our override file alone would define an empty one. */
 static const char script[] =
     "exec 2>&1\n"
     "set -ef\n"
@@ -58,7 +57,7 @@ bool compose_does(const char *way)
     return strncmp(way, CONTAINER, strlen(CONTAINER)) == 0;
 }
 
-static const char *name_of(const struct compose *service)
+static const char *get_container_name(const struct compose *service)
 {
     return service->way + strlen(CONTAINER);
 }
@@ -66,10 +65,10 @@ static const char *name_of(const struct compose *service)
 void compose_command(const struct compose *service, const char *step, struct argv *words)
 {
     const char *const first[] = {
-        "sh", "-c", script, name_of(service), service->image, service->version, step};
+        "sh", "-c", script, get_container_name(service), service->image, service->version, step};
     for (size_t i = 0; i < sizeof first / sizeof *first; i++)
         argv_add(words, "%s", first[i]);
-    argv_add(words, "%s/%s.json", service->dir, name_of(service));
+    argv_add(words, "%s/%s.json", service->dir, get_container_name(service));
     for (char *const *word = service->build; word && *word; word++)
         argv_add(words, "%s", *word);
 }
@@ -78,7 +77,7 @@ bool compose_find(const char *way, const char *socket, struct fault *fault)
 {
     RIGHTS_AS(0);
     const struct compose service = {way, "", "", "", NULL};
-    char said[1000], *line = said;
+    char output[1000], *line = output;
     struct argv words = {.count = 0};
     argv_add(&words, "env");
     argv_add(&words, "DOCKER_HOST=unix://%s", socket);
@@ -86,11 +85,11 @@ bool compose_find(const char *way, const char *socket, struct fault *fault)
     struct filter filter = {.argv = words.list,
                             .input = "",
                             .timeout_ms = FIND_MS,
-                            .output = said,
-                            .room = sizeof said - 1};
+                            .output = output,
+                            .room = sizeof output - 1};
     if (filter_run(&filter, fault))
         return true;
-    for (said[filter.output_size] = '\0'; strchr(line, '\n') && strchr(line, '\n')[1];)
+    for (output[filter.output_size] = '\0'; strchr(line, '\n') && strchr(line, '\n')[1];)
         line = strchr(line, '\n') + 1;
     line[strcspn(line, "\n")] = '\0';
     if (*line)
@@ -102,6 +101,6 @@ void compose_forget(const struct compose *service)
 {
     RIGHTS_OF_AGENT(service->dir);
     char path[COMPOSE_PATH_MAX];
-    snprintf(path, sizeof path, "%s/%s.json.before", service->dir, name_of(service));
+    snprintf(path, sizeof path, "%s/%s.json.before", service->dir, get_container_name(service));
     (void)unlink(path);
 }

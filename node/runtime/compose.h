@@ -1,5 +1,5 @@
-/* A service of Docker Compose, run from another image than its file names, so that `docker compose up` changes nothing once the file names
- * that one too: Compose itself does it, with a file of ours behind the operator's.
+/* Runs a Docker Compose service from a different image than its file specifies. Compose itself does that, with an override file after
+ * the operator's, so `docker compose up` changes nothing once the operator's file specifies that image too.
  *
  *     the container's labels --> docker compose -p PROJECT -f FILE -f OURS up --detach --no-deps SERVICE
  *
@@ -16,19 +16,21 @@
 struct compose {
     const char *way, *image, *version; /* image "": the present one, with the version as its tag */
     const char *dir;                   /* the agent's */
-    char *const *build; /* the image; the script adds its name; NULL: it is fetched */
+    char *const *
+        build; /* the command that builds the image, without the image's name; NULL: it is pulled */
 };
 
+/* Returns whether a service's install method, `way`, has the form "container NAME". */
 bool compose_does(const char *way);
 
-/* Adds the words of the command. step: reinit, restore; or look, which only fetches or builds the image and sees whether Compose can read
- * its files. */
+/* Appends the command for a step to `words`. The step is "reinit", "restore" or "look", which only pulls or builds the image and checks
+ * that Compose can read its files. */
 void compose_command(const struct compose *service, const char *step, struct argv *words);
 
-/* Waits for the Docker Engine. False with a fault: there is no such container, it is not of Compose, or we have no right to ask. */
+/* Checks that the container exists and belongs to Compose, and that we are allowed to ask. Blocks until the Docker Engine answers. */
 MUST_CHECK bool compose_find(const char *way, const char *socket, struct fault *fault);
 
-/* Another plan is carried out: the image to go back to is that of now. */
+/* Forgets the recorded previous image, so that the rollback of a new plan returns to the present one. */
 void compose_forget(const struct compose *service);
 
 #endif

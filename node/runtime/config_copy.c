@@ -65,8 +65,8 @@ char *config_read(const char *folder, const char *name)
     bool is_linked = file < 0 && errno == ELOOP;
     if (is_linked)
         file = openat(opened, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (file < 0 || !rights_may_copy(is_linked ? -1 : opened, file) || fstat(file, &about) != 0 || !S_ISREG(about.st_mode) ||
-        about.st_size > FILE_BYTES_MAX)
+    if (file < 0 || !rights_may_copy(is_linked ? -1 : opened, file) || fstat(file, &about) != 0 ||
+        !S_ISREG(about.st_mode) || about.st_size > FILE_BYTES_MAX)
         return NULL;
     char *text = calloc(1, (size_t)about.st_size + 1);
     assert(text);
@@ -152,6 +152,7 @@ bool config_has_staying_lines(const char *name)
     return false;
 }
 
+/* Returns whether the signing state at `path` is lower than the one in HOME/data. */
 static bool is_state_outdated(const char *home, const char *path)
 {
     char usual[PLACE_MAX];
@@ -165,7 +166,8 @@ static bool is_state_outdated(const char *home, const char *path)
     return is_lower;
 }
 
-/* The line can be missing because a version has rewritten the file, or because the operator has gone back to the usual place. */
+/* Returns whether a saved line that the present file lacks is restored. It can be missing because a version has rewritten the file, or
+ * because the operator has gone back to the default. */
 static bool does_saved_line_return(const char *home, struct line saved, enum if_absent if_absent)
 {
     char value[PATH_MAX], path[PLACE_MAX];
@@ -220,6 +222,7 @@ static char *add_line(char *text, const char *key, struct line value)
     return replace_piece(text, (struct line){skip_bom(text), 0}, before, value, line_break);
 }
 
+/* Returns `text`, which it frees, without the line that holds `value`. */
 static char *drop_line(char *text, struct line value)
 {
     const char *begin = value.begin;

@@ -20,20 +20,23 @@ bool container_named(const struct settings *settings, struct fault *fault)
                      name, DOCKER_NAME_MAX - (int)sizeof DOCKER_PREVIOUS);
 }
 
-static void take_installed(struct container *container, const struct docker_container *seen)
+/* Records the container's image as NAME@ID; by its name alone if that has a digest, or by its id if the text is not a valid target. */
+static void record_installed_image(struct container *container, const struct docker_container *seen)
 {
     char text[DOCKER_IMAGE_MAX + DOCKER_ID_MAX];
-    bool named = strchr(seen->image_name, '@') != NULL ||
-                 strncmp(seen->image_name, "sha256:", strlen("sha256:")) == 0;
-    (void)snprintf(text, sizeof text, "%s%s%s", seen->image_name, named ? "" : "@",
-                   named ? "" : seen->image);
+    bool has_digest = strchr(seen->image_name, '@') != NULL ||
+                      strncmp(seen->image_name, "sha256:", strlen("sha256:")) == 0;
+    (void)snprintf(text, sizeof text, "%s%s%s", seen->image_name, has_digest ? "" : "@",
+                   has_digest ? "" : seen->image);
     if (!runtime_target_is_valid(text))
         (void)snprintf(text, sizeof text, "%s", seen->image);
     (void)snprintf(container->installed, sizeof container->installed, "%.*s",
                    RUNTIME_TARGET_MAX - 1, text);
 }
 
-static void say(struct container *container, const char *name, const struct docker_container *seen)
+/* Writes one sentence about the container's state to container->text. */
+static void describe_state(struct container *container, const char *name,
+                           const struct docker_container *seen)
 {
     static const char *const checks[] = {
         [DOCKER_NO_CHECK] = "runs",
@@ -57,13 +60,14 @@ static void say(struct container *container, const char *name, const struct dock
                        name, seen->exit_code, seen->said);
 }
 
-/* By itself, and not since somebody has told it to. What ends with 0 may have failed: `sekaid start | tee log` does. */
+/* Returns whether the container has exited without being told to stop. Status 0 counts too, because it can hide a failure, as in `sekaid
+ * start | tee log`. */
 static bool has_exited(const struct docker_container *seen)
 {
     bool ran = strncmp(seen->started_at, "0001-", strlen("0001-")) != 0;
-    bool told =
+    bool was_stopped =
         seen->stopped || seen->exit_code == 128 + SIGINT || seen->exit_code == 128 + SIGTERM;
-    return ran && !seen->running && !told;
+    return ran && !seen->running && !was_stopped;
 }
 
 bool container_take(struct container *container, const char *name,
@@ -78,14 +82,17 @@ bool container_take(struct container *container, const char *name,
     }
     if (container->seen.exists && strcmp(container->seen.id, seen->id) != 0)
         container->falls = (struct falls){.known = false};
-    take_installed(container, seen);
+    record_installed_image(container, seen);
     container->seen = *seen;
     bool checked = seen->health != DOCKER_CHECKING || ignores_check;
     bool up = seen->running && !seen->restarting;
-    container->health = seen->restarting || (seen->running && !checked) ? RUNTIME_STARTING
-                        : seen->running && !seen->paused                ? RUNTIME_UP
-                                                                        : RUNTIME_DOWN;
-    say(container, name, seen);
+    if (seen->restarting || (seen->running && !checked))
+        container->health = RUNTIME_STARTING;
+    else if (seen->running && !seen->paused)
+        container->health = RUNTIME_UP;
+    else
+        container->health = RUNTIME_DOWN;
+    describe_state(container, name, seen);
     if (up)
         (void)snprintf(fall, RUNTIME_TEXT_MAX,
                        "the container %s has exited, and was restarted: %" PRId32 " times so far",

@@ -1,4 +1,4 @@
-/* The node's container as the runtime tells of it: its health, what is installed, whether it has exited; for node/runtime/docker.c. */
+/* Tracks the node's container for node/runtime/docker.c: its health, its image, and whether it has exited. */
 #ifndef STAGGER_NODE_CONTAINER_H
 #define STAGGER_NODE_CONTAINER_H
 
@@ -14,11 +14,11 @@ struct container {
     struct falls falls;
 };
 
-/* Whether docker.container is the name of one. */
+/* Checks that docker.container is set to a valid container name. */
 MUST_CHECK bool container_named(const struct settings *settings, struct fault *fault);
 
-/* Takes what was seen of the container `name`. ignores_check: a node without blocks may be called unhealthy. True: it has exited by
- * itself since it was last taken, and `fall` says so. */
+/* Updates `container` from an inspection of the container `name`. With `ignores_check`, a pending health check counts as passed, since a
+ * node without blocks might fail it. Returns true if the container has exited by itself since the last call; `fall` then describes that. */
 bool container_take(struct container *container, const char *name,
                     const struct docker_container *seen, bool ignores_check,
                     char fall[RUNTIME_TEXT_MAX]);

@@ -19,25 +19,26 @@
 
 #define SYNCS 8
 #define SYNC_STACK ((size_t)64 << 10)
-#define PIECE ((size_t)8 << 20)   /* after which progress is told */
+#define PIECE ((size_t)8 << 20)   /* progress is reported after each */
 #define BUFFER ((size_t)64 << 10) /* on the stack */
 #define MODE_BITS 07777
 
-/* --- what is written, until it is durable --- */
+/* --- syncing written files in batches --- */
 
 struct syncing {
     pthread_t thread;
     const struct copy *copy;
     uint32_t share; /* every SYNCS-th file is ours */
-    int wrong;
+    int error;
 };
 
-static void *share_sync(void *context)
+/* Runs on a thread: syncs every SYNCS-th queued file, and records the first error. */
+static void *sync_share_of_files(void *context)
 {
     struct syncing *s = context;
     for (uint32_t i = s->share; i < s->copy->count; i += SYNCS)
-        if (fsync(s->copy->written[i]) != 0 && s->wrong == 0)
-            s->wrong = errno;
+        if (fsync(s->copy->written[i]) != 0 && s->error == 0)
+            s->error = errno;
     return NULL;
 }
 
@@ -51,25 +52,25 @@ bool copy_sync(struct copy *copy, struct fault *fault)
 {
     struct syncing all[SYNCS];
     bool started[SYNCS];
-    int wrong = 0;
+    int error = 0;
     for (uint32_t i = 0; i < SYNCS; i++) {
         all[i] = (struct syncing){.copy = copy, .share = i};
         started[i] = i > 0 && i < copy->count &&
-                     thread_start(&all[i].thread, SYNC_STACK, share_sync, &all[i]);
+                     thread_start(&all[i].thread, SYNC_STACK, sync_share_of_files, &all[i]);
     }
     for (uint32_t i = 0; i < SYNCS; i++) {
         if (started[i])
             pthread_join(all[i].thread, NULL);
         else
-            (void)share_sync(&all[i]);
-        wrong = wrong ? wrong : all[i].wrong;
+            (void)sync_share_of_files(&all[i]);
+        error = error ? error : all[i].error;
     }
     copy_close(copy);
-    return wrong == 0 || fault_set(fault, "cannot be made durable: %s", strerror(wrong));
+    return error == 0 || fault_set(fault, "cannot be made durable: %s", strerror(error));
 }
 
-/* The descriptor is ours from now on. */
-static bool written(struct copy *copy, int fd, struct fault *fault)
+/* Takes ownership of fd. Syncs and closes the batch when it is full. */
+static bool queue_for_sync(struct copy *copy, int fd, struct fault *fault)
 {
     if (copy->clones) {
         (void)close(fd);
@@ -82,13 +83,14 @@ static bool written(struct copy *copy, int fd, struct fault *fault)
 bool copy_folder(struct copy *copy, int folder, struct fault *fault)
 {
     int fd = fcntl(folder, F_DUPFD_CLOEXEC, 0);
-    return fd >= 0 ? written(copy, fd, fault)
+    return fd >= 0 ? queue_for_sync(copy, fd, fault)
                    : fault_set(fault, "cannot be made durable: %s", strerror(errno));
 }
 
-/* --- bytes --- */
+/* --- copying bytes --- */
 
-static ssize_t piece_by_hand(int in, int out, off_t at, size_t size)
+/* Copies up to one buffer at offset `at` with pread() and pwrite(). Returns the number of bytes, or -1. */
+static ssize_t copy_piece_by_buffer(int in, int out, off_t at, size_t size)
 {
     char buffer[BUFFER];
     ssize_t got = pread(in, buffer, size < sizeof buffer ? size : sizeof buffer, at);
@@ -100,40 +102,44 @@ static ssize_t piece_by_hand(int in, int out, off_t at, size_t size)
     return got;
 }
 
-static ssize_t piece_copy(int in, int out, off_t at, size_t size)
+/* Copies up to PIECE bytes at offset `at`, within the kernel if possible. Returns the number of bytes, or -1. */
+static ssize_t copy_piece(int in, int out, off_t at, size_t size)
 {
     off_t from = at, to = at;
     ssize_t got = copy_file_range(in, &from, out, &to, size < PIECE ? size : PIECE, 0);
     if (got < 0 && errno != ENOSPC && errno != EDQUOT && errno != EIO)
-        return piece_by_hand(in, out, at, size); /* not between these two, or not here */
+        return copy_piece_by_buffer(in, out, at,
+                                    size); /* copy_file_range() does not work for these files */
     return got;
 }
 
-static bool is_wanted(const struct copy *copy, ssize_t bytes)
+/* Reports that more bytes are copied. Returns false, with errno ECANCELED, if the owner cancels the copy. */
+static bool report_progress(const struct copy *copy, ssize_t bytes)
 {
     errno = ECANCELED;
     return !copy->more || copy->more(copy->owner, (uint64_t)bytes);
 }
 
-static bool range_copy(const struct copy *copy, int in, int out, off_t at, off_t end)
+static bool copy_range(const struct copy *copy, int in, int out, off_t at, off_t end)
 {
     while (at < end) {
-        ssize_t got = piece_copy(in, out, at, (size_t)(end - at));
+        ssize_t got = copy_piece(in, out, at, (size_t)(end - at));
         if (got == 0)
             errno = ESTALE; /* it has become shorter */
-        if (got <= 0 || !is_wanted(copy, got))
+        if (got <= 0 || !report_progress(copy, got))
             return false;
         at += got;
     }
     return true;
 }
 
-/* Where there is data; holes stay holes. */
-static bool bytes_copy(const struct copy *copy, int in, int out, off_t at, const struct stat *about)
+/* Copies the file from offset `at` to its end. Holes stay holes, unless copy->plain is set. */
+static bool copy_sparse_bytes(const struct copy *copy, int in, int out, off_t at,
+                              const struct stat *about)
 {
     off_t size = about->st_size;
     if (copy->plain || about->st_blocks * 512 >= size)
-        return range_copy(copy, in, out, at, size);
+        return copy_range(copy, in, out, at, size);
     for (off_t end; at < size; at = end) {
         off_t data = lseek(in, at, SEEK_DATA);
         if (data < 0 && errno == ENXIO)
@@ -141,7 +147,7 @@ static bool bytes_copy(const struct copy *copy, int in, int out, off_t at, const
         data = data < 0 ? at : data;
         end = lseek(in, data, SEEK_HOLE);
         end = end <= data ? size : end;
-        if (!range_copy(copy, in, out, data, end))
+        if (!copy_range(copy, in, out, data, end))
             return false;
     }
     return ftruncate(out, size) == 0;
@@ -149,8 +155,8 @@ static bool bytes_copy(const struct copy *copy, int in, int out, off_t at, const
 
 /* --- one file --- */
 
-/* Its present bytes are compared up to `end`, and replaced where they are others. */
-static bool bytes_update(const struct copy *copy, int in, int out, off_t end, bool *changed)
+/* Compares both files up to offset `end`, and rewrites the blocks of `out` that differ. */
+static bool update_changed_bytes(const struct copy *copy, int in, int out, off_t end, bool *changed)
 {
     char wanted[BUFFER], present[BUFFER];
     for (off_t at = 0; at < end;) {
@@ -158,7 +164,7 @@ static bool bytes_update(const struct copy *copy, int in, int out, off_t end, bo
         ssize_t got = pread(in, wanted, size, at);
         if (got == 0)
             errno = ESTALE;
-        if (got <= 0 || !is_wanted(copy, got))
+        if (got <= 0 || !report_progress(copy, got))
             return false;
         bool same = pread(out, present, (size_t)got, at) == got &&
                     memcmp(wanted, present, (size_t)got) == 0;
@@ -183,23 +189,27 @@ bool copy_rights(int fd, const struct stat *about, bool *changed)
            (!mode || fchmod(fd, about->st_mode & MODE_BITS) == 0);
 }
 
-static bool contents_copy(const struct copy *copy, int in, int out, bool *changed)
+/* Gives `out` the bytes, mode and owner of `in`, by a reflink if possible. Sets *changed if it finds a difference. */
+static bool copy_contents(const struct copy *copy, int in, int out, bool *changed)
 {
     struct stat about, present;
     if (fstat(in, &about) != 0 || fstat(out, &present) != 0)
         return false;
-    bool hollow = about.st_blocks * 512 < about.st_size / 2; /* comparing would read the holes */
-    off_t both = hollow ? 0 : present.st_size < about.st_size ? present.st_size : about.st_size;
-    *changed |= hollow || present.st_size != about.st_size;
+    bool is_sparse = about.st_blocks * 512 < about.st_size / 2; /* comparing would read the holes */
+    off_t both = 0;
+    if (!is_sparse)
+        both = present.st_size < about.st_size ? present.st_size : about.st_size;
+    *changed |= is_sparse || present.st_size != about.st_size;
     return (present.st_size <= both || ftruncate(out, both) == 0) &&
            ((copy->clones && ioctl(out, FICLONE, in) == 0) ||
-            (bytes_update(copy, in, out, both, changed) &&
-             bytes_copy(copy, in, out, both, &about))) &&
+            (update_changed_bytes(copy, in, out, both, changed) &&
+             copy_sparse_bytes(copy, in, out, both, &about))) &&
            copy_rights(out, &about, changed);
 }
 
-/* An earlier copy that is a copy: what is in both folders is never written to. */
-static int earlier_open(int in, int to, const char *name)
+/* Opens an existing copy of `in` for updating. Returns -1 unless it is a regular file without further hard links: a file that both
+ * folders share is never written to. */
+static int open_earlier_copy(int in, int to, const char *name)
 {
     struct stat source, about;
     int out = openat(to, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
@@ -210,7 +220,8 @@ static int earlier_open(int in, int to, const char *name)
     return -1;
 }
 
-static int copy_make(struct copy *copy, int to, const char *name, bool *changed)
+/* Creates the file `name` in the folder `to`. Returns -1 if that fails or it exists. */
+static int create_target(struct copy *copy, int to, const char *name, bool *changed)
 {
     int out =
         openat(to, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
@@ -219,13 +230,14 @@ static int copy_make(struct copy *copy, int to, const char *name, bool *changed)
     return out;
 }
 
-static int copy_open(struct copy *copy, int in, int to, const char *name, bool *changed)
+/* Opens the destination of a copy: a new file, or an earlier copy that can be updated. Any other file of that name is replaced. */
+static int open_target(struct copy *copy, int in, int to, const char *name, bool *changed)
 {
-    int out = copy_make(copy, to, name, changed);
+    int out = create_target(copy, to, name, changed);
     if (out >= 0 || errno != EEXIST)
         return out;
-    out = earlier_open(in, to, name);
-    return out >= 0 || unlinkat(to, name, 0) != 0 ? out : copy_make(copy, to, name, changed);
+    out = open_earlier_copy(in, to, name);
+    return out >= 0 || unlinkat(to, name, 0) != 0 ? out : create_target(copy, to, name, changed);
 }
 
 bool copy_file(struct copy *copy, int from, int to, const char *name, struct fault *fault)
@@ -234,10 +246,10 @@ bool copy_file(struct copy *copy, int from, int to, const char *name, struct fau
     int OPENED in = openat(from, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
     if (in < 0 && errno == ENOENT)
         return true;
-    int out = in < 0 || !rights_may_copy(from, in) ? -1 : copy_open(copy, in, to, name, &changed);
-    bool good = out >= 0 && contents_copy(copy, in, out, &changed);
+    int out = in < 0 || !rights_may_copy(from, in) ? -1 : open_target(copy, in, to, name, &changed);
+    bool good = out >= 0 && copy_contents(copy, in, out, &changed);
     if (good && changed)
-        return written(copy, out, fault);
+        return queue_for_sync(copy, out, fault);
     disk_close(&out);
     return good || fault_set(fault, "cannot be copied: %s",
                              errno == ESTALE ? "it changes while it is copied; is a node running?"

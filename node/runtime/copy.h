@@ -1,8 +1,7 @@
-/* Files copied from one folder to another, and made durable together: syncs that are under way at once share one write of the
- * file system's journal, one after another each has its own.
+/* Copies files from one folder to another, and syncs them in batches: concurrent syncs share one write of the file system's journal,
+ * whereas consecutive ones need one each.
  *
- * Where an earlier copy has the name, only what differs in it is written, and what was not written is durable already.
- */
+ * If an earlier copy exists, only the differences are written; the rest is durable already. */
 #ifndef STAGGER_NODE_COPY_H
 #define STAGGER_NODE_COPY_H
 
@@ -16,8 +15,8 @@
 struct copy {
     /* the file system has reflinks: files share their blocks, and one syncfs() makes them durable */
     bool clones;
-    bool plain; /* from end to end: some file systems have told of holes where there were none */
-    /* So many bytes more are copied. False: give up. May be NULL. */
+    bool plain; /* copy holes too: some file systems have reported holes where there was data */
+    /* Is called with the number of newly copied bytes, and returns false to cancel. Can be NULL. */
     bool (*more)(void *owner, uint64_t bytes);
     void *owner;
     int written[COPY_OPEN_MAX]; /* open until they are durable */
@@ -25,19 +24,20 @@ struct copy {
     bool made; /* a name was added or removed since somebody set this to false */
 };
 
-/* A file that has gone meanwhile is no fault. */
+/* Copies the file `name` from one open folder to another. A file that has vanished in the meantime is not a fault. */
 MUST_CHECK bool copy_file(struct copy *copy, int from, int to, const char *name,
                           struct fault *fault);
 
-/* A folder in which names have changed. */
+/* Queues a folder whose entries have changed for the next sync. */
 MUST_CHECK bool copy_folder(struct copy *copy, int folder, struct fault *fault);
 
-/* Mode and, where we are root, owner: the owner's own copies are his, and root's could not be opened by the node. Sets *changed
- * when they were others. */
+/* Gives a file the mode in `about` and, if this process is root, the owner, since the node could not open root's copies. Sets *changed
+ * if they differed. */
 MUST_CHECK bool copy_rights(int fd, const struct stat *about, bool *changed);
 
-/* At the end one of the two: makes durable what was written, or leaves it. */
+/* Syncs and closes all queued files. Every copy ends with this or with copy_close(). */
 MUST_CHECK bool copy_sync(struct copy *copy, struct fault *fault);
+/* Closes all queued files without syncing them. */
 void copy_close(struct copy *copy);
 
 #endif

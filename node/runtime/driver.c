@@ -1,3 +1,4 @@
+/* Looks up the runtime drivers and their settings (runtime.h). */
 #include "node/runtime/runtime.h"
 
 #define ROW(name) &runtime_##name,

@@ -1,14 +1,13 @@
-/* Whether a node that something else starts again (the Docker Engine, systemd) has exited since it was last looked at.
+/* Detects whether a node that a supervisor restarts (the Docker Engine, systemd) has exited since the last check.
  *
- * Both count their restarts, and begin again at 0 when someone starts the node by hand. An exit is a restart, or a node that is down
- * now:
+ * Both count their restarts, and begin again at 0 when someone starts the node by hand. The number of exits is the number of restarts,
+ * plus one if the node is down now:
  *
  *     runs, 0 restarts: 0    has exited: 1    runs, 1 restart: 1    has exited: 2    started by hand: 0
  *
- * Whoever stops a node by `docker stop` or `systemctl stop` has not made it exit.
+ * `docker stop` and `systemctl stop` do not count as exits.
  *
- * A version on trial has exited as often as the count says, also while no agent was there to see it: the count began with our START.
- */
+ * For a version on trial all restarts count, even those while no agent ran, because the count began with our START. */
 #ifndef STAGGER_NODE_FALLS_H
 #define STAGGER_NODE_FALLS_H
 
@@ -22,11 +21,11 @@ struct falls {
     int64_t exits;
 };
 
-/* For a driver that begins. All zero says that the first look tells nothing of before. */
+/* Returns the state for a new driver. If it is all zero, the first check only sets the baseline. */
 struct falls falls_begin(const struct runtime_facts *facts);
 
-/* `restarts` as the other side counts them. down: it has exited by itself, and that is not in `restarts` yet. looping: it has exited by itself,
- * which is certain even at the first look. True: at least once since the last look. */
+/* Returns whether the node has exited since the last call. `restarts` is the supervisor's count. `down` means that it has exited by
+ * itself, and `restarts` does not include that yet. `looping` means that an exit is certain even on the first call. */
 bool falls_see(struct falls *falls, int64_t restarts, bool down, bool looping);
 
 #endif

@@ -10,8 +10,9 @@ struct hold hold_prepare(const char *home, const char *agent_dir)
     return (struct hold){home, is_known ? about.st_uid : 0, FOLDER_LOCK_NONE, ""};
 }
 
-/* A lock that cannot become another one is lost: who has prevented that comes first. */
-static bool lock(struct hold *hold, int kind)
+/* Takes the home's lock as LOCK_SH or LOCK_EX, or else describes its holder in hold->text. If a lock cannot change its kind, it is lost,
+ * and the other holder goes first. */
+static bool lock_home(struct hold *hold, int kind)
 {
     pid_t pid;
     if (!hold->home || lock_take_folder(&hold->lock, hold->home, kind, hold->agent_user, &pid))
@@ -24,12 +25,12 @@ static bool lock(struct hold *hold, int kind)
 
 bool hold_take(struct hold *hold)
 {
-    return lock(hold, LOCK_EX);
+    return lock_home(hold, LOCK_EX);
 }
 
 bool hold_share(struct hold *hold)
 {
-    return lock(hold, LOCK_SH);
+    return lock_home(hold, LOCK_SH);
 }
 
 void hold_end(struct hold *hold)

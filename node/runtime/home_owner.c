@@ -15,6 +15,7 @@
 
 #define DEPTH_MAX 8
 
+/* Returns the user who controls the subfolder `part` of the home. */
 static struct rights_owner find_part_owner(const char *home, const char *part)
 {
     char path[PATH_MAX];
@@ -61,7 +62,8 @@ bool home_has_root_node(const char *home)
            (stat(path, &folder) == 0 && folder.st_uid == 0);
 }
 
-/* The folder is given after its contents, so that the user cannot put anything into it in between. */
+/* Gives an entry of root's, and recursively its contents, to `owner`. A folder is given last, so that the user cannot put anything into
+ * it in between. */
 static void reclaim_entry(int entry, const struct stat *above, struct rights_owner owner, int depth)
 {
     struct stat about;

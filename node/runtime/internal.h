@@ -1,4 +1,4 @@
-/* The runtime from within: what runtime.c and run.c share. */
+/* The runtime's private state, which runtime.c and run.c share. */
 #ifndef STAGGER_NODE_RUNTIME_INTERNAL_H
 #define STAGGER_NODE_RUNTIME_INTERNAL_H
 
@@ -10,21 +10,21 @@ enum phase {
     PHASE_IDLE,
     PHASE_EARLY,
     PHASE_PRE,
-    PHASE_STAYS, /* the node does, for a moment */
+    PHASE_STAYS, /* the node keeps running for a moment */
     PHASE_DRIVER,
     PHASE_GATE, /* the driver waits until the node may start */
     PHASE_ALSO,
     PHASE_POST,
     PHASE_ENDED
 };
-/* One command at a time for the step, one for health. */
+/* A hook or command in progress. One can run for the step, and one for the health check. */
 struct run {
     struct runtime *runtime;
     struct errand *errand;
     enum setting setting;
     runtime_run_done *done;
     void *driver;
-    bool due, ok;               /* ended already, to be told in the next round */
+    bool due, ok; /* `due`: it has ended, and done() is called in the loop's next round */
     char line[ERRAND_LINE_MAX]; /* the last one that it printed, which says best why it failed */
     char text[RUNTIME_TEXT_MAX];
 };

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A blank would end the word. */
+/* A blank would end the word, so it is percent-encoded, as is the percent sign. */
 size_t kept_size(char c)
 {
     return c == ' ' || c == '%' ? 3 : 1;

@@ -1,4 +1,4 @@
-/* The line that a runtime keeps in the journal: words between blanks, for node/runtime/runtime.c.
+/* Encodes and decodes the line of blank-separated words that node/runtime/runtime.c saves in the journal.
  *
  *     process v2%20beta v1 data-backup-2026-12-18T150402Z        "-" stands for an empty word
  */
@@ -11,13 +11,13 @@
 
 #define KEPT_NOTHING "-"
 
-/* How many bytes a character takes in the line. */
+/* Returns how many bytes a character takes when it is encoded. */
 size_t kept_size(char c);
 
-/* The word as the line has it; returns `out`. */
+/* Encodes a word for the line, and returns `out`. */
 const char *kept_write(const char *word, char out[RUNTIME_TARGET_MAX]);
 
-/* Copies the first word of the line, "" if it is empty or too long. Returns where the next one begins. */
+/* Decodes the first word of the line into `out`; "" if it is empty or too long. Returns where the next word begins. */
 const char *kept_word(const char *line, char *out, size_t room);
 
 #endif

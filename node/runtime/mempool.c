@@ -20,35 +20,37 @@
 #include "proto/base/node_config.h"
 
 #define BYTES_MAX ((size_t)1 << 20)
-#define DRAFT ".stagger-draft" /* behind the file's own name */
+#define DRAFT ".stagger-draft" /* appended to the file's name */
 #define MARK "0 # stagger: no transactions until block "
 #define THEN ", then "
 
-/* The file and the line in it; text: to be freed. */
+/* The node's config.toml, and where its line with the mempool's size is. The caller frees `text`. */
 struct config {
     char path[PATH_MAX]; /* without links */
     char *text;
     size_t size;
-    size_t line, value, end; /* where they begin; of the line with the mempool's size */
-    size_t then;             /* the line of before, within ours; 0: it is not ours */
+    size_t line, value, end; /* offsets of that line, of its value, and of its end */
+    size_t original;         /* offset of the original line within ours; 0: the line is not ours */
     struct height until;
 };
 
+/* Fills in `until` and `original` if the line has the comment that mempool_close() writes. */
 static void read_mark(struct config *config)
 {
     char digits[24] = "";
     const char *value = config->text + config->value, *line_end = config->text + config->end;
     if (strncmp(value, MARK, strlen(MARK)) != 0)
         return;
-    const char *number = value + strlen(MARK), *then = strstr(number, THEN);
-    if (!then || then >= line_end || (size_t)(then - number) >= sizeof digits)
+    const char *number = value + strlen(MARK), *original = strstr(number, THEN);
+    if (!original || original >= line_end || (size_t)(original - number) >= sizeof digits)
         return;
-    memcpy(digits, number, (size_t)(then - number));
+    memcpy(digits, number, (size_t)(original - number));
     if (input_whole(digits, &config->until.n) && config->until.n > 0)
-        config->then = (size_t)(then - config->text) + strlen(THEN);
+        config->original = (size_t)(original - config->text) + strlen(THEN);
 }
 
-static bool config_read(const char *home, struct config *config, struct fault *fault)
+/* Reads the node's config.toml, and finds the line with the mempool's size. */
+static bool read_config(const char *home, struct config *config, struct fault *fault)
 {
     char path[PATH_MAX], error[INPUT_ERROR_MAX];
     *config = (struct config){.text = NULL};
@@ -70,13 +72,13 @@ static bool config_read(const char *home, struct config *config, struct fault *f
 
 /* --- writing --- */
 
-static bool failed(const char *path, struct fault *fault)
+static bool set_write_fault(const char *path, struct fault *fault)
 {
     return fault_set(fault, "%.200s cannot be changed: %s", path, strerror(errno));
 }
 
-/* As the file is now, for whoever reads it, and durable. */
-static bool draft_write(const char *draft, const struct stat *like, const char *text, size_t size)
+/* Writes and syncs a temporary file with the owner and mode of `like`. */
+static bool write_draft(const char *draft, const struct stat *like, const char *text, size_t size)
 {
     (void)unlink(draft);
     int OPENED fd =
@@ -85,7 +87,7 @@ static bool draft_write(const char *draft, const struct stat *like, const char *
            fchmod(fd, like->st_mode & 07777U) == 0 && fsync(fd) == 0;
 }
 
-static bool folder_settle(const char *path)
+static bool sync_parent_folder(const char *path)
 {
     char folder[PATH_MAX];
     snprintf(folder, sizeof folder, "%s", path);
@@ -94,9 +96,9 @@ static bool folder_settle(const char *path)
     return fd >= 0 && fsync(fd) == 0;
 }
 
-/* `text` in the place of the line's bytes from `from` to `to`. */
-static bool replace(const struct config *config, size_t from, size_t to, const char *text,
-                    struct fault *fault)
+/* Rewrites config.toml atomically, with `text` in place of the bytes from `from` to `to`. */
+static bool replace_range(const struct config *config, size_t from, size_t to, const char *text,
+                          struct fault *fault)
 {
     char draft[PATH_MAX + sizeof DRAFT], *all = NULL;
     struct stat about;
@@ -104,19 +106,19 @@ static bool replace(const struct config *config, size_t from, size_t to, const c
     FILE *out = open_memstream(&all, &size);
     snprintf(draft, sizeof draft, "%s" DRAFT, config->path);
     if (!out)
-        return failed(config->path, fault);
+        return set_write_fault(config->path, fault);
     (void)fwrite(config->text, 1, from, out);
     (void)fputs(text, out);
     (void)fwrite(config->text + to, 1, config->size - to, out);
     bool good = fclose(out) == 0 && disk_allows(config->path, W_OK) &&
-                stat(config->path, &about) == 0 && draft_write(draft, &about, all, size) &&
-                rename(draft, config->path) == 0 && folder_settle(config->path);
+                stat(config->path, &about) == 0 && write_draft(draft, &about, all, size) &&
+                rename(draft, config->path) == 0 && sync_parent_folder(config->path);
     int why = errno;
     if (!good)
         (void)unlink(draft);
     free(all);
     errno = why;
-    return good || failed(config->path, fault);
+    return good || set_write_fault(config->path, fault);
 }
 
 /* --- the interface --- */
@@ -124,36 +126,36 @@ static bool replace(const struct config *config, size_t from, size_t to, const c
 struct height mempool_closed(const char *home)
 {
     struct config config;
-    struct height until = config_read(home, &config, NULL) ? config.until : HEIGHT_NONE;
+    struct height until = read_config(home, &config, NULL) ? config.until : HEIGHT_NONE;
     free(config.text);
     return until;
 }
 
-/* The key as it is written stays in front, so the line is right wherever it stands. */
+/* The key keeps its spelling, so the line stays valid in whichever table it is. */
 bool mempool_close(const char *home, struct height until, struct fault *fault)
 {
     struct config config;
     char *line = NULL;
     size_t size;
-    bool good = config_read(home, &config, fault);
+    bool good = read_config(home, &config, fault);
     FILE *out = good ? open_memstream(&line, &size) : NULL;
     if (out) {
-        size_t before = config.then ? config.then : config.line;
+        size_t before = config.original ? config.original : config.line;
         fprintf(out, MARK "%" PRIu64 THEN "%.*s", until.n, (int)(config.end - before),
                 config.text + before);
-        good = fclose(out) == 0 && replace(&config, config.value, config.end, line, fault);
+        good = fclose(out) == 0 && replace_range(&config, config.value, config.end, line, fault);
     }
     free(line);
     free(config.text);
-    return good && (out || failed(home, fault));
+    return good && (out || set_write_fault(home, fault));
 }
 
 bool mempool_open(const char *home, struct fault *fault)
 {
     struct config config;
     struct fault why;
-    bool good = !config_read(home, &config, &why) || config.then == 0 ||
-                replace(&config, config.line, config.then, "", fault);
+    bool good = !read_config(home, &config, &why) || config.original == 0 ||
+                replace_range(&config, config.line, config.original, "", fault);
     free(config.text);
     return good;
 }

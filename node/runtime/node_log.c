@@ -19,8 +19,8 @@
 #define PATIENCE_MS 5000
 #define JOURNAL_OUTPUT "journalctl.log"
 
-/* Returns false if the output is in no file. */
-static bool find_file(const struct node_log *log, char path[PATH_MAX])
+/* Writes the path of the node's log. Returns false if its output goes to no file. */
+static bool find_log_file(const struct node_log *log, char path[PATH_MAX])
 {
     const char *given = settings_text(log->settings, SETTING_PROCESS_LOG);
     if (runtime_driver(log->settings)->is_parent)
@@ -34,7 +34,7 @@ struct log_position node_log_end(const struct node_log *log)
 {
     char path[PATH_MAX];
     struct stat about;
-    bool is_file = find_file(log, path);
+    bool is_file = find_log_file(log, path);
     RIGHTS_FOR(path);
     bool exists = is_file && stat(path, &about) == 0;
     return (struct log_position){exists ? about.st_size : 0, zclock_time()};
@@ -46,8 +46,9 @@ static int open_log(const char *path)
     return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
 
-/* A file that is shorter than it was has been cut or replaced, and all of its end is new. */
-static void read_file(struct node_log *log, const char *path, int64_t since)
+/* Looks for failures in the log's tail after offset `since`, and calls done() if there was anything to read. A file that has become
+ * shorter was cut or replaced, so all of its tail is new. */
+static void scan_log_file(struct node_log *log, const char *path, int64_t since)
 {
     int OPENED file = open_log(path);
     int64_t size = file < 0 ? -1 : lseek(file, 0, SEEK_END);
@@ -65,6 +66,7 @@ static void read_file(struct node_log *log, const char *path, int64_t since)
     log->done(log->owner, &log->found);
 }
 
+/* Checks one line of the node's output for a known failure. */
 static void on_line(void *owner, const char *line)
 {
     failure_follow(&((struct node_log *)owner)->found, line);
@@ -78,7 +80,8 @@ static void on_journal_read(void *owner, bool ok, const char *text)
     log->done(log->owner, &log->found);
 }
 
-static void read_journal(struct node_log *log, int64_t since_ms)
+/* Starts `journalctl` for the unit's lines since that Unix time. */
+static void start_journal_scan(struct node_log *log, int64_t since_ms)
 {
     char unit[300], since[40];
     snprintf(unit, sizeof unit, "--unit=%s", settings_text(log->settings, SETTING_SYSTEMD_UNIT));
@@ -107,7 +110,8 @@ static void on_container_read(void *owner, bool ok, const char *text)
     log->done(log->owner, &log->found);
 }
 
-static void read_container(struct node_log *log, int64_t since_ms)
+/* Requests the container's log since that Unix time from the Docker Engine. */
+static void start_container_scan(struct node_log *log, int64_t since_ms)
 {
     struct fault unused;
     if (!log->docker)
@@ -133,12 +137,12 @@ void node_log_read(struct node_log *log, struct log_position since)
     if (log->errand || (log->words && log->words->call))
         return;
     log->found = (struct failure_line){.kind = FAILURE_NONE};
-    if (find_file(log, path))
-        read_file(log, path, since.offset);
+    if (find_log_file(log, path))
+        scan_log_file(log, path, since.offset);
     else if (keeper == KEEPER_UNIT)
-        read_journal(log, since.unix_ms);
+        start_journal_scan(log, since.unix_ms);
     else if (keeper == KEEPER_CONTAINER)
-        read_container(log, since.unix_ms);
+        start_container_scan(log, since.unix_ms);
 }
 
 void node_log_close(struct node_log *log)

@@ -41,13 +41,14 @@ struct node_output {
     int writes;               /* inotify; -1 without, and then only the timer checks */
     struct rights_owner user; /* of the agent's folder */
     bool forwards;
-    int64_t sent;  /* up to where */
+    int64_t sent;  /* the offset up to which lines are forwarded */
     int64_t begun; /* where the output of the latest start begins */
 };
 
-/* --- to the journal --- */
+/* --- forwarding lines to the journal --- */
 
-static int open_sent(const struct node_output *output, int flags)
+/* Opens node.log.sent, which records how much of the log is forwarded to the journal. */
+static int open_offset_file(const struct node_output *output, int flags)
 {
     RIGHTS_OF(output->user);
     char path[PATH_MAX + 8];
@@ -55,26 +56,26 @@ static int open_sent(const struct node_output *output, int flags)
     return open(path, flags | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
 }
 
-/* This need not be durable: at worst some lines are in the journal twice. */
-static void set_sent(struct node_output *output, int64_t sent)
+/* Records how much of the log is forwarded. This need not be durable: at worst some lines are in the journal twice. */
+static void save_sent_offset(struct node_output *output, int64_t sent)
 {
-    int OPENED file = output->forwards ? open_sent(output, O_WRONLY | O_CREAT) : -1;
+    int OPENED file = output->forwards ? open_offset_file(output, O_WRONLY | O_CREAT) : -1;
     output->sent = sent > 0 ? sent : 0;
     if (file >= 0)
         (void)dprintf(file, "%20" PRId64 "\n", output->sent);
 }
 
-/* Without a note of how far, the file is from a time when the output went elsewhere. */
-static void recall_sent(struct node_output *output)
+/* Reads how much of the log is forwarded. Without a record, the log is from a time without forwarding, and is skipped. */
+static void load_sent_offset(struct node_output *output)
 {
     RIGHTS_OF(output->user);
     char text[24] = "";
     struct stat about;
-    int OPENED file = open_sent(output, O_RDONLY);
+    int OPENED file = open_offset_file(output, O_RDONLY);
     if (file >= 0 && read(file, text, sizeof text - 1) > 0)
         output->sent = strtoll(text, NULL, 10);
     else
-        set_sent(output, stat(output->path, &about) == 0 ? about.st_size : 0);
+        save_sent_offset(output, stat(output->path, &about) == 0 ? about.st_size : 0);
 }
 
 /* Passes on whole lines, a limited amount at a time. Returns whether more are waiting. */
@@ -95,11 +96,11 @@ static bool forward_lines(struct node_output *output, int file, int64_t size)
         at += (int64_t)length;
     }
     if (at != output->sent)
-        set_sent(output, at);
+        save_sent_offset(output, at);
     return pieces == PIECES_AT_ONCE;
 }
 
-/* --- its size --- */
+/* --- limiting the file's size --- */
 
 /* Moves the end of the file to node.log.1 and empties it, where the file system cannot cut off a beginning. */
 static bool copy_and_empty(const struct node_output *output, int file, int64_t size)
@@ -116,16 +117,18 @@ static bool copy_and_empty(const struct node_output *output, int file, int64_t s
     return ftruncate(file, 0) == 0;
 }
 
-static void shorten(struct node_output *output, int file, int64_t size)
+/* Drops the beginning of the log, and adjusts the offsets into it. */
+static void trim_log(struct node_output *output, int file, int64_t size)
 {
     int64_t dropped = (size - KEPT) / MIB * MIB;
     if (fallocate(file, FALLOC_FL_COLLAPSE_RANGE, 0, dropped) != 0)
         dropped = copy_and_empty(output, file, size) ? size : 0;
     output->begun = output->begun > dropped ? output->begun - dropped : 0;
-    set_sent(output, output->sent - dropped);
+    save_sent_offset(output, output->sent - dropped);
 }
 
-static void check_file(void *owner)
+/* Forwards new lines to the journal, trims a log that is too long, and schedules the next check. */
+static void forward_and_trim_log(void *owner)
 {
     struct node_output *output = owner;
     RIGHTS_OF(output->user);
@@ -136,10 +139,11 @@ static void check_file(void *owner)
     bool is_there = file >= 0 && fstat(file, &about) == 0 && S_ISREG(about.st_mode);
     bool has_backlog = is_there && output->forwards && forward_lines(output, file, about.st_size);
     if (is_there && about.st_size > LONGEST)
-        shorten(output, file, about.st_size);
+        trim_log(output, file, about.st_size);
     wake_set(output->check, has_backlog ? BACKLOG_MS : CHECK_MS);
 }
 
+/* Schedules a check of the log after inotify has reported a write. */
 static int on_write(zloop_t *loop, zmq_pollitem_t *item, void *argument)
 {
     const struct node_output *output = argument;
@@ -163,11 +167,11 @@ static void watch_writes(struct node_output *output)
 int node_output_open(struct node_output *output, struct fault *fault)
 {
     RIGHTS_OF(output->user);
-    check_file(output);
+    forward_and_trim_log(output);
     int file = spawn_output(output->path, START_MAX, fault);
     output->begun = file < 0 ? 0 : lseek(file, 0, SEEK_END);
     if (file >= 0 && output->begun < output->sent)
-        set_sent(output, 0);
+        save_sent_offset(output, 0);
     wake_set(output->check, 0); /* it can be a new file, which is not watched yet */
     return file;
 }
@@ -177,7 +181,7 @@ void node_output_find_reason(struct node_output *output, char *line, size_t room
     RIGHTS_OF(output->user);
     char *text = calloc(1, PIECE_BYTES + 1);
     assert(text);
-    check_file(output); /* the node's last lines come before the agent's about its exit */
+    forward_and_trim_log(output); /* the node's last lines come before the agent's about its exit */
     int OPENED file = open(output->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     int64_t from = file < 0 ? 0 : lseek(file, 0, SEEK_END) - PIECE_BYTES;
     if (file >= 0 &&
@@ -194,7 +198,7 @@ struct node_output *node_output_create(zloop_t *loop, const char *dir)
     snprintf(output->path, sizeof output->path, "%s/node.log", dir);
     output->user = rights_find_agent(dir);
     output->forwards = stderr_is_journal();
-    output->check = wake_create(loop, check_file, output);
+    output->check = wake_create(loop, forward_and_trim_log, output);
     if (!output->check) {
         free(output);
         return NULL;
@@ -202,7 +206,7 @@ struct node_output *node_output_create(zloop_t *loop, const char *dir)
     output->loop = loop;
     watch_writes(output);
     if (output->forwards)
-        recall_sent(output);
+        load_sent_offset(output);
     wake_set(output->check, 0);
     return output;
 }
@@ -211,7 +215,7 @@ void node_output_destroy(struct node_output **output)
 {
     if (!*output)
         return;
-    check_file(*output);
+    forward_and_trim_log(*output);
     loop_close((*output)->loop, &(*output)->writes);
     wake_destroy(&(*output)->check);
     free(*output);

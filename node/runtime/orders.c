@@ -22,7 +22,7 @@ bool hooks_readable(const struct settings *settings, struct fault *fault)
     return i > SETTING_HOOKS_POST_START;
 }
 
-static bool is_program(const char *name)
+static bool is_executable(const char *name)
 {
     char path[PATH_MAX];
     struct stat about;
@@ -33,39 +33,41 @@ static bool is_program(const char *name)
 static const char *const sudos[] = {"sudo", "doas", "pkexec"};
 #define SUDOS (sizeof sudos / sizeof *sudos)
 
-/* Where a shell runs a command: at the beginning of a line, or after one of its marks. */
-static bool is_begin(const char *text, const char *at)
+/* Returns whether a shell would take the word at `at` as a command: it starts a line or follows an operator. */
+static bool is_command_position(const char *text, const char *at)
 {
     while (at > text && strchr(" \t", at[-1]))
         at--;
     return at == text || strchr("\n;&|(`{!", at[-1]) != NULL;
 }
 
-static const char *sudo_in_script(const char *text)
+/* Returns "sudo", "doas" or "pkexec" if the shell text runs it; otherwise NULL. */
+static const char *find_sudo_in_script(const char *text)
 {
     for (size_t i = 0; i < SUDOS; i++)
         for (const char *at = text; (at = strstr(at, sudos[i])) != NULL; at++)
-            if (is_begin(text, at) && strchr(" \t", at[strlen(sudos[i])]))
+            if (is_command_position(text, at) && strchr(" \t", at[strlen(sudos[i])]))
                 return sudos[i];
     return NULL;
 }
 
-/* The program itself, when it is a script. */
-static const char *sudo_in_file(const char *name)
+/* Returns the sudo-like command that the program `name` runs, if it is a script; otherwise NULL. */
+static const char *find_sudo_in_file(const char *name)
 {
     static char text[SCRIPT_MAX + 1];
     char path[PATH_MAX];
     return spawn_find(name, path) && disk_text(path, text, sizeof text) &&
                    strncmp(text, "#!", 2) == 0
-               ? sudo_in_script(text)
+               ? find_sudo_in_script(text)
                : NULL;
 }
 
-static const char *sudo_in(char **words)
+/* Returns the sudo-like command that a command line uses, directly or in a script; otherwise NULL. */
+static const char *find_sudo_in_command(char **words)
 {
-    const char *found = sudo_in_file(words[0]);
+    const char *found = find_sudo_in_file(words[0]);
     for (; *words && !found; words++) {
-        found = strpbrk(*words, " \t") ? sudo_in_script(*words) : NULL; /* sh -c '...' */
+        found = strpbrk(*words, " \t") ? find_sudo_in_script(*words) : NULL; /* sh -c '...' */
         for (size_t i = 0; i < SUDOS && !found; i++)
             found = strcmp(*words, sudos[i]) == 0 ? sudos[i] : NULL;
     }
@@ -79,9 +81,10 @@ bool order_good(const struct settings *settings, enum setting setting, struct fa
     char **words = settings_given(settings, setting)
                        ? settings_words(settings_text(settings, setting), fault)
                        : NULL;
-    bool kept = geteuid() != 0 && prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1, good = true;
-    const char *sudo = words && kept ? sudo_in(words) : NULL;
-    if (words && !is_program(words[0]))
+    bool has_no_new_privs = geteuid() != 0 && prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1,
+         good = true;
+    const char *sudo = words && has_no_new_privs ? find_sudo_in_command(words) : NULL;
+    if (words && !is_executable(words[0]))
         good = settings_refuse(settings, setting, fault, "\"%s\" is not an executable file%s",
                                input_quote(words[0], quoted),
                                strchr(words[0], '/') ? "" : ", nor is one of that name in PATH");
@@ -95,8 +98,9 @@ bool order_good(const struct settings *settings, enum setting setting, struct fa
     return good;
 }
 
-static bool range_good(const struct settings *settings, enum setting first, enum setting last,
-                       struct fault *fault)
+/* Checks with order_good() that the commands in the settings from `first` to `last` can be started. */
+static bool check_command_range(const struct settings *settings, enum setting first,
+                                enum setting last, struct fault *fault)
 {
     while (first <= last && order_good(settings, first, fault))
         first++;
@@ -106,6 +110,6 @@ static bool range_good(const struct settings *settings, enum setting first, enum
 bool orders_good(const struct settings *settings, struct fault *fault)
 {
     const enum setting *own = runtime_driver(settings)->commands;
-    return range_good(settings, SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_START, fault) &&
-           (!own[0] || range_good(settings, own[0], own[1], fault));
+    return check_command_range(settings, SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_START, fault) &&
+           (!own[0] || check_command_range(settings, own[0], own[1], fault));
 }

@@ -62,8 +62,8 @@ void place_next_to_data(const char *data, const char *ending, char *path, size_t
         snprintf(path, room, "%s", hidden);
 }
 
-/* As CometBFT finds it: from the home on. False when there is nothing. */
-static bool resolve(const char *home, const char *path, char out[PATH_MAX])
+/* Resolves a path as CometBFT does, relative to the home. Returns false if it does not exist. */
+static bool resolve_from_home(const char *home, const char *path, char out[PATH_MAX])
 {
     char full[PATH_MAX + PLACE_MAX];
     bool absolute = *path == '/';
@@ -85,18 +85,19 @@ static const char *const linked[] = {"data-application.db", "data-blockstore.db"
 #define LINKS (sizeof linked / sizeof *linked)
 static_assert(FOLDERS + 2 + LINKS == PLACES_OUTSIDE, "and db_dir, and wal_file");
 
-/* A folder that HOME/data/NAME leads to; HOME/wasm is known already. */
-static bool link_take(const char *home, const char *data, struct place_outside *out)
+/* Fills in the target of the link HOME/data/NAME. Returns false unless it is outside of the data and differs from HOME/wasm, which is a
+ * part already. */
+static bool resolve_data_link(const char *home, const char *data, struct place_outside *out)
 {
     char path[PLACE_MAX + 32], known[PATH_MAX];
 
     snprintf(path, sizeof path, "%.*s/%s", PLACE_MAX, data, out->name + strlen("data-"));
     return realpath(path, out->path) && !place_is_within(out->path, data) &&
-           !(resolve(home, "wasm", known) && strcmp(out->path, known) == 0);
+           !(resolve_from_home(home, "wasm", known) && strcmp(out->path, known) == 0);
 }
 
-/* The log is a file, with others of the same name and a number. */
-static void wal_take(struct place_outside *out, const char *file)
+/* Restricts a part to the files of the WAL: `file`, and those with its name and a number. */
+static void set_wal_patterns(struct place_outside *out, const char *file)
 {
     snprintf(out->wal[0], sizeof out->wal[0], "%.*s", NAME_MAX, file);
     snprintf(out->wal[1], sizeof out->wal[1], "%.*s.[0-9]*", NAME_MAX, file);
@@ -121,7 +122,7 @@ void place_set_path(struct place_outside *place, const char *path)
         place->only[0] = databases;
     if (place->index != WAL_FILE)
         return;
-    wal_take(place, slash ? slash + 1 : path);
+    set_wal_patterns(place, slash ? slash + 1 : path);
     if (!slash)
         snprintf(place->path, sizeof place->path, ".");
     else
@@ -137,31 +138,32 @@ bool place_outside(const char *home, const char *data, unsigned index, struct pl
                                       index < FOLDERS || strstr(place_name(index), "wasm"),
                                   .is_setting = index == DB_DIR || index == WAL_FILE};
     if (index > WAL_FILE)
-        return link_take(home, data, out);
+        return resolve_data_link(home, data, out);
     if (!out->is_setting)
         snprintf(path, sizeof path, "%s", out->name);
     else if (!said_value(home, out->name, path))
         return false;
     place_set_path(out, path);
     memcpy(path, out->path, sizeof path);
-    return resolve(home, path, out->path) && !place_is_within(out->path, data);
+    return resolve_from_home(home, path, out->path) && !place_is_within(out->path, data);
 }
 
-/* What a setting names and is not there yet will be made in the home, or is a disk that is not mounted. */
+/* Returns whether a path exists or would be created within the home. Any other missing path might be on a disk that is not mounted. */
 static bool is_reachable(const char *home, const char *path)
 {
     char above[PLACE_MAX], real[PATH_MAX], root[PATH_MAX];
-    if (resolve(home, path, real))
+    if (resolve_from_home(home, path, real))
         return true;
     snprintf(above, sizeof above, "%s", path);
     for (char *slash; (slash = strrchr(above, '/')) != NULL;) {
         *slash = '\0';
-        if (resolve(home, *above ? above : "/", real))
+        if (resolve_from_home(home, *above ? above : "/", real))
             return realpath(home, root) && place_is_within(real, root);
     }
     return true;
 }
 
+/* Checks that the path in the node's setting `key`, if set, exists or would be created within the home. */
 static bool check_reachable(const char *home, const char *key, struct fault *fault)
 {
     char path[PLACE_MAX];
@@ -200,10 +202,10 @@ bool place_find_wal(const char *home, char folder[PATH_MAX])
     char value[PLACE_MAX];
     place_set_path(&place,
                    said_value(home, place_name(WAL_FILE), value) ? value : "data/cs.wal/wal");
-    return resolve(home, place.path, folder);
+    return resolve_from_home(home, place.path, folder);
 }
 
-/* A backup without one of these would look whole, and push a good one out. */
+/* Checks that no essential database is a dangling link. A backup without it would look complete, and push a good one out. */
 static bool check_links(const char *data, struct fault *fault)
 {
     static const char *const needed[] = {"application.db", "blockstore.db", "state.db"};
@@ -219,7 +221,7 @@ static bool check_links(const char *data, struct fault *fault)
     return true;
 }
 
-/* --- what was signed last --- */
+/* --- the signing state, the key and the genesis --- */
 
 bool place_signs_remotely(const char *home)
 {
@@ -279,8 +281,8 @@ uint64_t place_signed_height(const char *home)
     return known ? height : 0;
 }
 
-/* HOME/data may be missing for a moment, and lead elsewhere. */
-static bool is_usual(const char *home)
+/* Returns whether the signing state is HOME/data/priv_validator_state.json. HOME/data can be a link, or missing for a moment. */
+static bool has_default_state_path(const char *home)
 {
     char path[PLACE_MAX], usual[PLACE_MAX], folder[PATH_MAX], data[PATH_MAX];
     place_signed(home, path);
@@ -296,7 +298,7 @@ static bool is_usual(const char *home)
 bool place_signed_check(const char *home, struct fault *fault)
 {
     char path[PLACE_MAX];
-    if (is_usual(home))
+    if (has_default_state_path(home))
         return true;
     place_signed(home, path);
     return fault_set(fault,
@@ -306,15 +308,15 @@ bool place_signed_check(const char *home, struct fault *fault)
                      path);
 }
 
-/* Another one within the data, or in a folder that belongs to them, would go into backups, and come back old. */
-static bool is_in_backups(const char *home, const char *data)
+/* Returns whether the signing state has a non-default path that backups include, so that a restore would bring back an old one. */
+static bool is_state_in_backups(const char *home, const char *data)
 {
     char path[PLACE_MAX], real[PATH_MAX];
     struct place_outside place;
     place_signed(home, path);
     if (!realpath(path, real))
         return false;
-    bool within = place_is_within(real, data) && !is_usual(home);
+    bool within = place_is_within(real, data) && !has_default_state_path(home);
     for (unsigned i = 0; i < PLACES_OUTSIDE && !within; i++)
         within = place_outside(home, data, i, &place) && !place.only[0] &&
                  place_is_within(real, place.path);
@@ -327,19 +329,21 @@ bool places_check(const char *home, const char *data, struct fault *fault)
     if (!places_are_reachable(home, fault) || !check_links(data, fault))
         return false;
     place_signed(home, path);
-    return !is_in_backups(home, data) ||
+    return !is_state_in_backups(home, data) ||
            fault_set(fault,
                      "priv_validator_state_file is \"%.60s\"; an old one must never be restored: "
                      "expected data/" PLACE_STATE ", or a folder that no backup holds",
                      path);
 }
 
-/* What the folder's own user may do, whoever asks. */
-static bool may_write(const struct stat *above, const struct stat *folder)
+/* Returns whether the owner of `folder` can write to its parent `above`, regardless of who asks. */
+static bool can_owner_write_parent(const struct stat *above, const struct stat *folder)
 {
-    mode_t bit = above->st_uid == folder->st_uid   ? S_IWUSR
-                 : above->st_gid == folder->st_gid ? S_IWGRP
-                                                   : S_IWOTH;
+    mode_t bit = S_IWOTH;
+    if (above->st_uid == folder->st_uid)
+        bit = S_IWUSR;
+    else if (above->st_gid == folder->st_gid)
+        bit = S_IWGRP;
     return folder->st_uid == 0 || (above->st_mode & bit) != 0;
 }
 
@@ -371,7 +375,7 @@ bool place_is_apart(const char *folder)
     struct stat one, other;
     snprintf(above, sizeof above, "%s/..", folder);
     return stat(folder, &one) == 0 && stat(above, &other) == 0 &&
-           (!place_is_same_mount(folder, above) || !may_write(&other, &one));
+           (!place_is_same_mount(folder, above) || !can_owner_write_parent(&other, &one));
 }
 
 bool places_together(const char *home, const char *data, struct fault *fault)

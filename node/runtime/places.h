@@ -1,5 +1,4 @@
-/* Where a node keeps what belongs to its state. Not all of it has to be in HOME/data, and a backup without the rest would make a node
- * of two states.
+/* Finds the files of a node's state. Some can be outside of HOME/data, and restoring a backup without those would mix two states.
  *
  *     config/config.toml   db_dir                      state.db, blockstore.db, ... of CometBFT
  *                          wal_file                    the log of consensus
@@ -23,7 +22,7 @@
 #define PLACE_HELD                                                                                 \
     ".stagger-signed" /* what was signed last, in HOME/data, while an upgrade lets nobody sign */
 
-/* The node's home as this host has it, by the setting or by cosmovisor's variable; NULL: neither says. */
+/* Returns the node's home on this host, from process.home or $DAEMON_HOME; NULL if neither is set. */
 const char *place_home(const struct settings *settings);
 
 /* A part of the state that is not in HOME/data. */
@@ -38,7 +37,7 @@ struct place_outside {
 };
 #define PLACES_OUTSIDE 11
 
-/* What people put on another disk, with a link to it in HOME/data: parts of the state too, and snapshots, which are none. */
+/* The entries of HOME/data that operators move to a different disk and link to: parts of the state, and snapshots. */
 extern const char *const place_links[];
 
 /* Returns the name of the part `index`. */
@@ -63,14 +62,14 @@ bool place_is_same_mount(const char *path, const char *other_path);
 FILE *place_open_mounts(void);
 bool place_next_mount(FILE *mounts, char path[PATH_MAX]);
 
-/* Whether there is a part `index`, from 0 to PLACES_OUTSIDE - 1, outside of `data`, which is without links. */
+/* Fills in the part `index` (0 to PLACES_OUTSIDE - 1), and returns whether it exists outside of `data`, a resolved path. */
 bool place_outside(const char *home, const char *data, unsigned index, struct place_outside *out);
 
-/* False with a fault that names the place and the remedy: a part of the state cannot be found, or HOME/data has more in it than may
- * come back. */
+/* Checks that all parts of the state can be found, and that no backup would include the signing state. The fault names the place and the
+ * remedy. */
 MUST_CHECK bool places_check(const char *home, const char *data, struct fault *fault);
 
-/* HOME/data without links, also while nothing is there. */
+/* Writes the path of HOME/data, or its target if it is a link, even if that does not exist. */
 MUST_CHECK bool place_data(const char *home, char *data, size_t room, struct fault *fault);
 
 /* Names a folder for stagger's work next to the data: DATA with this ending, or a hidden one if that name is someone else's. */
@@ -86,24 +85,23 @@ void place_genesis(const char *home, char path[PLACE_MAX]);
 /* Replaces the path of a symbolic link by that of its target, which need not exist. Returns false if it is not a link. */
 bool place_follow(char path[PLACE_MAX]);
 
-/* The file with what the validator signed last, as the node finds it. */
+/* Writes the path of the signing state (priv_validator_state_file), as the node finds it. */
 void place_signed(const char *home, char path[PLACE_MAX]);
 
-/* The latest height that it names; 0: it says nothing, as where another program signs. */
+/* Returns the height in the signing state; 0 if it is unknown, as with a remote signer. */
 uint64_t place_signed_height(const char *home);
 
-/* Whether it is the usual one. An upgrade puts other data in the place of HOME/data, each with what was signed on its chain: a
- * file elsewhere would stay as it is, and be another chain's. */
+/* Checks that the signing state has its default path. An upgrade replaces HOME/data together with the signing state of that chain; a
+ * file elsewhere would stay, and belong to a different chain. */
 MUST_CHECK bool place_signed_check(const char *home, struct fault *fault);
 
-/* Whether a folder cannot be renamed, nor another one take its place: it is a mount point or a subvolume, or the folder above it may
- * not be written to by the folder's own user. */
+/* Returns whether a folder cannot be renamed or replaced: it is a mount point or a subvolume, or its owner cannot write to its parent. */
 bool place_is_apart(const char *folder);
 
-/* The same as places_check(), for whoever puts other data in the place of HOME/data: nothing is outside, and it can be renamed. */
+/* Checks that HOME/data can be replaced as a whole: places_check() passes, no part is outside of it, and it can be renamed. */
 MUST_CHECK bool places_together(const char *home, const char *data, struct fault *fault);
 
-/* Whether the path is the folder, or leads into it; both without links. */
+/* Returns whether the path is the folder or lies below it. Both must be resolved. */
 bool place_is_within(const char *path, const char *folder);
 
 #endif

@@ -27,25 +27,25 @@ enum { STATUS_NO_COMMAND = 1, STATUS_FAILED = 30, STATUS_AGAIN = 31 };
 
 struct preupgrade {
     struct preupgrade_config config;
-    struct errand *errand, *version; /* the second one beside a `pre-upgrade` that takes long */
-    struct wake *doubt;
-    bool deaf; /* the program knows no commands */
+    struct errand *errand, *version; /* `version` runs next to a slow `pre-upgrade` */
+    struct wake *slow_timer;
+    bool has_no_commands; /* the binary starts a node whatever its arguments are */
     int64_t height;
     uint64_t runs, retries; /* of `pre-upgrade` */
     char path[COSMOVISOR_PATH_MAX];
-    char last[ERRAND_LINE_MAX]; /* what either said last */
+    char last[ERRAND_LINE_MAX]; /* the last line of the script or of `pre-upgrade` */
 };
 
-/* --- what the chain has asked for --- */
+/* --- whether anything has to run --- */
 
-/* 0: not for this version. */
-static int64_t asked_height(const struct cosmovisor *tree, const char *version)
+/* Returns the height in data/upgrade-info.json if it names this version; otherwise 0. */
+static int64_t find_plan_height(const struct cosmovisor *tree, const char *version)
 {
     const struct height_plan plan = asked_last(tree);
     return strcasecmp(plan.name, version) == 0 ? (int64_t)plan.height : 0;
 }
 
-static const char *script_name(void)
+static const char *get_script_name(void)
 {
     const char *name = getenv(SCRIPT);
     return name ? name : "";
@@ -53,14 +53,14 @@ static const char *script_name(void)
 
 bool preupgrade_is_due(const struct cosmovisor *tree, const char *version, bool plain)
 {
-    return (!plain || *script_name()) && asked_height(tree, version) > 0 &&
+    return (!plain || *get_script_name()) && find_plan_height(tree, version) > 0 &&
            !cosmovisor_is_current(tree, version);
 }
 
 /* --- the note of DCL's script --- */
 
-/* The place of the digit which says that an upgrade runs; -1: none does. */
-static off_t noted(const struct cosmovisor *tree, char path[COSMOVISOR_PATH_MAX])
+/* Writes the path of DCL's upgrade.info, and returns the offset of the 1 in UPGRADE_IS_RUNNING=1; -1 if there is none. */
+static off_t find_running_flag(const struct cosmovisor *tree, char path[COSMOVISOR_PATH_MAX])
 {
     char text[NOTE_MAX + 1];
     snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/upgrade.info", tree->home);
@@ -68,20 +68,21 @@ static off_t noted(const struct cosmovisor *tree, char path[COSMOVISOR_PATH_MAX]
     return runs ? runs - text + (off_t)strlen(NOTE_RUNS) - 1 : -1;
 }
 
-/* One byte: whoever reads it meanwhile finds it as it was, or as it will be. */
+/* Only one byte is written, so a concurrent reader sees either the old or the new file. */
 void preupgrade_settle(const struct cosmovisor *tree)
 {
     char path[COSMOVISOR_PATH_MAX];
-    off_t digit = noted(tree, path);
+    off_t digit = find_running_flag(tree, path);
     int OPENED fd = digit >= 0 ? open(path, O_WRONLY | O_CLOEXEC) : -1;
     if (fd >= 0 && pwrite(fd, "0", 1, digit) == 1) /* preupgrade_check() has said what is wrong */
         (void)fsync(fd);
 }
 
-static bool may_settle(const struct cosmovisor *tree, struct fault *fault)
+/* Checks that UPGRADE_IS_RUNNING=1, if DCL's upgrade.info has it, can be cleared. */
+static bool check_flag_writable(const struct cosmovisor *tree, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
-    return noted(tree, path) < 0 || disk_allows(path, W_OK) ||
+    return find_running_flag(tree, path) < 0 || disk_allows(path, W_OK) ||
            fault_set(fault,
                      "%.200s says " NOTE_RUNS " and cannot be written, so the next upgrade would "
                      "be refused: give it to the node's user",
@@ -90,14 +91,16 @@ static bool may_settle(const struct cosmovisor *tree, struct fault *fault)
 
 /* --- running --- */
 
+/* Passes a line of the child's output on to the owner. */
 static void on_line(void *owner, const char *text)
 {
     const struct preupgrade *run = owner;
     run->config.line(run->config.owner, text);
 }
 
-static bool begin(struct preupgrade *run, char *const *argv, bool tied,
-                  void (*done)(void *owner, bool ok, const char *text), struct fault *fault)
+/* Starts a command with cosmovisor's variables and the hooks' timeout. If it is `tied`, it ends with the agent. */
+static bool start_child(struct preupgrade *run, char *const *argv, bool tied,
+                        void (*done)(void *owner, bool ok, const char *text), struct fault *fault)
 {
     const struct cosmovisor *tree = run->config.tree;
     char home[COSMOVISOR_PATH_MAX], name[WORD_MAX];
@@ -121,28 +124,31 @@ static bool begin(struct preupgrade *run, char *const *argv, bool tied,
     return run->errand != NULL;
 }
 
-static void end(struct preupgrade *run, bool ok, const char *what, const char *text)
+/* Frees `run`, and reports to the owner how `what` has ended, with its last line of output after a failure. */
+static void finish_run(struct preupgrade *run, bool ok, const char *what, const char *text)
 {
     const struct preupgrade_config config = run->config;
-    char said[RUNTIME_TEXT_MAX];
+    char message[RUNTIME_TEXT_MAX];
     bool why = !ok && *run->last;
-    snprintf(said, sizeof said, "%.60s %.200s%s%.300s", what, text, why ? ": " : "",
+    snprintf(message, sizeof message, "%.60s %.200s%s%.300s", what, text, why ? ": " : "",
              why ? run->last : "");
     preupgrade_stop(&run);
-    config.done(config.owner, ok, said);
+    config.done(config.owner, ok, message);
 }
 
-/* --- a program that takes every word for a start --- */
+/* --- a binary that ignores its arguments --- */
 
-/* Again until it is gone: one that a dead agent has left behind may come first. */
-static void end_deaf(struct preupgrade *run)
+/* Stops a binary that has started a node instead of running `pre-upgrade`. The timer repeats this until it has exited, because a child
+ * that a dead agent has left might be ended first. */
+static void stop_commandless_binary(struct preupgrade *run)
 {
-    run->deaf = true;
+    run->has_no_commands = true;
     errand_end(run->errand);
-    wake_set(run->doubt, ERRAND_GRACE_MS);
+    wake_set(run->slow_timer, ERRAND_GRACE_MS);
 }
 
-static void on_version(void *owner, bool ok, const char *text)
+/* Stops the slow `pre-upgrade` if `version` has failed too, since the binary then has no commands. */
+static void on_version_exited(void *owner, bool ok, const char *text)
 {
     struct preupgrade *run = owner;
     run->version = NULL;
@@ -152,10 +158,11 @@ static void on_version(void *owner, bool ok, const char *text)
     run->config.line(run->config.owner,
                      "the new program starts a node and answers neither `pre-upgrade` nor "
                      "`version`: it is stopped, and the upgrade continues without them");
-    end_deaf(run);
+    stop_commandless_binary(run);
 }
 
-static void on_doubt(void *owner)
+/* Runs `version` to find out whether the binary has commands at all, or stops it again if it is known to have none. */
+static void on_preupgrade_slow(void *owner)
 {
     struct preupgrade *run = owner;
     char word[] = "version";
@@ -166,61 +173,65 @@ static void on_doubt(void *owner)
                                          .dir = run->config.dir,
                                          .output = "commands.log",
                                          .owner = run,
-                                         .done = on_version};
-    if (run->deaf)
-        end_deaf(run);
+                                         .done = on_version_exited};
+    if (run->has_no_commands)
+        stop_commandless_binary(run);
     else
         run->version = errand_run(&config, NULL);
 }
 
-static void on_command(void *owner, bool ok, const char *text);
+static void on_preupgrade_exited(void *owner, bool ok, const char *text);
 
-static bool command(struct preupgrade *run, struct fault *fault)
+/* Starts `NEW_BINARY pre-upgrade`, and the timer that notices if it is slow. */
+static bool start_preupgrade(struct preupgrade *run, struct fault *fault)
 {
     char word[] = "pre-upgrade";
     char *argv[] = {run->path, word, NULL};
     run->runs++;
-    wake_set(run->doubt, run->config.doubt_ms);
-    return begin(run, argv, true, on_command, fault);
+    wake_set(run->slow_timer, run->config.doubt_ms);
+    return start_child(run, argv, true, on_preupgrade_exited, fault);
 }
 
-static void on_command(void *owner, bool ok, const char *text)
+/* Runs `pre-upgrade` again if its exit status asks for that and retries are left. Otherwise reports the result. */
+static void on_preupgrade_exited(void *owner, bool ok, const char *text)
 {
     struct preupgrade *run = owner;
     struct fault fault;
     int status = 0;
-    bool told = ok || sscanf(text, "ended with status %d", &status) == 1; /* errand.h */
+    bool has_status = ok || sscanf(text, "ended with status %d", &status) == 1; /* errand.h */
     run->errand = NULL;
-    wake_stop(run->doubt);
+    wake_stop(run->slow_timer);
     errand_cancel(&run->version);
-    if (run->deaf) {
-        end(run, true, "`pre-upgrade`", "is not one of its commands");
+    if (run->has_no_commands) {
+        finish_run(run, true, "`pre-upgrade`", "is not one of its commands");
         return;
     }
-    if (told && status == STATUS_AGAIN && run->runs <= run->retries) {
-        if (!command(run, &fault))
-            end(run, false, "`pre-upgrade`:", fault.text);
+    if (has_status && status == STATUS_AGAIN && run->runs <= run->retries) {
+        if (!start_preupgrade(run, &fault))
+            finish_run(run, false, "`pre-upgrade`:", fault.text);
         return;
     }
-    end(run, told && status != STATUS_FAILED && status != STATUS_AGAIN, "`pre-upgrade`", text);
+    finish_run(run, has_status && status != STATUS_FAILED && status != STATUS_AGAIN,
+               "`pre-upgrade`", text);
 }
 
-static void on_script(void *owner, bool ok, const char *text)
+/* Continues with `pre-upgrade` after the operator's script, unless the script has failed or the binary lacks that command. */
+static void on_script_exited(void *owner, bool ok, const char *text)
 {
     struct preupgrade *run = owner;
     struct fault fault;
     run->errand = NULL;
     if (!ok || run->config.plain)
-        end(run, ok, SCRIPT, text);
-    else if (!command(run, &fault))
-        end(run, false, "`pre-upgrade`:", fault.text);
+        finish_run(run, ok, SCRIPT, text);
+    else if (!start_preupgrade(run, &fault))
+        finish_run(run, false, "`pre-upgrade`:", fault.text);
 }
 
-/* The operator's script, "" for none. */
-static bool script_find(const struct cosmovisor *tree, char path[COSMOVISOR_PATH_MAX],
+/* Writes the path of the operator's pre-upgrade script, or "" if none is set. Fails if it cannot be run. */
+static bool find_script(const struct cosmovisor *tree, char path[COSMOVISOR_PATH_MAX],
                         struct fault *fault)
 {
-    const char *name = script_name();
+    const char *name = get_script_name();
     struct stat about;
     *path = '\0';
     if (!*name)
@@ -232,8 +243,8 @@ static bool script_find(const struct cosmovisor *tree, char path[COSMOVISOR_PATH
            fault_set(fault, SCRIPT " in the environment: %.250s cannot be run: chmod a+x it", path);
 }
 
-/* In the node's home, and executable: cosmovisor sees to both. */
-static bool script(struct preupgrade *run, char *path, struct fault *fault)
+/* Makes the operator's script executable and starts it in the node's home, as cosmovisor does. */
+static bool start_script(struct preupgrade *run, char *path, struct fault *fault)
 {
     const struct cosmovisor *tree = run->config.tree;
     struct argv words = {.count = 0};
@@ -247,12 +258,12 @@ static bool script(struct preupgrade *run, char *path, struct fault *fault)
     argv_add(&words, "%s", path);
     argv_add(&words, "%s", run->config.version);
     argv_add(&words, "%" PRId64, run->height);
-    return begin(run, words.list, false, on_script, fault);
+    return start_child(run, words.list, false, on_script_exited, fault);
 }
 
-/* --- life --- */
+/* --- checking, starting and stopping --- */
 
-static bool retries_read(uint64_t *retries, struct fault *fault)
+static bool read_max_retries(uint64_t *retries, struct fault *fault)
 {
     const char *text = getenv(RETRIES);
     *retries = 0;
@@ -264,8 +275,8 @@ bool preupgrade_check(const struct cosmovisor *tree, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
     uint64_t retries;
-    return script_find(tree, path, fault) && retries_read(&retries, fault) &&
-           (!*path || may_settle(tree, fault));
+    return find_script(tree, path, fault) && read_max_retries(&retries, fault) &&
+           (!*path || check_flag_writable(tree, fault));
 }
 
 struct preupgrade *preupgrade_run(const struct preupgrade_config *config, struct fault *fault)
@@ -274,13 +285,13 @@ struct preupgrade *preupgrade_run(const struct preupgrade_config *config, struct
     char path[COSMOVISOR_PATH_MAX];
     assert(run);
     run->config = *config;
-    run->height = asked_height(config->tree, config->version);
-    run->doubt = wake_create(config->loop, on_doubt, run);
-    if (run->doubt
-            ? cosmovisor_executable(config->tree, config->version, run->path, fault) &&
-                  retries_read(&run->retries, fault) && script_find(config->tree, path, fault) &&
-                  (*path ? script(run, path, fault) : command(run, fault))
-            : fault_set(fault, "no timer: the process has too many files open"))
+    run->height = find_plan_height(config->tree, config->version);
+    run->slow_timer = wake_create(config->loop, on_preupgrade_slow, run);
+    if (!run->slow_timer)
+        (void)fault_set(fault, "no timer: the process has too many files open");
+    else if (cosmovisor_executable(config->tree, config->version, run->path, fault) &&
+             read_max_retries(&run->retries, fault) && find_script(config->tree, path, fault) &&
+             (*path ? start_script(run, path, fault) : start_preupgrade(run, fault)))
         return run;
     preupgrade_stop(&run);
     return NULL;
@@ -293,7 +304,7 @@ void preupgrade_stop(struct preupgrade **run)
     errand_cancel(&(*run)->errand);
     errand_cancel(&(*run)->version);
     preupgrade_settle((*run)->config.tree);
-    wake_destroy(&(*run)->doubt);
+    wake_destroy(&(*run)->slow_timer);
     free(*run);
     *run = NULL;
 }

@@ -27,8 +27,8 @@
 #define DOES_NOT_RUN "it does not run"
 #define HEAD 20 /* up to the machine in an ELF header */
 
-/* The first bytes; the rest of `head` is 0. */
-static bool head_read(const char *path, unsigned char head[HEAD], struct fault *fault)
+/* Reads the first bytes of a file, and fills the rest of `head` with zeros. */
+static bool read_file_header(const char *path, unsigned char head[HEAD], struct fault *fault)
 {
     memset(head, 0, HEAD);
     int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -36,11 +36,11 @@ static bool head_read(const char *path, unsigned char head[HEAD], struct fault *
     return size > 0 || fault_set(fault, "%s", size == 0 ? "it is empty" : strerror(errno));
 }
 
-/* Ours can run here, so whatever is built like it can. */
-static bool same_machine(const unsigned char head[HEAD])
+/* Returns whether an ELF header has the class, byte order and machine of our own binary, which is known to run here. */
+static bool has_our_architecture(const unsigned char head[HEAD])
 {
     unsigned char ours[HEAD];
-    return !head_read("/proc/self/exe", ours, NULL) ||
+    return !read_file_header("/proc/self/exe", ours, NULL) ||
            (head[EI_CLASS] == ours[EI_CLASS] && head[EI_DATA] == ours[EI_DATA] &&
             memcmp(head + EI_NIDENT + 2, ours + EI_NIDENT + 2, 2) == 0);
 }
@@ -48,14 +48,14 @@ static bool same_machine(const unsigned char head[HEAD])
 bool program_fits(const char *path, struct fault *fault)
 {
     unsigned char head[HEAD];
-    if (!head_read(path, head, fault))
+    if (!read_file_header(path, head, fault))
         return fault_within(fault, path);
     if (memcmp(head, "#!", 2) == 0)
         return true;
     if (memcmp(head, ELFMAG, SELFMAG) != 0)
         return fault_set(fault, "%.250s: %s", path,
                          *head == '<' ? "is a web page, no program" : "is no program");
-    return same_machine(head) ||
+    return has_our_architecture(head) ||
            fault_set(fault, "%.250s: is a program for a different processor", path);
 }
 
@@ -73,8 +73,9 @@ bool program_lacks(const char *path, const char *command)
     return lacks;
 }
 
-/* What its help does not list may be hidden; the program itself says whether it knows it. */
-static bool flags_known(const char *path, char *const *words, char *text, struct fault *fault)
+/* Checks that the binary accepts the flags in `words`. `text` holds its help, and is overwritten. A flag that the help omits might be
+ * hidden, so the binary is then run with the flags and --help. */
+static bool check_flags_known(const char *path, char *const *words, char *text, struct fault *fault)
 {
     static const char script[] = "\"$0\" \"$@\" --help 2>&1; :", unknown[] = "unknown flag: ";
     const char *argv[ARGS_MAX + 5] = {"/bin/sh", "-c", script, path};
@@ -98,8 +99,8 @@ static bool flags_known(const char *path, char *const *words, char *text, struct
                                (int)strcspn(found, " \"\n"), found);
 }
 
-/* Backups and upgrades are those of `home`. */
-static bool home_same(const char *home, char *const *words, struct fault *fault)
+/* Checks that a --home in `words` is the folder `home`, to which backups and upgrades apply. */
+static bool check_home_flag(const char *home, char *const *words, struct fault *fault)
 {
     char told[NODE_CONFIG_VALUE_MAX];
     return !said_by_words(NULL, words, NULL, "home", told) || *told != '/' ||
@@ -115,7 +116,7 @@ bool program_starts(const char *path, const char *home, const char *args, struct
     const char *argv[] = {"/bin/sh", "-c", script, path, words ? *words : NULL, home, NULL};
     struct filter filter = {
         .argv = (char *const *)argv, .timeout_ms = HELP_MS, .output = text, .room = HELP_MAX};
-    bool good = !words || home_same(home, words, fault);
+    bool good = !words || check_home_flag(home, words, fault);
     assert(text);
     if (good && words && *words && **words != '-' && filter_run(&filter, NULL)) {
         if (strstr(text, "\n" DOES_NOT_RUN))
@@ -124,7 +125,7 @@ bool program_starts(const char *path, const char *home, const char *args, struct
         else if (strstr(text, "Unknown help topic"))
             good = fault_set(fault, "%.200s has no command `%.50s`", path, *words);
         else
-            good = flags_known(path, words, text, fault);
+            good = check_flags_known(path, words, text, fault);
     }
     free(text);
     free(words);

@@ -1,12 +1,11 @@
-/* A container in the place of another one: what its image brings is asked for, and so is Docker Compose, whose next `up` would make a container anew
- * that does not look like its file.
+/* Creates a container that replaces an existing one with a new image. It inspects the old image for its defaults, and asks Docker
+ * Compose for its hash, because the next `up` would recreate a container that does not match its file.
  *
  *     GET /images/OLD/json --> `docker compose ... config --hash SERVICE`, once as the file is, and once with the new image in it
  *                                              |
  *                              POST /containers/create, with the label that `up` will look for once the file names that image
  *
- * Where the first hash is not the old container's, the file has changed in other ways, or cannot be read here: the label stays.
- */
+ * If the first hash is not the old container's, the file has changed in other ways or cannot be read here, and the label stays as it is. */
 #ifndef STAGGER_NODE_RECREATE_H
 #define STAGGER_NODE_RECREATE_H
 
@@ -29,8 +28,9 @@ struct recreate {
     char hash[ERRAND_LINE_MAX], manifest[DOCKER_ID_MAX];
 };
 
-/* What the look has seen has to stay until done(), which never comes from within the call. */
+/* Starts creating the container. `look` must stay valid until done(), which is never called from within this call. */
 void recreate(struct recreate *recreate, const struct docker_look *look);
+/* Cancels what is in progress, and frees what `recreate` holds. */
 void recreate_end(struct recreate *recreate);
 
 #endif

@@ -26,7 +26,8 @@ static void add_command(struct shell_line *words, const char *command)
     free(list);
 }
 
-/* A host with podman might not have the command `docker`. */
+/* Returns advice to run one of a driver's command lines, or the text `otherwise` if its setting is missing. With podman's socket it
+ * names `podman`, since the host might have no `docker`. */
 static struct advice advise_line(const struct settings *settings, const struct runtime_line *line,
                                  const char *otherwise)
 {
@@ -44,9 +45,9 @@ static struct advice advise_line(const struct settings *settings, const struct r
     else if (value)
         shell_add_word(&words, value);
     snprintf(plain.text, sizeof plain.text, "%s", otherwise);
-    return value && shell_has_command(&words)
-               ? remedy_advise(words, line->effect ? line->effect : "")
-               : plain;
+    if (value && shell_has_command(&words))
+        return remedy_advise(words, line->effect ? line->effect : "");
+    return plain;
 }
 
 struct advice remedy_log(const struct settings *settings)

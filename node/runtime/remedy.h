@@ -1,4 +1,4 @@
-/* What people type where no driver brings the node back. */
+/* Builds the commands that the operator is advised to type when no driver can bring the node back. */
 #ifndef STAGGER_NODE_REMEDY_H
 #define STAGGER_NODE_REMEDY_H
 
@@ -16,17 +16,17 @@ struct advice {
 /* Returns the command between backquotes, followed by `effect`. */
 struct advice remedy_advise(struct shell_line remedy, const char *effect);
 
-/* What reboots the host in a turn. */
+/* Returns the command that reboots the host in a turn. */
 struct shell_line remedy_boot(const struct settings *settings);
 
-/* What starts the node, or shows why it does not start. */
+/* Returns advice on how to start the node, or to see why it does not start. */
 struct advice remedy_start(const struct settings *settings);
 
-/* What shows the node's own log. */
+/* Returns advice on how to see the node's own log. */
 struct advice remedy_log(const struct settings *settings);
 
-/* The agent has ended, and its node has not: a sentence that says so, with the line that stops it. Whoever moves a validator to another
- * host has to know. Its text is "" if no node is left, as far as this can be seen. */
+/* Returns a warning that the node outlives its agent, with the command that stops it: anyone who moves a validator to a different host
+ * must know. The text is "" if no node is known to be left. */
 struct advice remedy_left(const struct settings *settings);
 
 #endif

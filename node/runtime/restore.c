@@ -30,7 +30,7 @@
 
 #define LONG_PATH (PATH_MAX + 2 * NAME_MAX)
 
-static struct swap swap_of(const struct backup *backup)
+static struct swap make_empty_swap(const struct backup *backup)
 {
     return (struct swap){.home = backup->tree.home,
                          .data = backup->data,
@@ -40,6 +40,7 @@ static struct swap swap_of(const struct backup *backup)
 
 /* --- the data --- */
 
+/* Stages the replacement of the data folder and of the parts outside of it. A backup that this uses up is removed at the end. */
 static bool plan_data(struct plan *plan, struct fault *fault)
 {
     const struct backup *backup = plan->backup;
@@ -84,18 +85,21 @@ static bool stage_settings_file(const struct settings_plan *work, const char *na
            disk_fault(name, fault);
 }
 
-/* `present` is NULL for a file that is missing now, and `restored` for one that the previous version did not have. A file is never missing
- * in between, because a node that is started then would write a new one, without its remote signer. */
+/* Adds the steps that replace one settings file, and describes the change in the result. `present` is NULL for a file that is missing
+ * now, and `restored` for one that the previous version did not have. A file is never missing in between, because a node that is started
+ * then would write a new one, without its remote signer. */
 static bool replace_settings_file(struct settings_plan *work, const char *name, const char *present,
                                   const char *restored, struct fault *fault)
 {
     char store[PATH_MAX], live[LONG_PATH], other[LONG_PATH];
-    char *said = work->plan->result->settings;
+    char *summary = work->plan->result->settings;
     if (!*work->site.aside && (!plan_open_store(work->config, store, fault) ||
                                !plan_open_site(work->plan, store, false, &work->site, fault)))
         return false;
-    snprintf(said + strlen(said), FAULT_MAX - strlen(said), "%s%.60s:", *said ? "; " : "", name);
-    config_describe_change(present ? present : "", restored ? restored : "", said, FAULT_MAX / 2);
+    snprintf(summary + strlen(summary), FAULT_MAX - strlen(summary),
+             "%s%.60s:", *summary ? "; " : "", name);
+    config_describe_change(present ? present : "", restored ? restored : "", summary,
+                           FAULT_MAX / 2);
     snprintf(live, sizeof live, "%s/%s", work->config, name);
     snprintf(other, sizeof other, "%s/%s", work->site.aside, name);
     if (present)
@@ -116,9 +120,10 @@ static bool plan_settings_files(struct settings_plan *work, const char *saved_in
         if (!config_is_settings_file(name) || config_is_unreadable(work->config, name))
             continue;
         char *saved = config_read(saved_in, name), *present = config_read(work->config, name);
-        char *restored =
-            saved ? config_merge(work->plan->backup->tree.home, name, saved, present ? present : "")
-                  : NULL;
+        char *restored = NULL;
+        if (saved)
+            restored =
+                config_merge(work->plan->backup->tree.home, name, saved, present ? present : "");
         bool differs = listed == saved_in ? restored && (!present || strcmp(present, restored) != 0)
                                           : present && !saved && !config_has_staying_lines(name);
         good = !differs || replace_settings_file(work, name, present, restored, fault);
@@ -129,6 +134,7 @@ static bool plan_settings_files(struct settings_plan *work, const char *saved_in
     return good;
 }
 
+/* Sets plan->settings to the folder with the settings to restore, or to "". Fails if the backup's were requested and it has none. */
 static bool find_settings(struct plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
@@ -142,19 +148,21 @@ static bool find_settings(struct plan *plan, struct fault *fault)
            fault_set(fault, "%s has no settings; leave out --settings", request->name);
 }
 
+/* Adds the steps that restore the node's settings files, if there are saved ones. */
 static bool plan_settings(struct plan *plan, struct fault *fault)
 {
     const char *saved_in = plan->settings;
     struct settings_plan work = {.plan = plan};
-    char *said = plan->result->settings;
+    char *summary = plan->result->settings;
     snprintf(work.config, sizeof work.config, "%s/config", plan->backup->tree.home);
     if (!*saved_in)
         return true;
     if (!plan_settings_files(&work, saved_in, saved_in, fault) ||
         !plan_settings_files(&work, saved_in, work.config, fault))
         return fault_within(fault, work.config);
-    if (*said)
-        snprintf(said + strlen(said), FAULT_MAX - strlen(said), "; the replaced files are in %s",
+    if (*summary)
+        snprintf(summary + strlen(summary), FAULT_MAX - strlen(summary),
+                 "; the replaced files are in %s",
                  work.site.aside + strlen(plan->backup->tree.home) + 1);
     return true;
 }
@@ -170,6 +178,7 @@ static bool find_version_files(const struct plan *plan, const char *version, cha
     return *plan->source && access(path, F_OK) == 0;
 }
 
+/* Adds the steps that restore the files of a version's folder, if they differ from the saved ones. */
 static bool plan_version_folder(struct plan *plan, const char *version, const char *store,
                                 struct fault *fault)
 {
@@ -197,6 +206,7 @@ static bool plan_version_folder(struct plan *plan, const char *version, const ch
     return true;
 }
 
+/* Stages a link to `version` in `store`, and adds the step that makes it cosmovisor's `current`. */
 static bool plan_current_link(struct plan *plan, const char *version, const char *store,
                               struct fault *fault)
 {
@@ -218,6 +228,7 @@ static bool plan_current_link(struct plan *plan, const char *version, const char
     return true;
 }
 
+/* Adds the steps that restore the version's folder and make it current. */
 static bool plan_version(struct plan *plan, struct fault *fault)
 {
     const struct cosmovisor *tree = &plan->backup->tree;
@@ -234,8 +245,9 @@ static bool plan_version(struct plan *plan, struct fault *fault)
            (is_current || plan_current_link(plan, version, store, fault));
 }
 
-/* --- all of it --- */
+/* --- the whole restore --- */
 
+/* Finds the requested backup, checks that this node can restore it, and notes its version. */
 static bool open_backup(struct plan *plan, struct fault *fault)
 {
     const struct backup *backup = plan->backup;
@@ -265,6 +277,7 @@ static bool open_backup(struct plan *plan, struct fault *fault)
     return true;
 }
 
+/* Tells the caller where the present WAL will be after the restore. */
 static void announce_wal(const struct plan *plan)
 {
     char path[PLACE_MAX];
@@ -274,7 +287,8 @@ static void announce_wal(const struct plan *plan)
     plan->request->announce_wal(path);
 }
 
-/* Files that vanish during a copy are not noticed, so a backup that someone is removing by hand is looked for once more. */
+/* Stages everything that is restored, and collects the steps. Files that vanish during a copy are not noticed, so at the end it checks
+ * that no one has removed the backup by hand. */
 static bool build_plan(struct plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
@@ -292,6 +306,7 @@ static bool build_plan(struct plan *plan, struct fault *fault)
            backup_is_still_down(plan->backup, fault);
 }
 
+/* Finishes or drops an interrupted restore, whether of this release or of an earlier one. */
 static bool settle_earlier_change(const struct backup *backup, struct swap *swap, bool is_urgent,
                                   struct fault *fault)
 {
@@ -299,11 +314,12 @@ static bool settle_earlier_change(const struct backup *backup, struct swap *swap
            restore_earlier_finish(backup, swap, fault);
 }
 
-/* A person who restores a backup has decided what to do about a restore that cannot be finished. */
+/* Settles an interrupted restore, then plans and commits this one. A restore by hand supersedes one that cannot be finished, since a
+ * person has decided so. */
 static bool restore_with_plan(struct plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
-    struct swap earlier = swap_of(plan->backup);
+    struct swap earlier = make_empty_swap(plan->backup);
     bool is_settled = settle_earlier_change(plan->backup, &earlier, false, fault);
     if (!is_settled && (request->is_rollback || !request->name))
         return false;
@@ -333,7 +349,7 @@ bool restore_run(const struct backup *backup, const struct restore_request *requ
     plan->backup = backup;
     plan->request = request;
     plan->result = result;
-    plan->swap = swap_of(backup);
+    plan->swap = make_empty_swap(backup);
     bool good = restore_with_plan(plan, fault);
     swap_cancel(&plan->swap);
     free(plan);
@@ -342,7 +358,7 @@ bool restore_run(const struct backup *backup, const struct restore_request *requ
 
 bool restore_settle(const struct backup *backup, bool is_urgent, struct fault *fault)
 {
-    struct swap swap = swap_of(backup);
+    struct swap swap = make_empty_swap(backup);
     if (!swap_has_record(backup->tree.home) && !restore_earlier_is_unfinished(backup))
         return true;
     int OPENED lock = backup_lock(backup, fault);
@@ -352,7 +368,7 @@ bool restore_settle(const struct backup *backup, bool is_urgent, struct fault *f
 /* A restore that is still at work has the lock. */
 bool restore_abandon(const struct backup *backup, struct fault *fault)
 {
-    struct swap swap = swap_of(backup);
+    struct swap swap = make_empty_swap(backup);
     int OPENED lock = backup_lock_home(backup, fault);
     return lock >= 0 && swap_abandon(&swap, fault);
 }

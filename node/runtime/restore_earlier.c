@@ -24,6 +24,7 @@ struct restored_folder {
     char number[16]; /* ends NAME */
 };
 
+/* Fills in the folder with this index, DATA or a part outside of the data. Returns false if the node has none. */
 static bool find_folder(const struct backup *backup, unsigned index, struct restored_folder *folder)
 {
     struct place_outside *place = &folder->place;
@@ -41,8 +42,8 @@ static bool find_folder(const struct backup *backup, unsigned index, struct rest
 }
 
 /* Writes NAME without its index if the entry is NAME with this ending. */
-static bool take_name(const struct restored_folder *folder, const char *entry, const char *ending,
-                      char name[NAME_MAX + 1])
+static bool strip_ending(const struct restored_folder *folder, const char *entry,
+                         const char *ending, char name[NAME_MAX + 1])
 {
     char end[32];
     size_t length = strlen(entry),
@@ -53,18 +54,21 @@ static bool take_name(const struct restored_folder *folder, const char *entry, c
     return backup_is_replaced(name);
 }
 
-/* A node that has worked since then has newer data than those that wait here. */
+/* Finds the NAME of a restore that was moving this folder's entries. Returns false if the node has written to the folder since, as its
+ * data are newer then. */
 static bool find_moving_name(const struct restored_folder *folder, char name[NAME_MAX + 1])
 {
     struct stat about;
     DIR *LISTED list = opendir(folder->store);
     for (const char *entry; (entry = disk_next(list)) != NULL;)
-        if ((take_name(folder, entry, ".out", name) || take_name(folder, entry, ".in", name)) &&
+        if ((strip_ending(folder, entry, ".out", name) ||
+             strip_ending(folder, entry, ".in", name)) &&
             fstatat(dirfd(list), entry, &about, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(about.st_mode))
             return !tree_has_changed_since(&folder->live, about.st_ctim, NULL);
     return false;
 }
 
+/* Finds the NAME of an interrupted restore in any of the node's folders. */
 static bool find_unfinished_name(const struct backup *backup, char name[NAME_MAX + 1])
 {
     struct restored_folder folder;
@@ -86,7 +90,8 @@ static bool has_entries(const char *path)
     return disk_next(list) != NULL;
 }
 
-/* A replacement that is empty has moved in already, so the node's entries must not move out again. */
+/* Adds the steps that move a folder's entries aside and the staged ones in. An empty replacement has moved in already, so the node's
+ * entries must not move out again. */
 static bool add_moves(const struct restored_folder *folder, const char *name, const char *ending,
                       struct swap *swap, struct fault *fault)
 {

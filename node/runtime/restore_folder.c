@@ -49,25 +49,25 @@ void plan_keep_entry(struct plan *plan, const char *path)
         snprintf(plan->kept[plan->kept_count++], PATH_MAX, "%s", path);
 }
 
-static void add_kept(struct plan *plan, const char *folder, const char *rest)
+static void keep_joined_path(struct plan *plan, const char *folder, const char *rest)
 {
     char path[PATH_MAX];
     if (join_path(path, folder, rest, NULL))
         plan_keep_entry(plan, path);
 }
 
-/* Notes a path by its deepest folder that exists, without links, and also as it is written below HOME/data. */
+/* Notes that the file at `path` never moves: under its deepest existing folder, resolved, and also as it is written below HOME/data. */
 static void keep_path(struct plan *plan, const char *path)
 {
     char folder[PLACE_MAX], real[PATH_MAX];
     snprintf(folder, sizeof folder, "%s/data/", plan->backup->tree.home);
     if (strncmp(path, folder, strlen(folder)) == 0)
-        add_kept(plan, plan->backup->data, path + strlen(folder));
+        keep_joined_path(plan, plan->backup->data, path + strlen(folder));
     snprintf(folder, sizeof folder, "%s", path);
     for (char *slash; (slash = strrchr(folder, '/')) != NULL && slash > folder;) {
         *slash = '\0';
         if (realpath(folder, real)) {
-            add_kept(plan, real, path + (slash + 1 - folder));
+            keep_joined_path(plan, real, path + (slash + 1 - folder));
             return;
         }
     }
@@ -87,6 +87,7 @@ void plan_find_kept(struct plan *plan)
 
 /* --- entries that stay in place --- */
 
+/* Excludes an entry from being replaced as a whole, unless it is excluded already. Returns false if the list is full. */
 static bool add_exception(struct exceptions *all, const char *name, size_t length, bool is_entered)
 {
     if (all->count == NAMES_MAX)
@@ -119,7 +120,8 @@ static bool except_way_to(struct exceptions *all, const struct plan_folder *fold
     return add_exception(all, name, length, is_folder && (is_mount || name[length] == '/'));
 }
 
-/* A database that has moved since the backup stays where it is now: its present link is kept, or its present folder is entered. */
+/* Excludes databases that have moved since the backup, so that they stay where they are: the present link is kept, or the present folder
+ * is entered. */
 static bool except_moved_links(const struct plan *plan, struct exceptions *all,
                                const struct plan_folder *folder)
 {
@@ -136,6 +138,8 @@ static bool except_moved_links(const struct plan *plan, struct exceptions *all,
     return fits;
 }
 
+/* Lists the entries of a folder that cannot be replaced as a whole: those that lead to the key, the signing state or a mount, and moved
+ * databases. */
 static bool find_exceptions(const struct plan *plan, const struct plan_folder *folder,
                             struct exceptions *all, struct fault *fault)
 {
@@ -153,7 +157,7 @@ static bool find_exceptions(const struct plan *plan, const struct plan_folder *f
            fault_set(fault, "%.250s has too many file systems mounted in it", folder->live);
 }
 
-/* --- sites --- */
+/* --- sites: the folders for staged and for replaced files --- */
 
 bool plan_open_store(const char *folder, char store[PATH_MAX], struct fault *fault)
 {
@@ -163,6 +167,7 @@ bool plan_open_store(const char *folder, char store[PATH_MAX], struct fault *fau
            join_path(store, folder, TREE_STORE, fault);
 }
 
+/* Chooses the paths in `store` for the staged and the replaced files. All sites but the first get an unused number. */
 static bool name_site(struct plan *plan, const char *store, bool is_first, struct plan_site *site,
                       struct fault *fault)
 {
@@ -181,6 +186,7 @@ static bool name_site(struct plan *plan, const char *store, bool is_first, struc
     return join_path(site->aside_part, store, name, fault);
 }
 
+/* Creates a working folder of the restore, marked as from a rollback or from a restore by hand. */
 static bool create_folder(struct plan *plan, const char *path, struct fault *fault)
 {
     const char *label = plan->request->is_rollback ? BACKUP_GIVEN_UP : BACKUP_BY_HAND;
@@ -211,7 +217,7 @@ static bool make_inner_folder(char out[PATH_MAX], const char *above, const char 
     return inner >= 0 && ((file_give(inner, outer) && fsync(outer) == 0) || disk_fault(out, fault));
 }
 
-/* --- the ways --- */
+/* --- ways to replace entries, depending on the room --- */
 
 /* Moves the node's entries aside, and those of `replacement` into their place. */
 static bool add_moves(struct plan *plan, const struct plan_folder *folder, const char *aside,
@@ -223,6 +229,7 @@ static bool add_moves(struct plan *plan, const struct plan_folder *folder, const
            swap_add_entries(&plan->swap, SWAP_IN, &coming, folder->live, fault);
 }
 
+/* Returns the arguments of tree_copy() for copying this folder's replacement. */
 static struct tree_copy describe_copy(const struct plan *plan, const struct plan_folder *folder,
                                       int from, int to)
 {
@@ -269,7 +276,8 @@ static bool can_move_out_of_backup(const struct plan *plan, const struct plan_fo
            faccessat(AT_FDCWD, folder->source, W_OK | X_OK, AT_EACCESS) == 0;
 }
 
-/* A copy that has failed for a different reason, such as a backup that cannot be read, would fail again when the present data are gone. */
+/* Returns whether the copy does not fit on the folder's disk. A copy that has failed for a different reason, such as an unreadable
+ * backup, would fail again when the present data are gone. */
 static bool lacks_room(const struct plan *plan, const struct plan_folder *folder)
 {
     int OPENED from = disk_folder(folder->source, NULL);
@@ -328,7 +336,8 @@ static bool is_cancelled(const struct backup *backup)
     return backup->progress && !backup->progress(backup->owner, 0, 0);
 }
 
-/* Takes the first way that fits. */
+/* Plans the replacement of a folder's entries in the first way for which there is room: copy, move out of the backup, or remove and then
+ * copy. */
 static bool replace_entries(struct plan *plan, const struct plan_folder *folder,
                             const struct plan_site *site, struct fault *fault)
 {
@@ -360,7 +369,8 @@ static bool replace_entries(struct plan *plan, const struct plan_folder *folder,
 static bool replace_with_site(struct plan *plan, const struct plan_folder *folder,
                               const struct plan_site *site, struct fault *fault);
 
-/* A mounted disk gets a site of its own, since nothing can be renamed across a mount. */
+/* Plans the replacement of the entries of the subfolder `name`, which itself stays. A mounted disk gets a separate site, since nothing
+ * can be renamed across a mount. */
 static bool enter_folder(struct plan *plan, const struct plan_folder *outer,
                          const struct plan_site *outer_site, const char *name, struct fault *fault)
 {
@@ -386,6 +396,7 @@ static bool enter_folder(struct plan *plan, const struct plan_folder *outer,
            replace_with_site(plan, &inner, &site, fault);
 }
 
+/* Plans the replacement of a folder's entries through `site`, and descends into the subfolders that must stay in place. */
 static bool replace_with_site(struct plan *plan, const struct plan_folder *folder,
                               const struct plan_site *site, struct fault *fault)
 {
@@ -411,7 +422,8 @@ static bool can_exchange(const struct plan *plan, const struct plan_folder *fold
            find_exceptions(plan, folder, &exceptions, NULL) && exceptions.are_usual;
 }
 
-/* Returns false if the copy does not fit. A mark in the data is from a backup that someone has moved there by hand. */
+/* Stages a copy of the backup, and adds the step that exchanges it with the data folder. Returns false if the copy does not fit. A mark
+ * in the data is from a backup that someone has moved there by hand, and is removed. */
 static bool exchange_folder(struct plan *plan, const struct plan_folder *folder)
 {
     struct plan_site site;

@@ -32,6 +32,7 @@ static bool is_folder_in(const char *folder, const char *name)
     return fstatat(opened, name, &about, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(about.st_mode);
 }
 
+/* Writes the path of the backup's copy of an outside part, and returns whether it exists. */
 static bool find_part(const struct plan *plan, const char *name, char path[PATH_MAX])
 {
     return snprintf(path, PATH_MAX, "%s/" BACKUP_OUTSIDE "/%s", plan->source, name) < PATH_MAX &&
@@ -63,6 +64,8 @@ bool plan_unlinks_entry(const struct plan *plan, const char *name, char source[P
            !follow_saved_link(plan, name, target);
 }
 
+/* Finds the folder for a part that the backup reaches through a link in the data. Fails if the node has such a link of its own, or the
+ * saved one dangles. */
 static bool find_linked_place(const struct plan *plan, struct place_outside *place,
                               struct fault *fault)
 {
@@ -80,12 +83,14 @@ static bool find_linked_place(const struct plan *plan, struct place_outside *pla
 
 /* --- parts that a setting names --- */
 
+/* Returns whether restoring the settings changes `key` in config.toml. */
 static bool does_setting_change(const struct plan *plan, const char *key)
 {
     return *plan->settings &&
            config_is_value_different(plan->backup->tree.home, plan->settings, key);
 }
 
+/* Sets `place` to where the part was when the backup was made, and creates that folder. */
 static bool find_previous_place(const struct plan *plan, struct place_outside *place,
                                 struct fault *fault)
 {
@@ -102,7 +107,8 @@ static bool find_previous_place(const struct plan *plan, struct place_outside *p
     return true;
 }
 
-/* The node would find old data next to the new databases in db_dir. cosmovisor's backups never have those, so nothing can be told of them. */
+/* Refuses a backup from before the databases moved to db_dir, since the node would find old data next to new databases. cosmovisor's
+ * backups never hold db_dir, so they cannot be judged. */
 static bool check_db_dir_is_saved(const struct plan *plan, const struct place_outside *place,
                                   struct fault *fault)
 {
@@ -118,7 +124,8 @@ static bool check_db_dir_is_saved(const struct plan *plan, const struct place_ou
 
 /* --- all parts --- */
 
-/* The usual wal_file lies behind the link data/cs.wal, and is restored with that. */
+/* Returns whether a part needs no place of its own, because it returns with the data. The usual wal_file lies behind the link
+ * data/cs.wal, and is restored with that. */
 static bool is_restored_with_data(const struct plan *plan, const struct place_outside *place,
                                   bool is_outside)
 {
@@ -129,6 +136,8 @@ static bool is_restored_with_data(const struct plan *plan, const struct place_ou
            find_part(plan, LINKED_WAL, source) && !does_setting_change(plan, place->name);
 }
 
+/* Finds or creates the folder in which the node will look for a part after the restore. `is_outside` says that it has that part outside
+ * of the data now. */
 static bool find_place(const struct plan *plan, struct place_outside *place, bool is_outside,
                        struct fault *fault)
 {

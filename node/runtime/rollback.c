@@ -41,10 +41,10 @@ struct rollback {
     const struct runtime_job *job; /* the runtime's */
     struct runtime_job stop;       /* for the driver, before files are copied or put back */
     bool is_stopping;
-    bool returns;               /* to the previous version */
-    bool is_copying;            /* `run` makes the backup */
-    bool has_noted;             /* the name is from this step */
-    char said[BACKUP_TEXT_MAX]; /* what became of the data */
+    bool returns;                       /* to the previous version */
+    bool is_copying;                    /* `run` makes the backup */
+    bool has_noted;                     /* the name is from this step */
+    char data_summary[BACKUP_TEXT_MAX]; /* what became of the data */
     struct backup_run *run;
     /* between steps */
     bool is_idle, was_on_trial, is_disk_full;
@@ -56,8 +56,9 @@ struct rollback {
 
 /* --- the backup's name --- */
 
-/* A driver with a tree keeps no word of its own, so the journal has the name; the others' is in a file. */
-static void read_name(struct rollback *rollback)
+/* Loads the name of the turn's backup. A driver with cosmovisor's tree leaves its word in the journal free for it; for other drivers it
+ * is in a file. */
+static void load_backup_name(struct rollback *rollback)
 {
     bool missing;
     size_t size = 0;
@@ -71,7 +72,7 @@ static void read_name(struct rollback *rollback)
     snprintf(rollback->last, sizeof rollback->last, "%s", rollback->name);
 }
 
-static bool save_name(struct rollback *rollback, const char *name)
+static bool save_backup_name(struct rollback *rollback, const char *name)
 {
     snprintf(rollback->name, sizeof rollback->name, "%s", name);
     return rollback->driver->keeps_tree
@@ -90,7 +91,7 @@ static bool has_saved_settings(const struct rollback *rollback)
     return access(rollback->saved_settings, F_OK) == 0;
 }
 
-/* The settings lose their name first, so that half of them never look like all. */
+/* Removes the saved settings and forgets the backup's name. The settings are renamed first, so that half of them never look complete. */
 static bool forget_copies(struct rollback *rollback)
 {
     RIGHTS_OF_AGENT(rollback->config->dir);
@@ -99,7 +100,7 @@ static bool forget_copies(struct rollback *rollback)
     if (marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL) &&
         has_saved_settings(rollback) && rename(rollback->saved_settings, part) == 0)
         (void)!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL);
-    return !*rollback->name || save_name(rollback, "");
+    return !*rollback->name || save_backup_name(rollback, "");
 }
 
 void rollback_forget(struct rollback *rollback)
@@ -109,19 +110,21 @@ void rollback_forget(struct rollback *rollback)
 
 /* --- what there is to keep --- */
 
-static const char *home_of(const struct rollback *rollback)
+static const char *get_home(const struct rollback *rollback)
 {
     return place_home(rollback->config->settings);
 }
 
+/* Finds cosmovisor's tree. Returns false if the driver uses none. */
 static bool find_tree(const struct rollback *rollback, struct cosmovisor *tree)
 {
     return rollback->driver->keeps_tree && cosmovisor_find(tree, rollback->config->settings, NULL);
 }
 
+/* Returns whether the node has a data folder, and the settings ask for backups. */
 static bool are_backups_wanted(const struct rollback *rollback)
 {
-    const char *home = home_of(rollback);
+    const char *home = get_home(rollback);
     char path[PLACE_MAX];
     uint32_t count = 0;
     snprintf(path, sizeof path, "%s/data", home ? home : "");
@@ -154,13 +157,14 @@ static bool needs_backup(const struct rollback *rollback, const char *target)
     return are_backups_wanted(rollback) && changes_version(rollback, target);
 }
 
-/* --- runs --- */
+/* --- work on a thread --- */
 
 static void on_progress(void *owner, int percent, const char *text)
 {
     runtime_progress(((struct rollback *)owner)->runtime, percent, "%s", text);
 }
 
+/* Returns the basic configuration for a backup job on a thread, which calls done() at its end. */
 static struct backup_run_config describe_run(struct rollback *rollback, runtime_run_done *done)
 {
     return (struct backup_run_config){.loop = rollback->config->loop,
@@ -178,7 +182,7 @@ static void on_tidied(void *owner, bool ok, const char *text)
                      text);
 }
 
-/* Old backups go while the node runs, as large files take a while. */
+/* Starts removing old backups. That happens while the node runs, as large files take a while. */
 static void tidy_backups(struct rollback *rollback, enum backup_sacrifice sacrifice)
 {
     struct backup_run_config config = describe_run(rollback, on_tidied);
@@ -187,14 +191,14 @@ static void tidy_backups(struct rollback *rollback, enum backup_sacrifice sacrif
         (void)!backup_run(&rollback->tidy, &config, BACKUP_TIDY, rollback->name, NULL);
 }
 
-/* A node whose disk is full stops, so it gets the room of a backup. */
+/* Removes a backup if the node's disk is full, since the node would stop otherwise. */
 static void make_room(struct rollback *rollback)
 {
     char data[PLACE_MAX];
     bool was_full = rollback->is_disk_full;
     if (!are_backups_wanted(rollback))
         return;
-    snprintf(data, sizeof data, "%s/data", home_of(rollback));
+    snprintf(data, sizeof data, "%s/data", get_home(rollback));
     rollback->is_disk_full = backup_is_full(data);
     if (rollback->is_disk_full && !was_full)
         runtime_note(rollback->runtime, "the disk is full: the oldest backup of the data, if there "
@@ -203,7 +207,7 @@ static void make_room(struct rollback *rollback)
         tidy_backups(rollback, BACKUP_SACRIFICE_ANY);
 }
 
-/* A restore has used the reserve, or the backups are from cosmovisor or an earlier release. */
+/* Sets disk space aside for a restore if there is none: a restore has used it, or the backups are from cosmovisor or an earlier release. */
 static void renew_reserve(const struct rollback *rollback)
 {
     struct backup backup;
@@ -213,7 +217,8 @@ static void renew_reserve(const struct rollback *rollback)
         backup_reserve_room(&backup);
 }
 
-/* If the copy cannot be made, a rollback finds the previous version by its name. */
+/* Starts copying the running version's folder if its copy is missing or outdated. If that fails, a rollback finds the previous version
+ * by its name. */
 static void refresh_version_copy(struct rollback *rollback)
 {
     const struct backup_run_config config = describe_run(rollback, NULL);
@@ -228,7 +233,8 @@ static void refresh_version_copy(struct rollback *rollback)
         (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION, NULL, NULL);
 }
 
-/* A version on trial might still need the backup and the copy. */
+/* Renews the reserve and the version's copy, and frees a full disk, every minute between turns. The last two wait during a trial, which
+ * might still need the backup and the copy. */
 static void on_upkeep(void *owner)
 {
     struct rollback *rollback = owner;
@@ -251,7 +257,8 @@ void rollback_idle(struct rollback *rollback, bool idle)
     rollback->was_on_trial = is_on_trial;
 }
 
-static void on_looked(void *owner, bool ok, const char *text)
+/* Continues with the driver's check of the target if a backup can be made. Otherwise the check fails. */
+static void on_backup_checked(void *owner, bool ok, const char *text)
 {
     struct rollback *rollback = owner;
     if (ok)
@@ -263,7 +270,7 @@ static void on_looked(void *owner, bool ok, const char *text)
 /* A plain restart is never refused for want of a backup, even if the version's folder has changed. */
 void rollback_check(struct rollback *rollback, void *driver, const char *target)
 {
-    const struct backup_run_config config = describe_run(rollback, on_looked);
+    const struct backup_run_config config = describe_run(rollback, on_backup_checked);
     struct fault fault;
     rollback->state = driver;
     snprintf(rollback->checked_target, sizeof rollback->checked_target, "%s", target);
@@ -271,7 +278,7 @@ void rollback_check(struct rollback *rollback, void *driver, const char *target)
     if (!needs_backup(rollback, target) || runtime_is_installed(rollback->runtime, target))
         rollback->driver->check(driver, target);
     else if (!backup_run(&rollback->look, &config, BACKUP_LOOK, NULL, &fault))
-        on_looked(rollback, false, fault.text);
+        on_backup_checked(rollback, false, fault.text);
 }
 
 void rollback_ahead(struct rollback *rollback, const char *target)
@@ -283,41 +290,46 @@ void rollback_ahead(struct rollback *rollback, const char *target)
 
 /* --- before a version is installed --- */
 
-static void add_to_said(struct rollback *rollback, const char *prefix, const char *text)
+/* Appends a clause about the data to the text with which the step will end. */
+static void append_to_summary(struct rollback *rollback, const char *prefix, const char *text)
 {
-    size_t used = strlen(rollback->said);
+    size_t used = strlen(rollback->data_summary);
     if (*text)
-        snprintf(rollback->said + used, sizeof rollback->said - used, "; %s%s", prefix, text);
+        snprintf(rollback->data_summary + used, sizeof rollback->data_summary - used, "; %s%s",
+                 prefix, text);
 }
 
+/* Returns whether the present step installs a different version, before which settings or data must be saved. */
 static bool has_copies_to_make(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
-    bool keeps_settings = home_of(rollback) && !rollback->config->facts->at_height;
+    bool keeps_settings = get_home(rollback) && !rollback->config->facts->at_height;
     return job->step == STEP_REINIT && !job->upgrade && !rollback->returns &&
            changes_version(rollback, job->target) &&
            (keeps_settings || are_backups_wanted(rollback));
 }
 
+/* Continues with the driver's step after the backup, or fails the step if a required backup could not be made. */
 static void on_copied(void *owner, bool ok, const char *text)
 {
     struct rollback *rollback = owner;
     bool is_needed =
         *rollback->name && !runtime_is_installed(rollback->runtime, rollback->job->target);
     if (!ok && rollback->has_noted)
-        (void)save_name(rollback, "");
+        (void)save_backup_name(rollback, "");
     if (!ok && is_needed) {
         runtime_ended(rollback->runtime, false, NO_BACKUP, text);
         return;
     }
     if (ok)
-        add_to_said(rollback, "the data before it are in ", rollback->name);
+        append_to_summary(rollback, "the data before it are in ", rollback->name);
     else
-        add_to_said(rollback, "there is no backup of the previous version: ", text);
+        append_to_summary(rollback, "there is no backup of the previous version: ", text);
     runtime_drive(rollback->runtime);
 }
 
-/* The name is noted first, so that an agent which continues after a crash finds the same backup, whole or not. */
+/* Starts saving the settings and data if the step needs that, and otherwise continues with the driver. The name is saved first, so that
+ * after a crash the agent finds the same backup, complete or not. */
 static void make_copies(struct rollback *rollback)
 {
     const struct runtime_facts *facts = rollback->config->facts;
@@ -339,7 +351,7 @@ static void make_copies(struct rollback *rollback)
         ahead_take(&rollback->ahead, rollback->last, name);
         memcpy(rollback->last, name, sizeof name);
     }
-    if (rollback->has_noted && !save_name(rollback, name))
+    if (rollback->has_noted && !save_backup_name(rollback, name))
         on_copied(rollback, false, "its name cannot be noted");
     else if (!backup_run(&rollback->run, &config, BACKUP_MAKE, rollback->name, &fault))
         on_copied(rollback, false, fault.text);
@@ -352,13 +364,14 @@ void rollback_hurry(struct rollback *rollback)
         return;
     backup_run_stop(&rollback->run);
     if (rollback->has_noted)
-        (void)save_name(rollback, "");
+        (void)save_backup_name(rollback, "");
     runtime_ended(rollback->runtime, false, "the backup was cancelled, and nothing is installed");
 }
 
 /* --- before the previous version returns --- */
 
-/* A further version does not get what one that has failed has left of the data. */
+/* Returns whether the present step must restore saved files first: the previous version returns, or a further version replaces a failed
+ * one, whose data it must not get. */
 static bool has_copies_to_restore(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
@@ -369,15 +382,17 @@ static bool has_copies_to_restore(const struct rollback *rollback)
            (*job->previous && rollback_is_patched(rollback));
 }
 
-/* An operator who installs a further version has decided against the previous one, so that goes on even if the restore has failed. */
+/* Continues the step after the restore. A failure ends the step, unless the operator is installing a further version, and so has decided
+ * against the previous one, and no change is left unfinished. */
 static void on_restored(void *owner, bool ok, const char *text)
 {
     struct rollback *rollback = owner;
-    if (!ok && (rollback->returns || swap_is_pending(home_of(rollback)))) {
+    if (!ok && (rollback->returns || swap_is_pending(get_home(rollback)))) {
         runtime_ended(rollback->runtime, false, "the previous version cannot return: %s", text);
         return;
     }
-    add_to_said(rollback, ok ? "" : "the data stay as the other version has left them: ", text);
+    append_to_summary(rollback,
+                      ok ? "" : "the data stay as the other version has left them: ", text);
     if (ok && !forget_copies(rollback))
         runtime_progress(rollback->runtime, -1,
                          "the backup's name stays noted: if this step is requested again, the data "
@@ -385,6 +400,7 @@ static void on_restored(void *owner, bool ok, const char *text)
     make_copies(rollback);
 }
 
+/* Starts restoring the previous version's files if the step needs that, and otherwise continues with make_copies(). */
 static void restore_copies(struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
@@ -408,13 +424,14 @@ static void restore_copies(struct rollback *rollback)
 
 /* --- steps --- */
 
-/* A restore stops the node first wherever the home is known, so that the signing state is checked between the stop and the start. */
+/* Returns whether the node must be stopped before files are copied or restored. A restore always stops it if the home is known, so that
+ * the signing state is checked between the stop and the start. */
 static bool has_to_stop_first(const struct rollback *rollback)
 {
     enum runtime_health health = runtime_health(rollback->runtime);
     bool runs = health == RUNTIME_UP || health == RUNTIME_STARTING;
     if (rollback->job->step == STEP_RESTORE)
-        return home_of(rollback) != NULL;
+        return get_home(rollback) != NULL;
     return runs && !rollback->driver->runs_commands &&
            (has_copies_to_restore(rollback) || has_copies_to_make(rollback));
 }
@@ -424,7 +441,7 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
     rollback->state = driver;
     rollback->job = job;
     rollback->returns = runtime_goes_back(rollback->runtime, job);
-    rollback->said[0] = '\0';
+    rollback->data_summary[0] = '\0';
     rollback->is_idle = false;
     if (job->step == STEP_STOP && !rollback->config->facts->trial)
         rollback_forget(rollback);
@@ -449,7 +466,7 @@ bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
         return true;
     }
     if (ok)
-        snprintf(text + strlen(text), room - strlen(text), "%s", rollback->said);
+        snprintf(text + strlen(text), room - strlen(text), "%s", rollback->data_summary);
     if (ok && (step == STEP_RESTORE || (step == STEP_START && *rollback->name)))
         tidy_backups(rollback, BACKUP_SACRIFICE_OLDER);
     return false;
@@ -457,11 +474,11 @@ bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
 
 /* --- creation and destruction --- */
 
-/* If this fails, the start of the node is refused with the reason. */
+/* Finishes an interrupted restore. If that fails, the start of the node is refused with the reason. */
 static void settle_restore(const struct rollback *rollback)
 {
     struct backup backup;
-    if (home_of(rollback) && backup_open_home(&backup, rollback->config->settings, NULL))
+    if (get_home(rollback) && backup_open_home(&backup, rollback->config->settings, NULL))
         (void)!restore_settle(&backup, false, NULL);
 }
 
@@ -478,7 +495,7 @@ struct rollback *rollback_create(struct runtime *runtime, const struct runtime_d
     rollback->upkeep = wake_create(config->loop, on_upkeep, rollback);
     snprintf(rollback->saved_settings, sizeof rollback->saved_settings, "%s/" SAVED_SETTINGS,
              config->dir);
-    read_name(rollback);
+    load_backup_name(rollback);
     settle_restore(rollback);
     return rollback;
 }

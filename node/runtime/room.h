@@ -1,18 +1,19 @@
-/* Whether a backup could be made when the chain stands and everybody waits: room and rights are tried long before, and again from time to
- * time, since disks fill up. On a thread of its own (node/runtime/backup_run.h). */
+/* Checks long before an upgrade that there are disk space and rights for a backup, since everyone waits for it once the chain has
+ * halted. The check is repeated, as disks fill up, and runs on a thread (node/runtime/backup_run.h). */
 #ifndef STAGGER_NODE_ROOM_H
 #define STAGGER_NODE_ROOM_H
 
 #include "node/runtime/backup_run.h"
 
 struct room {
-    struct backup_run *run; /* a look under way */
+    struct backup_run *run; /* the check in progress */
     int64_t again_ms;       /* zclock_mono(), of the next */
-    char text[FAULT_MAX];   /* what was in the way at the latest, with the remedy; "" for nothing */
+    char text[FAULT_MAX];   /* why the latest check failed, with the remedy; "" if it passed */
 };
 
-/* To be called each second while one is to be made. */
+/* Starts the next check if it is due. Call it each second while a backup is expected. */
 void room_look(struct room *room, zloop_t *loop, const struct settings *settings);
+/* Cancels a check in progress, and waits for its thread. */
 void room_end(struct room *room);
 
 #endif

@@ -19,6 +19,7 @@ const struct hooks runtime_step_hooks[] = {
 const struct hooks runtime_export_hooks = {"export", SETTING_HOOKS_PRE_EXPORT,
                                            SETTING_HOOKS_POST_EXPORT};
 
+/* Reports a line of the command's output as progress, and remembers it as the likely reason for a failure. */
 static void on_run_line(void *owner, const char *text)
 {
     struct run *run = owner;
@@ -28,7 +29,7 @@ static void on_run_line(void *owner, const char *text)
     runtime_progress(run->runtime, -1, "%s.%s: %s", row->section, row->key, text);
 }
 
-static void run_end(struct run *run, bool ok, const char *text)
+static void record_run_result(struct run *run, bool ok, const char *text)
 {
     const struct setting_row *row = setting_row(run->setting);
     run->errand = NULL;
@@ -38,7 +39,7 @@ static void run_end(struct run *run, bool ok, const char *text)
              why ? ": " : "", why ? run->line : "");
 }
 
-/* done() may begin the next one in the same place. */
+/* The result is copied first, because done() can start the next command in the same struct. */
 void runtime_tell_run(struct run *run)
 {
     char text[RUNTIME_TEXT_MAX];
@@ -51,18 +52,24 @@ void runtime_tell_run(struct run *run)
 
 static void on_run_done(void *owner, bool ok, const char *text)
 {
-    run_end(owner, ok, text);
+    record_run_result(owner, ok, text);
     runtime_tell_run(owner);
 }
 
-static void run_variables(const struct runtime *runtime, const struct run *run,
-                          const struct runtime_job *job, struct variables *variables)
+/* Adds the STAGGER_TURN_ variables for a hook or command. `job` is NULL for a health check. */
+static void build_run_environment(const struct runtime *runtime, const struct run *run,
+                                  const struct runtime_job *job, struct variables *variables)
 {
     bool exports =
         run->setting == runtime_export_hooks.pre || run->setting == runtime_export_hooks.post;
-    const struct hooks *step =
-        exports ? &runtime_export_hooks : &runtime_step_hooks[job ? job->step : STEP_NONE];
-    const char *hook = run->setting == step->pre ? "pre" : run->setting == step->post ? "post" : "";
+    const struct hooks *step = &runtime_export_hooks;
+    if (!exports)
+        step = &runtime_step_hooks[job ? job->step : STEP_NONE];
+    const char *hook = "";
+    if (run->setting == step->pre)
+        hook = "pre";
+    else if (run->setting == step->post)
+        hook = "post";
     bool back = job && job->back && job->step == STEP_REINIT && !*hook;
     variables_turn(variables, runtime->config.facts,
                    back ? runtime_step_hooks[STEP_RESTORE].name : step->name, hook,
@@ -73,12 +80,13 @@ static void run_variables(const struct runtime *runtime, const struct run *run,
         variables_escape(variables, "STAGGER_TURN_PREVIOUS");
 }
 
-static struct errand *run_begin(struct run *run, char **words, const struct runtime_job *job,
+/* Starts a hook or command as a child process. Returns NULL with a fault. */
+static struct errand *start_run(struct run *run, char **words, const struct runtime_job *job,
                                 struct fault *fault)
 {
     const struct runtime *runtime = run->runtime;
     struct variables variables = {.count = 0};
-    run_variables(runtime, run, job, &variables);
+    build_run_environment(runtime, run, job, &variables);
     const struct errand_config config = {
         .loop = runtime->config.loop,
         .argv = words,
@@ -104,11 +112,11 @@ void runtime_run(struct runtime *runtime, enum setting setting, const struct run
     assert(!run->done);
     *run = (struct run){.runtime = runtime, .setting = setting, .done = done, .driver = driver};
     char **words = text ? settings_words(text, &fault) : NULL;
-    run->errand = words ? run_begin(run, words, job, &fault) : NULL;
+    run->errand = words ? start_run(run, words, job, &fault) : NULL;
     free(words);
     if (run->errand)
         return;
-    run_end(run, !text, text ? fault.text : "nothing to do");
+    record_run_result(run, !text, text ? fault.text : "nothing to do");
     run->due = true;
     wake_set(runtime->wake, 0);
 }

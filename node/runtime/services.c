@@ -28,7 +28,7 @@
 #define HALT_MS 120000   /* for all of them, while the whole chain waits */
 #define PATH_ROOM 4096
 
-/* Of one of them, as FILE has it. */
+/* The states of a service in FILE. */
 #define WAITS "waits"
 #define BEGUN "begun"
 #define INSTALLED "installed"
@@ -53,19 +53,19 @@ struct services {
     int64_t look_ms, end_ms; /* end: of a step for which the chain waits */
 };
 
-/* --- what is kept --- */
+/* --- the saved state --- */
 
-static bool is_so(const json_t *service, const char *state)
+static bool has_state(const json_t *service, const char *state)
 {
     return strcmp(in_text(service, "state"), state) == 0;
 }
 
-static json_t *list_of(const json_t *kept)
+static json_t *get_service_list(const json_t *kept)
 {
     return json_object_get(kept, "services");
 }
 
-static bool keep(struct services *services, struct fault *fault)
+static bool save_state(struct services *services, struct fault *fault)
 {
     char *text = json_dumps(services->kept, JSON_COMPACT);
     bool good = text && file_save(services->config.dir, KEPT, text, strlen(text), fault);
@@ -73,7 +73,7 @@ static bool keep(struct services *services, struct fault *fault)
     return good;
 }
 
-static void recall(struct services *services)
+static void load_state(struct services *services)
 {
     char *text = calloc(1, KEPT_MAX);
     bool missing;
@@ -81,7 +81,7 @@ static void recall(struct services *services)
     assert(text);
     if (file_load(services->config.dir, KEPT, text, KEPT_MAX, &size, &missing, NULL))
         services->kept = json_loadb(text, size, 0, NULL);
-    if (!json_is_object(services->kept) || !json_is_array(list_of(services->kept))) {
+    if (!json_is_object(services->kept) || !json_is_array(get_service_list(services->kept))) {
         json_decref(services->kept);
         services->kept = json_pack("{s:[]}", "services");
     }
@@ -90,17 +90,17 @@ static void recall(struct services *services)
 
 /* --- the plan --- */
 
-static json_t *values_of(const struct query_resource *resource)
+static json_t *resource_to_json(const struct query_resource *resource)
 {
     return json_pack("{s:o, s:o, s:o}", "url", json_text(resource->url), "version",
                      json_text(resource->version), "checksum", json_text(resource->checksum));
 }
 
-static json_t *find(const json_t *kept, const char *id)
+static json_t *find_service(const json_t *kept, const char *id)
 {
     json_t *service;
     size_t i;
-    json_array_foreach(list_of(kept), i, service)
+    json_array_foreach(get_service_list(kept), i, service)
     {
         if (strcmp(in_text(service, "id"), id) == 0)
             return service;
@@ -108,15 +108,16 @@ static json_t *find(const json_t *kept, const char *id)
     return NULL;
 }
 
-/* One that this very plan has named before is as far as it was. In a trial it may still have to go
- * back to what was there before. */
-static json_t *service_json(const json_t *kept, const struct service *service, bool same_plan,
-                            bool trial)
+/* Returns a service's record for a plan. The same plan keeps its progress; in a trial it might still have to be put back. */
+static json_t *build_service_record(const json_t *kept, const struct service *service,
+                                    bool same_plan, bool trial)
 {
-    json_t *wanted = values_of(service->wanted), *known = find(kept, service->wanted->id);
-    bool back = trial && known && in_bool(known, "turn") && !is_so(known, WAITS);
-    json_t *latest =
-        known ? json_object_get(known, is_so(known, INSTALLED) && !back ? "new" : "old") : NULL;
+    json_t *wanted = resource_to_json(service->wanted),
+           *known = find_service(kept, service->wanted->id);
+    bool back = trial && known && in_bool(known, "turn") && !has_state(known, WAITS);
+    json_t *latest = NULL;
+    if (known)
+        latest = json_object_get(known, has_state(known, INSTALLED) && !back ? "new" : "old");
     bool same = same_plan && known && json_equal(wanted, json_object_get(known, "new")) &&
                 strcmp(in_text(known, "way"), service->way) == 0;
     json_t *commit = service->built ? json_string(service->commit) : json_null();
@@ -126,23 +127,23 @@ static json_t *service_json(const json_t *kept, const struct service *service, b
         json_object_set_new(known, "commit", commit);
         return known;
     }
+    json_t *old = json_incref(latest);
+    if (!latest)
+        old = service->before ? resource_to_json(service->before) : json_object();
     return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:s, s:b, s:s}", "id",
                      json_text(service->wanted->id), "way", json_text(service->way), "image",
-                     service->image, "commit", commit, "new", wanted, "old",
-                     latest            ? json_incref(latest)
-                     : service->before ? values_of(service->before)
-                                       : json_object(),
-                     "state", back ? BEGUN : WAITS, "turn", back, "text", "");
+                     service->image, "commit", commit, "new", wanted, "old", old, "state",
+                     back ? BEGUN : WAITS, "turn", back, "text", "");
 }
 
-/* What the turn of a version on trial has installed, and the next plan does not name. */
-static void list_left(const json_t *kept, json_t *list)
+/* Adds to `list` the services that the turn of a version on trial has touched, and that the next plan does not list. */
+static void add_trial_leftovers(const json_t *kept, json_t *list)
 {
     json_t *service, *other;
     size_t i, k;
-    json_array_foreach(list_of(kept), i, service)
+    json_array_foreach(get_service_list(kept), i, service)
     {
-        bool named = !in_bool(service, "turn") || is_so(service, WAITS);
+        bool named = !in_bool(service, "turn") || has_state(service, WAITS);
         json_array_foreach(list, k, other)
         {
             named |= strcmp(in_text(other, "id"), in_text(service, "id")) == 0;
@@ -152,8 +153,8 @@ static void list_left(const json_t *kept, json_t *list)
     }
 }
 
-/* Where nothing is to be installed, and the node changes with the halt, the host may be booted from now on. */
-static json_t *plan_json(const json_t *kept, const struct services_plan *plan)
+/* Returns the state to save for a plan. If nothing is to be installed and the node changes at the halt, any reboot from now on counts. */
+static json_t *build_plan_record(const json_t *kept, const struct services_plan *plan)
 {
     bool same = strcmp(in_text(kept, "plan"), plan->name) == 0;
     bool now = plan->boots && plan->count == 0 && (!plan->target || !*plan->target);
@@ -162,9 +163,9 @@ static json_t *plan_json(const json_t *kept, const struct services_plan *plan)
     if (now)
         boot_id_read(boot);
     for (uint32_t i = 0; i < plan->count; i++)
-        json_array_append_new(list, service_json(kept, &plan->list[i], same, plan->trial));
+        json_array_append_new(list, build_service_record(kept, &plan->list[i], same, plan->trial));
     if (plan->trial)
-        list_left(kept, list);
+        add_trial_leftovers(kept, list);
     return json_pack("{s:o, s:b, s:o, s:b, s:b, s:s, s:o}", "plan", json_text(plan->name), "over",
                      0, "target", plan->target ? json_text(plan->target) : json_null(), "asked",
                      same && in_bool(kept, "asked"), "boots", plan->boots, "boot",
@@ -177,13 +178,13 @@ void services_plan(struct services *services, const struct services_plan *plan)
     struct fault fault;
     if (services->job)
         return;
-    json_t *kept = plan ? plan_json(services->kept, plan) : json_deep_copy(services->kept);
+    json_t *kept = plan ? build_plan_record(services->kept, plan) : json_deep_copy(services->kept);
     if (!plan && *in_text(kept, "plan")) {
         json_object_set_new(kept, "over", json_true());
         json_object_set_new(kept, "target", json_null());
     }
-    bool news = !json_equal(kept, services->kept);
-    if (news) {
+    bool has_changed = !json_equal(kept, services->kept);
+    if (has_changed) {
         errand_cancel(&services->errand); /* a look */
         services->look_ms = 0;
         services->looked = false;
@@ -191,7 +192,7 @@ void services_plan(struct services *services, const struct services_plan *plan)
     }
     json_decref(services->kept);
     services->kept = kept;
-    if (news && !keep(services, &fault))
+    if (has_changed && !save_state(services, &fault))
         services->config.say(services->config.owner, false, fault.text);
 }
 
@@ -208,15 +209,16 @@ bool services_way_good(const char *way, struct fault *fault)
     return access(way, X_OK) == 0 || fault_set(fault, "%.200s is not an executable file", way);
 }
 
-static struct compose container_of(const struct services *services, const json_t *service)
+static struct compose describe_container(const struct services *services, const json_t *service)
 {
     return (struct compose){in_text(service, "way"), in_text(service, "image"),
                             in_text(json_object_get(service, "new"), "version"),
                             services->config.dir, NULL};
 }
 
-/* Our own command, which is told the image's name by the script. No child of ours may look at /proc/PID/exe (secret.c). */
-static void build_words(const struct settings *settings, const json_t *service, struct argv *words)
+/* Adds our `upgrade prepare` by its real path, as no child can read /proc/PID/exe (secret.c). The script adds the image's name. */
+static void add_build_command(const struct settings *settings, const json_t *service,
+                              struct argv *words)
 {
     const json_t *from = json_object_get(service, "new");
     const char *commit = in_text(service, "commit");
@@ -235,8 +237,8 @@ static void build_words(const struct settings *settings, const json_t *service, 
     argv_add(words, "--checksum=%s", *commit ? commit : "none");
 }
 
-/* Images are fetched before, so that installing them is quick. */
-static int64_t patience_ms(const struct services *services)
+/* Returns how long the next command can take. A check gets longest, since it pulls images so that installing them is quick. */
+static int64_t get_timeout_ms(const struct services *services)
 {
     int64_t ms = settings_ms(services->config.settings, SETTING_HOOKS_TIMEOUT);
     if (!services->job)
@@ -245,14 +247,16 @@ static int64_t patience_ms(const struct services *services)
     return !services->job->upgrade || left_ms > ms ? ms : left_ms;
 }
 
-static struct errand *run(struct services *services, const json_t *service, const char *step,
-                          void (*done)(void *owner, bool ok, const char *text), struct fault *fault)
+static struct errand *start_service_command(struct services *services, const json_t *service,
+                                            const char *step,
+                                            void (*done)(void *owner, bool ok, const char *text),
+                                            struct fault *fault)
 {
     const struct runtime_job *job = services->job;
     const json_t *to = json_object_get(service, services->back ? "old" : "new");
     const json_t *from = json_object_get(service, services->back ? "new" : "old");
     const char *way = in_text(service, "way");
-    struct compose container = container_of(services, service);
+    struct compose container = describe_container(services, service);
     struct variables variables = {.count = 0};
     struct argv build = {.count = 0}, words = {.count = 0};
     variables_turn(&variables, services->config.facts, step, "", job ? job->target : "",
@@ -267,7 +271,7 @@ static struct errand *run(struct services *services, const json_t *service, cons
                       settings_text(services->config.settings, SETTING_DOCKER_SOCKET));
         if (!services->back && settings_given(services->config.settings, SETTING_UPGRADE_BUILD) &&
             json_is_string(json_object_get(service, "commit"))) {
-            build_words(services->config.settings, service, &build);
+            add_build_command(services->config.settings, service, &build);
             container.build = build.list;
         }
         compose_command(&container, step, &words);
@@ -277,7 +281,7 @@ static struct errand *run(struct services *services, const json_t *service, cons
     const struct errand_config config = {.loop = services->config.loop,
                                          .argv = words.list,
                                          .environment = variables.list,
-                                         .timeout_ms = patience_ms(services),
+                                         .timeout_ms = get_timeout_ms(services),
                                          .dir = services->config.dir,
                                          .output = "commands.log",
                                          .mark = "service.pid",
@@ -290,7 +294,7 @@ static struct errand *run(struct services *services, const json_t *service, cons
 
 /* --- a step --- */
 
-static void end(struct services *services, bool ok, const char *text)
+static void finish_step(struct services *services, bool ok, const char *text)
 {
     services->job = NULL;
     services->booting = false;
@@ -299,8 +303,8 @@ static void end(struct services *services, bool ok, const char *text)
     services->done(services->driver, ok, text);
 }
 
-__attribute__((format(printf, 3, 4))) static void tell(const struct services *services, bool well,
-                                                       const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void report_message(const struct services *services,
+                                                                 bool well, const char *format, ...)
 {
     char text[RUNTIME_TEXT_MAX];
     va_list arguments;
@@ -310,10 +314,11 @@ __attribute__((format(printf, 3, 4))) static void tell(const struct services *se
     services->config.say(services->config.owner, well, text);
 }
 
-static void next(struct services *services);
+static void continue_step(struct services *services);
 
-/* True: the step goes on. */
-static bool note(struct services *services, json_t *service, const char *state, const char *text)
+/* Saves a service's state and error text. Returns whether the step continues; otherwise it has ended it as failed. */
+static bool record_result(struct services *services, json_t *service, const char *state,
+                          const char *text)
 {
     const char *id = in_text(service, "id");
     char why[RUNTIME_TEXT_MAX];
@@ -321,19 +326,19 @@ static bool note(struct services *services, json_t *service, const char *state, 
     bool good = !*text;
     json_object_set_new(service, "state", json_string(state));
     json_object_set_new(service, "text", json_text(text));
-    if (!keep(services, &fault))
-        tell(services, false, "%s", fault.text);
+    if (!save_state(services, &fault))
+        report_message(services, false, "%s", fault.text);
     if (good || services->back || services->job->upgrade)
         return true;
     snprintf(why, sizeof why, "%.60s: %.500s", id, text);
-    end(services, false, why);
+    finish_step(services, false, why);
     return false;
 }
 
 static void on_installed(void *owner, bool ok, const char *text)
 {
     struct services *services = owner;
-    json_t *service = json_array_get(list_of(services->kept), services->at++);
+    json_t *service = json_array_get(get_service_list(services->kept), services->at++);
     const char *id = in_text(service, "id");
     char why[RUNTIME_TEXT_MAX] = "";
     services->errand = NULL;
@@ -341,55 +346,58 @@ static void on_installed(void *owner, bool ok, const char *text)
         snprintf(why, sizeof why, "%.160s %.100s%s%.300s", in_text(service, "way"), text,
                  *services->line ? ": " : "", services->line);
     if (ok)
-        tell(services, true, services->back ? "%.60s is as it was before" : "%.60s is installed",
-             id);
+        report_message(services, true,
+                       services->back ? "%.60s is as it was before" : "%.60s is installed", id);
     else
-        tell(services, false, "%.60s could not be %s: %s", id,
-             services->back ? "put back" : "installed", why);
-    if (note(services, service, !ok ? BEGUN : services->back ? WAITS : INSTALLED, why))
-        next(services);
+        report_message(services, false, "%.60s could not be %s: %s", id,
+                       services->back ? "put back" : "installed", why);
+    const char *state = BEGUN;
+    if (ok)
+        state = services->back ? WAITS : INSTALLED;
+    if (record_result(services, service, state, why))
+        continue_step(services);
 }
 
-static bool begin(struct services *services, json_t *service, struct fault *fault)
+static bool start_install(struct services *services, json_t *service, struct fault *fault)
 {
-    const struct compose container = container_of(services, service);
+    const struct compose container = describe_container(services, service);
     if (!services->back) {
-        if (is_so(service, WAITS) && compose_does(container.way))
+        if (has_state(service, WAITS) && compose_does(container.way))
             compose_forget(&container);
         json_object_set_new(service, "state", json_string(BEGUN));
         json_object_set_new(service, "turn", json_boolean(!services->job->upgrade));
-        if (!keep(services, fault))
+        if (!save_state(services, fault))
             return false;
     }
-    services->errand =
-        run(services, service, services->back ? "restore" : "reinit", on_installed, fault);
+    services->errand = start_service_command(
+        services, service, services->back ? "restore" : "reinit", on_installed, fault);
     return services->errand != NULL;
 }
 
-static bool is_due(const struct services *services, const json_t *service)
+static bool needs_command(const struct services *services, const json_t *service)
 {
-    bool touched = !is_so(service, WAITS);
+    bool touched = !has_state(service, WAITS);
     return services->back ? touched && (services->job->upgrade || in_bool(service, "turn"))
-                          : !is_so(service, INSTALLED);
+                          : !has_state(service, INSTALLED);
 }
 
-/* --- the host --- */
+/* --- rebooting the host --- */
 
 bool services_may_boot(const struct settings *settings)
 {
     return settings_given(settings, SETTING_AGENT_REBOOT_REQUIRED);
 }
 
-/* The node starts again all the same. */
-static void stay(struct services *services, const char *why)
+/* Reports why the host was not rebooted, and ends the step as successful so that the node starts again. */
+static void give_up_reboot(struct services *services, const char *why)
 {
-    tell(services, false,
-         "upgrade %.60s requires a reboot of this host, which has not happened: %.300s",
-         in_text(services->kept, "plan"), why);
-    end(services, true, "");
+    report_message(services, false,
+                   "upgrade %.60s requires a reboot of this host, which has not happened: %.300s",
+                   in_text(services->kept, "plan"), why);
+    finish_step(services, true, "");
 }
 
-static void on_boot(void *owner, bool ok, const char *text)
+static void on_reboot_command_exited(void *owner, bool ok, const char *text)
 {
     struct services *services = owner;
     char why[RUNTIME_TEXT_MAX];
@@ -399,11 +407,11 @@ static void on_boot(void *owner, bool ok, const char *text)
     if (ok)
         wake_set(services->wake, DOWN_MS);
     else
-        stay(services, why);
+        give_up_reboot(services, why);
 }
 
-/* Half-installed packages may leave a host that does not start again. */
-static bool waits_for_packages(struct services *services)
+/* Returns true while packages are being installed, since a host rebooted then might not start. Retries for ten minutes, then gives up. */
+static bool defer_reboot_for_packages(struct services *services)
 {
     if (!packages_locked())
         return false;
@@ -412,13 +420,13 @@ static bool waits_for_packages(struct services *services)
     if (zclock_mono() - services->installs_ms < DOWN_MS)
         wake_set(services->wake, PACKAGES_MS);
     else
-        stay(services, "packages are being installed for more than ten minutes");
+        give_up_reboot(services, "packages are being installed for more than ten minutes");
     return true;
 }
 
-static void boot_host(struct services *services)
+static void reboot_host(struct services *services)
 {
-    if (waits_for_packages(services))
+    if (defer_reboot_for_packages(services))
         return;
     const struct settings *settings = services->config.settings;
     struct fault fault;
@@ -431,18 +439,18 @@ static void boot_host(struct services *services)
                                          .as_agent = true,
                                          .owner = services,
                                          .last = services->line,
-                                         .done = on_boot};
+                                         .done = on_reboot_command_exited};
     services->booting = true;
-    tell(services, true, "rebooting this host now, as upgrade %.60s requires",
-         in_text(services->kept, "plan"));
+    report_message(services, true, "rebooting this host now, as upgrade %.60s requires",
+                   in_text(services->kept, "plan"));
     services->errand = words ? errand_run(&config, &fault) : NULL;
     free(words);
     if (!services->errand)
-        stay(services, fault.text);
+        give_up_reboot(services, fault.text);
 }
 
-/* All is installed: the boot that counts is one from now on. */
-static void look_boot(struct services *services)
+/* Ends the step, or first reboots the host if the plan requires it. All is installed, so only a reboot from now on counts. */
+static void reboot_or_finish(struct services *services)
 {
     const struct settings *settings = services->config.settings;
     char boot[BOOT_ID_MAX];
@@ -455,53 +463,54 @@ static void look_boot(struct services *services)
                   (!*before || strcmp(before, boot) == 0);
     if (wanted)
         json_object_set_new(services->kept, "boot", json_string(boot));
-    if ((wanted || services->back) && !keep(services, &fault))
-        tell(services, false, "%s", fault.text);
+    if ((wanted || services->back) && !save_state(services, &fault))
+        report_message(services, false, "%s", fault.text);
     if (!wanted || *fault.text || services->job->upgrade || !services_may_boot(settings))
-        end(services, true, "");
+        finish_step(services, true, "");
     else
-        boot_host(services);
+        reboot_host(services);
 }
 
-/* --- a step, one after the other --- */
+/* --- a step: one service after another --- */
 
-static void next(struct services *services)
+/* Starts the command of the next service that needs one. After the last one, it continues with the reboot. */
+static void continue_step(struct services *services)
 {
     json_t *service;
     struct fault fault;
-    while ((service = json_array_get(list_of(services->kept), services->at))) {
-        if (!is_due(services, service)) {
+    while ((service = json_array_get(get_service_list(services->kept), services->at))) {
+        if (!needs_command(services, service)) {
             services->at++;
             continue;
         }
-        if (patience_ms(services) <= 0) {
-            tell(services, false, "%.60s stays as it is: the network waits for this node",
-                 in_text(service, "id"));
+        if (get_timeout_ms(services) <= 0) {
+            report_message(services, false, "%.60s stays as it is: the network waits for this node",
+                           in_text(service, "id"));
             services->at++;
             continue;
         }
         services->line[0] = '\0';
-        if (!begin(services, service, &fault))
+        if (!start_install(services, service, &fault))
             on_installed(services, false, fault.text);
         return;
     }
-    look_boot(services);
+    reboot_or_finish(services);
 }
 
-/* What earlier turns have installed is not this one's to put back, unless it replaces a version on trial. */
+/* Clears each service's `turn` flag: a turn does not put back what earlier ones installed, unless it replaces a version on trial. */
 static void begin_turn(struct services *services)
 {
     json_t *service;
     struct fault fault;
     size_t i;
-    bool news = false;
-    json_array_foreach(list_of(services->kept), i, service)
+    bool has_changed = false;
+    json_array_foreach(get_service_list(services->kept), i, service)
     {
-        news |= in_bool(service, "turn");
+        has_changed |= in_bool(service, "turn");
         json_object_set_new(service, "turn", json_false());
     }
-    if (news && !keep(services, &fault))
-        tell(services, false, "%s", fault.text);
+    if (has_changed && !save_state(services, &fault))
+        report_message(services, false, "%s", fault.text);
 }
 
 void services_step(struct services *services, const struct runtime_job *job, runtime_run_done *done,
@@ -524,21 +533,19 @@ void services_step(struct services *services, const struct runtime_job *job, run
     services->back = back;
     services->at = 0;
     services->end_ms = zclock_mono() + services->config.halt_ms;
-    next(services);
+    continue_step(services);
 }
 
-/* --- looks --- */
+/* --- checks before the turn --- */
 
-static void on_looked(void *owner, bool ok, const char *text)
+static void on_service_checked(void *owner, bool ok, const char *text)
 {
     struct services *services = owner;
-    json_t *service = json_array_get(list_of(services->kept), services->at++);
+    json_t *service = json_array_get(get_service_list(services->kept), services->at++);
     services->errand = NULL;
-    if (service && is_so(service, WAITS))
-        json_object_set_new(service, "text",
-                            json_text(ok                ? ""
-                                      : *services->line ? services->line
-                                                        : text));
+    const char *why = *services->line ? services->line : text;
+    if (service && has_state(service, WAITS))
+        json_object_set_new(service, "text", json_text(ok ? "" : why));
     services_look(services);
 }
 
@@ -549,14 +556,15 @@ void services_look(struct services *services)
     if (services->job || services->errand || zclock_mono() < services->look_ms)
         return;
     services->back = false;
-    while ((service = json_array_get(list_of(services->kept), services->at))) {
+    while ((service = json_array_get(get_service_list(services->kept), services->at))) {
         const char *way = in_text(service, "way");
         bool good = services_way_good(way, &fault);
-        if (is_so(service, WAITS) && good && compose_does(way))
-            services->errand = run(services, service, "look", on_looked, &fault);
+        if (has_state(service, WAITS) && good && compose_does(way))
+            services->errand =
+                start_service_command(services, service, "look", on_service_checked, &fault);
         if (services->errand)
             return;
-        if (is_so(service, WAITS))
+        if (has_state(service, WAITS))
             json_object_set_new(service, "text", json_text(good ? "" : fault.text));
         services->at++;
     }
@@ -565,10 +573,9 @@ void services_look(struct services *services)
     services->look_ms = zclock_mono() + LOOK_MS;
 }
 
-/* --- what is told --- */
+/* --- status --- */
 
-/* All is installed, and the host runs as it did then. */
-static bool wants_boot(const struct services *services)
+static bool is_reboot_pending(const struct services *services)
 {
     char boot[BOOT_ID_MAX];
     boot_id_read(boot);
@@ -580,10 +587,10 @@ bool services_due(const struct services *services)
 {
     const json_t *service;
     size_t i;
-    bool due = wants_boot(services) && services_may_boot(services->config.settings);
-    json_array_foreach(list_of(services->kept), i, service)
+    bool due = is_reboot_pending(services) && services_may_boot(services->config.settings);
+    json_array_foreach(get_service_list(services->kept), i, service)
     {
-        due |= !is_so(service, INSTALLED);
+        due |= !has_state(service, INSTALLED);
     }
     return due && !in_bool(services->kept, "asked");
 }
@@ -592,8 +599,8 @@ void services_asked(struct services *services)
 {
     struct fault fault;
     json_object_set_new(services->kept, "asked", json_true());
-    if (!keep(services, &fault))
-        tell(services, false, "%s", fault.text);
+    if (!save_state(services, &fault))
+        report_message(services, false, "%s", fault.text);
 }
 
 bool services_fetches(const struct services *services)
@@ -601,9 +608,9 @@ bool services_fetches(const struct services *services)
     const json_t *service;
     size_t i;
     bool some = false;
-    json_array_foreach(list_of(services->kept), i, service)
+    json_array_foreach(get_service_list(services->kept), i, service)
     {
-        some |= is_so(service, WAITS) && compose_does(in_text(service, "way"));
+        some |= has_state(service, WAITS) && compose_does(in_text(service, "way"));
     }
     return some && !services->looked;
 }
@@ -612,9 +619,9 @@ const char *services_trouble(const struct services *services)
 {
     const json_t *service;
     size_t i;
-    json_array_foreach(list_of(services->kept), i, service)
+    json_array_foreach(get_service_list(services->kept), i, service)
     {
-        if (!is_so(service, INSTALLED) && *in_text(service, "text"))
+        if (!has_state(service, INSTALLED) && *in_text(service, "text"))
             return in_text(service, "text");
     }
     return services_fetches(services) ? "downloading images for other parts of the plan" : "";
@@ -624,7 +631,7 @@ bool services_boot(const struct services *services, char text[FAULT_MAX], bool *
 {
     const json_t *kept = services->kept;
     const struct settings *settings = services->config.settings;
-    bool wanted = wants_boot(services), may = services_may_boot(settings);
+    bool wanted = is_reboot_pending(services), may = services_may_boot(settings);
     bool open = in_bool(kept, "boots") && !*in_text(kept, "boot") && !in_bool(kept, "over");
     *now =
         wanted && !services->booting && (!may || in_bool(kept, "asked") || in_bool(kept, "over"));
@@ -645,7 +652,7 @@ json_t *services_json(const struct services *services)
     const json_t *service;
     json_t *list = json_array();
     size_t i;
-    json_array_foreach(list_of(services->kept), i, service)
+    json_array_foreach(get_service_list(services->kept), i, service)
     {
         json_array_append_new(
             list, json_pack("{s:s, s:s, s:s, s:s, s:o}", "id", in_text(service, "id"), "version",
@@ -656,15 +663,15 @@ json_t *services_json(const struct services *services)
     return list;
 }
 
-/* --- life --- */
+/* --- creation and destruction --- */
 
-static void on_wake(void *owner)
+static void on_reboot_timer(void *owner)
 {
     struct services *services = owner;
     if (services->booting)
-        stay(services, "it still runs, ten minutes after agent.reboot_command");
+        give_up_reboot(services, "it still runs, ten minutes after agent.reboot_command");
     else
-        boot_host(services);
+        reboot_host(services);
 }
 
 struct services *services_create(const struct services_config *config, struct fault *fault)
@@ -674,8 +681,8 @@ struct services *services_create(const struct services_config *config, struct fa
     services->config = *config;
     if (config->halt_ms == 0)
         services->config.halt_ms = HALT_MS;
-    recall(services);
-    if (!wake_open(&services->wake, config->loop, on_wake, services, fault))
+    load_state(services);
+    if (!wake_open(&services->wake, config->loop, on_reboot_timer, services, fault))
         services_destroy(&services);
     return services;
 }

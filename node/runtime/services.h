@@ -1,5 +1,5 @@
-/* What a plan names beside the node: services of Docker Compose, units, scripts. They are installed anew in the turn that changes the
- * node, and put back with it.
+/* Installs what a plan lists in addition to the node: Docker Compose services, units and scripts. They are installed in the turn that
+ * changes the node, and rolled back with it.
  *
  *     services_plan()   what is wanted of each, and how --> FILE
  *     STOP              a turn begins: what earlier ones have installed stays, whatever becomes of this one; unless the version of the
@@ -56,35 +56,37 @@ struct services_config {
 
 struct services;
 
-/* NULL with a fault. */
+/* Loads the saved state. Returns NULL with a fault. */
 struct services *services_create(const struct services_config *config, struct fault *fault);
 void services_destroy(struct services **services); /* a command under way runs on */
 
-/* What is scheduled now; NULL: nothing. To be said again and again. */
+/* Sets the plan that is scheduled now; NULL for none. Call it repeatedly. */
 void services_plan(struct services *services, const struct services_plan *plan);
-/* Now and then while something is scheduled: whether each could be installed, and images are fetched. */
+/* Checks that each service could be installed, and pulls images. Call it periodically while a plan is scheduled. */
 void services_look(struct services *services);
 
-/* runtime_config.also */
+/* Does the services' part of a step, and then calls done(). It serves as runtime_config.also. */
 void services_step(struct services *services, const struct runtime_job *job, runtime_run_done *done,
                    void *driver);
 
-/* A turn of its own would help: something waits, or the host could be booted now, and none was taken for it yet. */
+/* Returns whether a separate turn is needed, for a service or for the reboot, and none has been requested yet. */
 bool services_due(const struct services *services);
-void services_asked(struct services *services); /* it is taken now, whatever comes of it */
+/* Records that this turn has been requested, whatever its outcome. */
+void services_asked(struct services *services);
 
-/* Their images are looked for the first time. */
+/* Returns whether the first check of the services' images is still in progress. */
 bool services_fetches(const struct services *services);
-/* What stands against installing them; "" for nothing. Borrowed. */
+/* Returns what prevents the installation, or "". The text is borrowed. */
 const char *services_trouble(const struct services *services);
-/* What becomes of the host, or what the operator has to do for it; false: nothing. *now: it is up to him, and time. */
+/* Returns whether the plan still requires a reboot, and writes what the agent will do or the operator has to do. Sets *now if the
+ * operator has to reboot now. */
 MUST_CHECK bool services_boot(const struct services *services, char text[FAULT_MAX], bool *now);
-/* [{id, version, way, state, text}]; a new reference. state: "waits", "begun", "installed". */
+/* Returns a new reference to [{id, version, way, state, text}]. The state is "waits", "begun" or "installed". */
 json_t *services_json(const struct services *services);
 
-/* Whether the operator lets the agent boot this host: agent.reboot_required is set. */
+/* Returns whether the operator lets the agent reboot this host: agent.reboot_required is set. */
 bool services_may_boot(const struct settings *settings);
-/* False with a fault: the command of a way cannot be run. */
+/* Checks that a service's install method can be run: an executable file, or `docker` for "container NAME". */
 MUST_CHECK bool services_way_good(const char *way, struct fault *fault);
 
 #endif

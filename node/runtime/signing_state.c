@@ -23,8 +23,8 @@
 
 /* --- the state --- */
 
-/* Early versions of Tendermint write the round as text too. */
-static bool read_whole(const json_t *object, const char *key, uint64_t *number)
+/* Reads a member that is a number or a string of digits. Early versions of Tendermint write the round as a string too. */
+static bool read_whole_number(const json_t *object, const char *key, uint64_t *number)
 {
     const json_t *value = json_object_get(object, key);
     *number = (uint64_t)json_integer_value(value);
@@ -36,14 +36,14 @@ static bool read_whole(const json_t *object, const char *key, uint64_t *number)
 struct signing_state signing_state_take(json_t *content)
 {
     uint64_t height, round, step;
-    if (!read_whole(content, "height", &height)) {
+    if (!read_whole_number(content, "height", &height)) {
         json_decref(content);
         return (struct signing_state){.content = NULL};
     }
-    return (struct signing_state){{height,
-                                   read_whole(content, "round", &round) ? (uint32_t)round : 0,
-                                   read_whole(content, "step", &step) ? (uint32_t)step : 0},
-                                  content};
+    return (struct signing_state){
+        {height, read_whole_number(content, "round", &round) ? (uint32_t)round : 0,
+         read_whole_number(content, "step", &step) ? (uint32_t)step : 0},
+        content};
 }
 
 bool signing_state_read(const char *path, struct signing_state *state)
@@ -81,7 +81,7 @@ void signing_state_clear(struct signing_state *state)
     *state = (struct signing_state){.content = NULL};
 }
 
-/* --- whose it is --- */
+/* --- the key and network that it belongs to --- */
 
 /* Returns so many bytes of the file's beginning or end as a text, to be freed. */
 static char *read_end(const char *path, size_t size, bool is_tail)
@@ -111,6 +111,7 @@ static void append_member(const char *text, const char *name, char *out, size_t 
                  value);
 }
 
+/* Appends the genesis' time, chain id and initial height to `out`, reading only the file's head or tail. */
 static void read_network(const char *path, char *out, size_t room)
 {
     char *text = read_end(path, GENESIS_HEAD_BYTES, false), *state = strstr(text, "\"app_state\"");

@@ -49,6 +49,7 @@ void swap_add(struct swap *swap, enum swap_kind kind, const char *from, const ch
     swap->steps[swap->count++] = step;
 }
 
+/* Adds the step for one entry from `folder` to the folder `other`. Returns false if a path is too long. */
 static bool add_entry(struct swap *swap, enum swap_kind kind, const char *folder, const char *name,
                       const char *other)
 {
@@ -75,8 +76,8 @@ bool swap_add_entries(struct swap *swap, enum swap_kind kind, const struct tree_
     return errno == 0 || disk_fault(listed->path, fault);
 }
 
-/* Entries move out and in by turns, so these kinds keep the order in which they were added. */
-static enum swap_kind rank_of(enum swap_kind kind)
+/* Returns the kind by which a step is sorted. Entries move out and in alternately, so those kinds share a rank and keep their order. */
+static enum swap_kind get_sort_rank(enum swap_kind kind)
 {
     return kind == SWAP_SHARE || kind == SWAP_IN ? SWAP_OUT : kind;
 }
@@ -87,7 +88,7 @@ static void sort_steps(struct swap *swap)
     assert(sorted);
     for (enum swap_kind rank = SWAP_OPEN; rank < SWAP_KIND_COUNT; rank++)
         for (size_t i = 0; i < swap->count; i++)
-            if (rank_of(swap->steps[i].kind) == rank)
+            if (get_sort_rank(swap->steps[i].kind) == rank)
                 *next++ = swap->steps[i];
     free(swap->steps);
     swap->steps = sorted;
@@ -115,7 +116,8 @@ static void free_steps(struct swap *swap)
 
 /* --- the record --- */
 
-/* The draft has a fixed name, so that swap_settle() finds the one that a killed process has left. */
+/* Replaces the record in the home atomically and durably. The draft has a fixed name, so that swap_settle() finds one that a killed
+ * process has left. */
 static bool put_record(int home, const char *text, size_t size)
 {
     (void)unlinkat(home, RECORD_DRAFT, 0);
@@ -299,8 +301,10 @@ static const struct swap_step *do_live_steps(const struct swap *swap, struct fau
     return step;
 }
 
-/* `is_first_try`: no earlier process has got further than this one, so a failure can be undone. */
-static bool carry_out(const struct swap *swap, int home, bool is_first_try, struct fault *fault)
+/* Does the recorded steps, syncs them and removes the record. With `is_first_try`, no earlier process has got further than this one, so
+ * a failure is undone if possible. */
+static bool carry_out_steps(const struct swap *swap, int home, bool is_first_try,
+                            struct fault *fault)
 {
     const struct swap_step *step = do_live_steps(swap, fault), *end = swap->steps + swap->count;
     if (step < end && step->kind <= SWAP_LINK) {
@@ -342,7 +346,7 @@ bool swap_commit(struct swap *swap, struct fault *fault)
     swap->signed_height = place_signed_height(swap->home);
     sort_steps(swap);
     bool recorded = home >= 0 && write_record(swap, SWAP_OPEN, fault);
-    bool good = recorded && carry_out(swap, home, !swap->is_resumed, fault);
+    bool good = recorded && carry_out_steps(swap, home, !swap->is_resumed, fault);
     /* The record with the steps might be in place although its writing has failed. */
     if (!recorded && home >= 0 && unlinkat(home, RECORD, 0) == 0)
         swap_cancel(swap);
@@ -368,7 +372,8 @@ static struct progress count_progress(const struct swap *swap)
     return progress;
 }
 
-static bool is_touched(const struct swap *swap, struct timespec written)
+/* Returns whether anything but this change has written to the steps' files since the record was `written`. */
+static bool has_foreign_changes(const struct swap *swap, struct timespec written)
 {
     for (size_t i = 0; i < swap->count; i++)
         if (swap_step_is_touched(&swap->steps[i], written))
@@ -392,6 +397,7 @@ static void note_used_backup(struct swap *swap)
         snprintf(swap->used_up, sizeof swap->used_up, "%s", strrchr(backup, '/') + 1);
 }
 
+/* Returns whether any step takes its files from this backup. */
 static bool reads_backup(const struct swap *swap, const char *backup)
 {
     for (size_t i = 0; i < swap->count; i++)
@@ -400,6 +406,7 @@ static bool reads_backup(const struct swap *swap, const char *backup)
     return false;
 }
 
+/* Returns whether an entry has already moved out of this backup to the node. */
 static bool has_emptied_backup(const struct swap *swap, const char *backup)
 {
     for (const struct swap_step *step = swap->steps; step < swap->steps + swap->count; step++)
@@ -408,7 +415,7 @@ static bool has_emptied_backup(const struct swap *swap, const char *backup)
     return false;
 }
 
-/* A backup that has lost entries to the node must not look whole, but what is left of it is kept. */
+/* Renames a backup that has lost entries to the node to remains-of-NAME: it must not look complete, but the rest is kept. */
 static bool retire_used_backup(const struct swap *swap, struct fault *fault)
 {
     char remains[PATH_MAX + sizeof REMAINS];
@@ -420,7 +427,7 @@ static bool retire_used_backup(const struct swap *swap, struct fault *fault)
     return rename(backup, remains) == 0 || errno == ENOENT || disk_fault(backup, fault);
 }
 
-/* A validator that has signed with the mixture shows that its node works. */
+/* Drops the unfinished change if the validator has signed since, which shows that its node works with these files. Otherwise fails. */
 static bool accept_if_signed(const struct swap *swap, int home, const char *name,
                              struct fault *fault)
 {
@@ -430,16 +437,18 @@ static bool accept_if_signed(const struct swap *swap, int home, const char *name
                      "the node's files were changed since, and might be a mixture of two states");
 }
 
+/* Finishes an interrupted change if its files are untouched. Otherwise undoes it if no step was done, or drops it if the validator has
+ * signed since. */
 static bool settle_steps(struct swap *swap, int home, struct timespec written, bool is_urgent,
                          struct fault *fault)
 {
     const struct progress progress = count_progress(swap);
-    bool touched = progress.done < progress.live && is_touched(swap, written);
+    bool touched = progress.done < progress.live && has_foreign_changes(swap, written);
     if (!touched && progress.copies && is_urgent)
         return fault_set(fault, "its data are not copied back yet");
     if (!touched) {
         note_used_backup(swap);
-        return carry_out(swap, home, false, fault);
+        return carry_out_steps(swap, home, false, fault);
     }
     if (progress.done == 0 && !progress.copies)
         return undo_steps(swap, home, fault);
@@ -487,7 +496,7 @@ bool swap_supersede(struct swap *swap, const char *source, struct fault *fault)
     if (!read_record(swap, home, RECORD, &written, NULL))
         free_steps(swap); /* a damaged record can be given up too */
     bool is_only_way = has_emptied_backup(swap, source) ||
-                       (reads_backup(swap, source) && !is_touched(swap, written));
+                       (reads_backup(swap, source) && !has_foreign_changes(swap, written));
     bool good = !is_only_way && mark_as_mixed(swap, home, RECORD, fault);
     free_steps(swap);
     return good;

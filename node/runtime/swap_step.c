@@ -26,24 +26,24 @@ struct split_path {
     const char *name;      /* within the path */
 };
 
-static const char *last_name(const char *path)
+static const char *get_base_name(const char *path)
 {
     return strrchr(path, '/') + 1;
 }
 
-static void split(const char *path, struct split_path *out)
+static void split_at_last_slash(const char *path, struct split_path *out)
 {
-    out->name = last_name(path);
+    out->name = get_base_name(path);
     snprintf(out->folder, sizeof out->folder, "%.*s", (int)(out->name - path), path);
 }
 
 static bool are_in_same_folder(const char *path, const char *other)
 {
-    size_t length = (size_t)(last_name(path) - path);
-    return strncmp(path, other, length) == 0 && last_name(other) == other + length;
+    size_t length = (size_t)(get_base_name(path) - path);
+    return strncmp(path, other, length) == 0 && get_base_name(other) == other + length;
 }
 
-static bool exists(const char *path)
+static bool path_exists(const char *path)
 {
     struct stat about;
     return lstat(path, &about) == 0;
@@ -53,7 +53,7 @@ static bool exists_in(const char *folder, const char *name)
 {
     char path[PATH_MAX + NAME_MAX];
     snprintf(path, sizeof path, "%s/%s", folder, name);
-    return exists(path);
+    return path_exists(path);
 }
 
 static bool rename_entry(const char *from, const char *to, struct fault *fault)
@@ -62,23 +62,24 @@ static bool rename_entry(const char *from, const char *to, struct fault *fault)
            fault_set(fault, "%.250s cannot be moved: %s", from, strerror(errno));
 }
 
-/* A missing entry means that its step is done only while its folder is there: the disk might not be mounted. */
+/* Checks that the parent folder of `path` exists. Only then does a missing entry mean that its step is done: the disk might not be
+ * mounted. */
 static bool check_folder_of(const char *path, struct fault *fault)
 {
     struct split_path parts;
-    split(path, &parts);
-    return exists(parts.folder) ||
+    split_at_last_slash(path, &parts);
+    return path_exists(parts.folder) ||
            fault_set(fault, "%.200s is missing; is its disk mounted?", parts.folder);
 }
 
 /* --- entries that move --- */
 
-/* Where there are no hard links, a shared entry moves like any other. */
+/* Moves an entry of the node aside, or hard-links it there for SWAP_SHARE. Without hard links, a shared entry moves too. */
 static bool put_entry_aside(const struct swap_step *step, struct fault *fault)
 {
     if (!check_folder_of(step->to, fault))
         return false;
-    if (exists(step->to) || !exists(step->from))
+    if (path_exists(step->to) || !path_exists(step->from))
         return true;
     if (step->kind == SWAP_SHARE && linkat(AT_FDCWD, step->from, AT_FDCWD, step->to, 0) == 0)
         return true;
@@ -96,13 +97,15 @@ static bool are_same_entry(const char *path, const char *other)
 
 /* --- the exchange of the data folder --- */
 
-/* The mark travels with the replacement, so the staged folder has one until the two have changed places. */
+/* Returns whether the staged folder and the data have changed places. The mark moves with the replacement, so the staged path has it
+ * until then. */
 static bool is_exchanged(const struct swap_step *step)
 {
     return !exists_in(step->from, MARK_NAME);
 }
 
-/* A second name needs no room. The node replaces the file and never writes into it. */
+/* Puts the present signing state into the staged data, as a hard link if possible. That needs no room, and is safe because the node
+ * replaces the file and never writes into it. */
 static bool bring_signing_state(const struct swap_step *step, struct fault *fault)
 {
     int OPENED data = disk_folder(step->to, fault);
@@ -119,10 +122,11 @@ static bool bring_signing_state(const struct swap_step *step, struct fault *faul
     return fsync(staged) == 0 || disk_fault(step->from, fault);
 }
 
-/* Where the file system has no exchange (ZFS before 2.2), two renames do it, with no data folder for an instant. */
+/* Exchanges the staged folder with the data folder. If the file system cannot do that atomically (ZFS before 2.2), two renames do it,
+ * with no data folder for an instant. */
 static bool change_places(const struct swap_step *step, const char *aside, struct fault *fault)
 {
-    if (!exists(step->to))
+    if (!path_exists(step->to))
         return rename_entry(step->from, step->to, fault);
     if (!bring_signing_state(step, fault))
         return false;
@@ -138,10 +142,10 @@ static bool change_places(const struct swap_step *step, const char *aside, struc
     return false;
 }
 
-/* The old data lose their signing state, so that nobody signs with them again, and get the mark. */
+/* Renames the old data to `aside`, and moves the mark to them. They lose their signing state, so that no one signs with them again. */
 static bool put_old_data_aside(const struct swap_step *step, const char *aside, struct fault *fault)
 {
-    if (exists(step->from) && !rename_entry(step->from, aside, fault))
+    if (path_exists(step->from) && !rename_entry(step->from, aside, fault))
         return false;
     if (!exists_in(step->to, MARK_NAME))
         return true;
@@ -156,11 +160,12 @@ static bool put_old_data_aside(const struct swap_step *step, const char *aside, 
            disk_fault(aside, fault);
 }
 
+/* Does what is left of a SWAP_EXCHANGE step. */
 static bool exchange_data(const struct swap_step *step, struct fault *fault)
 {
     char aside[PATH_MAX];
     snprintf(aside, sizeof aside, "%.*s", (int)(strrchr(step->from, '.') - step->from), step->from);
-    if (!exists(step->from) && !exists(aside))
+    if (!path_exists(step->from) && !path_exists(aside))
         return fault_set(fault, "%.200s is missing; is its disk mounted?", step->from);
     return (is_exchanged(step) || change_places(step, aside, fault)) &&
            put_old_data_aside(step, aside, fault);
@@ -168,27 +173,29 @@ static bool exchange_data(const struct swap_step *step, struct fault *fault)
 
 /* --- where there is no room for both --- */
 
+/* Removes an entry of the node to make room, but only while the folder with its replacement exists. */
 static bool discard_entry(const struct swap_step *step, struct fault *fault)
 {
-    if (!exists(step->to))
+    if (!path_exists(step->to))
         return fault_set(fault, "%.200s is missing; is its disk mounted?", step->to);
     return marked_remove(AT_FDCWD, step->from, NULL, &marked_duplicate, fault);
 }
 
-/* What a killed process has copied goes first, since the room was counted without it. */
+/* Copies the entries of similar steps to the node; `names` is scratch space. What a killed process has copied is removed first, since
+ * the room was counted without it. */
 static bool copy_entries(const struct swap *swap, const struct swap_step *steps, size_t count,
                          const char **names, struct fault *fault)
 {
     struct split_path source, target;
     for (size_t i = 0; i < count; i++) {
-        names[i] = last_name(steps[i].from);
-        if (!exists(steps[i].from))
+        names[i] = get_base_name(steps[i].from);
+        if (!path_exists(steps[i].from))
             return disk_fault(steps[i].from, fault);
         if (!marked_remove(AT_FDCWD, steps[i].to, NULL, &marked_duplicate, fault))
             return false;
     }
-    split(steps->from, &source);
-    split(steps->to, &target);
+    split_at_last_slash(steps->from, &source);
+    split_at_last_slash(steps->to, &target);
     int OPENED from = disk_folder(source.folder, fault);
     int OPENED to = from < 0 ? -1 : disk_folder(target.folder, fault);
     const struct tree_copy copy = {.from = from,
@@ -226,7 +233,7 @@ bool swap_step_is_like(const struct swap_step *step, const struct swap_step *nex
     if (step->kind == SWAP_DISCARD)
         return strcmp(step->to, next->to) == 0;
     return are_in_same_folder(step->to, next->to) &&
-           strcmp(last_name(next->from), last_name(next->to)) == 0;
+           strcmp(get_base_name(next->from), get_base_name(next->to)) == 0;
 }
 
 bool swap_step_is_done(const struct swap_step *step)
@@ -234,14 +241,14 @@ bool swap_step_is_done(const struct swap_step *step)
     switch (step->kind) {
     case SWAP_OUT:
     case SWAP_SHARE:
-        return exists(step->to);
+        return path_exists(step->to);
     case SWAP_EXCHANGE:
-        return is_exchanged(step) || !exists(step->to);
+        return is_exchanged(step) || !path_exists(step->to);
     case SWAP_DISCARD:
     case SWAP_COPY:
         return false;
     default:
-        return !exists(step->from);
+        return !path_exists(step->from);
     }
 }
 
@@ -255,8 +262,8 @@ bool swap_step_is_touched(const struct swap_step *step, struct timespec moment)
     if (step->kind == SWAP_EXCHANGE)
         return tree_has_changed_since(&(struct tree_part){step->to, signing_state, NULL}, moment,
                                       NULL);
-    split(leaves ? step->from : step->to, &live);
-    split(step->from, &source);
+    split_at_last_slash(leaves ? step->from : step->to, &live);
+    split_at_last_slash(step->from, &source);
     if (step->kind == SWAP_COPY)
         original = source.folder;
     if (step->kind == SWAP_DISCARD)
@@ -281,7 +288,7 @@ bool swap_step_do(const struct swap *swap, const struct swap_step *step, struct 
                              fault);
     default:
         return check_folder_of(step->from, fault) &&
-               (!exists(step->from) || rename_entry(step->from, step->to, fault));
+               (!path_exists(step->from) || rename_entry(step->from, step->to, fault));
     }
 }
 
@@ -291,7 +298,7 @@ bool swap_step_undo(const struct swap_step *step, struct fault *fault)
         return true;
     if (step->kind == SWAP_SHARE && are_same_entry(step->from, step->to))
         return unlink(step->to) == 0 || disk_fault(step->to, fault);
-    if (exists(step->from))
+    if (path_exists(step->from))
         return fault_set(fault, "%.250s cannot be put back: its name is taken", step->from);
     return rename_entry(step->to, step->from, fault);
 }
@@ -301,7 +308,7 @@ bool swap_step_sync(const struct swap_step *step, struct fault *fault)
     const char *const paths[] = {step->from, step->to};
     struct split_path parts;
     for (size_t i = 0; i < 2 && step->kind <= SWAP_LINK; i++) {
-        split(paths[i], &parts);
+        split_at_last_slash(paths[i], &parts);
         int OPENED folder = disk_folder(parts.folder, fault);
         if (folder < 0 && errno == ENOENT)
             continue;

@@ -37,6 +37,7 @@ struct walk {
 
 static bool walk_folder(struct walk *walk, int folder, int depth);
 
+/* Visits a file or link, or descends into a folder. Returns false if a visit has ended the walk. */
 static bool walk_entry(struct walk *walk, int folder, const char *name, int depth)
 {
     struct entry entry = {.top = walk->top, .path = walk->path};
@@ -85,7 +86,7 @@ static uint64_t hash_text(uint64_t hash, const char *text)
     return hash;
 }
 
-/* The hashes are added, so the order in which a folder lists its entries does not matter. */
+/* Adds an entry's hash to the sum at `owner`. A sum does not depend on the order in which a folder lists its entries. */
 static bool add_to_fingerprint(void *owner, const struct entry *entry)
 {
     char facts[PATH_MAX];
@@ -118,6 +119,7 @@ static bool have_same_bytes(int one, int other)
     }
 }
 
+/* Returns whether the open folder at `owner` has the entry with the same bytes or link target. */
 static bool is_same_in_other(void *owner, const struct entry *entry)
 {
     const int other = *(const int *)owner, flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
@@ -185,7 +187,8 @@ static bool is_later(struct statx_timestamp time, struct timespec moment)
            (time.tv_sec == moment.tv_sec && time.tv_nsec > moment.tv_nsec);
 }
 
-/* Files out of an archive keep their old modification times, so the time of creation counts too. Where the file system has none, that of
+/* Returns whether an entry was neither written nor created after the search's moment, or can be an unfinished copy from its source.
+ * Files out of an archive keep their old modification times, so the time of creation counts too. Where the file system has none, that of
  * the last change stands in, except at the top, where stagger itself renames files. A modification time from the future proves nothing. */
 static bool is_unchanged(void *owner, const struct entry *entry)
 {

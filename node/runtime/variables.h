@@ -1,4 +1,4 @@
-/* What hooks and commands are told, as variables of their environment: runtime.h has the list. */
+/* Builds the environment variables for hooks and commands. runtime.h lists them. */
 #ifndef STAGGER_NODE_VARIABLES_H
 #define STAGGER_NODE_VARIABLES_H
 
@@ -9,14 +9,15 @@
 
 struct variables {
     char text[VARIABLES_MAX][VARIABLE_MAX]; /* "NAME=value" */
-    char *list[VARIABLES_MAX + 1];          /* of them, with a NULL behind */
+    char *list[VARIABLES_MAX + 1];          /* points into `text`, and ends with NULL */
     size_t count;
 };
 
+/* Appends one variable, formatted as "NAME=value". */
 __attribute__((format(printf, 2, 3))) void variables_add(struct variables *variables,
                                                          const char *format, ...);
 
-/* The STAGGER_TURN_... of a step; hook: "pre", "post" or "". */
+/* Adds the STAGGER_TURN_ variables of a step. `hook` is "pre", "post" or "". */
 void variables_turn(struct variables *variables, const struct runtime_facts *facts,
                     const char *step, const char *hook, const char *target, const char *previous);
 

@@ -62,6 +62,7 @@ bool version_has_run(const struct cosmovisor *tree, int64_t least_ms)
                                    NULL);
 }
 
+/* Copies a version's folder into the subfolder FILES of the open folder `part`. */
 static bool copy_files(const struct backup *backup, const char *folder, int part,
                        struct fault *fault)
 {
@@ -78,7 +79,8 @@ static bool copy_files(const struct backup *backup, const char *folder, int part
     return to >= 0 && tree_copy(&copy, fault) && (fsync(part) == 0 || disk_fault(FILES, fault));
 }
 
-/* A folder that someone writes to in the meantime is not the version that runs. */
+/* Copies the current version's folder to COPY_PART in `store`. Fails if the folder changes in the meantime, since it is not the running
+ * version then. */
 static bool build_copy(const struct backup *backup, int store, const char *root,
                        struct fault *fault)
 {

@@ -17,8 +17,8 @@
 #define SHARE 20 /* a node that merely waits uses less than this part of a processor */
 #define PATH_ROOM 4096
 
-/* Of all processes in the node's session: it may be a child of a script, or of cosmovisor. */
-static uint64_t ticks_of(int pid)
+/* Returns the CPU ticks of all processes in the session of `pid`, since the node can be a child of a script or of cosmovisor. */
+static uint64_t sum_session_ticks(int pid)
 {
     long session = pid > 0 ? getsid(pid) : -1;
     DIR *LISTED processes = session > 0 ? opendir("/proc") : NULL;
@@ -33,7 +33,7 @@ static uint64_t ticks_of(int pid)
     return all;
 }
 
-static int64_t changed_ns(const char *path)
+static int64_t read_mtime_ns(const char *path)
 {
     struct stat about;
     return stat(path, &about) == 0
@@ -41,8 +41,9 @@ static int64_t changed_ns(const char *path)
                : 0;
 }
 
-/* The latest change of what has this ending in a folder; 0: there is nothing. */
-static int64_t latest_of(const char *folder, const char *ending, int64_t (*changed)(const char *))
+/* Returns the latest time that changed() gives for the folder's entries with this extension; 0 if there are none. */
+static int64_t find_latest_change(const char *folder, const char *ending,
+                                  int64_t (*changed)(const char *))
 {
     char path[PATH_ROOM];
     int64_t latest = 0, at;
@@ -58,18 +59,19 @@ static int64_t latest_of(const char *folder, const char *ending, int64_t (*chang
     return latest;
 }
 
-/* A database gets new files, and writes to its log. */
-static int64_t database_changed(const char *path)
+/* Returns when a database last got a new file or wrote to its log, in nanoseconds. */
+static int64_t find_database_mtime(const char *path)
 {
-    int64_t folder = changed_ns(path), log = latest_of(path, ".log", changed_ns);
+    int64_t folder = read_mtime_ns(path), log = find_latest_change(path, ".log", read_mtime_ns);
     return folder > log ? folder : log;
 }
 
-static int64_t databases_changed(const char *home)
+/* Returns when any database in HOME/data last changed, in nanoseconds; 0 if that is unknown. */
+static int64_t find_data_mtime(const char *home)
 {
     char data[PATH_ROOM];
     return home && snprintf(data, sizeof data, "%s/data", home) < (int)sizeof data
-               ? latest_of(data, ".db", database_changed)
+               ? find_latest_change(data, ".db", find_database_mtime)
                : 0;
 }
 
@@ -94,8 +96,8 @@ bool works_holds_databases(const char *home)
     return find_pid_by_lock(home) > 0;
 }
 
-/* Such a process might share its session with anything, so it counts alone. */
-static uint64_t ticks_by_lock(const char *home)
+/* Returns the CPU ticks of the process that has locked the databases. It counts alone, since it might share its session with anything. */
+static uint64_t read_lock_holder_ticks(const char *home)
 {
     char path[64];
     struct process_stat about;
@@ -109,8 +111,8 @@ bool works_look(struct works *works, int pid, const char *home)
     bool first = works->looked_ms == 0;
     if (!first && passed_ms < LOOK_MS)
         return works->works;
-    uint64_t ticks = pid > 0 ? ticks_of(pid) : ticks_by_lock(home);
-    int64_t written = databases_changed(home);
+    uint64_t ticks = pid > 0 ? sum_session_ticks(pid) : read_lock_holder_ticks(home);
+    int64_t written = find_data_mtime(home);
     int64_t used_ms = (int64_t)(ticks - works->ticks) * 1000 / sysconf(_SC_CLK_TCK);
     works->works =
         first || written != works->written || (ticks > works->ticks && used_ms * SHARE > passed_ms);

@@ -1,5 +1,5 @@
-/* Whether a node that answers nobody makes progress: one that migrates its stores or replays blocks may need hours, and is left alone.
- * It does when its processes compute, or when the files of its databases change. */
+/* Detects whether a node that does not answer is making progress: its processes use the CPU, or its databases change. A node that
+ * migrates its stores or replays blocks can need hours, and is left alone. */
 #ifndef STAGGER_NODE_WORKS_H
 #define STAGGER_NODE_WORKS_H
 
@@ -14,8 +14,8 @@ struct works {
     bool works;
 };
 
-/* pid: of the node's first process, 0 if it is not known: it is then found by the locks of its databases; home: of the node, NULL likewise. Looks every few seconds, however often it is
- * called, and believes in progress until it has looked twice. */
+/* Returns whether the node is making progress. `pid` is its first process, or 0 to find it by the locks of its databases. `home` can be
+ * NULL. It samples every few seconds, however often it is called, and assumes progress until it has two samples. */
 bool works_look(struct works *works, int pid, const char *home);
 
 /* Returns whether a process has locked one of the databases in this home. */
