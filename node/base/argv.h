@@ -1,4 +1,4 @@
-/* A command line, written word by word: most often one of our own commands, which runs beside the loop. */
+/* Builds a command line word by word, most often for one of our own commands that runs as a child process. */
 #ifndef STAGGER_NODE_ARGV_H
 #define STAGGER_NODE_ARGV_H
 
@@ -14,16 +14,16 @@ struct argv {
     char text[ARGV_ROOM];
 };
 
-/* One more. That it finds room is for the caller to know. */
+/* Appends one formatted word. The caller must know that it fits. */
 __attribute__((format(printf, 2, 3))) void argv_add(struct argv *words, const char *format, ...);
 
-/* Our own program, also when another one has been installed in its place meanwhile, and the two words of its command. */
+/* Adds our own running binary, even if its file has been replaced since, and the two words of a command. */
 void argv_begin(struct argv *words, const char *command, const char *part);
 
-/* The program, and behind it its words up to NULL; one allocation (free), which borrows them all. */
+/* Returns an array of `program` followed by `words`. The caller frees the array; the strings are borrowed. */
 char **argv_join(char *program, char *const *words);
 
-/* The words themselves, up to NULL, in one allocation (free) with a free place for one more. NULL for NULL. */
+/* Returns a deep copy of `words` in one allocation, to be freed, with room for one more pointer. Returns NULL for NULL. */
 char **argv_copy(char *const *words);
 
 #endif

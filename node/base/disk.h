@@ -33,10 +33,10 @@ DIR *disk_list(int folder);
 /* The next name but "." and "..". NULL with errno 0 at the end, and with another one when the rest cannot be read. */
 const char *disk_next(DIR *list);
 
-/* "what: No such file or directory", by errno. Returns false. */
+/* Sets the fault to "what: " and the text of errno. Returns false. */
 bool disk_fault(const char *what, struct fault *fault);
 
-/* -1 with a fault that names the path; errno stays. */
+/* Opens a folder. Returns -1 with errno and a fault that names the path. */
 int disk_folder(const char *path, struct fault *fault);
 int disk_folder_at(int above, const char *path, struct fault *fault);
 
@@ -46,13 +46,13 @@ bool disk_allows(const char *path, int mode);
 /* Whether both paths lead to one file or folder. */
 bool disk_same(const char *one, const char *other);
 
-/* Where a link leads; false with "" if the path is no link, or the text does not fit. */
+/* Reads the target of a symbolic link. Returns false with "" if the path is not a link, or the target does not fit. */
 bool disk_link(int folder, const char *path, char *text, size_t room);
 
-/* The beginning of a small file, as one read gives it; false with "" when there is nothing. */
+/* Reads the beginning of a small file with one read(). Returns false with "" if there is nothing. */
 bool disk_text(const char *path, char *text, size_t room);
 
-/* The first line of a small file; "" without one. */
+/* Reads the first line of a small file; "" if there is none. */
 void disk_line(const char *path, char *line, size_t room);
 
 /* Returns how many bytes of a disk stay free for the node, whatever stagger writes there. */

@@ -38,8 +38,8 @@ bool launch_is_shell(const char *line)
     return launch_is(line, shells);
 }
 
-/* Story and Omni have `run` for it. */
-static bool is_command(const char *line, const char *word)
+/* Returns whether `word` is the subcommand with which the line's program starts a node. Story and Omni use `run`. */
+static bool is_start_command(const char *line, const char *word)
 {
     static const char *const comet[] = {"cometbft", "tendermint", NULL};
     return launch_is(line, comet) ? is_word(word, "node")
@@ -54,10 +54,10 @@ bool launch_starts_node(const char *line)
     while (strncmp(rest, "--", 2) == 0) { /* "--home=/x", "--trace", "--home /x" */
         bool whole = memchr(rest, '=', strcspn(rest, BLANKS)) != NULL;
         rest = next_word(rest);
-        if (!whole && strncmp(rest, "--", 2) != 0 && !is_command(line, rest))
+        if (!whole && strncmp(rest, "--", 2) != 0 && !is_start_command(line, rest))
             rest = next_word(rest);
     }
-    return is_command(line, rest);
+    return is_start_command(line, rest);
 }
 
 /* Some start nodes only for others. */

@@ -10,15 +10,16 @@
 
 #include <stdbool.h>
 
+/* Returns whether the command line is that of a node itself, and not of a program that starts one. */
 bool launch_is_node(const char *line);
 
 /* Whether it is a node, or starts one. */
 bool launch_starts_node(const char *line);
 
-/* "sekaid" of "/usr/bin/sekaid" */
+/* Returns the last component of a path. */
 const char *launch_name(const char *path);
 
-/* Whether the first word is one of these programs, wherever that lies; ends with NULL. */
+/* Returns whether the line's program, in any folder, is one of `names`, which ends with NULL. */
 bool launch_is(const char *line, const char *const names[]);
 bool launch_is_shell(const char *line);
 

@@ -48,7 +48,8 @@ static bool has_number(const char *status, const char *label, unsigned long numb
     return false;
 }
 
-/* The real user counts: a stranger can run a program that is setuid. */
+/* Returns whether the process with this /proc/PID/status could change the locked file. The real user counts: a stranger can run a setuid
+ * program. */
 static bool is_insider(const char *status, const struct question *question)
 {
     const struct stat *about = &question->about;
@@ -125,7 +126,7 @@ static struct holder find_holder(const struct question *question)
     return found;
 }
 
-/* With an access list, anybody might be allowed to write. */
+/* Returns the most trusted holder of a lock on an open file. With an access list, anyone might be allowed to write. */
 static struct holder find_holder_of(int fd, uid_t friend, bool alone)
 {
     struct question question = {.friend = friend, .alone = alone};
@@ -142,7 +143,8 @@ pid_t lock_find_holder(const struct stat *about, bool alone)
     return found.standing > STRANGER ? found.pid : 0;
 }
 
-static bool is_refused(int fd, int kind)
+/* Tries flock() without waiting, and returns true if another holder prevents it. Otherwise the lock is kept. */
+static bool is_flock_refused(int fd, int kind)
 {
     return flock(fd, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
@@ -154,7 +156,8 @@ bool lock_is_held(int fd)
     struct flock anybody = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (fcntl(fd, F_OFD_GETLK, &writer) == 0 && writer.l_type != F_UNLCK)
         return true;
-    bool is_locked = is_refused(fd, LOCK_EX), is_alone = is_locked && is_refused(fd, LOCK_SH);
+    bool is_locked = is_flock_refused(fd, LOCK_EX),
+         is_alone = is_locked && is_flock_refused(fd, LOCK_SH);
     (void)flock(fd, LOCK_UN);
     if (is_locked)
         return find_holder_of(fd, 0, is_alone).standing != STRANGER;
@@ -199,7 +202,7 @@ static bool take_lock_file(struct folder_lock *lock, int kind)
             lock->file = open_lock_file(lock->folder);
         if (lock->file < 0 && errno != ENOENT)
             return true;
-        if (lock->file >= 0 && is_refused(lock->file, kind))
+        if (lock->file >= 0 && is_flock_refused(lock->file, kind))
             return false;
         if (lock->file >= 0 && is_file_in_place(lock))
             return true;
@@ -219,10 +222,10 @@ bool lock_take_folder(struct folder_lock *lock, const char *path, int kind, uid_
     if (lock->folder < 0)
         return true;
     if (take_lock_file(lock, kind)) {
-        if (!is_refused(lock->folder, kind))
+        if (!is_flock_refused(lock->folder, kind))
             return true;
         found = find_holder_of(lock->folder, friend, kind == LOCK_SH);
-        if (!is_refused(lock->folder, kind) || /* it has ended meanwhile */
+        if (!is_flock_refused(lock->folder, kind) || /* it has ended meanwhile */
             found.standing == STRANGER || (found.standing != INSIDER && lock->file >= 0))
             return true;
     } else {
@@ -236,7 +239,7 @@ bool lock_take_folder(struct folder_lock *lock, const char *path, int kind, uid_
 /* Only the last holder can make its lock exclusive. */
 void lock_release_folder(struct folder_lock *lock)
 {
-    if (lock->file >= 0 && !is_refused(lock->file, LOCK_EX) && is_file_in_place(lock))
+    if (lock->file >= 0 && !is_flock_refused(lock->file, LOCK_EX) && is_file_in_place(lock))
         (void)unlinkat(lock->folder, LOCK_FILE_NAME, 0);
     disk_close(&lock->folder);
     disk_close(&lock->file);

@@ -5,7 +5,8 @@
 
 #include "node/base/lock.h"
 
-static const char *locked(pid_t *pid)
+/* Returns the path of a package manager's lock that is held, and sets *pid to its holder; NULL if there is none. */
+static const char *find_held_lock(pid_t *pid)
 {
     static const char *const usual[] = {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock",
                                         "/var/lib/rpm/.rpm.lock", "/ostree/lock"};
@@ -22,11 +23,11 @@ static const char *locked(pid_t *pid)
 const char *packages_locked(void)
 {
     pid_t pid;
-    return locked(&pid);
+    return find_held_lock(&pid);
 }
 
 bool packages_locked_by(pid_t group)
 {
     pid_t pid;
-    return locked(&pid) && pid > 0 && getpgid(pid) == group;
+    return find_held_lock(&pid) && pid > 0 && getpgid(pid) == group;
 }

@@ -16,7 +16,7 @@
 #define ENTRIES_MAX 64 /* a longer list is not one of a few */
 
 /* What the mask lets through of the rights of all who are neither owner nor others. */
-static unsigned mask_of(const struct posix_acl_xattr_entry *entries, size_t count)
+static unsigned find_acl_mask(const struct posix_acl_xattr_entry *entries, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         if (le16toh(entries[i].e_tag) == ACL_MASK)
@@ -24,7 +24,7 @@ static unsigned mask_of(const struct posix_acl_xattr_entry *entries, size_t coun
     return ~0u;
 }
 
-static bool is_ours(const struct posix_acl_xattr_entry *entry, unsigned mask)
+static bool is_entry_private(const struct posix_acl_xattr_entry *entry, unsigned mask)
 {
     unsigned tag = le16toh(entry->e_tag), user = le32toh(entry->e_id);
     if (tag == ACL_USER_OBJ || tag == ACL_MASK || (le16toh(entry->e_perm) & mask) == 0)
@@ -32,7 +32,8 @@ static bool is_ours(const struct posix_acl_xattr_entry *entry, unsigned mask)
     return tag == ACL_USER && (user == 0 || user == geteuid());
 }
 
-static bool are_ours(int fd, const struct stat *about)
+/* Returns whether the mode and the access list give rights only to the owner, root and our own user. */
+static bool is_file_private(int fd, const struct stat *about)
 {
     struct {
         struct posix_acl_xattr_header head;
@@ -45,9 +46,9 @@ static bool are_ours(int fd, const struct stat *about)
     if (size < (ssize_t)sizeof list.head || le32toh(list.head.a_version) != POSIX_ACL_XATTR_VERSION)
         return false; /* there is no list: the bits are the group's */
     size_t count = ((size_t)size - sizeof list.head) / sizeof list.entries[0];
-    unsigned mask = mask_of(list.entries, count);
+    unsigned mask = find_acl_mask(list.entries, count);
     for (size_t i = 0; i < count; i++)
-        if (!is_ours(&list.entries[i], mask))
+        if (!is_entry_private(&list.entries[i], mask))
             return false;
     return true;
 }
@@ -60,7 +61,7 @@ bool readers_check(int fd, enum readers_of what, struct stat *about, struct faul
     if (what != READERS_OF_FOLDER && !S_ISREG(about->st_mode) &&
         !(what == READERS_OF_PIPE && S_ISFIFO(about->st_mode)))
         return fault_set(fault, "is not a file");
-    return are_ours(fd, about) ||
+    return is_file_private(fd, about) ||
            fault_set(fault,
                      "others can read it or write to it (mode %04o); expected 0%s: `chmod %s` it "
                      "and consider who can have a copy",

@@ -8,20 +8,20 @@
 #define LINE_MAX_BYTES 2000
 #define QUOTED_BEFORE 120 /* bytes of a line, before the words that show a failure */
 
-static bool begins(const char *line, const char *words)
+static bool starts_with(const char *line, const char *words)
 {
     return strncmp(line, words, strlen(words)) == 0;
 }
 
-static bool is_end(const char *line)
+static bool is_go_panic(const char *line)
 {
-    return begins(line, "panic: ") || begins(line, "fatal error: ");
+    return starts_with(line, "panic: ") || starts_with(line, "fatal error: ");
 }
 
-/* "Usage:", "  noded start [flags]", "Global Flags:", "Use "noded --help" for ...": as cobra explains a command. */
-static bool is_use(const char *line)
+/* Returns whether the line looks like cobra's usage text: "Usage:", an indented line, or "Use ... --help". */
+static bool is_usage_line(const char *line)
 {
-    return *line == ' ' || begins(line, "Use \"") || line[strlen(line) - 1] == ':';
+    return *line == ' ' || starts_with(line, "Use \"") || line[strlen(line) - 1] == ':';
 }
 
 /* Copies a line without its colour codes. Where a line has been made harmless already, their escape has become '?'. */
@@ -45,7 +45,8 @@ void reason_follow(char *reason, size_t room, const char *coloured)
     char line[LINE_MAX_BYTES];
     if (!*strip_colours(coloured, line))
         return;
-    if (is_end(line) || !(is_end(reason) || (begins(reason, "Error: ") && is_use(line))))
+    if (is_go_panic(line) ||
+        !(is_go_panic(reason) || (starts_with(reason, "Error: ") && is_usage_line(line))))
         (void)text_shown(line, reason, room);
 }
 

@@ -71,16 +71,16 @@ void said_units_by(said_reader *reader)
 
 /* --- flags and variables --- */
 
-static char plain(char c)
+static char normalise_key_char(char c)
 {
     return c == '-' || c == '.' ? '_' : (char)tolower((unsigned char)c);
 }
 
-/* Up to the end of `key`; what follows, or NULL. */
-static const char *after(const char *text, const char *key)
+/* Returns what follows the prefix `key` in `text`, or NULL. Case is ignored, and '-', '.' and '_' are alike. */
+static const char *skip_key(const char *text, const char *key)
 {
     for (; *key; key++, text++)
-        if (plain(*text) != plain(*key))
+        if (normalise_key_char(*text) != normalise_key_char(*key))
             return NULL;
     return text;
 }
@@ -89,7 +89,7 @@ static const char *flag_value(char *const *args, const char *key)
 {
     const char *found = NULL;
     for (; args && *args; args++) {
-        const char *rest = strncmp(*args, "--", 2) == 0 ? after(*args + 2, key) : NULL;
+        const char *rest = strncmp(*args, "--", 2) == 0 ? skip_key(*args + 2, key) : NULL;
         if (rest && (*rest == '=' || (!*rest && args[1])))
             found = *rest ? rest + 1 : args[1];
     }
@@ -101,7 +101,7 @@ static const char *variable_value(const char *program, char *const *environment,
     char name[VARIABLE_MAX];
     snprintf(name, sizeof name, "%s_%s", program, key);
     for (; *environment; environment++) {
-        const char *rest = after(*environment, name);
+        const char *rest = skip_key(*environment, name);
         if (rest && *rest == '=' && rest[1])
             return rest + 1;
     }
@@ -127,7 +127,7 @@ struct words {
 };
 
 /* A file of /proc whose parts end with zero bytes. */
-static bool words_read(const char *pid, const char *file, struct words *words)
+static bool read_proc_words(const char *pid, const char *file, struct words *words)
 {
     char path[PATH_MAX];
     size_t count = 0;
@@ -156,8 +156,8 @@ static bool is_within(const char *path, const char *folder)
     return length > 0 && strncmp(path, folder, length) == 0 && path[length] == '/';
 }
 
-/* "/fast" of ".../fast/blockstore.db/LOCK", and the log of consensus. */
-static void file_take(const char *path, struct said_files *files)
+/* Notes the folder of the databases or the WAL, if this open file of a process shows it. */
+static void note_open_file(const char *path, struct said_files *files)
 {
     static const char lock[] = "/blockstore.db/LOCK";
     const char *store = strstr(path, "/blockstore.db"), *slash = strrchr(path, '/');
@@ -180,7 +180,7 @@ bool said_files(const char *process, const char *home, struct said_files *files)
     for (const char *name; (name = disk_next(list)) != NULL;) {
         (void)disk_link(dirfd(list), name, file, sizeof file);
         files->is_of = files->is_of || is_within(file, home) || is_within(file, data);
-        file_take(file, files);
+        note_open_file(file, files);
     }
     return files->works;
 }
@@ -197,51 +197,58 @@ static bool is_told_home(const char *process, const char *program, const struct 
     return realpath(path, real) && strcmp(real, home) == 0;
 }
 
-/* Of another user's process only the command line can be read. */
-static void process_take(const char *pid, const char *home, struct words *args, struct words *more)
+/* Records the options of a process if it is this home's node. Of a different user's process, only the command line can be read. */
+static void read_process_options(const char *pid, const char *home, struct words *args,
+                                 struct words *more)
 {
     char process[64];
     struct said_files files;
     snprintf(process, sizeof process, "/proc/%.20s", pid);
-    if (!words_read(pid, "cmdline", args) || (!said_files(process, home, &files) && !is_node(args)))
+    if (!read_proc_words(pid, "cmdline", args) ||
+        (!said_files(process, home, &files) && !is_node(args)))
         return;
     const char *program = launch_name(args->list[0]);
     more->list[0] = NULL;
-    (void)words_read(pid, "environ", more);
+    (void)read_proc_words(pid, "environ", more);
     if (!files.is_of && !is_told_home(process, program, args, more, home))
         return;
     for (size_t i = 0; i < NAMES; i++) {
-        const char *open = i == 0 ? files.databases : i == 1 ? files.wal : "";
+        const char *open = "";
+        if (i == 0)
+            open = files.databases;
+        else if (i == 1)
+            open = files.wal;
         snprintf(running.value[i], sizeof running.value[i], "%s", open);
         if (!*open)
             (void)said_by_words(program, args->list, more->list, names[i].whole, running.value[i]);
     }
 }
 
-static void unit_take(const char *program, char *const *args, char *const *environment)
+static void on_unit_read(const char *program, char *const *args, char *const *environment)
 {
     for (size_t i = 0; i < NAMES; i++)
         if (!said_by_words(program, args, environment, names[i].whole, running.written[i]))
             running.written[i][0] = '\0';
 }
 
-static void look(const char *home)
+/* Reads the options of the node's unit and of its running process into the cache. */
+static void refresh_options(const char *home)
 {
     for (size_t i = 0; i < NAMES; i++)
         if (names[i].passes)
             running.value[i][0] = '\0';
     if (*start_unit && unit_reader)
-        unit_reader(start_unit, unit_take);
+        unit_reader(start_unit, on_unit_read);
     struct words *words = malloc(2 * sizeof *words);
     DIR *LISTED list = words ? opendir("/proc") : NULL;
     for (const char *name; (name = disk_next(list)) != NULL;)
         if (isdigit((unsigned char)*name))
-            process_take(name, home, &words[0], &words[1]);
+            read_process_options(name, home, &words[0], &words[1]);
     free(words);
 }
 
-/* A place that is gone was another one's. */
-static bool is_there(const char *value, size_t index, const char *home)
+/* Returns whether a cached value is set and, if it is a path, still exists. A missing one was a different node's. */
+static bool is_value_usable(const char *value, size_t index, const char *home)
 {
     char path[2 * PATH_MAX];
     snprintf(path, sizeof path, "%s%s%s", *value == '/' ? "" : home, *value == '/' ? "" : "/",
@@ -249,9 +256,9 @@ static bool is_there(const char *value, size_t index, const char *home)
     return *value && (index > 1 || access(path, F_OK) == 0);
 }
 
-/* written: by its unit alone. */
-static bool by_running(const char *home, size_t index, bool written,
-                       char value[NODE_CONFIG_VALUE_MAX])
+/* Finds the option names[index] of the running node, or of its unit if `written`. Refreshes a cache that is older than LOOK_S. */
+static bool find_cached_option(const char *home, size_t index, bool written,
+                               char value[NODE_CONFIG_VALUE_MAX])
 {
     char real[PATH_MAX];
     time_t now = time(NULL);
@@ -266,10 +273,10 @@ static bool by_running(const char *home, size_t index, bool written,
     snprintf(running.home, sizeof running.home, "%s", real);
     if (now < running.looked || now >= running.looked + LOOK_S) {
         running.looked = now;
-        look(real);
+        refresh_options(real);
     }
     const char *found = written ? running.written[index] : running.value[index];
-    bool known = written ? *found != '\0' : is_there(found, index, real);
+    bool known = written ? *found != '\0' : is_value_usable(found, index, real);
     if (known)
         snprintf(value, NODE_CONFIG_VALUE_MAX, "%s", found);
     pthread_mutex_unlock(&running.lock);
@@ -283,9 +290,9 @@ bool said_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_
     size_t i = 0;
     while (i < NAMES && strcmp(names[i].key, key) != 0)
         i++;
-    if (i < NAMES && (by_running(home, i, false, value) ||
+    if (i < NAMES && (find_cached_option(home, i, false, value) ||
                       said_by_words(start_program, start_args, NULL, names[i].whole, value) ||
-                      by_running(home, i, true, value)))
+                      find_cached_option(home, i, true, value)))
         return true;
     return node_config_value(home, key, value) ||
            (i < NAMES && names[i].other && node_config_value(home, names[i].other, value));

@@ -1,4 +1,4 @@
-/* What a node was told, in the order in which it counts: by a flag, by a variable, by its files (proto/base/node_config.h).
+/* Finds the value of a node's option: a flag overrides a variable, which overrides its files (proto/base/node_config.h).
  *
  *     seid start --db-dir /fast            SEID_DB_DIR=/fast            db-dir = "/fast"
  *
@@ -24,7 +24,7 @@ typedef void said_reader(const char *unit, said_take *take);
 void said_unit(const char *unit);
 void said_units_by(said_reader *reader);
 
-/* By a flag or a variable; key: "halt-height", "consensus.wal_file". environment: NULL is ours. */
+/* Finds an option such as "halt-height" in the flags or the variables. `environment` NULL means our own. */
 bool said_by_words(const char *program, char *const *args, char *const *environment,
                    const char *key, char value[NODE_CONFIG_VALUE_MAX]);
 
@@ -39,7 +39,7 @@ struct said_files {
 /* home may be "". Returns `works`: false for another user's process, whose files only root may see. */
 bool said_files(const char *process, const char *home, struct said_files *files);
 
-/* The same as node_config_value(), of the node with this home, whichever way it was told. */
+/* Finds an option of the node with this home, like node_config_value(), but in its flags and variables too. */
 bool said_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX]);
 
 /* double_sign_check_height: a node ends itself at its start if one of so many latest blocks holds its signature. 0: it checks
