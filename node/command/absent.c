@@ -1,3 +1,4 @@
+/* Works out why no agent answers a command, and adds to the error what the operator should run. */
 #include "node/command/absent.h"
 
 #include <errno.h>
@@ -17,15 +18,17 @@
 #define WORD_MAX 32
 #define SHOWN_MAX 200 /* of a path */
 
-/* --- what systemd says of the service --- */
+/* --- the state of the agent's systemd service --- */
 
 struct service {
     char name[SETTINGS_SERVICE_MAX]; /* "stagger@gaia" */
     char load[WORD_MAX], active[WORD_MAX], sub[WORD_MAX];
-    char config[SHOWN_MAX]; /* with which it is started; "": not known */
+    char config[SHOWN_MAX]; /* the --config of its ExecStart; "": not known */
 };
 
-static bool word_ask(sd_bus *bus, const char *path, const char *name, char out[WORD_MAX])
+/* Reads a string property of the systemd unit at the D-Bus path. Returns false, with "" in `out`,
+ * if that fails. */
+static bool read_unit_property(sd_bus *bus, const char *path, const char *name, char out[WORD_MAX])
 {
     char *word = NULL;
     bool good =
@@ -35,8 +38,9 @@ static bool word_ask(sd_bus *bus, const char *path, const char *name, char out[W
     return good;
 }
 
-/* The words of its ExecStart. */
-static void config_find(sd_bus_message *answer, char out[SHOWN_MAX])
+/* Copies the value of --config from systemd's ExecStart property to `out`. Leaves `out` as it is if
+ * there is no such option. */
+static void find_config_argument(sd_bus_message *answer, char out[SHOWN_MAX])
 {
     const char *word = NULL, *option = "--config";
     size_t length = strlen(option);
@@ -54,37 +58,41 @@ static void config_find(sd_bus_message *answer, char out[SHOWN_MAX])
     }
 }
 
-/* The name is given. False: there is no systemd, or it has no such service. */
-static bool service_ask(struct service *service)
+/* Fills in the state and the configuration file of the service `service->name` from systemd.
+ * Returns false if there is no systemd or no such service. */
+static bool query_service(struct service *service)
 {
     char unit[SETTINGS_SERVICE_MAX + 8];
     sd_bus *bus = NULL;
     sd_bus_message *answer = NULL, *words = NULL;
     const char *path = NULL;
     (void)snprintf(unit, sizeof unit, "%s.service", service->name);
-    bool good =
-        sd_bus_open_system(&bus) >= 0 && sd_bus_set_method_call_timeout(bus, ANSWER_US) >= 0 &&
-        sd_bus_call_method(bus, SYSTEMD, "/org/freedesktop/systemd1", SYSTEMD ".Manager",
-                           "LoadUnit", NULL, &answer, "s", unit) >= 0 &&
-        sd_bus_message_read(answer, "o", &path) > 0 &&
-        word_ask(bus, path, "LoadState", service->load) &&
-        word_ask(bus, path, "ActiveState", service->active) &&
-        word_ask(bus, path, "SubState", service->sub) && strcmp(service->load, "loaded") == 0;
+    bool good = sd_bus_open_system(&bus) >= 0 &&
+                sd_bus_set_method_call_timeout(bus, ANSWER_US) >= 0 &&
+                sd_bus_call_method(bus, SYSTEMD, "/org/freedesktop/systemd1", SYSTEMD ".Manager",
+                                   "LoadUnit", NULL, &answer, "s", unit) >= 0 &&
+                sd_bus_message_read(answer, "o", &path) > 0 &&
+                read_unit_property(bus, path, "LoadState", service->load) &&
+                read_unit_property(bus, path, "ActiveState", service->active) &&
+                read_unit_property(bus, path, "SubState", service->sub) &&
+                strcmp(service->load, "loaded") == 0;
     if (good && sd_bus_get_property(bus, SYSTEMD, path, SYSTEMD ".Service", "ExecStart", NULL,
                                     &words, "a(sasbttttuii)") >= 0)
-        config_find(words, service->config);
+        find_config_argument(words, service->config);
     sd_bus_message_unref(words);
     sd_bus_message_unref(answer);
     sd_bus_flush_close_unref(bus);
     return good;
 }
 
-/* --- the lines --- */
+/* --- advice for the operator --- */
 
-/* Whether a service is meant: neither a folder nor a configuration elsewhere is named, and ./stagger has no agent. */
-static bool means_service(const struct settings *settings, const char *file,
-                          char installed[SETTINGS_PATH_MAX], int why,
-                          char service[SETTINGS_SERVICE_MAX])
+/* Returns whether the command is addressed to an installed service, and writes that service's name
+ * and the installed configuration's path. It is if no other folder or configuration was specified,
+ * and ./stagger has no agent. `why` is the errno of the failed connection. */
+static bool targets_service(const struct settings *settings, const char *file,
+                            char installed[SETTINGS_PATH_MAX], int why,
+                            char service[SETTINGS_SERVICE_MAX])
 {
     RIGHTS_AS(0);
     char known[SETTINGS_PATH_MAX];
@@ -98,21 +106,22 @@ static bool means_service(const struct settings *settings, const char *file,
     return file || (why != ECONNREFUSED && access(known, F_OK) != 0);
 }
 
-static bool is_one_of(const char *word, const char *one, const char *other)
+static bool equals_either(const char *word, const char *one, const char *other)
 {
     return strcmp(word, one) == 0 || strcmp(word, other) == 0;
 }
 
-/* False: the service runs as it should, as far as systemd knows. */
-static bool service_explain(const struct service *service, const char *command, const char *file,
-                            struct fault *fault)
+/* Writes advice to `fault` if the service is stopped, keeps exiting, or uses a configuration other
+ * than `file`. Returns false if systemd shows nothing wrong. */
+static bool explain_service_state(const struct service *service, const char *command,
+                                  const char *file, struct fault *fault)
 {
     const char *sudo = rights_find_caller() == 0 ? "" : "sudo ";
-    if (is_one_of(service->active, "inactive", "deactivating"))
+    if (equals_either(service->active, "inactive", "deactivating"))
         (void)fault_set(fault,
                         "the service %s is not running: start it with `%ssystemctl start %s`",
                         service->name, sudo, service->name);
-    else if (is_one_of(service->sub, "failed", "auto-restart"))
+    else if (equals_either(service->sub, "failed", "auto-restart"))
         (void)fault_set(fault, "the service %s keeps exiting: `%sjournalctl -u %s -n 20` shows why",
                         service->name, sudo, service->name);
     else if (*service->config && (!file || strcmp(service->config, file) != 0))
@@ -124,8 +133,9 @@ static bool service_explain(const struct service *service, const char *command, 
     return true;
 }
 
-/* Whose folder it is; "": ours, nobody's whom this host knows by name, or it is not there. */
-static void owner_find(const struct settings *settings, char out[WORD_MAX])
+/* Writes the name of the user who owns agent.dir. Writes "" if that is the caller, if the owner has
+ * no name on this host, or if the folder is missing. */
+static void find_agent_dir_owner(const struct settings *settings, char out[WORD_MAX])
 {
     RIGHTS_AS(0);
     struct stat about;
@@ -137,21 +147,25 @@ static void owner_find(const struct settings *settings, char out[WORD_MAX])
     (void)snprintf(out, WORD_MAX, "%s", user ? user->pw_name : "");
 }
 
-/* "runuser -u stagger -- stagger run --config FILE" */
-static void run_write(const struct settings *settings, const char *command, char out[FAULT_MAX])
+/* Writes the shell line that runs `command` with these settings as the owner of agent.dir, such as
+ * "runuser -u stagger -- stagger run --config FILE". */
+static void format_run_command(const struct settings *settings, const char *command,
+                               char out[FAULT_MAX])
 {
     bool unnamed;
     const char *file = settings_file(settings, &unnamed);
     char owner[WORD_MAX];
-    owner_find(settings, owner);
+    find_agent_dir_owner(settings, owner);
     bool other = *owner && rights_find_caller() == 0, names = file && !unnamed;
     (void)snprintf(out, FAULT_MAX, "%s%s%sstagger %s%s%s", other ? "runuser -u " : "",
                    other ? owner : "", other ? " -- " : "", command, names ? " --config " : "",
                    names ? file : "");
 }
 
-static void explain(const struct settings *settings, const char *command, int why,
-                    struct fault *fault)
+/* Rewrites `fault` with the advice that fits the errno `why` of a failed connection to the agent.
+ * absent.h has the table of cases. */
+static void explain_connect_error(const struct settings *settings, const char *command, int why,
+                                  struct fault *fault)
 {
     bool unnamed;
     const char *file = settings_file(settings, &unnamed);
@@ -160,8 +174,8 @@ static void explain(const struct settings *settings, const char *command, int wh
     struct service service = {.name = ""};
     if (why != ENOENT && why != ENOTDIR && why != ECONNREFUSED && why != EACCES && why != EPERM)
         return;
-    bool meant = means_service(settings, file, installed, why, service.name);
-    bool known = meant && service_ask(&service);
+    bool meant = targets_service(settings, file, installed, why, service.name);
+    bool known = meant && query_service(&service);
     if (meant && !file && settings_is_example(installed, installed) &&
         (!known || strcmp(service.config, installed) == 0)) {
         const char *sudo = rights_find_caller() == 0 ? "" : "sudo ";
@@ -174,9 +188,9 @@ static void explain(const struct settings *settings, const char *command, int wh
                             sudo);
         return;
     }
-    if (known && service_explain(&service, command, file, fault))
+    if (known && explain_service_state(&service, command, file, fault))
         return;
-    run_write(settings, "run", run);
+    format_run_command(settings, "run", run);
     if (why == EACCES || why == EPERM)
         (void)fault_set(fault, "%s: `sudo stagger %s`", fact.text, command);
     else if (known)
@@ -195,7 +209,7 @@ void absent_explain(const struct settings *settings, const char *command, int wh
                     struct fault *fault)
 {
     struct advice left = {.text = ""};
-    explain(settings, command, why, fault);
+    explain_connect_error(settings, command, why, fault);
     if (strcmp(command, "status") == 0 && (why == ENOENT || why == ECONNREFUSED))
         left = remedy_left(settings);
     if (*left.text && strlen(fault->text) + strlen(left.text) + 3 < sizeof fault->text)
@@ -211,10 +225,10 @@ bool absent_may_run(const struct settings *settings, const char *command, struct
     if (!settings_find_agent_dir(settings))
         return fault_set(
             fault, "./stagger belongs to a different user: set agent.dir to a folder of your own");
-    owner_find(settings, owner);
+    find_agent_dir_owner(settings, owner);
     if (!unnamed || rights_find_caller() != 0 || !*owner)
         return true;
-    run_write(settings, command, run);
+    format_run_command(settings, command, run);
     return fault_set(
         fault,
         "the agent of %.100s runs as %s: `systemctl start stagger`, or without systemd `%.150s`",

@@ -1,11 +1,14 @@
+/* Queries DCL for its trustees and its approved and rejected upgrades, and formats the result. */
 #include "node/command/chain_decided.h"
 
 #include <string.h>
 
 #define PAGES_MAX 100 /* of accounts */
 
-static bool is_answered(struct session *session, const struct query *query,
-                        struct reply_query *reply)
+/* Sends the query to the node that supplied the chain's status. Returns true if the reply has code
+ * 0; the caller then destroys the reply. */
+static bool query_successfully(struct session *session, const struct query *query,
+                               struct reply_query *reply)
 {
     if (!session_query(session, query, session_facts(session)->status_at.endpoint, reply))
         return false;
@@ -15,7 +18,9 @@ static bool is_answered(struct session *session, const struct query *query,
     return false;
 }
 
-static uint32_t trustees_count(struct session *session)
+/* Counts the trustees in the chain's paged list of accounts. Returns 0 if a query fails or there
+ * are too many pages. */
+static uint32_t count_trustees(struct session *session)
 {
     uint8_t key[QUERY_KEY_MAX];
     size_t key_size = 0;
@@ -24,7 +29,7 @@ static uint32_t trustees_count(struct session *session)
         struct query query;
         struct reply_query reply;
         query_trustees(key, key_size, &query);
-        if (!is_answered(session, &query, &reply))
+        if (!query_successfully(session, &query, &reply))
             return 0;
         bool good =
             query_trustees_read(reply.value, reply.value_size, &count, key, &key_size, NULL);
@@ -35,26 +40,30 @@ static uint32_t trustees_count(struct session *session)
     return 0;
 }
 
-static void list_ask(struct session *session, bool approved, struct query_ballots *list)
+/* Fetches the approved upgrades, or the rejected ones, into `list`. It stays empty on an error. */
+static void query_decided_upgrades(struct session *session, bool approved,
+                                   struct query_ballots *list)
 {
     struct fault unused;
     struct query query;
     struct reply_query reply;
     query_decided(approved, &query);
-    if (!is_answered(session, &query, &reply))
+    if (!query_successfully(session, &query, &reply))
         return;
     if (!query_ballots_read(&query_dcl, reply.value, reply.value_size, list, &unused))
         *list = (struct query_ballots){0};
     reply_query_destroy(&reply);
 }
 
-static int64_t applied_ask(struct session *session, const char *name)
+/* Returns the height at which the upgrade of this name was applied; 0 if it was not, or on an
+ * error. */
+static int64_t query_applied_height(struct session *session, const char *name)
 {
     struct query query;
     struct reply_query reply;
     int64_t height = 0;
     query_applied(name, &query);
-    if (!is_answered(session, &query, &reply))
+    if (!query_successfully(session, &query, &reply))
         return 0;
     if (!query_applied_read(reply.value, reply.value_size, &height, NULL))
         height = 0;
@@ -62,14 +71,17 @@ static int64_t applied_ask(struct session *session, const char *name)
     return height;
 }
 
-static void list_add(struct session *session, struct chain_decided *decided, bool approved)
+/* Appends the approved upgrades, or the rejected ones, to `decided`, each with the height at which
+ * it was applied. */
+static void add_decided_upgrades(struct session *session, struct chain_decided *decided,
+                                 bool approved)
 {
     struct query_ballots *list = approved ? &decided->approved : &decided->rejected;
-    list_ask(session, approved, list);
+    query_decided_upgrades(session, approved, list);
     for (uint32_t i = 0; i < list->count; i++) {
         const struct query_plan *plan = &list->ballots[i].plan;
-        int64_t height = applied_ask(session, plan->name);
-        bool later = !approved && height != plan->height; /* one of that name was approved then */
+        int64_t height = query_applied_height(session, plan->name);
+        bool later = !approved && height != plan->height; /* a namesake was approved later */
         decided->list[decided->count].plan = plan;
         decided->list[decided->count].rejected = !approved;
         decided->list[decided->count++].applied = later ? 0 : height;
@@ -82,9 +94,9 @@ void chain_decided_ask(struct session *session, struct chain_decided *decided)
     *decided = (struct chain_decided){0};
     if (!driver->actions[TX_DO_APPROVE_UPGRADE])
         return;
-    decided->trustees = trustees_count(session);
-    list_add(session, decided, true);
-    list_add(session, decided, false);
+    decided->trustees = count_trustees(session);
+    add_decided_upgrades(session, decided, true);
+    add_decided_upgrades(session, decided, false);
 }
 
 void chain_decided_end(struct chain_decided *decided)
@@ -98,16 +110,19 @@ uint32_t chain_decided_needed(const struct chain_decided *decided)
     return (2 * decided->trustees + 2) / 3;
 }
 
-/* --- what became of them --- */
+/* --- output --- */
 
-/* dcld up to 1.5.2 schedules an upgrade when enough trustees have rejected it. */
-static const char *state_of(const struct chain_look *look, const struct query_plan *plan,
-                            int64_t applied, const char *otherwise)
+/* Returns "applied" or "scheduled" if the plan is that, and else `otherwise`. Even a rejected plan
+ * can be either: dcld up to 1.5.2 schedules an upgrade when enough trustees have rejected it. */
+static const char *name_upgrade_state(const struct chain_look *look, const struct query_plan *plan,
+                                      int64_t applied, const char *otherwise)
 {
     const struct query_plan *next = &look->facts->next;
     bool scheduled =
         next->present && next->height == plan->height && strcmp(next->name, plan->name) == 0;
-    return applied > 0 ? "applied" : scheduled ? "scheduled" : otherwise;
+    if (applied > 0)
+        return "applied";
+    return scheduled ? "scheduled" : otherwise;
 }
 
 json_t *chain_decided_json(const struct chain_look *look, const struct chain_decided *decided)
@@ -117,12 +132,12 @@ json_t *chain_decided_json(const struct chain_look *look, const struct chain_dec
         const struct query_plan *plan = decided->list[i].plan;
         int64_t applied = decided->list[i].applied;
         const char *otherwise = decided->list[i].rejected ? "rejected" : "replaced";
-        json_array_append_new(list,
-                              json_pack("{s:o, s:I, s:s, s:o, s:o}", "name", json_text(plan->name),
-                                        "height", (json_int_t)plan->height, "state",
-                                        state_of(look, plan, applied, otherwise), "applied",
-                                        applied > 0 ? json_integer(applied) : json_null(), "info",
-                                        json_hide_secrets(plan->info)));
+        json_array_append_new(
+            list, json_pack("{s:o, s:I, s:s, s:o, s:o}", "name", json_text(plan->name), "height",
+                            (json_int_t)plan->height, "state",
+                            name_upgrade_state(look, plan, applied, otherwise), "applied",
+                            applied > 0 ? json_integer(applied) : json_null(), "info",
+                            json_hide_secrets(plan->info)));
     }
     return list;
 }

@@ -1,3 +1,5 @@
+/* Dispatches a command line: finds the subcommand, parses its options, runs it and reports
+ * errors. */
 #include "node/command/commands.h"
 
 #include <assert.h>
@@ -14,8 +16,9 @@
 
 #define LINE_BYTES 4096
 
-/* What is left to be said: why it failed, or that not all that it has printed arrives. */
-static int command_end(const struct command_call *call, int status)
+/* Prints the error of a failed command, and returns its exit status. A command that succeeded fails
+ * here if its standard output could not be written. */
+static int report_command_result(const struct command_call *call, int status)
 {
     const char *name = call->command->name;
     bool is_denied = rights_are_reduced() && strstr(call->fault.text, strerror(EACCES));
@@ -31,45 +34,51 @@ static int command_end(const struct command_call *call, int status)
     return COMMAND_USAGE;
 }
 
-/* --- families --- */
+/* --- families: commands that have subcommands --- */
 
-/* Its name without the family's. */
-static const char *word_of(const struct command *family, const struct command *command)
+/* Returns the command's name without its family's: "list" for "backup list". */
+static const char *get_subcommand_name(const struct command *family, const struct command *command)
 {
     return command->name + strlen(family->name) + 1;
 }
 
-static const struct command *command_at(const struct command *family, int place)
+/* Returns the family's subcommand with the index `place`, or NULL after the last one. */
+static const struct command *get_subcommand_at(const struct command *family, int place)
 {
     const struct command *rows = family->family->rows;
-    return !rows ? family->family->list[place].command : rows[place].name ? rows + place : NULL;
+    if (!rows)
+        return family->family->list[place].command;
+    return rows[place].name ? rows + place : NULL;
 }
 
 const struct command *command_of(const struct command *family, int argc, char **argv)
 {
     const struct command *one;
-    for (int i = 0; argc > 1 && (one = command_at(family, i)); i++)
-        if (strcmp(argv[1], word_of(family, one)) == 0)
+    for (int i = 0; argc > 1 && (one = get_subcommand_at(family, i)); i++)
+        if (strcmp(argv[1], get_subcommand_name(family, one)) == 0)
             return one;
     return NULL;
 }
 
-static int family_help(const struct command *family)
+/* Prints the family's usage with a line for each subcommand, and returns the exit status. */
+static int print_family_help(const struct command *family)
 {
     const struct command *one;
     puts(family->family->begin);
-    for (int i = 0; (one = command_at(family, i)); i++) {
+    for (int i = 0; (one = get_subcommand_at(family, i)); i++) {
         const char *summary = family->family->list[i].summary,
                    *text = summary ? summary : one->about;
         int length = (int)(summary ? strlen(text) : strcspn(text, "."));
         if (length > 0)
-            printf("  %-*s %.*s\n", family->family->columns, word_of(family, one), length, text);
+            printf("  %-*s %.*s\n", family->family->columns, get_subcommand_name(family, one),
+                   length, text);
     }
     puts(family->family->end);
     return fflush(stdout) == 0 && !ferror(stdout) ? COMMAND_DONE : COMMAND_USAGE;
 }
 
-static int family_do(const struct command *family, int argc, char **argv)
+/* Runs the subcommand in argv[1], or prints the help or a usage error. Returns the exit status. */
+static int run_subcommand(const struct command *family, int argc, char **argv)
 {
     char quoted[INPUT_QUOTE_MAX];
     const char *word = argc > 1 ? argv[1] : "", *name = family->name;
@@ -79,9 +88,9 @@ static int family_do(const struct command *family, int argc, char **argv)
     if (command)
         return command_do(command, argc - 1, argv + 1);
     if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0)
-        return family_help(family);
-    for (int i = 0; (command = command_at(family, i)); i++)
-        input_nearest_offer(&nearest, word_of(family, command));
+        return print_family_help(family);
+    for (int i = 0; (command = get_subcommand_at(family, i)); i++)
+        input_nearest_offer(&nearest, get_subcommand_name(family, command));
     if (expected)
         stderr_say(name, "%s; see stagger %s --help", expected, name);
     else if (argc < 2)
@@ -92,7 +101,7 @@ static int family_do(const struct command *family, int argc, char **argv)
     return COMMAND_USAGE;
 }
 
-/* --- one command --- */
+/* --- running one command --- */
 
 bool take_filled(void *at, const char *value, struct fault *fault)
 {
@@ -103,7 +112,7 @@ bool take_filled(void *at, const char *value, struct fault *fault)
 int command_do(const struct command *command, int argc, char **argv)
 {
     if (command->family)
-        return family_do(command, argc, argv);
+        return run_subcommand(command, argc, argv);
     const struct command_input *input = command->input;
     struct command_call call = {
         .command = command, .argc = argc, .argv = argv, .wishes = calloc(1, input->wishes + 1)};
@@ -113,7 +122,7 @@ int command_do(const struct command *command, int argc, char **argv)
         status = command->run(&call);
     else if (*call.fault.text)
         status = COMMAND_USAGE;
-    status = command_end(&call, status);
+    status = report_command_result(&call, status);
     settings_destroy(&call.settings);
     if (input->clear)
         input->clear(call.wishes);
@@ -126,10 +135,12 @@ struct scratch {
     int (*work)(struct command_call *call, const char *folder);
 };
 
-static int scratch_do(void *owner, const char *folder)
+/* Runs the command's work in the temporary folder, reports its result, and returns the exit
+ * status. */
+static int on_scratch_folder_ready(void *owner, const char *folder)
 {
     const struct scratch *scratch = owner;
-    return command_end(scratch->call, scratch->work(scratch->call, folder));
+    return report_command_result(scratch->call, scratch->work(scratch->call, folder));
 }
 
 int command_scratch(struct command_call *call,
@@ -138,7 +149,8 @@ int command_scratch(struct command_call *call,
 {
     struct scratch scratch = {call, work};
     int status;
-    return scratch_work(scratch_do, &scratch, &status, &call->fault) ? status : (int)lacking;
+    return scratch_work(on_scratch_folder_ready, &scratch, &status, &call->fault) ? status
+                                                                                  : (int)lacking;
 }
 
 int command_fail(struct command_call *call, enum command_status status, const char *format, ...)

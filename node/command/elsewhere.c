@@ -1,3 +1,4 @@
+/* Guards against double signing: detects that the validator's key signs on a different host. */
 #include "node/command/elsewhere.h"
 
 #include <czmq.h>
@@ -15,10 +16,11 @@
 #include "proto/base/encoding.h"
 
 #define MARK "signs-elsewhere" /* in agent.dir */
-#define LOOKS 60
-#define LOOK_MS 500
+#define POLLS_MAX 60
+#define POLL_MS 500
 
-/* A copy of that file speaks of nobody: it has the number of another one. */
+/* Returns whether an agent has run the node from this home on this host, as HOME/stagger.pid shows.
+ * A copy of that file does not count: it records the original's inode number. */
 static bool has_run_here(const char *home)
 {
     struct identity identity;
@@ -28,8 +30,9 @@ static bool has_run_here(const char *home)
     return fd >= 0 && identity_read(&identity, fd);
 }
 
-/* Of the key that lies in this home. */
-static bool address_read(const char *home, uint8_t address[ADDRESS_SIZE])
+/* Reads the validator's address from the key file in this home. Returns false if there is none, or
+ * if the node uses a remote signer. */
+static bool read_validator_address(const char *home, uint8_t address[ADDRESS_SIZE])
 {
     char path[PLACE_MAX], signer[NODE_CONFIG_VALUE_MAX];
     snprintf(path, sizeof path, "%.8000s/config/priv_validator_key.json", home);
@@ -42,8 +45,10 @@ static bool address_read(const char *home, uint8_t address[ADDRESS_SIZE])
     return good;
 }
 
-/* The latest block with its signature; 0: none of the last ones, or nobody tells. */
-static uint64_t signed_at(struct session *session, const uint8_t address[ADDRESS_SIZE])
+/* Returns the latest height if that block has the validator's signature, and the oldest of the
+ * recent heights if only an earlier block has it. Returns 0 if none has it, or no node answers. */
+static uint64_t find_last_signed_height(struct session *session,
+                                        const uint8_t address[ADDRESS_SIZE])
 {
     struct liveness liveness;
     struct fault unused;
@@ -61,25 +66,28 @@ static uint64_t signed_at(struct session *session, const uint8_t address[ADDRESS
     return height;
 }
 
-/* What was signed last may have been copied a moment ago: then a few blocks more show whether the key still signs. A node that somebody
- * else has started from this very home signs here: its file is written before its signature is sent, so it is read after the blocks. */
-static bool signs_on(const struct settings *settings, const char *home,
-                     const uint8_t address[ADDRESS_SIZE])
+/* Returns whether the chain has a signature of this key above the height in the home's signing
+ * state. The home might have been copied a moment ago, so this watches a few more blocks. A node
+ * that someone else has started from this same home signs here: it writes its state before it sends
+ * a signature, so the state is read after the blocks. */
+static bool is_signing_elsewhere(const struct settings *settings, const char *home,
+                                 const uint8_t address[ADDRESS_SIZE])
 {
     uint64_t height = 0, first = place_signed_height(home), ours = first;
     struct session *session = session_open_any("run", settings, NULL);
-    for (int i = 0; session && i < LOOKS && ours == first; i++) {
-        height = signed_at(session, address);
+    for (int i = 0; session && i < POLLS_MAX && ours == first; i++) {
+        height = find_last_signed_height(session, address);
         ours = place_signed_height(home);
         if (height == 0 || height > ours)
             break;
-        zclock_sleep(LOOK_MS);
+        zclock_sleep(POLL_MS);
     }
     session_close(&session);
     return height > ours;
 }
 
-static bool refuse(const char *mark, struct fault *fault)
+/* Sets the error that refuses to start the node, with the marker file to remove. Returns false. */
+static bool refuse_second_signer(const char *mark, struct fault *fault)
 {
     return fault_set(fault,
                      "a different host signs with this validator's key: a second node would cost "
@@ -97,13 +105,13 @@ bool elsewhere_may_start(const struct settings *settings, struct fault *fault)
     snprintf(mark, sizeof mark, "%.8000s/" MARK, dir);
     if (!runtime_driver(settings)->is_parent || !home || has_run_here(home) ||
         settings_bool(settings, SETTING_RUNTIME_SIGNS_ON) ||
-        !settings_given(settings, SETTING_CHAIN_OTHERS) || !address_read(home, address))
+        !settings_given(settings, SETTING_CHAIN_OTHERS) || !read_validator_address(home, address))
         return true;
     if (access(mark, F_OK) == 0)
-        return refuse(mark, fault);
-    if (!signs_on(settings, home, address))
+        return refuse_second_signer(mark, fault);
+    if (!is_signing_elsewhere(settings, home, address))
         return true;
     if (!folder_make_for_agent(dir, &unused) || !file_save(dir, MARK, "", 0, &unused))
-        return fault_set(fault, "%s", unused.text); /* it would start with the next try */
-    return refuse(mark, fault);
+        return fault_set(fault, "%s", unused.text); /* no marker: the next try would start */
+    return refuse_second_signer(mark, fault);
 }

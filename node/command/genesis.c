@@ -1,4 +1,4 @@
-/* `stagger genesis COMMAND`: the table of its commands. */
+/* `stagger genesis COMMAND`: the table of subcommands, and the reading of their input files. */
 #include "node/command/genesis.h"
 
 #include "node/base/rights.h"

@@ -9,10 +9,11 @@
 
 extern const struct command genesis_check, genesis_diff, genesis_digest, genesis_rehearse;
 
-/* The option --drop, into a struct update_wishes. */
+/* Parses a value of --drop into the struct update_wishes at `at`. */
 bool genesis_take_drop(void *at, const char *value, struct fault *fault);
 
-/* These read what the caller has named, with the rights of the user who controls it. */
+/* These read a state, a plan or rules from a path on the command line, with the rights of the user
+ * who controls that path. */
 struct state *genesis_open_named(const char *path, struct fault *fault);
 MUST_CHECK bool genesis_read_named_plan(const char *path, struct genesis_plan_file *plan,
                                         struct fault *fault);

@@ -1,4 +1,5 @@
-/* `stagger genesis check` and `stagger genesis rehearse` */
+/* `stagger genesis check` and `stagger genesis rehearse`: start local nodes on a genesis to see
+ * whether it produces blocks. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -11,44 +12,48 @@
 
 enum { CHECK = 1, REHEARSE = 2 };
 
-struct wishes {
+struct arguments {
     const char *program, *rules;
     bool sandbox;
     uint64_t validators; /* 0: not given */
     struct update_wishes update;
 };
 
-/* Writes the genesis that an update makes of the export, under an id that no network has. */
-static bool update_write_to(const char *path, const struct wishes *wishes, struct state *export,
-                            struct state *example, struct fault *fault)
+/* Converts the exported state to the format of the `example` genesis, and writes it to `path` with
+ * a chain id that no network has. */
+static bool write_updated_genesis(const char *path, const struct arguments *args,
+                                  struct state *export, struct state *example, struct fault *fault)
 {
     struct rules rules = {0};
     uint8_t hash[HASH_SIZE];
-    bool good = genesis_load_named_rules(&rules, wishes->rules, fault) &&
-                update_save(export, example, &rules, &wishes->update, path, NULL, hash, fault);
+    bool good = genesis_load_named_rules(&rules, args->rules, fault) &&
+                update_save(export, example, &rules, &args->update, path, NULL, hash, fault);
     rules_clear(&rules);
     return good;
 }
 
-/* An export as the program's own genesis; what is one already stays what it says. */
-static struct state *updated_open(struct command_call *call, const char *scratch)
+/* Converts the exported state on the command line into a genesis for --program, in the folder
+ * `scratch`, and opens it. A file that is such a genesis already keeps its contents. Returns NULL
+ * with the call's fault on an error. */
+static struct state *convert_export_to_genesis(struct command_call *call, const char *scratch)
 {
-    const struct wishes *wishes = call->wishes;
+    const struct arguments *args = call->wishes;
     char program[PROGRAM_PATH_MAX], file[PROGRAM_PATH_MAX], *words[] = {program, NULL};
     struct state *export = genesis_open_named(call->words[0], &call->fault), *example = NULL,
                  *genesis = NULL;
-    if (export && program_find(wishes->program, program, &call->fault) &&
+    if (export && program_find(args->program, program, &call->fault) &&
         program_example(words, REHEARSAL_ID, scratch, file, &call->fault))
         example = state_open(file, &call->fault);
-    if (example && update_write_to(file, wishes, export, example, &call->fault))
+    if (example && write_updated_genesis(file, args, export, example, &call->fault))
         genesis = state_open(file, &call->fault);
     state_close(&example);
     state_close(&export);
     return genesis;
 }
 
-/* Prints each block until a signal comes. */
-static bool look(struct trial *trial, struct fault *fault)
+/* Prints the trial network's address, and then each new block until a signal ends the process.
+ * Returns false if no blocks come. */
+static bool print_blocks_until_signal(struct trial *trial, struct fault *fault)
 {
     if (!trial->blocks)
         return fault_set(
@@ -64,21 +69,23 @@ static bool look(struct trial *trial, struct fault *fault)
     return false;
 }
 
-static int work(struct command_call *call, const char *scratch)
+/* Starts local nodes on the genesis in the folder `scratch`, and waits for the first block; a
+ * rehearsal keeps running. Returns the exit status. */
+static int run_local_nodes(struct command_call *call, const char *scratch)
 {
-    const struct wishes *wishes = call->wishes;
+    const struct arguments *args = call->wishes;
     struct trial trial;
     bool rehearse = call->command->bit == REHEARSE;
-    unsigned validators = wishes->validators ? (unsigned)wishes->validators
-                          : rehearse         ? TRIAL_NODES_MAX
-                                             : 1;
-    struct state *genesis =
-        rehearse ? updated_open(call, scratch) : genesis_open_named(call->words[0], &call->fault);
+    unsigned validators = rehearse ? TRIAL_NODES_MAX : 1;
+    if (args->validators)
+        validators = (unsigned)args->validators;
+    struct state *genesis = rehearse ? convert_export_to_genesis(call, scratch)
+                                     : genesis_open_named(call->words[0], &call->fault);
     bool good = genesis &&
-                trial_begin(&trial, scratch, genesis, wishes->program, validators, &call->fault) &&
+                trial_begin(&trial, scratch, genesis, args->program, validators, &call->fault) &&
                 trial_wait(&trial, WAIT_MS, &call->fault);
     state_close(&genesis);
-    if (!good || (rehearse && !look(&trial, &call->fault)))
+    if (!good || (rehearse && !print_blocks_until_signal(&trial, &call->fault)))
         return COMMAND_FAILED;
     if (trial.blocks)
         printf("ok: block %" PRIu64 " was made\n", trial.height);
@@ -88,38 +95,39 @@ static int work(struct command_call *call, const char *scratch)
     return COMMAND_DONE;
 }
 
-static int run(struct command_call *call)
+/* Runs `genesis check` or `genesis rehearse` in a temporary folder, and returns the exit status. */
+static int run_check_or_rehearse(struct command_call *call)
 {
-    struct wishes *wishes = call->wishes;
-    wishes->update.chain_id = REHEARSAL_ID;
-    if (wishes->sandbox && wishes->program)
-        program_confine_binary(wishes->program);
-    return wishes->program ? command_scratch(call, work, COMMAND_FAILED)
-                           : command_fail(call, COMMAND_FAILED,
-                                          "name the node's binary with --program PROGRAM");
+    struct arguments *args = call->wishes;
+    args->update.chain_id = REHEARSAL_ID;
+    if (args->sandbox && args->program)
+        program_confine_binary(args->program);
+    return args->program ? command_scratch(call, run_local_nodes, COMMAND_FAILED)
+                         : command_fail(call, COMMAND_FAILED,
+                                        "name the node's binary with --program PROGRAM");
 }
 
 static const struct command_option options[] = {
     {"program", "PROGRAM", "the node's binary that will run it",
-     .at = offsetof(struct wishes, program)},
-    {"sandbox", NULL, "run the binary where it cannot read keys", offsetof(struct wishes, sandbox),
-     .only = CHECK},
+     .at = offsetof(struct arguments, program)},
+    {"sandbox", NULL, "run the binary where it cannot read keys",
+     offsetof(struct arguments, sandbox), .only = CHECK},
     {"validators", "N",
      "how many local nodes, 1 to 4; default one for each active validator, at most 4",
-     offsetof(struct wishes, validators), .only = REHEARSE,
+     offsetof(struct arguments, validators), .only = REHEARSE,
      .rule = {VALUE_WHOLE, 1, TRIAL_NODES_MAX, NULL}},
-    {"rules", "FOLDER", "as for `genesis update`", offsetof(struct wishes, rules),
+    {"rules", "FOLDER", "as for `genesis update`", offsetof(struct arguments, rules),
      .only = REHEARSE},
-    {"drop", "PLACE", "as for `genesis update`", offsetof(struct wishes, update), genesis_take_drop,
-     REHEARSE, .many = true},
+    {"drop", "PLACE", "as for `genesis update`", offsetof(struct arguments, update),
+     genesis_take_drop, REHEARSE, .many = true},
     {0}};
 static struct command_needs list_needs(const struct command_call *call)
 {
-    return (struct command_needs){.program = ((const struct wishes *)call->wishes)->program};
+    return (struct command_needs){.program = ((const struct arguments *)call->wishes)->program};
 }
 
 static const struct command_input input = {.options = options,
-                                           .wishes = sizeof(struct wishes),
+                                           .wishes = sizeof(struct arguments),
                                            .bare = true,
                                            .rights = COMMAND_AS_PROGRAM_OWNER,
                                            .list_needs = list_needs};
@@ -130,7 +138,7 @@ const struct command genesis_check = {
     "a\nvalidator's. Prints ok when a block has been made, and otherwise the module, the field and "
     "the\nbinary's own message. It finds more than `validate-genesis`, which does not start a "
     "chain. It\nleaves nothing on the disk.",
-    .run = run,
+    .run = run_check_or_rehearse,
     .input = &input,
     .bit = CHECK,
     .operand = "FILE",
@@ -143,7 +151,7 @@ const struct command genesis_rehearse = {
     "in\nplace of the active validators' and all others out of the set. Prints when blocks are "
     "made, and\nthe address where you can inspect the network. Ctrl-C ends it. It leaves nothing on "
     "the disk.",
-    .run = run,
+    .run = run_check_or_rehearse,
     .input = &input,
     .bit = REHEARSE,
     .operand = "EXPORT",

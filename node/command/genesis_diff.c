@@ -1,16 +1,16 @@
-/* `stagger genesis diff A B` */
+/* `stagger genesis diff A B`: prints the differences between two states. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "node/command/genesis.h"
 #include "node/genesis/diff.h"
 
-#define SCREEN 40
+#define DEFAULT_LINES_MAX 40
 
-static int run(struct command_call *call)
+static int run_genesis_diff(struct command_call *call)
 {
     const bool *all = call->wishes;
-    struct diff diff = {.out = stdout, .lines_max = *all ? UINT64_MAX : SCREEN};
+    struct diff diff = {.out = stdout, .lines_max = *all ? UINT64_MAX : DEFAULT_LINES_MAX};
     struct state *a = genesis_open_named(call->words[0], &call->fault),
                  *b = a ? genesis_open_named(call->words[1], &call->fault) : NULL;
     bool good = b && diff_states(&diff, a, b, &call->fault);
@@ -39,7 +39,7 @@ const struct command genesis_diff = {
     "Prints the differences between two states, module by module and field by field. It "
     "matches\nrecords by their keys and not by their order; white space and the order of JSON keys "
     "make no\ndifference. Exit status 0: no difference; 2: there are some.",
-    .run = run,
+    .run = run_genesis_diff,
     .input = &input,
     .operand = "A B",
     .least = 2,

@@ -1,4 +1,4 @@
-/* `stagger genesis digest FILE...` */
+/* `stagger genesis digest FILE...`: prints the checksums of genesis files. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -10,8 +10,10 @@
 #include "proto/base/encoding.h"
 #include "node/base/rights.h"
 
-/* Takes the file. */
-static bool contents_hash(const char *path, int fd, uint8_t hash[HASH_SIZE], struct fault *fault)
+/* Computes the SHA-256 of the file's JSON in canonical form, which ignores white space and the
+ * order of keys. Takes ownership of `fd`. */
+static bool hash_canonical_json(const char *path, int fd, uint8_t hash[HASH_SIZE],
+                                struct fault *fault)
 {
     struct state *state = state_open_file(path, fd, fault);
     struct output *output = state ? output_begin(NULL, fault) : NULL;
@@ -23,14 +25,15 @@ static bool contents_hash(const char *path, int fd, uint8_t hash[HASH_SIZE], str
     return good;
 }
 
-static bool file_print(const char *path, bool json, struct fault *fault)
+/* Prints the SHA-256 of the file's bytes and that of its canonical JSON. */
+static bool print_file_digests(const char *path, bool json, struct fault *fault)
 {
     RIGHTS_FOR(path);
     uint8_t file[HASH_SIZE], contents[HASH_SIZE];
     char file_text[HEX_TEXT(HASH_SIZE)], contents_text[HEX_TEXT(HASH_SIZE)];
     int fd = state_file(path, fault);
     int OPENED same = fd < 0 ? -1 : dup(fd);
-    bool good = fd >= 0 && contents_hash(path, fd, contents, fault) &&
+    bool good = fd >= 0 && hash_canonical_json(path, fd, contents, fault) &&
                 (file_hash(same, file, fault) || fault_within(fault, path));
     if (!good)
         return false;
@@ -44,13 +47,13 @@ static bool file_print(const char *path, bool json, struct fault *fault)
     return true;
 }
 
-static int run(struct command_call *call)
+static int run_genesis_digest(struct command_call *call)
 {
     const bool *json = call->wishes;
     int status = COMMAND_DONE;
     for (int i = 0; i < call->word_count; i++) {
         struct fault fault = {""};
-        if (file_print(call->words[i], *json, &fault))
+        if (print_file_digests(call->words[i], *json, &fault))
             continue;
         stderr_say(call->command->name, "%s", fault.text);
         status = COMMAND_USAGE;
@@ -72,7 +75,7 @@ const struct command genesis_digest = {
     "or\nwithout 0x). `contents` ignores white space, the order of keys and compression;\n`jq -cS . "
     "FILE | sha256sum` gives the same if the file has no large numbers. Files with the "
     "same\n`contents` are the same genesis.",
-    .run = run,
+    .run = run_genesis_digest,
     .input = &input,
     .operand = "FILE...",
     .least = 1,

@@ -1,4 +1,5 @@
-/* `stagger genesis rollback EXPORT` */
+/* `stagger genesis rollback EXPORT`: builds the genesis with which the old version continues after
+ * an abandoned upgrade. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -12,21 +13,23 @@
 
 #define ATTEMPT_MAX 1000
 
-struct wishes {
+struct arguments {
     const char *plan_path, *announce, *out;
     uint64_t attempt; /* 0: not given */
     struct rollback rollback;
     struct genesis_plan_file plan;
 };
 
-static bool write_one(struct wishes *wishes, const char *from, const char *path,
-                      char hash_text[HEX_TEXT(HASH_SIZE)], struct fault *fault)
+/* Writes the rollback genesis for the exported state `from` to `path`, and its SHA-256 to
+ * `hash_text`. */
+static bool write_rollback_genesis(struct arguments *args, const char *from, const char *path,
+                                   char hash_text[HEX_TEXT(HASH_SIZE)], struct fault *fault)
 {
     uint8_t hash[HASH_SIZE];
     struct state *state = genesis_open_named(from, fault);
     struct output *output = state ? output_begin(path, fault) : NULL;
     const struct state_sink sink = output_sink(output);
-    bool good = output && rollback_write(state, &wishes->rollback, &sink, fault);
+    bool good = output && rollback_write(state, &args->rollback, &sink, fault);
     good = output_end(&output, good, hash, NULL, fault);
     state_close(&state);
     if (good)
@@ -34,29 +37,29 @@ static bool write_one(struct wishes *wishes, const char *from, const char *path,
     return good;
 }
 
-static int run(struct command_call *call)
+static int run_genesis_rollback(struct command_call *call)
 {
-    struct wishes *wishes = call->wishes;
-    const char *export = call->words[0], *out = wishes->out;
+    struct arguments *args = call->wishes;
+    const char *export = call->words[0], *out = args->out;
+    const char *target = out ? out : "-";
     char hash[HEX_TEXT(HASH_SIZE)];
-    if (!wishes->plan_path && !(wishes->announce && wishes->plan.time))
+    if (!args->plan_path && !(args->announce && args->plan.time))
         return command_fail(call, COMMAND_USAGE,
                             "name the plan that is abandoned with --plan FILE");
-    if (!wishes->announce == !export)
+    if (!args->announce == !export)
         return command_fail(
             call, COMMAND_USAGE,
             "pass either the exported state, or --announce with the chain's present genesis");
-    wishes->rollback.plan = &wishes->plan;
-    wishes->rollback.attempt = (uint32_t)wishes->attempt;
-    RIGHTS_OF(out ? rights_find_writer(out) : rights_find_controller(wishes->announce));
-    if ((wishes->plan_path &&
-         !genesis_read_named_plan(wishes->plan_path, &wishes->plan, &call->fault)) ||
-        !(export ? write_one(wishes, export, out ? out : "-", hash, &call->fault)
-                 : rollback_checksum(wishes->announce, &wishes->plan, out, hash, &call->fault)))
+    args->rollback.plan = &args->plan;
+    args->rollback.attempt = (uint32_t)args->attempt;
+    RIGHTS_OF(out ? rights_find_writer(out) : rights_find_controller(args->announce));
+    if ((args->plan_path && !genesis_read_named_plan(args->plan_path, &args->plan, &call->fault)) ||
+        !(export ? write_rollback_genesis(args, export, target, hash, &call->fault)
+                 : rollback_checksum(args->announce, &args->plan, out, hash, &call->fault)))
         return COMMAND_USAGE;
     if (export)
         fprintf(out ? stdout : stderr, "first height %" PRIu64 "\n  sha256 0x%s\n",
-                wishes->rollback.height, hash);
+                args->rollback.height, hash);
     else
         puts(hash);
     return COMMAND_DONE;
@@ -64,13 +67,14 @@ static int run(struct command_call *call)
 
 /* --- the command line --- */
 
-static bool take_version(void *at, const char *value, struct fault *fault)
+static bool parse_version_option(void *at, const char *value, struct fault *fault)
 {
     *(const char **)at = value;
     return update_id_good(value, fault);
 }
 
-static bool take_time(void *at, const char *value, struct fault *fault)
+/* Parses Unix seconds or a UTC time into the uint64_t at `at`. */
+static bool parse_time_option(void *at, const char *value, struct fault *fault)
 {
     int64_t seconds;
     bool good = utc_seconds(value, &seconds) && seconds > 0;
@@ -81,25 +85,27 @@ static bool take_time(void *at, const char *value, struct fault *fault)
 
 static const struct command_option options[] = {
     {"plan", "FILE", "the plan that is abandoned, as a query prints it",
-     .at = offsetof(struct wishes, plan_path)},
+     .at = offsetof(struct arguments, plan_path)},
     {"attempt", "N", "which attempt this is since the halt; default the first that has a genesis",
-     offsetof(struct wishes, attempt), .rule = {VALUE_WHOLE, 1, ATTEMPT_MAX, NULL}},
+     offsetof(struct arguments, attempt), .rule = {VALUE_WHOLE, 1, ATTEMPT_MAX, NULL}},
     {"initial-height", "N", "the first height; default that of the attempt",
-     offsetof(struct wishes, rollback.height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
+     offsetof(struct arguments, rollback.height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
     {"version", "V",
      "of the old version, such as v0.4.10; default v0.4.13 if KIRA's export has none",
-     offsetof(struct wishes, rollback.version), .take = take_version},
+     offsetof(struct arguments, rollback.version), .take = parse_version_option},
     {"announce", "GENESIS",
      "print the rollback_checksum for a proposal, from the chain's present genesis",
-     .at = offsetof(struct wishes, announce)},
+     .at = offsetof(struct arguments, announce)},
     {"upgrade-time", "TIME",
      "the plan's time, which is all that --announce needs; instead of --plan",
-     offsetof(struct wishes, plan.time), .take = take_time},
+     offsetof(struct arguments, plan.time), .take = parse_time_option},
     {"out", "FILE", "where to write the genesis; default standard output",
-     .at = offsetof(struct wishes, out)},
+     .at = offsetof(struct arguments, out)},
     {0}};
-static const struct command_input input = {
-    .options = options, .wishes = sizeof(struct wishes), .bare = true, .rights = COMMAND_AS_CALLER};
+static const struct command_input input = {.options = options,
+                                           .wishes = sizeof(struct arguments),
+                                           .bare = true,
+                                           .rights = COMMAND_AS_CALLER};
 
 const struct command genesis_rollback = {
     "genesis rollback",
@@ -107,7 +113,7 @@ const struct command genesis_rollback = {
     "the\nexported state without the plan, with the old chain id, from a height that no validator "
     "has\nsigned.\n\nstagger genesis rollback --plan FILE --announce GENESIS prints the "
     "rollback_checksum for the\nproposal.",
-    .run = run,
+    .run = run_genesis_rollback,
     .input = &input,
     .operand = "EXPORT",
     .most = 1};

@@ -1,4 +1,4 @@
-/* `stagger genesis update EXPORT` */
+/* `stagger genesis update EXPORT`: converts an exported state into the next version's genesis. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "proto/base/encoding.h"
 #include "node/base/rights.h"
 
-struct wishes {
+struct arguments {
     const char *program, *example, *plan_path, *rules, *out, *report_path;
     bool json;
     bool sandbox;
@@ -18,56 +18,60 @@ struct wishes {
     struct genesis_plan_file plan;
 };
 
-/* --- the work --- */
+/* --- the conversion and its report --- */
 
-static struct state *example_open(const struct wishes *wishes, const char *chain_id,
-                                  const char *scratch, struct fault *fault)
+/* Opens the new version's default genesis: the file of --example, or one that --program generates
+ * in the folder `scratch`. Returns NULL on an error. */
+static struct state *open_default_genesis(const struct arguments *args, const char *chain_id,
+                                          const char *scratch, struct fault *fault)
 {
     char program[PROGRAM_PATH_MAX], path[PROGRAM_PATH_MAX], *words[] = {program, NULL};
-    if (wishes->example)
-        return genesis_open_named(wishes->example, fault);
-    if (wishes->sandbox)
-        program_confine_binary(wishes->program);
-    return program_find(wishes->program, program, fault) &&
+    if (args->example)
+        return genesis_open_named(args->example, fault);
+    if (args->sandbox)
+        program_confine_binary(args->program);
+    return program_find(args->program, program, fault) &&
                    program_example(words, chain_id, scratch, path, fault)
                ? state_open(path, fault)
                : NULL;
 }
 
-/* To a file, whole or not at all. */
-static bool report_save(const struct wishes *wishes, const struct changes *report,
+/* Writes the report of changes to the file of --report, atomically. */
+static bool save_report(const struct arguments *args, const struct changes *report,
                         struct fault *fault)
 {
-    RIGHTS_OF(rights_find_writer(wishes->report_path));
+    RIGHTS_OF(rights_find_writer(args->report_path));
     char *text = NULL;
     size_t size = 0;
     uint8_t hash[HASH_SIZE];
     FILE *memory = open_memstream(&text, &size);
-    if (memory && wishes->json)
+    if (memory && args->json)
         changes_json(report, memory);
     else if (memory)
         changes_print(report, true, memory);
     struct output *output =
-        memory && fclose(memory) == 0 && text ? output_begin(wishes->report_path, fault) : NULL;
+        memory && fclose(memory) == 0 && text ? output_begin(args->report_path, fault) : NULL;
     bool good = output && output_text(output, text);
     free(text);
     return output_end(&output, good, hash, NULL, fault);
 }
 
-static bool report_write(const struct wishes *wishes, const struct changes *report,
-                         struct fault *fault)
+/* Saves the report of changes if --report is given, and prints it as JSON or as a summary. */
+static bool output_report(const struct arguments *args, const struct changes *report,
+                          struct fault *fault)
 {
-    if (wishes->report_path && !report_save(wishes, report, fault))
+    if (args->report_path && !save_report(args, report, fault))
         return *fault->text ? false : fault_set(fault, "out of memory");
-    if (wishes->json && !wishes->report_path)
+    if (args->json && !args->report_path)
         changes_json(report, stdout);
     else
-        changes_print(report, false, wishes->out ? stdout : stderr);
+        changes_print(report, false, args->out ? stdout : stderr);
     return true;
 }
 
-/* A rule that no module asks for may be a slip of the pen. */
-static void rules_unused(const struct rules *rules, const struct state *example)
+/* Prints a note for each of the operator's rules whose module the new version does not have, since
+ * that might be a typo. */
+static void warn_of_unused_rules(const struct rules *rules, const struct state *example)
 {
     const struct state_part *modules = state_find(state_root(example), "app_state");
     for (size_t i = 0; i < rules->count; i++)
@@ -77,60 +81,65 @@ static void rules_unused(const struct rules *rules, const struct state *example)
                        rules->list[i].name, rules->list[i].module);
 }
 
-static bool genesis_make(const struct wishes *wishes, struct state *export, struct state *example,
-                         const struct rules *rules, struct fault *fault)
+/* Converts the export, writes the genesis to --out or standard output, and reports what has
+ * changed. */
+static bool write_genesis_and_report(const struct arguments *args, struct state *export,
+                                     struct state *example, const struct rules *rules,
+                                     struct fault *fault)
 {
-    RIGHTS_OF(rights_find_writer(wishes->out));
+    RIGHTS_OF(rights_find_writer(args->out));
     struct changes report = {0};
     uint8_t hash[HASH_SIZE];
     char text[HEX_TEXT(HASH_SIZE)];
-    rules_unused(rules, example);
-    bool good = update_save(export, example, rules, &wishes->update,
-                            wishes->out ? wishes->out : "-", &report, hash, fault);
+    warn_of_unused_rules(rules, example);
+    bool good = update_save(export, example, rules, &args->update, args->out ? args->out : "-",
+                            &report, hash, fault);
     if (good) {
         hex_encode(hash, HASH_SIZE, text);
         snprintf(report.sha256, sizeof report.sha256, "%s", text);
-        good = report_write(wishes, &report, fault);
+        good = output_report(args, &report, fault);
     }
     changes_clear(&report);
     return good;
 }
 
-/* `scratch` is where a program writes its example. */
-static int update(struct command_call *call, const char *scratch)
+/* Opens the plan, the rules, the export and the default genesis, and writes the new genesis.
+ * Returns the exit status. `scratch` is the folder in which --program writes its default
+ * genesis. */
+static int convert_export(struct command_call *call, const char *scratch)
 {
-    struct wishes *wishes = call->wishes;
+    struct arguments *args = call->wishes;
     struct rules rules = {0};
     struct update_chain chain;
     struct state *example = NULL, *export = NULL;
-    if (wishes->plan_path &&
-        !genesis_read_named_plan(wishes->plan_path, &wishes->plan, &call->fault))
+    if (args->plan_path && !genesis_read_named_plan(args->plan_path, &args->plan, &call->fault))
         return COMMAND_USAGE;
-    wishes->update.plan = wishes->plan_path ? &wishes->plan : NULL;
-    bool good = genesis_load_named_rules(&rules, wishes->rules, &call->fault) &&
+    args->update.plan = args->plan_path ? &args->plan : NULL;
+    bool good = genesis_load_named_rules(&rules, args->rules, &call->fault) &&
                 (export = genesis_open_named(call->words[0], &call->fault)) &&
-                update_chain(export, &wishes->update, &chain, &call->fault) &&
-                (example = example_open(wishes, chain.id, scratch, &call->fault)) &&
-                genesis_make(wishes, export, example, &rules, &call->fault);
+                update_chain(export, &args->update, &chain, &call->fault) &&
+                (example = open_default_genesis(args, chain.id, scratch, &call->fault)) &&
+                write_genesis_and_report(args, export, example, &rules, &call->fault);
     state_close(&example);
     state_close(&export);
     rules_clear(&rules);
     return good ? COMMAND_DONE : COMMAND_USAGE;
 }
 
-static int run(struct command_call *call)
+static int run_genesis_update(struct command_call *call)
 {
-    const struct wishes *wishes = call->wishes;
-    if (!wishes->program == !wishes->example)
+    const struct arguments *args = call->wishes;
+    if (!args->program == !args->example)
         return command_fail(call, COMMAND_USAGE,
                             "pass --program PROGRAM, or --example FILE with its default genesis");
-    if (wishes->json && !wishes->out && !wishes->report_path)
+    if (args->json && !args->out && !args->report_path)
         return command_fail(
             call, COMMAND_USAGE,
             "--json needs --out FILE, since the genesis goes to standard output otherwise");
-    if (wishes->report_path && wishes->out && strcmp(wishes->report_path, wishes->out) == 0)
+    if (args->report_path && args->out && strcmp(args->report_path, args->out) == 0)
         return command_fail(call, COMMAND_USAGE, "--report and --out name the same file");
-    return wishes->example ? update(call, NULL) : command_scratch(call, update, COMMAND_USAGE);
+    return args->example ? convert_export(call, NULL)
+                         : command_scratch(call, convert_export, COMMAND_USAGE);
 }
 
 /* --- the command line --- */
@@ -142,35 +151,35 @@ bool genesis_take_drop(void *at, const char *value, struct fault *fault)
 
 static const struct command_option options[] = {
     {"program", "PROGRAM", "the new version's binary; its default genesis is the model",
-     .at = offsetof(struct wishes, program)},
+     .at = offsetof(struct arguments, program)},
     {"sandbox", NULL, "run the binary where it cannot read keys",
-     .at = offsetof(struct wishes, sandbox)},
+     .at = offsetof(struct arguments, sandbox)},
     {"example", "FILE", "that default genesis, if the binary cannot run here",
-     .at = offsetof(struct wishes, example)},
+     .at = offsetof(struct arguments, example)},
     {"plan", "FILE", "the plan of the upgrade, as a query prints it",
-     .at = offsetof(struct wishes, plan_path)},
+     .at = offsetof(struct arguments, plan_path)},
     {"chain-id", "ID", "of the new chain; default the plan's, or the old one",
-     .at = offsetof(struct wishes, update.chain_id)},
+     .at = offsetof(struct arguments, update.chain_id)},
     {"initial-height", "N",
      "default 1, or with the old chain id the height after the last stored block",
-     offsetof(struct wishes, update.initial_height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
+     offsetof(struct arguments, update.initial_height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
     {"rules", "FOLDER", "more rules, MODULE.jq; a file named like a built-in rule replaces it",
-     .at = offsetof(struct wishes, rules)},
+     .at = offsetof(struct arguments, rules)},
     {"drop", "PLACE", "drop this although it holds accounts or money, such as claims.records",
-     offsetof(struct wishes, update), genesis_take_drop, .many = true},
+     offsetof(struct arguments, update), genesis_take_drop, .many = true},
     {"out", "FILE", "where to write the genesis; default standard output",
-     .at = offsetof(struct wishes, out)},
+     .at = offsetof(struct arguments, out)},
     {"report", "FILE", "write to FILE what was carried over, filled in and dropped",
-     .at = offsetof(struct wishes, report_path)},
-    {"json", NULL, "print the report as JSON; needs --out", .at = offsetof(struct wishes, json)},
+     .at = offsetof(struct arguments, report_path)},
+    {"json", NULL, "print the report as JSON; needs --out", .at = offsetof(struct arguments, json)},
     {0}};
 static struct command_needs list_needs(const struct command_call *call)
 {
-    return (struct command_needs){.program = ((const struct wishes *)call->wishes)->program};
+    return (struct command_needs){.program = ((const struct arguments *)call->wishes)->program};
 }
 
 static const struct command_input input = {.options = options,
-                                           .wishes = sizeof(struct wishes),
+                                           .wishes = sizeof(struct arguments),
                                            .bare = true,
                                            .rights = COMMAND_AS_PROGRAM_OWNER,
                                            .list_needs = list_needs};
@@ -183,7 +192,7 @@ const struct command genesis_update = {
     "in jq handle the\nrest; those for KIRA are built in. The same state gives the same bytes on "
     "every machine.\n\nPass --program or --example. `stagger genesis check FILE --program PROGRAM` "
     "tries the result.",
-    .run = run,
+    .run = run_genesis_update,
     .input = &input,
     .operand = "EXPORT",
     .least = 1,

@@ -1,4 +1,5 @@
-/* `stagger notify`: who is told what, and a message to each of them as a test. It needs no agent. */
+/* `stagger notify`: lists which receiver gets which alerts, or sends each a test message. It needs
+ * no agent. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,21 +9,23 @@
 #include "node/command/commands.h"
 #include "node/surface/carrier.h"
 
-#define PATIENCE_MS 90000 /* longer than any answer may take */
+#define DELIVERY_TIMEOUT_MS 90000 /* longer than any answer may take */
 
 struct notify_run {
     bool test, json;
-    const char *to;      /* the only one, by its shape's name; NULL: all */
-    bool failed, opened; /* opened: an incident of PagerDuty */
+    const char *to;      /* the name of the only receiver to use; NULL: all */
+    bool failed, opened; /* opened: the test has opened a PagerDuty incident */
     struct receivers receivers;
     struct carrier *carrier;
     struct message message;
 };
 
-/* --- who is told what --- */
+/* --- listing the receivers --- */
 
-static const char *kinds_of(const struct notify_run *run, enum message_shape shape, char *out,
-                            size_t size)
+/* Returns the kinds of alert that the receiver `shape` gets, separated by blanks in `out`, or
+ * "nothing". */
+static const char *list_alert_kinds(const struct notify_run *run, enum message_shape shape,
+                                    char *out, size_t size)
 {
     size_t used = 0;
     out[0] = '\0';
@@ -33,30 +36,36 @@ static const char *kinds_of(const struct notify_run *run, enum message_shape sha
     return used ? out : "nothing";
 }
 
-static bool is_meant(const struct notify_run *run, enum message_shape shape)
+/* Returns whether the receiver `shape` is configured and is not excluded by --to. */
+static bool is_receiver_selected(const struct notify_run *run, enum message_shape shape)
 {
     const char *to = run->to;
     return run->receivers.list[shape].url && (!to || strcmp(to, message_shapes[shape]) == 0);
 }
 
-static void show(const struct notify_run *run)
+/* Prints each selected receiver with its host and the kinds of alert that it gets. */
+static void print_receivers(const struct notify_run *run)
 {
     char kinds[200];
     for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
-        if (!is_meant(run, shape))
+        if (!is_receiver_selected(run, shape))
             continue;
         const char *name = message_shapes[shape], *host = run->receivers.list[shape].host;
         if (run->json)
             json_print(json_pack("{s:s, s:o, s:s}", "receiver", name, "host", json_text(host),
-                                 "news", kinds_of(run, shape, kinds, sizeof kinds)));
+                                 "news", list_alert_kinds(run, shape, kinds, sizeof kinds)));
         else
-            printf("%-10s %-28s %s\n", name, host, kinds_of(run, shape, kinds, sizeof kinds));
+            printf("%-10s %-28s %s\n", name, host,
+                   list_alert_kinds(run, shape, kinds, sizeof kinds));
     }
 }
 
-/* --- the test --- */
+/* --- sending a test message --- */
 
-static void on_done(void *owner, enum message_shape shape, const struct carrier_answer *answer)
+/* Prints whether a receiver has accepted the test message. PagerDuty's success is printed only
+ * after the test incident is resolved too. */
+static void on_delivery_finished(void *owner, enum message_shape shape,
+                                 const struct carrier_answer *answer)
 {
     struct notify_run *run = owner;
     bool good = answer->carried == CARRIED;
@@ -74,7 +83,7 @@ static void on_done(void *owner, enum message_shape shape, const struct carrier_
                answer->text);
 }
 
-static void name_message(struct message *message)
+static void build_test_message(struct message *message)
 {
     char host[MESSAGE_WHO_MAX - 12] = "";
     (void)gethostname(host, sizeof host - 1);
@@ -86,7 +95,10 @@ static void name_message(struct message *message)
     message_clean(message);
 }
 
-static void send_all(struct notify_run *run, zloop_t *loop, const struct settings *settings)
+/* Sends the test message to each selected receiver and waits for the answers. Then it resolves the
+ * incident that the test has opened at PagerDuty. */
+static void send_test_messages(struct notify_run *run, zloop_t *loop,
+                               const struct settings *settings)
 {
     const struct carrier_config config = {
         .loop = loop,
@@ -94,22 +106,22 @@ static void send_all(struct notify_run *run, zloop_t *loop, const struct setting
         .ca_file = settings_text(settings, SETTING_NOTIFY_CA_FILE),
         .output = "/dev/null",
         .owner = run,
-        .done = on_done,
+        .done = on_delivery_finished,
     };
-    name_message(&run->message);
+    build_test_message(&run->message);
     run->carrier = carrier_create(&config);
     for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
-        if (is_meant(run, shape))
+        if (is_receiver_selected(run, shape))
             carrier_send(run->carrier, shape, &run->message);
-    carrier_wait(run->carrier, PATIENCE_MS);
+    carrier_wait(run->carrier, DELIVERY_TIMEOUT_MS);
     run->message.over = true;
     if (run->opened)
         carrier_send(run->carrier, SHAPE_PAGERDUTY, &run->message);
-    carrier_wait(run->carrier, PATIENCE_MS);
+    carrier_wait(run->carrier, DELIVERY_TIMEOUT_MS);
     carrier_destroy(&run->carrier);
 }
 
-static int obey(struct command_call *call)
+static int run_notify(struct command_call *call)
 {
     struct notify_run *run = call->wishes;
     uint32_t count = receivers_read(&run->receivers, call->settings), meant = 0;
@@ -119,25 +131,27 @@ static int obey(struct command_call *call)
     if (trouble && (!run->test || count == 0)) /* else the others are tried all the same */
         return COMMAND_USAGE;
     for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
-        meant += is_meant(run, shape);
+        meant += is_receiver_selected(run, shape);
     if (meant == 0)
         return command_fail(
             call, COMMAND_USAGE,
             "no receiver is set up: set notify.%s, or pass the agent's settings with --config",
             run->to ? run->to : "slack or a different one");
     if (!run->test) {
-        show(run);
+        print_receivers(run);
     } else {
         zsys_handler_set(NULL);
         zloop_t *loop = zloop_new();
         assert(loop);
-        send_all(run, loop, call->settings);
+        send_test_messages(run, loop, call->settings);
         zloop_destroy(&loop);
     }
-    return trouble ? COMMAND_USAGE : run->failed ? COMMAND_FAILED : COMMAND_DONE;
+    if (trouble)
+        return COMMAND_USAGE;
+    return run->failed ? COMMAND_FAILED : COMMAND_DONE;
 }
 
-static void run_clear(void *wishes)
+static void free_receivers(void *wishes)
 {
     receivers_clear(&((struct notify_run *)wishes)->receivers);
 }
@@ -156,7 +170,7 @@ static const struct command_input input = {
     .settings = (const enum setting[]){SETTING_NOTIFY_WEBHOOK, UP_TO, SETTING_NOTIFY_CA_FILE,
                                        SETTING_COUNT},
     .wishes = sizeof(struct notify_run),
-    .clear = run_clear,
+    .clear = free_receivers,
     .rights = COMMAND_AS_AGENT};
 
 const struct command command_notify = {
@@ -172,4 +186,4 @@ const struct command command_notify = {
     "succeeded, or was abandoned. node: the\nnode is down, or the agent cannot work. signing: the "
     "validator signs no blocks, or misses many.\nnetwork: too few validators are live. care: not "
     "urgent, look at it during the day.",
-    obey, .input = &input};
+    run_notify, .input = &input};

@@ -1,3 +1,4 @@
+/* Describes an upgrade plan for people: its files, warnings about it, a summary and the votes. */
 #include "node/command/plan_view.h"
 
 #include <inttypes.h>
@@ -19,10 +20,11 @@
 #define LAST_S 253402300799 /* the end of the year 9999 */
 #define TEXT_SET(to, from) text_fit(to, sizeof(to), "%s", (from) ? (from) : "")
 
-/* --- the plan --- */
+/* --- the plan's files --- */
 
-static void file_add(struct query_plan *plan, const char *id, const char *version,
-                     const char *checksum, const char *url)
+/* Appends a file to the plan's resources, unless the list is full. */
+static void add_resource(struct query_plan *plan, const char *id, const char *version,
+                         const char *checksum, const char *url)
 {
     if (plan->resource_count == QUERY_RESOURCES_MAX)
         return;
@@ -33,8 +35,8 @@ static void file_add(struct query_plan *plan, const char *id, const char *versio
     TEXT_SET(file->url, url);
 }
 
-/* The programs by platform that the plan's info names. */
-static void programs_add(struct query_plan *plan)
+/* Appends each platform's binary in the plan's `info` JSON to the plan's resources. */
+static void add_binaries_from_info(struct query_plan *plan)
 {
     json_t *info = json_loads(plan->info, JSON_REJECT_DUPLICATES, NULL), *address;
     const char *platform;
@@ -44,10 +46,10 @@ static void programs_add(struct query_plan *plan)
         struct fault fault;
         const char *text = json_string_value(address);
         if (text && info_source(text, &source, &fault))
-            file_add(plan, platform, "", source.list[0] ? source.list : source.checksum,
-                     source.url);
+            add_resource(plan, platform, "", source.list[0] ? source.list : source.checksum,
+                         source.url);
         else
-            file_add(plan, platform, "", "", text);
+            add_resource(plan, platform, "", "", text);
     }
     json_decref(info);
 }
@@ -56,7 +58,7 @@ struct query_plan plan_whole(const struct chain_driver *chain, const struct quer
 {
     struct query_plan whole = *plan;
     if (!chain->plans_have_time)
-        programs_add(&whole);
+        add_binaries_from_info(&whole);
     return whole;
 }
 
@@ -74,7 +76,7 @@ struct query_plan plan_of_request(const struct chain_driver *chain, const struct
     TEXT_SET(same.info, plan->info);
     for (uint32_t i = 0; i < plan->resource_count; i++) {
         const struct tx_resource *r = &plan->resources[i];
-        file_add(&same, r->id, r->version, r->checksum, r->url);
+        add_resource(&same, r->id, r->version, r->checksum, r->url);
     }
     return plan_whole(chain, &same);
 }
@@ -92,19 +94,22 @@ json_t *plan_files_json(const struct query_plan *plan)
     return list;
 }
 
-/* --- what looks wrong --- */
+/* --- warnings about a plan --- */
 
-__attribute__((format(printf, 2, 3))) static void doubt(json_t *doubts, const char *format, ...)
+/* Formats a warning, makes it safe to print, and appends it to the JSON array. */
+__attribute__((format(printf, 2, 3))) static void add_warning(json_t *warnings, const char *format,
+                                                              ...)
 {
     char line[PLAN_LINE_MAX], shown[PLAN_LINE_MAX];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
-    json_array_append_new(doubts, json_text(text_shown(line, shown, sizeof shown)));
+    json_array_append_new(warnings, json_text(text_shown(line, shown, sizeof shown)));
 }
 
-/* "sha256:..." or the digits alone. */
+/* Returns whether the text is a valid checksum: "ALGORITHM:HEX", or the hex digits of a SHA-256 or
+ * SHA-512. */
 static bool is_checksum(const char *text)
 {
     const char *colon = strchr(text, ':');
@@ -116,72 +121,77 @@ static bool is_checksum(const char *text)
                    : info_checksum_fits("sha256", digits) || info_checksum_fits("sha512", digits);
 }
 
-/* What vouches for sources is their commit, named as the version or as the checksum. */
-static void doubt_sources(const struct query_resource *file, json_t *doubts)
+/* Adds a warning if a file that is built from source has no commit hash as its version or checksum.
+ * Only the commit identifies sources. */
+static void warn_of_missing_commit(const struct query_resource *file, json_t *warnings)
 {
     const char *colon = strchr(file->checksum, ':');
     if (!info_checksum_fits("sha1", file->version) &&
         !info_checksum_fits("sha1", colon ? colon + 1 : file->checksum))
-        doubt(
-            doubts,
+        add_warning(
+            warnings,
             "file %s is built from source, so its checksum has to be the commit: 40 hex digits, as "
             "`git ls-remote` lists them; without it every operator has to choose a commit",
             file->id);
 }
 
-static void doubt_files(const struct query_plan *plan, json_t *doubts)
+/* Adds a warning for each of the plan's files whose checksum is missing or malformed. */
+static void warn_of_bad_checksums(const struct query_plan *plan, json_t *warnings)
 {
     for (uint32_t i = 0; i < plan->resource_count; i++) {
         const struct query_resource *file = &plan->resources[i];
         bool list = strncmp(file->checksum, "http", 4) == 0;
         if (resource_form(file->url) == RESOURCE_SOURCES)
-            doubt_sources(file, doubts);
+            warn_of_missing_commit(file, warnings);
         else if (!file->checksum[0])
-            doubt(
-                doubts,
+            add_warning(
+                warnings,
                 "file %s has no checksum: operators cannot check whether they have the right file",
                 file->id);
         else if (!list && !is_checksum(file->checksum))
-            doubt(
-                doubts,
+            add_warning(
+                warnings,
                 "file %s: \"%s\" is not a checksum; SHA-256 has 64 hex digits, as sha256sum prints "
                 "them",
                 file->id, file->checksum);
     }
 }
 
-/* Agents wait longer than careless plans say. */
-static void doubt_enrolment(const struct query_plan *plan, json_t *doubts)
+/* Adds a warning if the plan gives the new version less time to produce blocks than agents wait in
+ * any case. */
+static void warn_of_short_enrolment(const struct query_plan *plan, json_t *warnings)
 {
     int64_t least_s = LADDER_ENROLMENT_MIN_MS / MS_PER_S;
     if (strcmp(chain_upgrade_kind(plan), "rolling") != 0 && plan->max_enrolment_s > 0 &&
         plan->max_enrolment_s < least_s)
-        doubt(doubts,
-              "max_enrolment_duration is %" PRId64
-              " s, but agents give a new version at least %" PRId64
-              " s to make blocks before they return to the old one",
-              plan->max_enrolment_s, least_s);
+        add_warning(warnings,
+                    "max_enrolment_duration is %" PRId64
+                    " s, but agents give a new version at least %" PRId64
+                    " s to make blocks before they return to the old one",
+                    plan->max_enrolment_s, least_s);
 }
 
-/* The chain knows one plan at a time. */
-static void doubt_next(const struct plan_scene *scene, json_t *doubts)
+/* Adds a warning if the proposal would replace a scheduled upgrade: the chain holds one plan at a
+ * time. */
+static void warn_of_replaced_plan(const struct plan_scene *scene, json_t *warnings)
 {
     const struct query_plan *next = scene->next;
     char moment[UTC_TEXT_MAX];
     if (!scene->scheduled && next && next->present)
-        doubt(doubts, "if accepted, it replaces the upgrade \"%s\", scheduled for %s", next->name,
-              plan_moment(next->upgrade_time_s, moment));
+        add_warning(warnings, "if accepted, it replaces the upgrade \"%s\", scheduled for %s",
+                    next->name, plan_moment(next->upgrade_time_s, moment));
 }
 
-static void doubt_info(const struct query_plan *plan, json_t *doubts)
+/* Adds a warning if the plan's `info` is malformed or lists no binary. */
+static void warn_of_bad_info(const struct query_plan *plan, json_t *warnings)
 {
     struct info_source source;
     struct fault fault = {""};
     enum info_kind kind = info_read(plan->info, info_platform(), &source, &fault);
     if (kind == INFO_WRONG)
-        doubt(doubts, "info: %s", fault.text);
+        add_warning(warnings, "info: %s", fault.text);
     else if (kind == INFO_NOTHING)
-        doubt(doubts, "the plan's info has no binary: every operator has to provide it");
+        add_warning(warnings, "the plan's info has no binary: every operator has to provide it");
 }
 
 int64_t plan_enacted_s(struct session *session, int64_t time_s, int64_t height)
@@ -190,18 +200,20 @@ int64_t plan_enacted_s(struct session *session, int64_t time_s, int64_t height)
     return by_height_s > time_s ? by_height_s : time_s;
 }
 
-static void doubt_time(const struct query_plan *plan, const struct plan_scene *scene,
-                       json_t *doubts)
+/* Adds a warning if the upgrade's time never comes, has passed, or is too early for the vote to
+ * take effect. */
+static void warn_of_bad_time(const struct query_plan *plan, const struct plan_scene *scene,
+                             json_t *warnings)
 {
     char span[SPAN_TEXT_MAX], text[CHAIN_DOUBT_MAX];
     if (plan->upgrade_time_s > LAST_S) {
-        doubt(doubts, "its upgrade time never comes");
+        add_warning(warnings, "its upgrade time never comes");
     } else if (!scene->scheduled && plan->upgrade_time_s <= scene->now_s) {
         span_text((plan->upgrade_time_s - scene->now_s) * MS_PER_S, span);
-        doubt(doubts, "its upgrade time has passed, %s", span);
+        add_warning(warnings, "its upgrade time has passed, %s", span);
     } else if (!scene->scheduled &&
                *chain_doubt_time(plan->upgrade_time_s, scene->enacted_s, text)) {
-        doubt(doubts, "%s", text);
+        add_warning(warnings, "%s", text);
     }
 }
 
@@ -215,37 +227,40 @@ bool plan_rollback(const char *home, int64_t time_s, char digits[HEX_TEXT(HASH_S
            rollback_checksum(genesis, &plan, NULL, digits, &fault);
 }
 
-static void doubt_rollback(const struct query_plan *plan, const struct plan_scene *scene,
-                           json_t *doubts)
+/* Adds a warning if the plan's rollback_checksum differs from the one computed from this node's
+ * genesis. */
+static void warn_of_rollback_mismatch(const struct query_plan *plan, const struct plan_scene *scene,
+                                      json_t *warnings)
 {
     char ours[HEX_TEXT(HASH_SIZE)];
     if (*plan->rollback_checksum && plan_rollback(scene->home, plan->upgrade_time_s, ours) &&
         !rollback_agrees(plan->rollback_checksum, ours))
-        doubt(doubts, "rollback_checksum is not that of this node's genesis, which is %s", ours);
+        add_warning(warnings, "rollback_checksum is not that of this node's genesis, which is %s",
+                    ours);
 }
 
 json_t *plan_doubts(const struct query_plan *plan, const struct plan_scene *scene)
 {
-    json_t *doubts = json_array();
+    json_t *warnings = json_array();
     char text[CHAIN_DOUBT_MAX];
     if (scene->chain->plans_have_time) {
-        doubt_time(plan, scene, doubts);
+        warn_of_bad_time(plan, scene, warnings);
         if (*chain_doubt_id(plan->old_chain_id, scene->chain_id, text))
-            doubt(doubts, "%s", text);
-        doubt_rollback(plan, scene, doubts);
-        doubt_enrolment(plan, doubts);
-        doubt_next(scene, doubts);
+            add_warning(warnings, "%s", text);
+        warn_of_rollback_mismatch(plan, scene, warnings);
+        warn_of_short_enrolment(plan, warnings);
+        warn_of_replaced_plan(scene, warnings);
     } else {
         if (!scene->scheduled && scene->height > 0 && plan->height <= scene->height)
-            doubt(doubts, "its height %" PRId64 " has passed: the chain is at %" PRId64,
-                  plan->height, scene->height);
-        doubt_info(plan, doubts);
+            add_warning(warnings, "its height %" PRId64 " has passed: the chain is at %" PRId64,
+                        plan->height, scene->height);
+        warn_of_bad_info(plan, warnings);
     }
-    doubt_files(plan, doubts);
-    return doubts;
+    warn_of_bad_checksums(plan, warnings);
+    return warnings;
 }
 
-/* --- what is said beside it --- */
+/* --- the proposal's title, description and memo --- */
 
 void plan_words(const struct query_plan *plan, plan_word *tell, void *owner)
 {
@@ -257,7 +272,7 @@ void plan_words(const struct query_plan *plan, plan_word *tell, void *owner)
         tell(owner, "memo", plan->memo);
 }
 
-/* --- three lines --- */
+/* --- the summary in three lines --- */
 
 const char *plan_moment(int64_t time_s, char text[UTC_TEXT_MAX])
 {
@@ -269,14 +284,16 @@ const char *plan_moment(int64_t time_s, char text[UTC_TEXT_MAX])
 
 const char *plan_effect(const char *kind)
 {
-    return strcmp(kind, "fork") == 0
-               ? "halts, and starts again from a new genesis with the new version"
-           : strcmp(kind, "rolling") == 0
-               ? "does not halt; nodes are upgraded one after another before"
-               : "halts until its nodes run the new version";
+    if (strcmp(kind, "fork") == 0)
+        return "halts, and starts again from a new genesis with the new version";
+    if (strcmp(kind, "rolling") == 0)
+        return "does not halt; nodes are upgraded one after another before";
+    return "halts until its nodes run the new version";
 }
 
-static void when_line(const struct query_plan *plan, const struct plan_scene *scene, char *line)
+/* Writes the summary's line on when the upgrade is due. `line` has PLAN_LINE_MAX bytes. */
+static void format_schedule_line(const struct query_plan *plan, const struct plan_scene *scene,
+                                 char *line)
 {
     char moment[UTC_TEXT_MAX], span[SPAN_TEXT_MAX];
     int64_t left = plan->height - scene->height;
@@ -294,7 +311,9 @@ static void when_line(const struct query_plan *plan, const struct plan_scene *sc
              plan_effect(chain_upgrade_kind(plan)));
 }
 
-static void files_line(const struct query_plan *plan, char *line)
+/* Writes the summary's line with the plan's files, checksums and URLs. `line` has PLAN_LINE_MAX
+ * bytes. */
+static void format_files_line(const struct query_plan *plan, char *line)
 {
     size_t used =
         (size_t)snprintf(line, PLAN_LINE_MAX, "files: %s", plan->resource_count ? "" : "none");
@@ -311,8 +330,8 @@ void plan_summary(const struct query_plan *plan, const struct plan_scene *scene,
                   char lines[PLAN_LINES][PLAN_LINE_MAX])
 {
     char plain[PLAN_LINES][PLAN_LINE_MAX];
-    when_line(plan, scene, plain[0]);
-    files_line(plan, plain[1]);
+    format_schedule_line(plan, scene, plain[0]);
+    format_files_line(plan, plain[1]);
     if (!scene->chain->plans_have_time)
         snprintf(plain[2], PLAN_LINE_MAX, "the chain id stays");
     else if (strcmp(plan->old_chain_id, plan->new_chain_id) == 0)

@@ -1,4 +1,5 @@
-/* Sets the rights of a command that root has typed, once, before it begins (invariant `no-more-rights`). */
+/* Drops the privileges of a command that root has started, once, before it runs (invariant
+ * `no-more-rights`). */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -11,13 +12,16 @@
 #include "node/runtime/home_owner.h"
 #include "node/runtime/places.h"
 
-static bool obey_as_writer(const struct settings *settings, struct fault *fault)
+/* Drops privileges to the user who can write the configuration, so that its commands and paths
+ * never get more rights than that user has. */
+static bool drop_to_config_writer(const struct settings *settings, struct fault *fault)
 {
     struct rights_owner writer;
     return settings_find_writer(settings, &writer, fault) && rights_drop(writer, fault);
 }
 
-/* Returns whether the backups go to a folder in which only root can make and remove them. */
+/* Allows root's access to the backup folder if only root can create and remove backups there.
+ * Returns whether it did. */
 static bool admit_backup_folder(const struct settings *settings, struct rights_owner owner)
 {
     const char *folder = backup_named_folder(settings);
@@ -30,7 +34,9 @@ static bool admit_backup_folder(const struct settings *settings, struct rights_o
     return true;
 }
 
-/* A node that runs as root leaves files that its home's owner cannot read or replace, and then root has to stay. */
+/* Switches to the owner of the node's home: for good, or reversibly if the command needs root
+ * later. Stays root if the node runs as root, because it leaves files that the home's owner cannot
+ * read or replace. */
 static bool become_home_owner(const struct settings *settings, struct command_needs needs,
                               struct fault *fault)
 {
@@ -50,6 +56,8 @@ static bool become_home_owner(const struct settings *settings, struct command_ne
     return needs.root ? rights_lower(owner, fault) : rights_drop(owner, fault);
 }
 
+/* Switches, reversibly, to the user who controls the binary. Does nothing if the binary is not
+ * found. */
 static bool become_program_owner(const char *program, struct fault *fault)
 {
     char path[PATH_MAX];
@@ -57,6 +65,7 @@ static bool become_program_owner(const char *program, struct fault *fault)
            rights_lower(rights_find_controller(path), fault);
 }
 
+/* Switches to the user that the command's declared `rights` and `needs` call for. */
 static bool change_rights(const struct settings *settings, enum command_rights rights,
                           struct command_needs needs, struct fault *fault)
 {
@@ -81,7 +90,7 @@ bool command_settle_rights(struct command_call *call)
     if (input->list_needs)
         needs = input->list_needs(call);
     named_keep_file(needs.file);
-    if (!obey_as_writer(settings, &call->fault))
+    if (!drop_to_config_writer(settings, &call->fault))
         return false;
     named_keep_file(settings_text(settings, SETTING_CHAIN_CA_FILE));
     named_keep_file(settings_text(settings, SETTING_NOTIFY_CA_FILE));

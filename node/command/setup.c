@@ -1,4 +1,5 @@
-/* `stagger setup`: from what stands on the host to a configuration that the agent can be started with. */
+/* `stagger setup`: finds the node on this host, and creates a configuration with which the agent
+ * can start. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -13,10 +14,11 @@
 #include "node/setup/upkeep.h"
 #include "proto/base/shown.h"
 
-/* --- which node --- */
+/* --- choosing the node --- */
 
-/* One that does not run, or is not found by what does: a home is enough. */
-static bool home_take(struct setup *setup, struct fault *fault)
+/* Selects the node whose home is `setup->node_home`. It need not be running or have been
+ * discovered: a valid home is enough. */
+static bool select_node_by_home(struct setup *setup, struct fault *fault)
 {
     struct host_node *node = &setup->named;
     char home[HOST_PATH_MAX], path[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
@@ -44,7 +46,8 @@ static bool home_take(struct setup *setup, struct fault *fault)
     return true;
 }
 
-static bool is_named(const struct setup *setup, const struct host_node *node)
+/* Returns whether the command line specifies this node by its unit, container, home or RPC. */
+static bool matches_options(const struct setup *setup, const struct host_node *node)
 {
     const char *unit = settings_text(setup->given, SETTING_SYSTEMD_UNIT);
     const char *container = settings_text(setup->given, SETTING_DOCKER_CONTAINER);
@@ -58,13 +61,14 @@ static bool is_named(const struct setup *setup, const struct host_node *node)
            (url && *node->rpc && network_same_url(url, node->rpc));
 }
 
-/* Whether one node alone is meant: by the command line, or by the configuration. */
-static bool node_find(struct setup *setup, bool configured)
+/* Selects the node that matches the existing configuration (`configured`) or else the command line.
+ * Returns whether exactly one matches. */
+static bool select_matching_node(struct setup *setup, bool configured)
 {
     uint32_t meant = 0;
     for (uint32_t i = 0; i < setup->nodes.count; i++) {
         const struct host_node *node = &setup->nodes.list[i];
-        if (!(configured ? answers_are_of(setup->before, node) : is_named(setup, node)))
+        if (!(configured ? answers_are_of(setup->before, node) : matches_options(setup, node)))
             continue;
         setup->node = node;
         meant++;
@@ -72,8 +76,8 @@ static bool node_find(struct setup *setup, bool configured)
     return meant == 1;
 }
 
-/* Of several the only one without an agent. */
-static bool node_left(struct setup *setup)
+/* Selects the node that has no agent yet. Returns whether there is exactly one. */
+static bool select_node_without_agent(struct setup *setup)
 {
     char config[HOST_PATH_MAX];
     uint32_t left = 0;
@@ -85,21 +89,22 @@ static bool node_left(struct setup *setup)
     return left == 1;
 }
 
-/* What the operator has named, what the configuration names, the only one, or whom he chooses. */
-static bool node_choose(struct setup *setup, struct fault *fault)
+/* Selects the node to set up: the one on the command line, the one in the configuration, the only
+ * one, or the one that the operator picks. */
+static bool choose_node(struct setup *setup, struct fault *fault)
 {
     if (setup->node_home)
-        return home_take(setup, fault);
-    if (node_find(setup, false) || node_find(setup, true))
+        return select_node_by_home(setup, fault);
+    if (select_matching_node(setup, false) || select_matching_node(setup, true))
         return true;
     setup->node = setup->nodes.count == 1 ? &setup->nodes.list[0] : NULL;
     if (setup->nodes.count > 1)
-        return node_left(setup) || setup_ask_node(setup, fault);
+        return select_node_without_agent(setup) || setup_ask_node(setup, fault);
     if (setup->node || !settings_is_default(setup->given, SETTING_CHAIN_NODE))
         return true;
-    /* one that does not run, and lies where nobody looks */
+    /* The configured node might be stopped, with a home outside the places that are searched. */
     setup->node_home = setup->before ? settings_text(setup->before, SETTING_PROCESS_HOME) : NULL;
-    if (setup->node_home && home_take(setup, fault))
+    if (setup->node_home && select_node_by_home(setup, fault))
         return true;
     if (geteuid() != 0) /* most homes can be read by their own user alone */
         return fault_set(
@@ -112,8 +117,9 @@ static bool node_choose(struct setup *setup, struct fault *fault)
 
 /* --- the configuration --- */
 
-/* What somebody wrote is not given up for a slip. */
-static bool before_read(struct setup *setup, struct fault *fault)
+/* Reads the present configuration, if any, into `setup->before`. Fails if it is not valid, so that
+ * a typo does not cost the operator the file. */
+static bool read_existing_config(struct setup *setup, struct fault *fault)
 {
     setup->before = conf_read(&setup->host, setup->config, &setup->missing, fault);
     if (setup->before || setup->missing)
@@ -123,8 +129,9 @@ static bool before_read(struct setup *setup, struct fault *fault)
                      why.text);
 }
 
-/* Nobody has named the file: it is the node's, or a new one where the installed one is of another node of this host. */
-static bool config_choose(struct setup *setup, struct fault *fault)
+/* Chooses the configuration file if none was specified: the one that this node has, or a new one if
+ * the installed file belongs to a different node of this host. */
+static bool choose_config_file(struct setup *setup, struct fault *fault)
 {
     const struct settings *before = setup->before;
     bool taken = false;
@@ -139,27 +146,28 @@ static bool config_choose(struct setup *setup, struct fault *fault)
     }
     setup->config = setup->chosen;
     settings_destroy(&setup->before);
-    return before_read(setup, fault);
+    return read_existing_config(setup, fault);
 }
 
-/* The other nodes of this host that nobody takes care of. */
-static void others_tell(struct setup *setup)
+/* Adds a note for each other node on this host that has no agent. */
+static void note_nodes_without_agent(struct setup *setup)
 {
     char config[HOST_PATH_MAX], home[SHELL_TEXT_MAX];
     for (uint32_t i = 0; i < setup->nodes.count; i++) {
         const struct host_node *node = &setup->nodes.list[i];
         if (node != setup->node && *node->home &&
             !several_find(&setup->host, setup->config, node, config))
-            setup_line(setup->notes,
-                       "%s in %s is a second node on this host, and has no agent yet: `stagger "
-                       "setup --node-home %s`",
-                       *node->name ? node->name : "a node", text_brief(node->home).text,
-                       shell_quote_word(node->home, home));
+            setup_add_line(setup->notes,
+                           "%s in %s is a second node on this host, and has no agent yet: `stagger "
+                           "setup --node-home %s`",
+                           *node->name ? node->name : "a node", text_brief(node->home).text,
+                           shell_quote_word(node->home, home));
     }
 }
 
-/* Keys that the node's own program keeps are no files that could be read here. The program is the node user's, so that user runs it. */
-static void keyring_tell(struct setup *setup)
+/* Adds a note with the command that exports a key, if the node's home has a keyring, which stagger
+ * cannot read. The binary belongs to the node's user, so that user runs it. */
+static void note_keyring_export(struct setup *setup)
 {
     static const char *const kinds[] = {"file", "test", "os"};
     char path[HOST_PATH_MAX], home[SHELL_TEXT_MAX], user[SHELL_TEXT_MAX];
@@ -168,7 +176,7 @@ static void keyring_tell(struct setup *setup)
     for (size_t i = 0; setup->node && *setup->node->home && i < sizeof kinds / sizeof *kinds; i++) {
         snprintf(path, sizeof path, "%.4000s/keyring-%s", setup->node->home, kinds[i]);
         if (host_has(&setup->host, path))
-            setup_line(
+            setup_add_line(
                 setup->notes,
                 "the node's keyring has keys: `%s%s%s%s keys export NAME --unarmored-hex --unsafe "
                 "--keyring-backend %s --home %s` prints one for --import",
@@ -178,44 +186,47 @@ static void keyring_tell(struct setup *setup)
     }
 }
 
-/* A driver may be missing since nothing ran the node yet, or since it was not wanted. */
-static void driver_tell(struct setup *setup)
+/* Adds a note if no driver stops and starts the node: either none was found, or the operator did
+ * not want it. */
+static void note_missing_driver(struct setup *setup)
 {
     const struct answers found = {.node = setup->node, .given = setup->given};
     if (!setup->node || !settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) ||
         runtime_driver(setup->after)->starts)
         return;
     if (answers_runtime(&found)->starts)
-        setup_line(setup->notes,
-                   "the agent takes this validator out of the set for your maintenance, but does "
-                   "not stop the node: `stagger setup --runtime %s` lets it do that too",
-                   answers_runtime(&found)->name);
+        setup_add_line(
+            setup->notes,
+            "the agent takes this validator out of the set for your maintenance, but does "
+            "not stop the node: `stagger setup --runtime %s` lets it do that too",
+            answers_runtime(&found)->name);
     else if (!setup->same_node)
-        setup_line(
+        setup_add_line(
             setup->notes,
             "nothing was found that can stop and start this node, so the agent only takes the "
             "validator out of the set for your maintenance; set what does with --runtime");
 }
 
-/* The host's own upkeep asks nobody whose turn it is. Each line ends with what is to be typed. */
-static void upkeep_tell(struct setup *setup)
+/* Adds a note for each automatic job of the host that restarts the node or reboots without waiting
+ * for a turn. Each note has the command that prevents it. */
+static void note_uncoordinated_restarts(struct setup *setup)
 {
     char stem[HOST_WORD_MAX], file[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
     const struct runtime_driver *driver = runtime_driver(setup->after);
     for (const struct upkeep *one = upkeep_list; one->who; one++)
         if (one->works(&setup->host) && (!one->containers || driver->keeper == KEEPER_CONTAINER))
-            setup_line(setup->notes,
-                       "%s, even when it is not this validator's turn: `%s` prevents that%s",
-                       one->who, one->against, one->instead);
+            setup_add_line(setup->notes,
+                           "%s, even when it is not this validator's turn: `%s` prevents that%s",
+                           one->who, one->against, one->instead);
     uint32_t number = upkeep_cron(&setup->host, setup->node, file);
     const char *quote = number && text_is_word(file) ? "'" : "";
     if (number)
-        setup_line(setup->notes,
-                   "cron reboots this host or restarts its node, even when it is not this "
-                   "validator's turn: `sudo sed -i '%us/^/# /' %s%s%s` prevents that",
-                   number, quote, shell_quote_word(file, word), quote);
+        setup_add_line(setup->notes,
+                       "cron reboots this host or restarts its node, even when it is not this "
+                       "validator's turn: `sudo sed -i '%us/^/# /' %s%s%s` prevents that",
+                       number, quote, shell_quote_word(file, word), quote);
     if (upkeep_timer(&setup->host, setup->node, stem))
-        setup_line(
+        setup_add_line(
             setup->notes,
             "%s reboots this host or restarts its node, even when it is not this validator's "
             "turn: `sudo systemctl disable --now %s` prevents that",
@@ -224,22 +235,25 @@ static void upkeep_tell(struct setup *setup)
         return;
     shell_quote_word(setup->node->unit, word);
     if (upkeep_ends(&setup->host, setup->node->unit, stem))
-        setup_line(setup->notes,
-                   "%s stops the node after %s (RuntimeMaxSec), even when it is not this "
-                   "validator's turn: `sudo mkdir -p /etc/systemd/system/%s.d && printf "
-                   "'[Service]\\nRuntimeMaxSec=infinity\\n' | sudo tee "
-                   "/etc/systemd/system/%s.d/zz-stagger.conf && sudo systemctl daemon-reload` "
-                   "prevents that",
-                   setup->node->unit, stem, word, word);
+        setup_add_line(setup->notes,
+                       "%s stops the node after %s (RuntimeMaxSec), even when it is not this "
+                       "validator's turn: `sudo mkdir -p /etc/systemd/system/%s.d && printf "
+                       "'[Service]\\nRuntimeMaxSec=infinity\\n' | sudo tee "
+                       "/etc/systemd/system/%s.d/zz-stagger.conf && sudo systemctl daemon-reload` "
+                       "prevents that",
+                       setup->node->unit, stem, word, word);
     if (upkeep_restarts(&setup->host, setup->node->unit, stem))
-        setup_line(setup->notes,
-                   "needrestart restarts %s after updates, even when it is not this validator's "
-                   "turn: `echo '$nrconf{override_rc}{qr(^%s)} = 0;' | sudo tee "
-                   "/etc/needrestart/conf.d/stagger.conf` prevents that",
-                   setup->node->unit, stem);
+        setup_add_line(
+            setup->notes,
+            "needrestart restarts %s after updates, even when it is not this validator's "
+            "turn: `echo '$nrconf{override_rc}{qr(^%s)} = 0;' | sudo tee "
+            "/etc/needrestart/conf.d/stagger.conf` prevents that",
+            setup->node->unit, stem);
 }
 
-static bool after_make(struct setup *setup, struct fault *fault)
+/* Builds the new settings and their text, lists how they differ from the old ones, and adds the
+ * notes about them. */
+static bool build_new_config(struct setup *setup, struct fault *fault)
 {
     char key[65];
     key_name(&setup->host, setup->keys, key);
@@ -259,16 +273,18 @@ static bool after_make(struct setup *setup, struct fault *fault)
     if (!setup->text)
         return false;
     conf_difference(setup->before, setup->after, setup->differences);
-    driver_tell(setup);
-    others_tell(setup);
-    upkeep_tell(setup);
+    note_missing_driver(setup);
+    note_nodes_without_agent(setup);
+    note_uncoordinated_restarts(setup);
     setup->key_missing = setup_lacks_key(setup);
     if (setup->key_missing && !setup->import)
-        keyring_tell(setup);
+        note_keyring_export(setup);
     return true;
 }
 
-static void chain_look(struct setup *setup)
+/* Queries the node's RPC for its chain, or guesses the chain from its files. Adds a note if the
+ * node has no RPC, or if the RPC is on a different chain than the node's genesis. */
+static void probe_node_rpc(struct setup *setup)
 {
     const struct answers answers = {
         .node = setup->node, .before = setup->before, .given = setup->given};
@@ -278,15 +294,15 @@ static void chain_look(struct setup *setup)
     if (!setup->network.answers && setup->node)
         network_guess(&setup->host, setup->node, &setup->network);
     if (!*url && setup->node)
-        setup_line(setup->notes, "the agent needs the node's RPC on this host: %s",
-                   setup->node->keeper == KEEPER_CONTAINER
-                       ? "publish the container's port 26657 (127.0.0.1:26657:26657)"
-                       : "set laddr in [rpc] of its config.toml to tcp://127.0.0.1:26657");
+        setup_add_line(setup->notes, "the agent needs the node's RPC on this host: %s",
+                       setup->node->keeper == KEEPER_CONTAINER
+                           ? "publish the container's port 26657 (127.0.0.1:26657:26657)"
+                           : "set laddr in [rpc] of its config.toml to tcp://127.0.0.1:26657");
     setup->same_node = answers_are_of(setup->before, setup->node);
     const char *id = setup->node ? setup->node->chain_id : "";
     if (!setup->network.answers || named || !*id || strcmp(id, setup->network.chain_id) == 0)
         return;
-    setup_line(
+    setup_add_line(
         setup->notes,
         "%s is on the chain %s, but the node's genesis.json says %s: it belongs to a different "
         "node",
@@ -294,7 +310,9 @@ static void chain_look(struct setup *setup)
     setup->network = (struct network){.answers = false};
 }
 
-static bool config_name(struct setup *setup, char whole[HOST_PATH_MAX], struct fault *fault)
+/* Makes `setup->config` an absolute path, by default that of the installed file. `whole` is its
+ * storage. */
+static bool resolve_config_path(struct setup *setup, char whole[HOST_PATH_MAX], struct fault *fault)
 {
     char here[HOST_PATH_MAX];
     setup->config_is_named = setup->config != NULL;
@@ -313,28 +331,31 @@ static bool config_name(struct setup *setup, char whole[HOST_PATH_MAX], struct f
     return true;
 }
 
-static bool go(struct setup *setup, struct fault *fault)
+/* Finds the node, asks the questions, shows the configuration, writes and checks it unless this is
+ * a dry run, and prints the result. */
+static bool run_setup_steps(struct setup *setup, struct fault *fault)
 {
     bool write = !setup->dry_run;
     if (!host_open(&setup->host, setup->root, fault))
         return fault_within(fault, "--root");
-    if (!before_read(setup, fault))
+    if (!read_existing_config(setup, fault))
         return false;
     host_look(&setup->host, settings_text(setup->given, SETTING_DOCKER_SOCKET), &setup->nodes);
-    if (!node_choose(setup, fault)) {
-        setup_say_nothing(setup);
+    if (!choose_node(setup, fault)) {
+        setup_print_search_notes(setup);
         return false;
     }
-    if (!config_choose(setup, fault))
+    if (!choose_config_file(setup, fault))
         return false;
-    chain_look(setup);
-    setup_say_found(setup);
+    probe_node_rpc(setup);
+    setup_print_found(setup);
     if (!setup_ask_settings(setup, fault))
         return false;
-    setup_place(setup);
-    if (!after_make(setup, fault) || !setup_user(setup, fault) || !setup_ask_key(setup, fault))
+    setup_choose_paths(setup);
+    if (!build_new_config(setup, fault) || !setup_choose_user(setup, fault) ||
+        !setup_ask_key(setup, fault))
         return false;
-    setup_say_plan(setup);
+    setup_print_config(setup);
     if (write && !setup_ask_write(setup, &write, fault))
         return false;
     if (write && !setup_write(setup, fault))
@@ -343,11 +364,11 @@ static bool go(struct setup *setup, struct fault *fault)
         setup_check(setup);
     else
         setup_preview_service(setup);
-    setup_say_end(setup);
+    setup_print_result(setup);
     return true;
 }
 
-static int run(struct command_call *call)
+static int run_setup(struct command_call *call)
 {
     struct setup *setup = call->wishes;
     char config[HOST_PATH_MAX];
@@ -358,13 +379,13 @@ static int run(struct command_call *call)
     setup->differences = json_array();
     setup->notes = json_array();
     setup->next = json_array();
-    if (!config_name(setup, config, &call->fault) || !go(setup, &call->fault))
+    if (!resolve_config_path(setup, config, &call->fault) || !run_setup_steps(setup, &call->fault))
         return COMMAND_USAGE;
-    *call->fault.text = '\0'; /* that there was no configuration yet, or an answer was wrong */
+    *call->fault.text = '\0'; /* drops a stale error: no configuration yet, or a wrong answer */
     return setup->faults == 0 ? COMMAND_DONE : COMMAND_USAGE;
 }
 
-static void setup_clear(void *wishes)
+static void free_setup(void *wishes)
 {
     struct setup *setup = wishes;
     host_nodes_clear(&setup->nodes);
@@ -405,7 +426,7 @@ static const struct command_input input = {
     .options = options,
     .settings = (const enum setting[]){0, UP_TO, SETTING_COUNT - 1, SETTING_COUNT},
     .wishes = sizeof(struct setup),
-    .clear = setup_clear,
+    .clear = free_setup,
     .writes_config = true,
     .rights = COMMAND_AS_ROOT};
 
@@ -417,4 +438,4 @@ const struct command command_setup = {
     "nothing.\n\nThe file is --config, $STAGGER_CONFIG or /etc/stagger/agent.conf. Each further node "
     "on this host\n(--node-home) gets a file /etc/stagger/NAME.conf, and a service stagger@NAME that "
     "reads it.",
-    run, .input = &input};
+    run_setup, .input = &input};

@@ -1,9 +1,9 @@
-/* `stagger setup`, shared by its files:
+/* The state that the files of `stagger setup` share:
  *
- *     setup.c        options; the host is looked at, a node is chosen, and so on to the end
+ *     setup.c        the options, the choice of the node, and the order of the steps
  *     setup_ask.c    questions to the person at the terminal
- *     setup_write.c  what is written, and checked as the agent will read it
- *     setup_say.c    what is told: text or JSON, and the next lines to type
+ *     setup_write.c  writes the files, and checks them as the agent's user
+ *     setup_say.c    the output, as text or JSON, and the next commands to run
  */
 #ifndef STAGGER_NODE_COMMAND_SETUP_H
 #define STAGGER_NODE_COMMAND_SETUP_H
@@ -20,67 +20,80 @@ struct setup {
     /* options; NULL: not given */
     bool yes, dry_run, json, tighten;
     const char *root, *node_home, *user_name, *import;
-    const char *config; /* as the host names it */
+    const char *config; /* its path on the host, without --root */
     bool config_is_named;
-    char chosen[HOST_PATH_MAX]; /* that `config` may lead to */
+    char chosen[HOST_PATH_MAX]; /* storage for `config` */
     struct settings *given;
 
     struct host host;
     struct host_nodes nodes;
-    struct host_node named;       /* by --node-home, and nobody runs it */
+    struct host_node named;       /* the node of --node-home, if it was not discovered */
     const struct host_node *node; /* NULL: none, only an RPC was named */
     struct network network;
     struct settings *before, *after;
     bool missing;                            /* there is no configuration yet */
-    char *text;                              /* of the new one */
-    bool service;                            /* it is one that a service reads */
+    char *text;                              /* of the new configuration */
+    bool service;                            /* a systemd service reads this configuration */
     char service_name[SETTINGS_SERVICE_MAX]; /* settings_service() */
-    bool same_node;                          /* the old configuration spoke of this node */
+    bool same_node;                          /* the old configuration was for this node */
     struct host_user user;                   /* as whom the agent runs */
     bool user_is_missing;
     struct rights_owner config_user; /* who can write the configuration and keeps it; root: none */
-    char answer[SETUP_ANSWER_MAX];   /* that `import` may lead to */
-    /* of the agent, as the host names them */
+    char answer[SETUP_ANSWER_MAX];   /* storage for `import` */
+    /* The agent's paths on the host, without --root. */
     char folder[HOST_PATH_MAX], state[HOST_PATH_MAX], keys[HOST_PATH_MAX],
         passphrase[HOST_PATH_MAX];
 
-    /* what came of it */
+    /* results */
     bool key_missing;
     uint32_t faults;
     json_t *changes; /* lines: what was written, made, or would be */
     json_t *differences, *notes, *next;
 };
 
-/* --- setup_ask.c: nothing is asked with --yes; false: there is no terminal, or a wrong answer --- */
+/* --- setup_ask.c: --yes asks nothing; false means no terminal, or a wrong answer --- */
 
+/* Asks which of several nodes to set up. */
 MUST_CHECK bool setup_ask_node(struct setup *setup, struct fault *fault);
+/* Asks for the driver, other nodes' RPC and the hours for turns, where they are not set. */
 MUST_CHECK bool setup_ask_settings(struct setup *setup, struct fault *fault);
+/* Asks where to import the account's key from, if it is missing. */
 MUST_CHECK bool setup_ask_key(struct setup *setup, struct fault *fault);
-/* *go: whether it is to be written. */
+/* Asks whether to write the configuration, and stores the answer in `go`. */
 MUST_CHECK bool setup_ask_write(struct setup *setup, bool *go, struct fault *fault);
 
 /* --- setup_write.c --- */
 
-/* Where the agent has its files; and, once its settings are known, as whom it runs. Makes no user yet. */
-void setup_place(struct setup *setup);
-MUST_CHECK bool setup_user(struct setup *setup, struct fault *fault);
-/* Whether the store lacks the key that the new settings name. */
+/* Sets the paths of the agent's files, and whether a service runs it. */
+void setup_choose_paths(struct setup *setup);
+/* Chooses the user that runs the agent, once its settings are known. Creates no user yet. */
+MUST_CHECK bool setup_choose_user(struct setup *setup, struct fault *fault);
+/* Returns whether the key store lacks the key that the new settings specify. */
 bool setup_lacks_key(const struct setup *setup);
+/* Creates the agent's user, folders, key, configuration and service files, and cosmovisor's
+ * folders. */
 MUST_CHECK bool setup_write(struct setup *setup, struct fault *fault);
 /* Returns what the service's files are made from. */
 struct service_plan setup_plan_service(const struct setup *setup);
 /* Adds the notes that writing the service's files would add. */
 void setup_preview_service(struct setup *setup);
-/* Faults and notes of what was written, read as the agent's user reads it. */
+/* Checks the written configuration in a child process with the rights of the agent's user, and adds
+ * its faults and notes to `setup`. */
 void setup_check(struct setup *setup);
 
 /* --- setup_say.c --- */
 
-void setup_node_text(const struct host_node *node, FILE *out);
-void setup_say_found(const struct setup *setup);
-void setup_say_plan(const struct setup *setup);
-void setup_say_end(struct setup *setup);
-void setup_say_nothing(const struct setup *setup);
-__attribute__((format(printf, 2, 3))) void setup_line(json_t *list, const char *format, ...);
+/* Prints one line on the node: its binary, what runs it, its home and its chain. */
+void setup_print_node(const struct host_node *node, FILE *out);
+/* Prints the chosen node and what its RPC has answered. */
+void setup_print_found(const struct setup *setup);
+/* Prints the new configuration and how it differs from the old one. */
+void setup_print_config(const struct setup *setup);
+/* Prints the changes, the notes and the commands to run next, as text or JSON. */
+void setup_print_result(struct setup *setup);
+/* Explains why no node was chosen: lists the candidates, or where it has searched. */
+void setup_print_search_notes(const struct setup *setup);
+/* Formats a line, makes it safe to print, and appends it to the JSON array. */
+__attribute__((format(printf, 2, 3))) void setup_add_line(json_t *list, const char *format, ...);
 
 #endif

@@ -1,4 +1,4 @@
-/* What nobody but the operator knows: each question says why it is put, and what an empty line means. */
+/* The questions of `stagger setup`. Each says why it is asked, and what an empty answer means. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,9 +11,10 @@
 #include "proto/base/input.h"
 #include "proto/base/text.h"
 
-/* One line; an empty one is the default. */
-static bool ask(const char *reason, const char *question, const char *fallback,
-                char answer[SETUP_ANSWER_MAX], struct fault *fault)
+/* Prints the reason and the question, and reads one line from the terminal. An empty line gives
+ * `fallback`. */
+static bool prompt_with_default(const char *reason, const char *question, const char *fallback,
+                                char answer[SETUP_ANSWER_MAX], struct fault *fault)
 {
     char text[1024];
     struct secret line SECRET_WIPED = SECRET_NONE;
@@ -27,9 +28,10 @@ static bool ask(const char *reason, const char *question, const char *fallback,
     return true;
 }
 
-/* Tried on other settings first: an answer that is refused leaves nothing behind. */
-static bool answer_take(struct setup *setup, enum setting setting, const char *answer,
-                        struct fault *fault)
+/* Stores the answer as the setting's value if it is valid. It is tried on scratch settings first,
+ * so a refused answer leaves nothing behind. */
+static bool apply_answer(struct setup *setup, enum setting setting, const char *answer,
+                         struct fault *fault)
 {
     struct settings *tried = settings_create();
     struct coord_policy unused;
@@ -40,17 +42,17 @@ static bool answer_take(struct setup *setup, enum setting setting, const char *a
     return good && settings_read_flag(setup->given, setting, answer, fault);
 }
 
-/* Until the setting takes it; "none" leaves it out. */
+/* Asks for a setting until the answer is valid. "none" and "always" leave it unset. */
 static bool ask_setting(struct setup *setup, enum setting setting, const char *reason,
                         const char *question, const char *fallback, struct fault *fault)
 {
     char answer[SETUP_ANSWER_MAX];
     for (;;) {
-        if (!ask(reason, question, fallback, answer, fault))
+        if (!prompt_with_default(reason, question, fallback, answer, fault))
             return false;
         if (strcmp(answer, "none") == 0 || strcmp(answer, "always") == 0)
             return true;
-        if (answer_take(setup, setting, answer, fault))
+        if (apply_answer(setup, setting, answer, fault))
             return true;
         stderr_say(SETUP, "%s", fault->text);
     }
@@ -66,18 +68,19 @@ bool setup_ask_node(struct setup *setup, struct fault *fault)
     puts("There are several nodes on this host:\n");
     for (uint32_t i = 0; i < setup->nodes.count; i++) {
         printf("  %u  ", i + 1);
-        setup_node_text(&setup->nodes.list[i], stdout);
+        setup_print_node(&setup->nodes.list[i], stdout);
     }
     do {
-        if (!ask("An agent takes care of one validator.", "Which node is this validator's?", "1",
-                 answer, fault))
+        if (!prompt_with_default("An agent takes care of one validator.",
+                                 "Which node is this validator's?", "1", answer, fault))
             return false;
     } while (!input_whole(answer, &number) || number < 1 || number > setup->nodes.count);
     setup->node = &setup->nodes.list[number - 1];
     return true;
 }
 
-static bool is_open(const struct setup *setup, enum setting setting)
+/* Returns whether neither the command line nor the existing configuration sets this setting. */
+static bool is_setting_unset(const struct setup *setup, enum setting setting)
 {
     return settings_is_default(setup->given, setting) &&
            (!setup->before || settings_is_default(setup->before, setting));
@@ -97,22 +100,23 @@ bool setup_ask_settings(struct setup *setup, struct fault *fault)
             "start its unit.",
             "process or systemd?", "process", fault))
         return false;
-    if (is_open(setup, SETTING_CHAIN_OTHERS) &&
+    if (is_setting_unset(setup, SETTING_CHAIN_OTHERS) &&
         !ask_setting(
             setup, SETTING_CHAIN_OTHERS,
             "While your node is down, the agent reads the chain from other nodes. It also compares "
             "yours with them.",
             "RPC of other nodes, separated by commas?", "none", fault))
         return false;
-    return !is_open(setup, SETTING_LIMITS_HOURS) ||
+    return !is_setting_unset(setup, SETTING_LIMITS_HOURS) ||
            ask_setting(setup, SETTING_LIMITS_HOURS,
                        "A turn can come at any hour, and takes the node down for some minutes.",
                        "At which hours (UTC) is that allowed, such as 22:00-04:00?", "always",
                        fault);
 }
 
-/* As people type it; what they have pasted instead is shown to nobody. */
-static bool is_file(char answer[SETUP_ANSWER_MAX])
+/* Turns a typed path into an absolute one in place, and returns whether that file is readable. The
+ * error never shows the answer, which might be a pasted secret. */
+static bool resolve_key_file(char answer[SETUP_ANSWER_MAX])
 {
     (void)input_unquote(answer);
     char *path = strdup(answer);
@@ -137,12 +141,13 @@ bool setup_ask_key(struct setup *setup, struct fault *fault)
     if (setup->yes || setup->dry_run || setup->import || !setup->key_missing)
         return true;
     do {
-        if (!ask("The validator's account signs its pauses, so the agent needs the key. It is "
-                 "stored encrypted, and\nonly the agent's user can read it.",
-                 "File with its mnemonic or private key, `type` to type it, or `later`?", "later",
-                 from, fault))
+        if (!prompt_with_default(
+                "The validator's account signs its pauses, so the agent needs the key. It is "
+                "stored encrypted, and\nonly the agent's user can read it.",
+                "File with its mnemonic or private key, `type` to type it, or `later`?", "later",
+                from, fault))
             return false;
-    } while (strcmp(from, "later") != 0 && strcmp(from, "type") != 0 && !is_file(from));
+    } while (strcmp(from, "later") != 0 && strcmp(from, "type") != 0 && !resolve_key_file(from));
     if (strcmp(from, "later") != 0)
         setup->import = strcmp(from, "type") == 0 ? KEY_TERMINAL : from;
     return true;
@@ -154,7 +159,8 @@ bool setup_ask_write(struct setup *setup, bool *go, struct fault *fault)
     if (setup->yes || json_array_size(setup->differences) == 0)
         return true;
     do {
-        if (!ask("Nothing has been written yet.", "Write it?", "yes", answer, fault))
+        if (!prompt_with_default("Nothing has been written yet.", "Write it?", "yes", answer,
+                                 fault))
             return false;
     } while (!strchr("yYnN", *answer));
     *go = *answer == 'y' || *answer == 'Y';

@@ -1,4 +1,4 @@
-/* What `stagger setup` tells: what it found, what it writes, and what to type next. */
+/* The output of `stagger setup`: what it has found, what it writes, and what to run next. */
 #include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 
 #define LINE_MAX_SHOWN 4096
 
-void setup_line(json_t *list, const char *format, ...)
+void setup_add_line(json_t *list, const char *format, ...)
 {
     char text[LINE_MAX_SHOWN];
     va_list arguments;
@@ -26,7 +26,8 @@ void setup_line(json_t *list, const char *format, ...)
     words_add(list, text_shown(text, text, sizeof text));
 }
 
-static void list_print(const char *title, const json_t *list, const char *indent)
+/* Prints a title and the array's strings, indented; nothing if the array is empty. */
+static void print_titled_list(const char *title, const json_t *list, const char *indent)
 {
     char shown[LINE_MAX_SHOWN];
     if (json_array_size(list) > 0)
@@ -37,7 +38,7 @@ static void list_print(const char *title, const json_t *list, const char *indent
 
 /* --- what was found --- */
 
-void setup_node_text(const struct host_node *node, FILE *out)
+void setup_print_node(const struct host_node *node, FILE *out)
 {
     const char *middle = node->cosmovisor ? ", run by cosmovisor" : "";
     fputs(*node->name ? node->name : "a node", out);
@@ -61,7 +62,7 @@ void setup_node_text(const struct host_node *node, FILE *out)
     fputc('\n', out);
 }
 
-void setup_say_found(const struct setup *setup)
+void setup_print_found(const struct setup *setup)
 {
     const struct network *network = &setup->network;
     if (*setup->nodes.docker)
@@ -70,7 +71,7 @@ void setup_say_found(const struct setup *setup)
         return;
     if (setup->node) {
         fputs("Found: ", stdout);
-        setup_node_text(setup->node, stdout);
+        setup_print_node(setup->node, stdout);
     }
     if (network->answers)
         printf("Its RPC answers: %s (%s)%s%s\n", network->chain_id, network->kind,
@@ -80,12 +81,12 @@ void setup_say_found(const struct setup *setup)
         printf("Its RPC does not answer for the chain: %s\n", network->why);
 }
 
-void setup_say_nothing(const struct setup *setup)
+void setup_print_search_notes(const struct setup *setup)
 {
     if (setup->nodes.count > 0) {
         for (uint32_t i = 0; setup->yes && i < setup->nodes.count; i++) {
             fputs("stagger setup: note: ", stderr);
-            setup_node_text(&setup->nodes.list[i], stderr);
+            setup_print_node(&setup->nodes.list[i], stderr);
         }
         return;
     }
@@ -100,7 +101,7 @@ void setup_say_nothing(const struct setup *setup)
 
 /* --- what is to be written --- */
 
-void setup_say_plan(const struct setup *setup)
+void setup_print_config(const struct setup *setup)
 {
     if (setup->json)
         return;
@@ -111,20 +112,21 @@ void setup_say_plan(const struct setup *setup)
     printf("\n%s:\n", setup->config);
     settings_save(setup->after, false, stdout);
     if (!setup->missing)
-        list_print("What changes:", setup->differences, "  ");
+        print_titled_list("What changes:", setup->differences, "  ");
 }
 
 /* --- what comes next --- */
 
-/* Whoever runs it until now has to let go of it. */
+/* Returns whether the agent will start a node that something else has run so far, and which that
+ * has to release. */
 static bool agent_takes_over(const struct setup *setup)
 {
     return runtime_driver(setup->after)->is_parent && setup->node && !setup->node->by_agent;
 }
 
-/* What the node was told by variables such as SIMD_DB_DIR, for a shell: "env SIMD_DB_DIR='/fast' ". Every user can read a command line,
- * so a secret is only named. */
-static void variables_write(const struct setup *setup, char out[LINE_MAX_SHOWN / 2])
+/* Writes the node's own variables as a prefix for a shell command: "env SIMD_DB_DIR='/fast' ".
+ * Every user can read a command line, so a secret is only named in a note. */
+static void format_env_prefix(const struct setup *setup, char out[LINE_MAX_SHOWN / 2])
 {
     char word[SHELL_TEXT_MAX];
     const char *name;
@@ -143,31 +145,33 @@ static void variables_write(const struct setup *setup, char out[LINE_MAX_SHOWN /
             used += (size_t)snprintf(out + used, LINE_MAX_SHOWN / 2 - used, "%s%s=%s ",
                                      used ? "" : "env ", name, word);
         else
-            setup_line(setup->notes,
-                       "the node has the variable %s: export it before you start the agent by hand",
-                       name);
+            setup_add_line(
+                setup->notes,
+                "the node has the variable %s: export it before you start the agent by hand", name);
     }
 }
 
-static void start_add(struct setup *setup)
+/* Adds the command that starts the agent, through systemd or by hand, to the next steps. */
+static void add_start_commands(struct setup *setup)
 {
     const char *other = setup->service ? "    # instead, if systemd is not running" : "";
     char user[SHELL_TEXT_MAX + 20] = "", variables[LINE_MAX_SHOWN / 2], word[SHELL_TEXT_MAX];
     if (setup->service && setup->before)
-        setup_line(setup->next, "systemctl enable %s && systemctl restart %s", setup->service_name,
-                   setup->service_name);
+        setup_add_line(setup->next, "systemctl enable %s && systemctl restart %s",
+                       setup->service_name, setup->service_name);
     else if (setup->service)
-        setup_line(setup->next, "systemctl enable --now %s", setup->service_name);
+        setup_add_line(setup->next, "systemctl enable --now %s", setup->service_name);
     if (setup->service && (setup->host.root_fd >= 0 || host_has_systemd(&setup->host)))
         return;
     if (setup->user.uid != geteuid())
         snprintf(user, sizeof user, "runuser -u %s -- ", shell_quote_word(setup->user.name, word));
-    variables_write(setup, variables);
-    setup_line(setup->next, "%s%sstagger run --config %s%s", user, variables,
-               shell_quote_word(setup->config, word), other);
+    format_env_prefix(setup, variables);
+    setup_add_line(setup->next, "%s%sstagger run --config %s%s", user, variables,
+                   shell_quote_word(setup->config, word), other);
 }
 
-static bool agent_runs(const struct setup *setup)
+/* Returns whether an agent accepts a request on the new configuration's control socket. */
+static bool is_agent_running(const struct setup *setup)
 {
     char path[CONTROL_PATH_MAX];
     struct fault fault;
@@ -178,7 +182,8 @@ static bool agent_runs(const struct setup *setup)
     return agent >= 0 && close(agent) == 0;
 }
 
-static void next_fill(struct setup *setup)
+/* Fills `setup->next` with the commands that the operator still has to run. */
+static void list_next_steps(struct setup *setup)
 {
     const struct host_node *node = setup->node;
     char config[SHELL_TEXT_MAX], unit[SHELL_TEXT_MAX];
@@ -186,36 +191,38 @@ static void next_fill(struct setup *setup)
     const char *flag = installed ? "" : " --config ",
                *file = installed ? "" : shell_quote_word(setup->config, config);
     if (json_array_size(setup->differences) > 0 && json_array_size(setup->changes) == 0)
-        setup_line(setup->next, "stagger setup%s%s    # writes the configuration first", flag,
-                   file);
+        setup_add_line(setup->next, "stagger setup%s%s    # writes the configuration first", flag,
+                       file);
     if (setup->key_missing)
-        setup_line(setup->next,
-                   "stagger setup --import FILE%s%s    # the mnemonic or private key of "
-                   "the validator's account",
-                   flag, file);
+        setup_add_line(setup->next,
+                       "stagger setup --import FILE%s%s    # the mnemonic or private key of "
+                       "the validator's account",
+                       flag, file);
     if (setup->faults > 0)
-        setup_line(setup->next,
-                   "stagger run --check-config%s%s    # prints ok once the problems are fixed",
-                   flag, file);
-    if (setup->before && json_array_size(setup->changes) == 0 && agent_runs(setup))
+        setup_add_line(setup->next,
+                       "stagger run --check-config%s%s    # prints ok once the problems are fixed",
+                       flag, file);
+    if (setup->before && json_array_size(setup->changes) == 0 && is_agent_running(setup))
         return;
     if (agent_takes_over(setup) && *node->unit)
-        setup_line(setup->next,
-                   "systemctl disable --now %s    # the agent starts the node from now on",
-                   shell_quote_word(node->unit, unit));
+        setup_add_line(setup->next,
+                       "systemctl disable --now %s    # the agent starts the node from now on",
+                       shell_quote_word(node->unit, unit));
     else if (agent_takes_over(setup) && node->pid) {
         pid_t script = host_script_of(&setup->host, node->pid);
         char first[24] = "";
         if (script)
             snprintf(first, sizeof first, "%ld ", (long)script);
-        setup_line(setup->next,
-                   "kill %s%ld    # the agent starts the node from now on, and nothing else must%s",
-                   first, (long)node->pid, script ? ", such as the script that did" : "");
+        setup_add_line(
+            setup->next,
+            "kill %s%ld    # the agent starts the node from now on, and nothing else must%s", first,
+            (long)node->pid, script ? ", such as the script that did" : "");
     }
-    start_add(setup);
+    add_start_commands(setup);
 }
 
-static json_t *node_json(const struct host_node *node)
+/* Returns the node as a new JSON object, or JSON null without a node. */
+static json_t *describe_node(const struct host_node *node)
 {
     static const char *const keepers[] = {[KEEPER_NOBODY] = "none",
                                           [KEEPER_PROCESS] = "process",
@@ -227,34 +234,35 @@ static json_t *node_json(const struct host_node *node)
                 : json_null();
 }
 
-static const char *choice_text(const struct settings *settings, enum setting setting)
+/* Returns the word for the value of a setting that is one of several choices. */
+static const char *get_choice_name(const struct settings *settings, enum setting setting)
 {
     return setting_row(setting)->choices[settings_choice(settings, setting)];
 }
 
-static void json_say(const struct setup *setup)
+static void print_json_result(const struct setup *setup)
 {
     const struct settings *after = setup->after;
     const char *id = settings_text(after, SETTING_CHAIN_ID);
-    json_t *object = json_pack("{s:b,s:b,s:s,s:s,s:s?,s:s,s:o,s:O,s:O,s:O,s:O}", "changed",
-                               json_array_size(setup->changes) > 0, "ready",
-                               setup->faults == 0 && !setup->key_missing, "config", setup->config,
-                               "chain", choice_text(after, SETTING_CHAIN_KIND), "chain_id", id,
-                               "runtime", choice_text(after, SETTING_RUNTIME_DRIVER), "node",
-                               node_json(setup->node), "differences", setup->differences, "changes",
-                               setup->changes, "notes", setup->notes, "next", setup->next);
+    json_t *object = json_pack(
+        "{s:b,s:b,s:s,s:s,s:s?,s:s,s:o,s:O,s:O,s:O,s:O}", "changed",
+        json_array_size(setup->changes) > 0, "ready", setup->faults == 0 && !setup->key_missing,
+        "config", setup->config, "chain", get_choice_name(after, SETTING_CHAIN_KIND), "chain_id",
+        id, "runtime", get_choice_name(after, SETTING_RUNTIME_DRIVER), "node",
+        describe_node(setup->node), "differences", setup->differences, "changes", setup->changes,
+        "notes", setup->notes, "next", setup->next);
     json_line(object, stdout);
 }
 
-void setup_say_end(struct setup *setup)
+void setup_print_result(struct setup *setup)
 {
-    next_fill(setup);
+    list_next_steps(setup);
     if (setup->json) {
-        json_say(setup);
+        print_json_result(setup);
         return;
     }
-    list_print("Done:", setup->changes, "  ");
-    list_print("Please note:", setup->notes, "  ");
+    print_titled_list("Done:", setup->changes, "  ");
+    print_titled_list("Please note:", setup->notes, "  ");
     bool news = setup->dry_run || json_array_size(setup->changes) > 0;
     const struct service_plan plan = setup_plan_service(setup);
     if (news && agent_takes_over(setup) && *setup->node->unit)
@@ -265,5 +273,5 @@ void setup_say_end(struct setup *setup)
         puts("\nNothing has changed.");
     else if (setup->faults == 0 && !setup->key_missing)
         puts("\nThe configuration is good.");
-    list_print("Next:", setup->next, "    ");
+    print_titled_list("Next:", setup->next, "    ");
 }

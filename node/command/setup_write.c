@@ -1,4 +1,4 @@
-/* What `stagger setup` writes, and the look at it that the agent's user would have. */
+/* Writes the files of `stagger setup`, and checks them with the rights of the agent's user. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* memfd_create */
 #endif
@@ -19,9 +19,11 @@
 #include "node/setup/way.h"
 #include "node/setup/words.h"
 
-/* --- places --- */
+/* --- the agent's paths and user --- */
 
-static bool user_find(struct setup *setup, const char *name, struct fault *fault)
+/* Makes `name` the agent's user. Fails if the name cannot be written into a unit, or if the user is
+ * missing and is not the service's default one, which is created later. */
+static bool select_user(struct setup *setup, const char *name, struct fault *fault)
 {
     if (host_user(&setup->host, name, &setup->user))
         return words_is_name(setup->user.name, "-_.@$") ||
@@ -37,16 +39,17 @@ static bool user_find(struct setup *setup, const char *name, struct fault *fault
                      name);
 }
 
-/* "": nobody can tell. */
-static void folder_user(const struct setup *setup, const char *folder, char user[65])
+/* Writes the name of the folder's owner, or "" if it is unknown. */
+static void get_folder_owner(const struct setup *setup, const char *folder, char user[65])
 {
     struct host_user owner;
     bool known = folder && host_owner(&setup->host, folder, &owner);
     snprintf(user, 65, "%s", known ? owner.name : "");
 }
 
-/* Of this node's service, by an earlier setup or with `systemctl edit`. Where no unit says it, whose its journal is. */
-static bool service_user(const struct setup *setup, char user[65])
+/* Writes the user of this node's existing agent service, as an earlier setup or `systemctl edit`
+ * has set it; without a unit, the owner of the agent's folder. Returns whether there is one. */
+static bool find_service_user(const struct setup *setup, char user[65])
 {
     struct unit unit;
     char name[HOST_WORD_MAX];
@@ -56,12 +59,12 @@ static bool service_user(const struct setup *setup, char user[65])
         snprintf(user, 65, "%s", unit_value(&unit, "User"));
         unit_clear(&unit);
     } else if (setup->same_node) {
-        folder_user(setup, setup->state, user);
+        get_folder_owner(setup, setup->state, user);
     }
     return *user;
 }
 
-void setup_place(struct setup *setup)
+void setup_choose_paths(struct setup *setup)
 {
     setup->service = settings_service(setup->config, setup->service_name) &&
                      host_has(&setup->host, "/etc/systemd/system");
@@ -69,7 +72,7 @@ void setup_place(struct setup *setup)
              (int)(strrchr(setup->config, '/') - setup->config), setup->config);
     if (!*setup->folder)
         snprintf(setup->folder, sizeof setup->folder, "/");
-    /* another agent's is another user's */
+    /* Each further agent has its own folder, since it can have a different user. */
     const char *at = setup->service ? strchr(setup->service_name, '@') : NULL;
     const char *own = at ? at + 1 : "";
     snprintf(setup->state, sizeof setup->state, "%s%s%s",
@@ -79,8 +82,8 @@ void setup_place(struct setup *setup)
              own, at ? "." : "");
 }
 
-/* Writes where an agent that is started by hand keeps its files: settings_place_agent(). */
-static void name_own_folder(const struct setup *setup, char folder[HOST_PATH_MAX])
+/* Writes the folder of an agent that is started by hand, as settings_place_agent() chooses it. */
+static void get_manual_agent_dir(const struct setup *setup, char folder[HOST_PATH_MAX])
 {
     size_t length = strlen(setup->config);
     if (length > strlen(".conf") && strcmp(setup->config + length - strlen(".conf"), ".conf") == 0)
@@ -91,59 +94,65 @@ static void name_own_folder(const struct setup *setup, char folder[HOST_PATH_MAX
         snprintf(folder, HOST_PATH_MAX, "%s", settings_text(setup->after, SETTING_AGENT_DIR));
 }
 
-/* Without a service the agent runs as who runs `setup`. Root would run the node as root, so it is the node's user then, unless an agent
- * has worked here before. */
-static bool choose_user_by_hand(struct setup *setup, const char *node_user, struct fault *fault)
+/* Chooses the user of an agent without a service: the one who runs `setup`. Root would run the node
+ * as root, so it is then the user of an earlier agent, or else the node's user. */
+static bool choose_user_without_service(struct setup *setup, const char *node_user,
+                                        struct fault *fault)
 {
     char self[16], folder[HOST_PATH_MAX], previous[65] = "";
-    name_own_folder(setup, folder);
+    get_manual_agent_dir(setup, folder);
     if (setup->same_node)
-        folder_user(setup, folder, previous);
+        get_folder_owner(setup, folder, previous);
     const char *user = *previous ? previous : node_user;
     if (geteuid() == 0 && runtime_driver(setup->after)->is_parent && strcmp(user, "root") != 0)
-        return user_find(setup, user, fault);
+        return select_user(setup, user, fault);
     snprintf(self, sizeof self, "%u", (unsigned)geteuid());
     if (!host_user(&setup->host, self, &setup->user))
         setup->user = (struct host_user){.name = "root", .uid = geteuid(), .gid = getegid()};
     return true;
 }
 
-/* Who starts the node does so as its user; and where an upgrade makes new data, they are made as whose they are. */
-bool setup_user(struct setup *setup, struct fault *fault)
+/* An agent that starts the node runs as the node's user. One that builds new data for an upgrade
+ * runs as the data's owner. */
+bool setup_choose_user(struct setup *setup, struct fault *fault)
 {
     const char *node_user = setup->node && *setup->node->user ? setup->node->user : "root";
     const struct runtime_driver *driver = runtime_driver(setup->after);
     char user[65];
     if (setup->user_name)
-        return user_find(setup, setup->user_name, fault);
-    if (setup->service && service_user(setup, user) &&
+        return select_user(setup, setup->user_name, fault);
+    if (setup->service && find_service_user(setup, user) &&
         !(driver->is_parent && strcmp(user, SERVICE_USER) == 0))
-        return user_find(setup, user, fault);
+        return select_user(setup, user, fault);
     if (setup->service && service_needs_root(&setup->host, setup->after))
-        return user_find(setup, "root", fault);
+        return select_user(setup, "root", fault);
     if (setup->service) {
         *user = '\0';
         if (driver->starts && !driver->is_parent && settings_chain(setup->after)->plans_have_time)
-            folder_user(setup, settings_text(setup->after, SETTING_PROCESS_HOME), user);
+            get_folder_owner(setup, settings_text(setup->after, SETTING_PROCESS_HOME), user);
         if (driver->runs_commands && setup->node && *setup->node->stop)
             snprintf(user, sizeof user, "%u",
                      (unsigned)setup->node->supervisor); /* it obeys no one else */
         if (strcmp(user, "0") == 0)
             snprintf(user, sizeof user, "root");
-        return user_find(setup, driver->is_parent ? node_user : *user ? user : SERVICE_USER, fault);
+        if (driver->is_parent)
+            return select_user(setup, node_user, fault);
+        return select_user(setup, *user ? user : SERVICE_USER, fault);
     }
-    return choose_user_by_hand(setup, node_user, fault);
+    return choose_user_without_service(setup, node_user, fault);
 }
 
-static struct conf_owner owner_of(const struct setup *setup, mode_t mode)
+/* Returns the ownership for a file of the agent's user with this mode. */
+static struct conf_owner make_agent_ownership(const struct setup *setup, mode_t mode)
 {
     return (struct conf_owner){setup->user.uid, setup->user.gid, mode, 0};
 }
 
-/* --- whose the configuration is --- */
+/* --- who owns the configuration --- */
 
-/* Returns whether root would do nothing for this user by obeying the setting. */
-static bool is_harmless(const struct setup *setup, enum setting setting, uid_t user)
+/* Returns whether root can obey this setting without giving `user`, who might have written it, more
+ * rights. */
+static bool is_setting_harmless(const struct setup *setup, enum setting setting, uid_t user)
 {
     enum setting_kind kind = setting_row(setting)->kind;
     if (kind == SETTING_IS_COMMAND)
@@ -157,8 +166,10 @@ static bool is_harmless(const struct setup *setup, enum setting setting, uid_t u
            (setup->node && setting == SETTING_PROCESS_HOME && strcmp(text, setup->node->home) == 0);
 }
 
-/* An earlier release gave a configuration with a secret to the agent's user. As root's it would be obeyed as root, so one to which that
- * user may have added a command or a path stays the user's until the operator has read it and passes --tighten. */
+/* Returns who is to own the configuration: root, or its present owner. An earlier release gave a
+ * file with a secret to the agent's user. Root's file is obeyed as root, so one to which that user
+ * might have added a command or a path stays the user's until the operator has read it and passes
+ * --tighten. */
 static struct rights_owner find_config_user(const struct setup *setup)
 {
     const struct rights_owner root = {.uid = 0};
@@ -168,11 +179,12 @@ static struct rights_owner find_config_user(const struct setup *setup)
     bool returns = setup->service;
     for (enum setting i = 0; returns && i < SETTING_COUNT; i++)
         returns = settings_is_default(setup->after, i) || !settings_is_default(setup->given, i) ||
-                  is_harmless(setup, i, user.uid);
+                  is_setting_harmless(setup, i, user.uid);
     return returns ? root : user;
 }
 
-/* Returns the host as it is to be looked at for a path of the configuration: one that another user may have written gets that user's rights. */
+/* Returns the host with the rights to use for a configured path. A path other than the `usual` one
+ * gets the rights of the user who might have written it. */
 static struct host view_host_for(const struct setup *setup, const char *path, const char *usual)
 {
     struct host host = setup->host;
@@ -183,8 +195,9 @@ static struct host view_host_for(const struct setup *setup, const char *path, co
 
 /* --- the key --- */
 
-/* False: no key of the store signs. */
-static bool key_place_of(const struct setup *setup, struct key_place *place)
+/* Fills in where the account's key and passphrase are stored, and who owns them. Returns false if
+ * the settings sign with no key of the store. */
+static bool locate_account_key(const struct setup *setup, struct key_place *place)
 {
     const struct settings *after = setup->after;
     const char *directory = settings_text(after, SETTING_ACCOUNT_KEYS_DIR);
@@ -196,42 +209,44 @@ static bool key_place_of(const struct setup *setup, struct key_place *place)
     place->directory_host = view_host_for(setup, place->directory, setup->keys);
     place->passphrase_host = view_host_for(setup, place->passphrase_file, setup->passphrase);
     place->name = settings_text(after, SETTING_ACCOUNT_KEY);
-    place->owner = owner_of(setup, 0600);
+    place->owner = make_agent_ownership(setup, 0600);
     return true;
 }
 
 bool setup_lacks_key(const struct setup *setup)
 {
     struct key_place place;
-    return key_place_of(setup, &place) && !key_is_there(&place);
+    return locate_account_key(setup, &place) && !key_is_there(&place);
 }
 
-static bool key_write(struct setup *setup, struct fault *fault)
+/* Gives the passphrase file to the agent's user, and imports the key of --import, if any. */
+static bool install_account_key(struct setup *setup, struct fault *fault)
 {
     struct key_place place;
     bool changed = false;
-    if (key_place_of(setup, &place) &&
+    if (locate_account_key(setup, &place) &&
         install_owner(&place.passphrase_host, place.passphrase_file, &place.owner))
-        setup_line(setup->changes, "%s: belongs to %s, and no one else can read it",
-                   place.passphrase_file, setup->user.name);
+        setup_add_line(setup->changes, "%s: belongs to %s, and no one else can read it",
+                       place.passphrase_file, setup->user.name);
     if (!setup->import)
         return true;
-    if (!key_place_of(setup, &place))
+    if (!locate_account_key(setup, &place))
         return fault_set(fault, "--import: the settings already name a different way to sign, or "
                                 "none");
     if (!key_import(&place, setup->import, &changed, fault))
         return false;
     if (changed)
-        setup_line(setup->changes, "%s/%s.key: the account's key, encrypted with %s",
-                   settings_text(setup->after, SETTING_ACCOUNT_KEYS_DIR), place.name,
-                   settings_text(setup->after, SETTING_ACCOUNT_PASSPHRASE_FILE));
+        setup_add_line(setup->changes, "%s/%s.key: the account's key, encrypted with %s",
+                       settings_text(setup->after, SETTING_ACCOUNT_KEYS_DIR), place.name,
+                       settings_text(setup->after, SETTING_ACCOUNT_PASSPHRASE_FILE));
     setup->key_missing = false;
     return true;
 }
 
 /* --- files --- */
 
-/* Who can write the configuration names the commands that run, and the unit that the agent can stop and start. */
+/* Returns the configuration's owner and mode. The agent's user only reads it, because anyone who
+ * can write it chooses the commands that run and the unit that the agent can stop and start. */
 static struct conf_owner choose_config_rights(const struct setup *setup)
 {
     struct conf_owner owner = {geteuid(), getegid(), 0644, 0};
@@ -256,7 +271,8 @@ static bool has_wrong_rights(const struct setup *setup, const struct conf_owner 
                            !install_allows(&setup->host, setup->config, &setup->user, R_OK))));
 }
 
-/* The file is replaced, since its previous owner can still have it open. */
+/* Gives the configuration a new owner and mode. The file is replaced, since its previous owner can
+ * still have it open. */
 static bool set_config_rights(struct setup *setup, const struct conf_owner *owner,
                               struct fault *fault)
 {
@@ -265,14 +281,16 @@ static bool set_config_rights(struct setup *setup, const struct conf_owner *owne
         conf_put(&setup->host, setup->config, text ? text : setup->text, owner, NULL, fault);
     free(text);
     if (good && (owner->mode & S_IROTH))
-        setup_line(setup->changes, "%s: only its owner can change it", setup->config);
+        setup_add_line(setup->changes, "%s: only its owner can change it", setup->config);
     else if (good)
-        setup_line(setup->changes, "%s: only its owner can change it, and %s can read it",
-                   setup->config, setup->user.name);
+        setup_add_line(setup->changes, "%s: only its owner can change it, and %s can read it",
+                       setup->config, setup->user.name);
     return good;
 }
 
-static bool conf_write(struct setup *setup, struct fault *fault)
+/* Writes the configuration and keeps the previous one as a backup. If no setting has changed, it
+ * only fixes the file's rights. */
+static bool write_config(struct setup *setup, struct fault *fault)
 {
     char path[2 * HOST_PATH_MAX], backup[HOST_PATH_MAX] = "";
     const struct conf_owner owner = choose_config_rights(setup);
@@ -282,7 +300,7 @@ static bool conf_write(struct setup *setup, struct fault *fault)
                   fault))
         return false;
     if (!*backup) {
-        setup_line(setup->changes, "%s: written", setup->config);
+        setup_add_line(setup->changes, "%s: written", setup->config);
         return true;
     }
     snprintf(path, sizeof path, "%s/%s", setup->folder, backup);
@@ -290,11 +308,12 @@ static bool conf_write(struct setup *setup, struct fault *fault)
     hidden.uid = way_find_controller(&setup->host, path).uid;
     if (setup->before && conf_is_secret(setup->before))
         (void)install_owner(&setup->host, path, &hidden);
-    setup_line(setup->changes, "%s: written; the previous one is %s", setup->config, path);
+    setup_add_line(setup->changes, "%s: written; the previous one is %s", setup->config, path);
     return true;
 }
 
-/* The configuration's folder stays root's, or returns to root, and the agent may enter it. */
+/* Lets the agent enter the configuration's folder, which stays root's, or returns to root with
+ * --tighten. */
 static void set_folder_rights(struct setup *setup)
 {
     const struct conf_owner shared = conf_share_with(&setup->host, &setup->user, 0750);
@@ -303,7 +322,7 @@ static void set_folder_rights(struct setup *setup)
                                  : !install_allows(&setup->host, setup->folder, &setup->user, X_OK);
     if (geteuid() == 0 && needs_rights && install_owner(&setup->host, setup->folder, &shared) &&
         is_users)
-        setup_line(setup->changes, "%s: belongs to root", setup->folder);
+        setup_add_line(setup->changes, "%s: belongs to root", setup->folder);
 }
 
 struct service_plan setup_plan_service(const struct setup *setup)
@@ -326,8 +345,10 @@ struct service_plan setup_plan_service(const struct setup *setup)
     return plan;
 }
 
-/* What another driver needed is removed, if it was ours. A file of the operator's is kept next to its successor. */
-static bool service_put(struct setup *setup, const struct service_file *file, struct fault *fault)
+/* Writes one file of the service if it has changed, and keeps a file of the operator's as a backup.
+ * A file that is not needed any more is removed if setup has written it. */
+static bool update_service_file(struct setup *setup, const struct service_file *file,
+                                struct fault *fault)
 {
     char path[HOST_PATH_MAX], backup[HOST_PATH_MAX], folder[HOST_PATH_MAX];
     const struct conf_owner owner = {.mode = file->mode}, above = {.mode = 0755};
@@ -336,19 +357,19 @@ static bool service_put(struct setup *setup, const struct service_file *file, st
     host_path(&setup->host, file->path, path);
     if (!file->text) {
         if (ours && unlink(path) == 0)
-            setup_line(setup->changes, "%s: removed", file->path);
+            setup_add_line(setup->changes, "%s: removed", file->path);
     } else if (!there || !words_have_same_lines(there, file->text)) {
         host_split_path(file->path, folder);
         good = install_folder(&setup->host, folder, &above, fault) &&
                conf_put(&setup->host, file->path, file->text, &owner, ours ? NULL : backup, fault);
         if (good)
-            setup_line(setup->changes, "%s: written", file->path);
+            setup_add_line(setup->changes, "%s: written", file->path);
     }
     free(there);
     return good;
 }
 
-static bool service_write(struct setup *setup, struct fault *fault)
+static bool write_service_files(struct setup *setup, struct fault *fault)
 {
     struct service_file files[SERVICE_FILES];
     bool good = true;
@@ -357,7 +378,7 @@ static bool service_write(struct setup *setup, struct fault *fault)
     const struct service_plan plan = setup_plan_service(setup);
     service_files(&plan, files);
     for (int i = 0; i < SERVICE_FILES; i++) {
-        good = good && service_put(setup, &files[i], fault);
+        good = good && update_service_file(setup, &files[i], fault);
         free(files[i].text);
     }
     return good;
@@ -374,9 +395,10 @@ void setup_preview_service(struct setup *setup)
         free(files[i].text);
 }
 
-static bool tree_write(struct setup *setup, struct fault *fault)
+/* Creates cosmovisor's folders in the node's home, if the driver uses them. */
+static bool create_cosmovisor_tree(struct setup *setup, struct fault *fault)
 {
-    struct conf_owner owner = owner_of(setup, 0755);
+    struct conf_owner owner = make_agent_ownership(setup, 0755);
     char tree[HOST_PATH_MAX];
     bool changed = false;
     if (!runtime_driver(setup->after)->keeps_tree || !setup->node)
@@ -387,17 +409,18 @@ static bool tree_write(struct setup *setup, struct fault *fault)
     if (!install_tree(&setup->host, setup->node, &owner, &changed, fault))
         return false;
     if (changed && install_tree_elsewhere(&setup->host, setup->node, tree))
-        setup_line(setup->changes, "%s/cosmovisor: points to %s", setup->node->home, tree);
+        setup_add_line(setup->changes, "%s/cosmovisor: points to %s", setup->node->home, tree);
     else if (changed)
-        setup_line(setup->changes, "%s/cosmovisor: created, with %s as the first version",
-                   setup->node->home, setup->node->program);
+        setup_add_line(setup->changes, "%s/cosmovisor: created, with %s as the first version",
+                       setup->node->home, setup->node->program);
     return true;
 }
 
-/* The agent's folder: the service's, or one for the node's user who is to start the agent by hand. */
+/* Creates the agent's folder: the service's, or one for the node's user who is to start the agent
+ * by hand. */
 static bool make_agent_folder(struct setup *setup, struct fault *fault)
 {
-    const struct conf_owner owner = owner_of(setup, 0700);
+    const struct conf_owner owner = make_agent_ownership(setup, 0700);
     char folder[HOST_PATH_MAX];
     if (setup->service)
         return install_folder(&setup->host, setup->state, &owner, fault) &&
@@ -405,11 +428,11 @@ static bool make_agent_folder(struct setup *setup, struct fault *fault)
     if (geteuid() != 0 || setup->user.uid == 0)
         return true;
     if (!install_allows(&setup->host, setup->folder, &setup->user, X_OK))
-        setup_line(setup->notes,
-                   "the agent is to run as %s, who cannot enter %s: choose another "
-                   "place with --config",
-                   setup->user.name, setup->folder);
-    name_own_folder(setup, folder);
+        setup_add_line(setup->notes,
+                       "the agent is to run as %s, who cannot enter %s: choose another "
+                       "place with --config",
+                       setup->user.name, setup->folder);
+    get_manual_agent_dir(setup, folder);
     const struct host host = view_host_for(setup, folder, "");
     return install_folder(&host, folder, &owner, fault);
 }
@@ -425,7 +448,7 @@ bool setup_write(struct setup *setup, struct fault *fault)
     if (setup->user_is_missing) {
         if (!install_user(&setup->host, setup->user.name, SERVICE_STATE, &setup->user, fault))
             return false;
-        setup_line(setup->changes, "the user %s: created", setup->user.name);
+        setup_add_line(setup->changes, "the user %s: created", setup->user.name);
     }
     setup->config_user = find_config_user(setup);
     if (!install_folder(&setup->host, setup->folder, &plain, fault) ||
@@ -433,8 +456,8 @@ bool setup_write(struct setup *setup, struct fault *fault)
         return false;
     if (setup->service)
         set_folder_rights(setup);
-    if (!key_write(setup, fault) || !conf_write(setup, fault) || !service_write(setup, fault) ||
-        !tree_write(setup, fault))
+    if (!install_account_key(setup, fault) || !write_config(setup, fault) ||
+        !write_service_files(setup, fault) || !create_cosmovisor_tree(setup, fault))
         return false;
     tighten_list_advice(&setup->host, setup->config, setup->after, setup->notes);
     return true;
@@ -442,18 +465,20 @@ bool setup_write(struct setup *setup, struct fault *fault)
 
 /* --- the check --- */
 
-static void on_checked(void *owner, bool is_fault, const char *line)
+/* Writes a result of the check to the stream `owner`, after 'F' for a fault or 'N' for a note. */
+static void on_check_result(void *owner, bool is_fault, const char *line)
 {
     fprintf(owner, "%c%s\n", is_fault ? 'F' : 'N', line);
 }
 
-/* The agent would begin nothing for another validator than its node's. */
+/* Reports to `out` if the account does not own the node's validator, since the agent would then
+ * start no turn. */
 static void check_account(const struct setup *setup, const struct settings *settings, FILE *out)
 {
     struct fault fault;
     if (!setup->network.answers) {
         if (!settings_watches_only(settings))
-            on_checked(
+            on_check_result(
                 out, false,
                 "account: whether this node's validator belongs to it shows when the node answers");
         return;
@@ -462,11 +487,12 @@ static void check_account(const struct setup *setup, const struct settings *sett
     if (found == ACCOUNT_FITS)
         return;
     (void)fault_within(&fault, "account");
-    on_checked(out, found == ACCOUNT_WRONG, fault.text);
+    on_check_result(out, found == ACCOUNT_WRONG, fault.text);
 }
 
-/* What setup has written does not count where a file beside it says otherwise. */
-static void tell_overruled(const struct settings *written, const struct settings *read, FILE *out)
+/* Reports to `out` each written setting that a file in conf.d overrides. */
+static void report_overridden_settings(const struct settings *written, const struct settings *read,
+                                       FILE *out)
 {
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
         if (settings_is_default(written, i) || settings_same(written, read, i))
@@ -477,7 +503,9 @@ static void tell_overruled(const struct settings *written, const struct settings
     }
 }
 
-static void check_inside(const struct setup *setup, FILE *out)
+/* Switches this child process to the agent's user, reads and checks the configuration, and writes
+ * the results to `out`. */
+static void check_as_agent_user(const struct setup *setup, FILE *out)
 {
     struct settings *settings = settings_create();
     struct fault fault;
@@ -487,24 +515,25 @@ static void check_inside(const struct setup *setup, FILE *out)
         setup->config_user.uid != 0) /* it is obeyed as the user who can write it */
         user = (struct host_user){.uid = setup->config_user.uid, .gid = setup->config_user.gid};
     if (!install_become(&setup->host, &user, setup->after))
-        on_checked(out, false, "the files in it were not checked: only root can do that");
+        on_check_result(out, false, "the files in it were not checked: only root can do that");
     else if (settings_read_file(settings, setup->config, &fault) &&
              settings_place_agent(settings, setup->config, &fault)) {
-        tell_overruled(setup->after, settings, out);
-        if (settings_check(settings, on_checked, out) == 0)
+        report_overridden_settings(setup->after, settings, out);
+        if (settings_check(settings, on_check_result, out) == 0)
             check_account(setup, settings, out);
     } else
-        on_checked(out, true, fault.text);
+        on_check_result(out, true, fault.text);
     settings_destroy(&settings);
 }
 
-/* What is still to be done is no fault. */
-static void line_take(struct setup *setup, const char *line)
+/* Adds a line of the check to the notes, and counts it if it is a fault. A key that is still to be
+ * imported is no fault. */
+static void record_check_line(struct setup *setup, const char *line)
 {
     if (setup->key_missing && strstr(line, ": account.key: "))
         return;
     setup->faults += *line == 'F';
-    setup_line(setup->notes, "%s%s", *line == 'F' ? "fault: " : "", line + 1);
+    setup_add_line(setup->notes, "%s%s", *line == 'F' ? "fault: " : "", line + 1);
 }
 
 void setup_check(struct setup *setup)
@@ -516,7 +545,7 @@ void setup_check(struct setup *setup)
     (void)fflush(stdout);
     pid_t child = file ? fork() : -1;
     if (child == 0) {
-        check_inside(setup, file);
+        check_as_agent_user(setup, file);
         _exit(fflush(file) != 0);
     }
     bool good = child > 0 && waitpid(child, &status, 0) == child && status == 0;
@@ -524,12 +553,12 @@ void setup_check(struct setup *setup)
         rewind(file);
     for (ssize_t length; file && (length = getline(&line, &room, file)) > 0;) {
         line[length - 1] = '\0';
-        line_take(setup, line);
+        record_check_line(setup, line);
     }
     free(line);
     if (!good) {
         setup->faults++;
-        setup_line(
+        setup_add_line(
             setup->notes,
             "fault: the configuration could not be checked; `stagger run --check-config` does it");
     }

@@ -1,3 +1,4 @@
+/* Formats the agent's JSON status as the text of `stagger status`. */
 #include "node/command/status_page.h"
 
 #include <inttypes.h>
@@ -10,12 +11,13 @@
 #define LINE_MAX_BYTES 1024
 #define LABEL_COLUMNS 11
 #define NAMED_MAX 12  /* validators of a list that are named; the others are counted */
-#define ROWS_MAX 3    /* that a line may take in a window, */
-#define ROWS_FIRST 10 /* and each of the first ones, which say what happens and why: whole */
+#define ROWS_MAX 3    /* terminal rows that a line can take */
+#define ROWS_FIRST 10 /* the same for the first lines, which must be whole */
 #define LINES_FIRST 6
 
-__attribute__((format(printf, 3, 4))) static void line(FILE *out, const char *label,
-                                                       const char *format, ...)
+/* Prints a formatted line after a label in a column of fixed width. */
+__attribute__((format(printf, 3, 4))) static void print_labeled_line(FILE *out, const char *label,
+                                                                     const char *format, ...)
 {
     char text[LINE_MAX_BYTES];
     va_list arguments;
@@ -25,13 +27,15 @@ __attribute__((format(printf, 3, 4))) static void line(FILE *out, const char *la
     print_line(out, "%-10s %s", label, text);
 }
 
-static void line_if(FILE *out, const char *label, const json_t *object, const char *key)
+/* Prints the string `object[key]` as a labeled line, unless it is empty. */
+static void print_field_if_set(FILE *out, const char *label, const json_t *object, const char *key)
 {
     if (*in_text(object, key))
-        line(out, label, "%s", in_text(object, key));
+        print_labeled_line(out, label, "%s", in_text(object, key));
 }
 
-static const char *name_of(const json_t *validator, char text[16])
+/* Returns the validator's moniker, or else the start of its address, in `text`. */
+static const char *get_validator_name(const json_t *validator, char text[16])
 {
     const char *moniker = in_text(validator, "moniker");
     snprintf(text, 16, "%.8s", in_text(validator, "address"));
@@ -44,232 +48,269 @@ const char *status_clock(const char *time, char text[16])
     return text;
 }
 
-static bool is_reason(const json_t *s, const char *code)
+/* Returns whether the status gives `code` as the reason for the agent's state. */
+static bool has_reason_code(const json_t *status_json, const char *code)
 {
-    return strcmp(in_text(json_object_get(s, "why"), "code"), code) == 0;
+    return strcmp(in_text(json_object_get(status_json, "why"), "code"), code) == 0;
 }
 
-static bool is_wanted(const json_t *s)
+/* Returns whether the status shows a request for a turn, that is, for planned downtime. */
+static bool is_turn_requested(const json_t *status_json)
 {
-    const char *errand = in_text(s, "errand");
+    const char *errand = in_text(status_json, "errand");
     return *errand && strcmp(errand, "none") != 0;
 }
 
-/* --- what to know first --- */
+/* --- current and past problems --- */
 
-/* Of what only goes as planned the sentence is enough. */
+/* Prints one problem with its level and start time, and the remedy if it is the first. An expected
+ * event is only a note with its sentence. */
 static void print_concern(FILE *out, const json_t *concern, bool first)
 {
     const char *level = in_text(concern, "level");
     bool planned = strcmp(level, "info") == 0;
     char clock[16];
-    line(out, planned ? "note" : level, "%s%s%s",
-         planned ? "" : status_clock(in_text(concern, "since"), clock), planned ? "" : " ",
-         in_text(concern, "text"));
+    print_labeled_line(out, planned ? "note" : level, "%s%s%s",
+                       planned ? "" : status_clock(in_text(concern, "since"), clock),
+                       planned ? "" : " ", in_text(concern, "text"));
     if (first && !planned)
-        line_if(out, "to type", concern, "remedy");
+        print_field_if_set(out, "to type", concern, "remedy");
 }
 
-static void print_concerns(FILE *out, const json_t *s)
+/* Prints the current problems, and then those that have ended. */
+static void print_concerns(FILE *out, const json_t *status_json)
 {
-    const json_t *list = json_object_get(s, "concerns"), *past = json_object_get(s, "past");
+    const json_t *list = json_object_get(status_json, "concerns"),
+                 *past = json_object_get(status_json, "past");
     char clock[16];
     for (size_t i = 0; i < json_array_size(list); i++)
         print_concern(out, json_array_get(list, i), i == 0);
     for (size_t i = 0; i < json_array_size(past); i++) {
         const json_t *ended = json_array_get(past, i);
-        line(out, "over", "%s %s: %s", status_clock(in_text(ended, "ended"), clock),
-             in_text(ended, "headline"), in_text(ended, "text"));
+        print_labeled_line(out, "over", "%s %s: %s", status_clock(in_text(ended, "ended"), clock),
+                           in_text(ended, "headline"), in_text(ended, "text"));
     }
 }
 
-/* A concern has said it. */
-static bool is_said(const json_t *s, const char *text)
+/* Returns whether the text is part of a current problem's text, and so has been printed already. */
+static bool is_in_concerns(const json_t *status_json, const char *text)
 {
-    const json_t *list = json_object_get(s, "concerns");
+    const json_t *list = json_object_get(status_json, "concerns");
     for (size_t i = 0; i < json_array_size(list); i++)
         if (strstr(in_text(json_array_get(list, i), "text"), text))
             return true;
     return false;
 }
 
-/* --- what happens, and why --- */
+/* --- this validator's state and its reason --- */
 
-static void print_place(FILE *out, const json_t *s)
+/* Prints this validator's position in the queue for a turn, if it has one. */
+static void print_queue_position(FILE *out, const json_t *status_json)
 {
-    const json_t *draw = json_object_get(s, "draw");
-    int64_t place = in_number(s, "place");
+    const json_t *draw = json_object_get(status_json, "draw");
+    int64_t place = in_number(status_json, "place");
     if (place > 0 && json_is_object(draw) &&
-        !json_object_get(s, "open_draw")) /* of the open draw the reason has it */
-        line(out, "place", "%" PRId64 " of %" PRId64 " in the queue%s", place,
-             in_number(draw, "candidates"), in_bool(s, "permit") ? ", with a permit" : "");
+        !json_object_get(status_json, "open_draw")) /* for an open draw it is in the reason */
+        print_labeled_line(out, "place", "%" PRId64 " of %" PRId64 " in the queue%s", place,
+                           in_number(draw, "candidates"),
+                           in_bool(status_json, "permit") ? ", with a permit" : "");
 }
 
-static void print_self(FILE *out, const json_t *s)
+/* Prints this validator's name, problems, state and its reason, queue position and estimated
+ * wait. */
+static void print_validator_state(FILE *out, const json_t *status_json)
 {
-    const char *errand = in_text(s, "errand"), *state = in_text(s, "state");
-    bool wanted = is_wanted(s);
-    const json_t *why = json_object_get(s, "why");
-    if (*in_text(s, "address"))
-        line(out, "validator", "%s (%.8s) on %s", in_text(s, "moniker"), in_text(s, "address"),
-             in_text(s, "chain_id"));
-    print_concerns(out, s);
-    line(out, "state", "%s%s%s%s%s%s", state, *state ? ": " : "", in_text(s, "state_sentence"),
-         wanted ? " [" : "", wanted ? errand : "", wanted ? "]" : "");
-    line_if(out, "reason", s, "operator_reason");
-    if (json_is_object(why) && !is_said(s, in_text(why, "sentence")))
-        line(out, "why", "%s [%s]", in_text(why, "sentence"), in_text(why, "code"));
-    print_place(out, s);
-    print_estimate(out, "when       ", s);
+    const char *errand = in_text(status_json, "errand"), *state = in_text(status_json, "state");
+    bool wanted = is_turn_requested(status_json);
+    const json_t *why = json_object_get(status_json, "why");
+    if (*in_text(status_json, "address"))
+        print_labeled_line(out, "validator", "%s (%.8s) on %s", in_text(status_json, "moniker"),
+                           in_text(status_json, "address"), in_text(status_json, "chain_id"));
+    print_concerns(out, status_json);
+    print_labeled_line(out, "state", "%s%s%s%s%s%s", state, *state ? ": " : "",
+                       in_text(status_json, "state_sentence"), wanted ? " [" : "",
+                       wanted ? errand : "", wanted ? "]" : "");
+    print_field_if_set(out, "reason", status_json, "operator_reason");
+    if (json_is_object(why) && !is_in_concerns(status_json, in_text(why, "sentence")))
+        print_labeled_line(out, "why", "%s [%s]", in_text(why, "sentence"), in_text(why, "code"));
+    print_queue_position(out, status_json);
+    print_estimate(out, "when       ", status_json);
 }
 
-/* --- how things were left --- */
+/* --- holds, failures and the journal --- */
 
-static void print_marks(FILE *out, const json_t *s)
+/* Prints a line for a hold on turns, the last failure, a forced turn and trouble with the journal,
+ * where there is one. */
+static void print_holds_and_failures(FILE *out, const json_t *status_json)
 {
-    const json_t *journal = json_object_get(s, "journal");
-    if (in_bool(s, "held") && !is_reason(s, "hold"))
-        line(out, "hold", "turns are on hold until `stagger unhold`");
-    if (!in_bool(s, "gave_up"))
-        line_if(out, "failed", s, "failure");
-    if (in_bool(s, "forced"))
-        line(out, "forced", "this turn was taken without a permit");
-    line_if(out, "journal", journal, "text");
+    const json_t *journal = json_object_get(status_json, "journal");
+    if (in_bool(status_json, "held") && !has_reason_code(status_json, "hold"))
+        print_labeled_line(out, "hold", "turns are on hold until `stagger unhold`");
+    if (!in_bool(status_json, "gave_up"))
+        print_field_if_set(out, "failed", status_json, "failure");
+    if (in_bool(status_json, "forced"))
+        print_labeled_line(out, "forced", "this turn was taken without a permit");
+    print_field_if_set(out, "journal", journal, "text");
     if (in_bool(journal, "gap"))
-        line(out, "journal", "the disk was full: events until the next start are not saved");
+        print_labeled_line(out, "journal",
+                           "the disk was full: events until the next start are not saved");
 }
 
 /* --- the chain --- */
 
-static void print_names(FILE *out, const char *label, const json_t *list, int64_t count,
-                        void (*say)(const json_t *validator, char *text, size_t size))
+/* Prints a labeled line with the first validators of `list`, each formatted by `format_one`, and
+ * how many more of `count` there are. */
+static void print_validator_list(FILE *out, const char *label, const json_t *list, int64_t count,
+                                 void (*format_one)(const json_t *validator, char *text,
+                                                    size_t size))
 {
     char text[LINE_MAX_BYTES] = "";
     size_t used = 0, shown = 0;
     for (; shown < json_array_size(list) && shown < NAMED_MAX; shown++) {
         char one[160];
-        say(json_array_get(list, shown), one, sizeof one);
+        format_one(json_array_get(list, shown), one, sizeof one);
         if (used + strlen(one) + 40 > sizeof text)
             break;
         used += (size_t)snprintf(text + used, sizeof text - used, "%s%s", shown ? ", " : "", one);
     }
     if (count > (int64_t)shown)
         snprintf(text + used, sizeof text - used, " and %" PRId64 " more", count - (int64_t)shown);
-    line(out, label, "%s", count > 0 ? text : "nobody");
+    print_labeled_line(out, label, "%s", count > 0 ? text : "nobody");
 }
 
-static void say_permit(const json_t *v, char *text, size_t size)
+/* Writes the name of a validator that is permitted to pause, and whether it is this one or has
+ * paused. */
+static void format_permit_holder(const json_t *v, char *text, size_t size)
 {
     char address[16];
-    snprintf(text, size, "%s%s%s", name_of(v, address), in_bool(v, "me") ? " (this validator)" : "",
-             in_bool(v, "used") ? " (paused)" : "");
+    snprintf(text, size, "%s%s%s", get_validator_name(v, address),
+             in_bool(v, "me") ? " (this validator)" : "", in_bool(v, "used") ? " (paused)" : "");
 }
 
-/* What the draw still counts of a turn that was called off. */
-static void say_unwanted(const json_t *v, char *text, size_t size)
+/* Like format_permit_holder(), but marks this validator's unused permit as not needed. The draw
+ * still counts a cancelled turn. */
+static void format_unneeded_permit(const json_t *v, char *text, size_t size)
 {
     char address[16];
     if (in_bool(v, "me") && !in_bool(v, "used"))
-        snprintf(text, size, "%s (this validator, which needs none)", name_of(v, address));
+        snprintf(text, size, "%s (this validator, which needs none)",
+                 get_validator_name(v, address));
     else
-        say_permit(v, text, size);
+        format_permit_holder(v, text, size);
 }
 
-static void say_down(const json_t *v, char *text, size_t size)
+/* Writes the name of a validator that is down, why, and since when. */
+static void format_down_validator(const json_t *v, char *text, size_t size)
 {
     char address[16], clock[16], since[48] = "";
     if (json_is_integer(json_object_get(v, "since")))
         snprintf(since, sizeof since, " since block %" PRId64 "%s%s", in_number(v, "since"),
                  *in_text(v, "since_time") ? " " : "",
                  status_clock(in_text(v, "since_time"), clock));
-    snprintf(text, size, "%s%s %s%s%s", name_of(v, address),
+    snprintf(text, size, "%s%s %s%s%s", get_validator_name(v, address),
              in_bool(v, "me") ? " (this validator)" : "", in_text(v, "why"), since,
              in_bool(v, "turn") ? " on a turn" : "");
 }
 
+/* Prints the current epoch's draw, which selects the validators that can go down: its limits and
+ * who has a permit. `wanted` means that this validator requests a turn. */
 static void print_draw(FILE *out, const json_t *d, bool wanted)
 {
     if (!json_is_object(d)) {
-        line(out, "draw", "none yet");
+        print_labeled_line(out, "draw", "none yet");
         return;
     }
-    line(out, "draw",
-         "epoch %" PRId64 " (blocks %" PRId64 " to %" PRId64 "): budget %" PRId64 ", floor %" PRId64
-         ", reserve %" PRId64 "; %" PRId64 " in the queue, %" PRId64 " with a permit%s%s",
-         in_number(d, "epoch"), in_number(d, "boundary") + 1, in_number(d, "next_boundary"),
-         in_number(d, "budget"), in_number(d, "floor"), in_number(d, "reserve"),
-         in_number(d, "candidates"), in_number(d, "permit_count"),
-         in_bool(d, "by_power") ? "; in voting power" : "",
-         in_bool(d, "complete") ? "" : "; NOT COMPLETE: blocks are missing");
+    print_labeled_line(
+        out, "draw",
+        "epoch %" PRId64 " (blocks %" PRId64 " to %" PRId64 "): budget %" PRId64 ", floor %" PRId64
+        ", reserve %" PRId64 "; %" PRId64 " in the queue, %" PRId64 " with a permit%s%s",
+        in_number(d, "epoch"), in_number(d, "boundary") + 1, in_number(d, "next_boundary"),
+        in_number(d, "budget"), in_number(d, "floor"), in_number(d, "reserve"),
+        in_number(d, "candidates"), in_number(d, "permit_count"),
+        in_bool(d, "by_power") ? "; in voting power" : "",
+        in_bool(d, "complete") ? "" : "; NOT COMPLETE: blocks are missing");
     if (in_number(d, "permit_count") > 0)
-        print_names(out, "turn of", json_object_get(d, "permits"), in_number(d, "permit_count"),
-                    wanted ? say_permit : say_unwanted);
+        print_validator_list(out, "turn of", json_object_get(d, "permits"),
+                             in_number(d, "permit_count"),
+                             wanted ? format_permit_holder : format_unneeded_permit);
 }
 
-static void print_upgrade(FILE *out, const json_t *s)
+/* Prints the upgrade in progress, or the pending plan with this validator's vote, and any warning
+ * about it. */
+static void print_upgrade(FILE *out, const json_t *status_json)
 {
-    const json_t *plan = json_object_get(s, "plan"), *upgrade = json_object_get(s, "upgrade");
-    const char *time = in_text(plan, "upgrade_time"); /* such texts stand in the order of time */
-    const char *behind = strstr(in_text(upgrade, "text"), ": ");
-    if (json_is_object(upgrade) && !(behind && is_said(s, behind)))
-        line(out, "upgrade", "%s", in_text(upgrade, "text"));
+    const json_t *plan = json_object_get(status_json, "plan"),
+                 *upgrade = json_object_get(status_json, "upgrade");
+    const char *time = in_text(plan, "upgrade_time"); /* these strings sort by time */
+    const char *detail = strstr(in_text(upgrade, "text"), ": ");
+    const char *due = "";
+    if (*time)
+        due = strcmp(time, in_text(status_json, "head_time")) > 0 ? ", at " : ", due since ";
+    if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))
+        print_labeled_line(out, "upgrade", "%s", in_text(upgrade, "text"));
     else if (!json_is_object(upgrade) && json_is_object(plan))
-        line(out, "upgrade", "pending%s%s; %s",
-             !*time                                      ? ""
-             : strcmp(time, in_text(s, "head_time")) > 0 ? ", at "
-                                                         : ", due since ",
-             time,
-             in_bool(plan, "voted_yes")
-                 ? "voted YES"
-                 : "this validator has NOT voted YES and takes no turn until it has");
-    line_if(out, "doubt", upgrade, "doubt");
+        print_labeled_line(out, "upgrade", "pending%s%s; %s", due, time,
+                           in_bool(plan, "voted_yes")
+                               ? "voted YES"
+                               : "this validator has NOT voted YES and takes no turn until it has");
+    print_field_if_set(out, "doubt", upgrade, "doubt");
 }
 
-static void print_chain(FILE *out, const json_t *s)
+/* Prints the latest block, how many validators are live, which are down, and the draw for turns. */
+static void print_chain(FILE *out, const json_t *status_json)
 {
     char clock[16], pace[64] = "none since";
-    bool still = in_bool(s, "still"); /* then nobody can be seen to have gone down since */
-    if (!json_is_integer(json_object_get(s, "head")))
+    bool still = in_bool(status_json, "still"); /* no blocks, so later outages do not show */
+    if (!json_is_integer(json_object_get(status_json, "head")))
         return;
     if (!still)
         snprintf(pace, sizeof pace, "a block every %.1f s",
-                 (double)in_number(s, "block_ms") / 1000);
-    line(out, "chain",
-         "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64 " validators %s live%s",
-         in_number(s, "head"), status_clock(in_text(s, "head_time"), clock), pace,
-         in_number(s, "live"), in_number(s, "members"), still ? "were" : "are",
-         in_bool(s, "in_set") ? "" : "; this validator is not in the set");
-    if (!still || in_number(s, "down_count") > 0)
-        print_names(out, "down", json_object_get(s, "down"), in_number(s, "down_count"), say_down);
-    const json_t *open = json_object_get(s, "open_draw");
+                 (double)in_number(status_json, "block_ms") / 1000);
+    print_labeled_line(
+        out, "chain",
+        "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64 " validators %s live%s",
+        in_number(status_json, "head"), status_clock(in_text(status_json, "head_time"), clock),
+        pace, in_number(status_json, "live"), in_number(status_json, "members"),
+        still ? "were" : "are",
+        in_bool(status_json, "in_set") ? "" : "; this validator is not in the set");
+    if (!still || in_number(status_json, "down_count") > 0)
+        print_validator_list(out, "down", json_object_get(status_json, "down"),
+                             in_number(status_json, "down_count"), format_down_validator);
+    const json_t *open = json_object_get(status_json, "open_draw");
     char text[TURNS_OPEN_MAX];
     if (json_is_object(open))
-        line(out, "draw", "%s", turns_open_line(open, text));
+        print_labeled_line(out, "draw", "%s", turns_open_line(open, text));
     else
-        print_draw(out, open ? NULL : json_object_get(s, "draw"), is_wanted(s));
+        print_draw(out, open ? NULL : json_object_get(status_json, "draw"),
+                   is_turn_requested(status_json));
 }
 
-/* --- our node, the others --- */
+/* --- this node and the other agents --- */
 
+/* Prints how the node is run, its health and version, the step in progress, and any trouble with
+ * its RPC. */
 static void print_runtime(FILE *out, const json_t *r, const json_t *node)
 {
     char percent[16] = "";
     bool by_hand = strcmp(in_text(r, "driver"), "none") == 0;
     if (by_hand)
-        line(out, "node", "run by hand (no runtime.driver)%s",
-             in_bool(node, "answers") ? "; it answers" : "");
+        print_labeled_line(out, "node", "run by hand (no runtime.driver)%s",
+                           in_bool(node, "answers") ? "; it answers" : "");
     else if (json_is_object(r))
-        line(out, "node", "%s, %s%s%s%s%s", in_text(r, "driver"), in_text(r, "health"),
-             *in_text(r, "installed") ? ", version " : "", in_text(r, "installed"),
-             *in_text(r, "target") ? ", to install " : "", in_text(r, "target"));
+        print_labeled_line(out, "node", "%s, %s%s%s%s%s", in_text(r, "driver"),
+                           in_text(r, "health"), *in_text(r, "installed") ? ", version " : "",
+                           in_text(r, "installed"), *in_text(r, "target") ? ", to install " : "",
+                           in_text(r, "target"));
     if (json_is_integer(json_object_get(r, "percent")))
         snprintf(percent, sizeof percent, " %" PRId64 " %%", in_number(r, "percent"));
     if (json_is_object(r) && strcmp(in_text(r, "step"), "none") != 0)
-        line(out, "step", "%s%s%s%s, attempt %" PRId64, in_text(r, "step"), percent,
-             *in_text(r, "text") ? ": " : "", in_text(r, "text"), in_number(r, "attempts") + 1);
-    line_if(out, "rpc", node, "text");
+        print_labeled_line(out, "step", "%s%s%s%s, attempt %" PRId64, in_text(r, "step"), percent,
+                           *in_text(r, "text") ? ": " : "", in_text(r, "text"),
+                           in_number(r, "attempts") + 1);
+    print_field_if_set(out, "rpc", node, "text");
 }
 
+/* Prints what a newly installed version still has to do before it is final, if one is on trial. */
 static void print_trial(FILE *out, const json_t *trial)
 {
     char budget[100] = "";
@@ -278,46 +319,50 @@ static void print_trial(FILE *out, const json_t *trial)
     if (json_is_integer(json_object_get(trial, "budget")))
         snprintf(budget, sizeof budget, "; %" PRId64 " blocks missed, of a budget of %" PRId64,
                  in_number(trial, "missed"), in_number(trial, "budget"));
-    line(out, "trial", "%s is on trial: %s%s%s",
-         *in_text(trial, "version") ? in_text(trial, "version") : "the new version",
-         in_text(trial, "needs"), budget,
-         in_bool(trial, "can_return")
-             ? ""
-             : "; after an upgrade's height the previous one does not return");
+    print_labeled_line(out, "trial", "%s is on trial: %s%s%s",
+                       *in_text(trial, "version") ? in_text(trial, "version") : "the new version",
+                       in_text(trial, "needs"), budget,
+                       in_bool(trial, "can_return")
+                           ? ""
+                           : "; after an upgrade's height the previous one does not return");
 }
 
-static void say_validator(const json_t *v, char *text, size_t size)
+static void format_validator_name(const json_t *v, char *text, size_t size)
 {
     char address[16];
-    snprintf(text, size, "%s", name_of(v, address));
+    snprintf(text, size, "%s", get_validator_name(v, address));
 }
 
+/* Prints the state of the connections to other agents, and the validators whose messages or shared
+ * settings conflict. */
 static void print_gossip(FILE *out, const json_t *g)
 {
     const json_t *void_ones = json_object_get(g, "equivocators");
     const json_t *others = json_object_get(g, "other_charters");
     if (strcmp(in_text(g, "level"), "off") == 0) {
-        line(out, "gossip", "off");
+        print_labeled_line(out, "gossip", "off");
         return;
     }
-    line(out, "gossip",
-         "%s: connected to %" PRId64 ", news from %" PRId64 " of %" PRId64 " validators",
-         in_text(g, "level"), in_number(g, "bound"), in_number(g, "heard"),
-         in_number(g, "members"));
+    print_labeled_line(
+        out, "gossip",
+        "%s: connected to %" PRId64 ", news from %" PRId64 " of %" PRId64 " validators",
+        in_text(g, "level"), in_number(g, "bound"), in_number(g, "heard"), in_number(g, "members"));
     if (json_array_size(void_ones) > 0)
-        print_names(out, "conflicting", void_ones, (int64_t)json_array_size(void_ones),
-                    say_validator);
+        print_validator_list(out, "conflicting", void_ones, (int64_t)json_array_size(void_ones),
+                             format_validator_name);
     if (json_array_size(others) > 0)
-        print_names(out, "charters", others, (int64_t)json_array_size(others), say_validator);
+        print_validator_list(out, "charters", others, (int64_t)json_array_size(others),
+                             format_validator_name);
     if (strcmp(in_text(g, "double"), "void") == 0)
-        line(out, "double",
-             "a second agent uses this agent's gossip key: stop it, then create a new key");
+        print_labeled_line(
+            out, "double",
+            "a second agent uses this agent's gossip key: stop it, then create a new key");
 }
 
 void status_page(FILE *out, const json_t *status)
 {
-    print_self(out, status);
-    print_marks(out, status);
+    print_validator_state(out, status);
+    print_holds_and_failures(out, status);
     print_upgrade(out, status);
     print_chain(out, status);
     print_runtime(out, json_object_get(status, "runtime"), json_object_get(status, "node"));
@@ -325,10 +370,11 @@ void status_page(FILE *out, const json_t *status)
     print_gossip(out, json_object_get(status, "gossip"));
 }
 
-/* --- in a window --- */
+/* --- fitting the text to a terminal --- */
 
-/* One line in at most so many rows; returns how many it took. */
-static int print_wrapped(FILE *out, const char *text, int length, int columns, int rows)
+/* Prints `length` bytes of text, wrapped between words at `columns` and cut after `rows` rows.
+ * Returns the number of rows printed. */
+static int print_wrapped_line(FILE *out, const char *text, int length, int columns, int rows)
 {
     int shown = 0, row = 0;
     for (; row < rows && (row == 0 || shown < length); row++) {
@@ -351,7 +397,7 @@ bool status_fit(FILE *out, const char *text, int columns, int rows)
 {
     for (int count = 0; *text && rows > 0; count++) {
         int length = (int)strcspn(text, "\n"), most = count < LINES_FIRST ? ROWS_FIRST : ROWS_MAX;
-        rows -= print_wrapped(out, text, length, columns, rows < most ? rows : most);
+        rows -= print_wrapped_line(out, text, length, columns, rows < most ? rows : most);
         text += length + (text[length] == '\n');
     }
     return *text == '\0';

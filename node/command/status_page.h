@@ -1,9 +1,7 @@
-/* The page of `stagger status`, made of what the agent answered. It decides nothing: whatever two lines say of the same
- * thing comes from one value of the agent (struct agent_stand), and what stands under "why" is not said again.
- *
- * The first lines are those that somebody in a hurry needs: state, why, when, what is wrong. So a terminal that is too
- * small for everything shows these.
- */
+/* The text of `stagger status`, formatted from the agent's answer. It decides nothing: two lines on
+ * the same subject come from one value of the agent (struct agent_stand), and the text under "why"
+ * is not repeated. The first lines hold what someone in a hurry needs (state, reason, time and
+ * problems), so a small terminal still shows them. */
 #ifndef STAGGER_NODE_COMMAND_STATUS_PAGE_H
 #define STAGGER_NODE_COMMAND_STATUS_PAGE_H
 
@@ -11,14 +9,15 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* A line for each thing, as long as it is. */
+/* Prints the status with one labeled line for each subject, without wrapping. */
 void status_page(FILE *out, const json_t *status);
 
-/* Of an instant "2026-11-21T19:15:18.298Z" the time of day. */
+/* Copies the time of day, "19:15:18", from a timestamp such as "2026-11-21T19:15:18.298Z". Returns
+ * `text`. */
 const char *status_clock(const char *time, char text[16]);
 
-/* The text in a window of so many columns and rows, lines broken between words and cut where they would take more than
- * a few rows; false: not all of it. */
+/* Prints the text to fit a terminal of this size. Lines wrap between words, and are cut after a few
+ * rows. Returns false if some lines did not fit. */
 bool status_fit(FILE *out, const char *text, int columns, int rows);
 
 #endif

@@ -1,5 +1,6 @@
-/* The way back from a version that is proven: a plan like any other, for which the network votes. What it has to name the plan of the
- * version before has named, and the agent's history has kept. */
+/* Builds the plan that returns a network from a final version to the previous one. It is voted on
+ * like any other plan. Its name and files are those of the previous version's plan, from the
+ * agent's history. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,8 +8,9 @@
 #include "node/command/tx.h"
 #include "node/upgrade/history.h"
 
-/* The upgrade that brought the version that runs; NULL: none that the agent has seen. */
-static const json_t *latest(const json_t *list)
+/* Returns the history's entry for the upgrade that installed the running version, or NULL if the
+ * agent has seen none. */
+static const json_t *find_last_passed_upgrade(const json_t *list)
 {
     for (size_t i = json_array_size(list); i-- > 0;)
         if (strcmp(in_text(json_array_get(list, i), "verdict"), "pass") == 0)
@@ -20,7 +22,7 @@ json_t *tx_plan_back(const struct tx_wish *wish, const struct settings *settings
                      struct fault *fault)
 {
     json_t *list = history_read(settings_text(settings, SETTING_AGENT_DIR), fault), *plan = NULL;
-    const json_t *from = latest(list);
+    const json_t *from = find_last_passed_upgrade(list);
     json_t *before = json_object_get(from, "before");
     const char *kind = in_text(from, "kind"), *name = in_text(from, "name");
     char title[96];

@@ -1,4 +1,4 @@
-/* `stagger upgrade`: upgrades for which the chain stops. */
+/* `stagger upgrade COMMAND`: the table of subcommands for upgrades that halt the chain. */
 #include "node/command/upgrade.h"
 
 static const struct command_family family = {

@@ -1,5 +1,5 @@
-/* `stagger upgrade history`: which versions were tried, and what became of them. The agent's own file tells most; the chain and the
- * genesis of this host tell what was before it. */
+/* `stagger upgrade history`: lists the versions that were tried, and their results. Most comes from
+ * the agent's history file; the chain and this host's genesis supply earlier upgrades. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,24 +21,26 @@
 #define SHOWN_MAX 64    /* of a name that is drawn */
 #define TIMES_MAX 20000 /* bytes of the genesis's rollback_times */
 
-/* --- what others know --- */
+/* --- upgrades that the chain and the genesis record --- */
 
-/* Plans have a time on KIRA, and else a height. */
-static int order_of(const json_t *known, const json_t *entry)
+/* Compares two history entries like strcmp(): by time if `entry` has one (KIRA), and else by
+ * height. */
+static int compare_entries(const json_t *known, const json_t *entry)
 {
     const char *time = in_text(entry, "time");
     int64_t one = in_number(known, "height"), other = in_number(entry, "height");
     return *time ? strcmp(in_text(known, "time"), time) : (one > other) - (one < other);
 }
 
-/* Takes the entry, unless it is known, if only by its time. */
-static void add(json_t *list, json_t *entry)
+/* Inserts the entry into the sorted history, unless it is there already. An entry without a name
+ * matches by its time alone. Takes ownership of the entry. */
+static void insert_entry(json_t *list, json_t *entry)
 {
     const char *name = in_text(entry, "name");
     size_t place = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *known = json_array_get(list, i);
-        int order = order_of(known, entry);
+        int order = compare_entries(known, entry);
         if (order == 0 && (!*name || strcmp(in_text(known, "name"), name) == 0)) {
             json_decref(entry);
             return;
@@ -48,54 +50,60 @@ static void add(json_t *list, json_t *entry)
     (void)json_array_insert_new(list, place, entry);
 }
 
-static void add_timed(json_t *list, const char *source, const char *name, int64_t time_s,
-                      const char *verdict, const char *reason)
+/* Adds an upgrade that was planned for a Unix time to the history. */
+static void insert_entry_at_time(json_t *list, const char *source, const char *name, int64_t time_s,
+                                 const char *verdict, const char *reason)
 {
     char time[UTC_TEXT_MAX];
-    add(list,
-        json_pack("{s:s, s:o, s:s, s:s?, s:s?}", "source", source, "name", json_some(name), "time",
-                  utc_text_whole(time_s * 1000, time), "verdict", verdict, "reason", reason));
+    insert_entry(list, json_pack("{s:s, s:o, s:s, s:s?, s:s?}", "source", source, "name",
+                                 json_some(name), "time", utc_text_whole(time_s * 1000, time),
+                                 "verdict", verdict, "reason", reason));
 }
 
-static void add_high(json_t *list, const struct query_plan *plan, const char *verdict)
+/* Adds an upgrade that was planned for a block height to the history. */
+static void insert_entry_at_height(json_t *list, const struct query_plan *plan, const char *verdict)
 {
-    add(list,
-        json_pack("{s:s, s:o, s:I, s:s?, s:n}", "source", "chain", "name", json_text(plan->name),
-                  "height", (json_int_t)plan->height, "verdict", verdict, "reason"));
+    insert_entry(list, json_pack("{s:s, s:o, s:I, s:s?, s:n}", "source", "chain", "name",
+                                 json_text(plan->name), "height", (json_int_t)plan->height,
+                                 "verdict", verdict, "reason"));
 }
 
-/* DCL keeps all that it has carried out. */
-static void add_applied(json_t *list, struct session *session)
+/* Adds all upgrades that the chain has applied to the history. Only DCL keeps that list. */
+static void add_applied_upgrades(json_t *list, struct session *session)
 {
     struct chain_decided decided;
     chain_decided_ask(session, &decided);
     for (uint32_t i = 0; i < decided.count; i++)
         if (decided.list[i].applied > 0)
-            add_high(list, decided.list[i].plan, "pass");
+            insert_entry_at_height(list, decided.list[i].plan, "pass");
     chain_decided_end(&decided);
 }
 
-/* False with a fault: it was not to be asked. */
-static bool add_chain(json_t *list, const struct settings *settings, struct fault *fault)
+/* Adds the chain's current, scheduled and applied upgrades to the history. Returns false with a
+ * fault if the chain cannot be queried. */
+static bool add_upgrades_from_chain(json_t *list, const struct settings *settings,
+                                    struct fault *fault)
 {
     struct session *session = session_open_any(COMMAND, settings, fault);
     bool good = session && session_ask(session, CHAIN_STATUS | CHAIN_PLAN, NULL, fault);
     const struct chain_facts *facts = good ? session_facts(session) : NULL;
     const struct query_plan *next = good && facts->next.present ? &facts->next : NULL;
     if (good && facts->current.present)
-        add_timed(list, "chain", facts->current.name, facts->current.upgrade_time_s, "pass", NULL);
+        insert_entry_at_time(list, "chain", facts->current.name, facts->current.upgrade_time_s,
+                             "pass", NULL);
     if (next && next->upgrade_time_s > 0)
-        add_timed(list, "chain", next->name, next->upgrade_time_s, NULL, NULL);
+        insert_entry_at_time(list, "chain", next->name, next->upgrade_time_s, NULL, NULL);
     else if (next)
-        add_high(list, next, NULL);
+        insert_entry_at_height(list, next, NULL);
     if (good)
-        add_applied(list, session);
+        add_applied_upgrades(list, session);
     session_close(&session);
     return good;
 }
 
-/* KIP_65's rollback_times: plans that the network has come back from. No RPC tells them. */
-static void add_genesis(json_t *list, const struct settings *settings)
+/* Adds a failed upgrade for each of the genesis's rollback_times (KIP_65): the plans that the
+ * network has rolled back. No RPC reports them. */
+static void add_rollbacks_from_genesis(json_t *list, const struct settings *settings)
 {
     const char *home = settings_text(settings, SETTING_PROCESS_HOME);
     char path[4096];
@@ -109,30 +117,34 @@ static void add_genesis(json_t *list, const struct settings *settings)
     for (char *at = text; at && *at;) {
         size_t digits = strspn(at, "0123456789");
         if (digits > 0 && digits < 12)
-            add_timed(list, "genesis", NULL, strtoll(at, NULL, 10), "fail",
-                      "the network returned to the old version");
+            insert_entry_at_time(list, "genesis", NULL, strtoll(at, NULL, 10), "fail",
+                                 "the network returned to the old version");
         at += digits > 0 ? digits : 1;
     }
     free(text);
     state_close(&genesis);
 }
 
-/* --- for people --- */
+/* --- text output --- */
 
-/* One whose time has come has no verdict while the new version is on trial. */
-static const char *verdict_word(const char *verdict, const char *planned)
+/* Returns the table's word for an upgrade's result. One without a result is "in progress" once its
+ * planned time has come, since the new version is on trial then. */
+static const char *format_verdict(const char *verdict, const char *planned)
 {
     char now[UTC_TEXT_MAX];
     utc_text_whole((int64_t)time(NULL) * 1000, now);
-    return strcmp(verdict, "pass") == 0            ? "PASS"
-           : strcmp(verdict, "fail") == 0          ? "FAIL"
-           : strcmp(verdict, "off") == 0           ? "off"
-           : *verdict                              ? verdict
-           : *planned && strcmp(planned, now) <= 0 ? "in progress"
-                                                   : "scheduled";
+    if (strcmp(verdict, "pass") == 0)
+        return "PASS";
+    if (strcmp(verdict, "fail") == 0)
+        return "FAIL";
+    if (strcmp(verdict, "off") == 0)
+        return "off";
+    if (*verdict)
+        return verdict;
+    return *planned && strcmp(planned, now) <= 0 ? "in progress" : "scheduled";
 }
 
-static void print_table(const json_t *list)
+static void print_history_table(const json_t *list)
 {
     const json_t *entry;
     size_t i;
@@ -143,7 +155,7 @@ static void print_table(const json_t *list)
                    *name = in_text(entry, "name");
         table_cell(table, "%s", *from ? from : "-");
         table_cell(table, "%s", *name ? name : "-");
-        table_cell(table, "%s", verdict_word(in_text(entry, "verdict"), planned));
+        table_cell(table, "%s", format_verdict(in_text(entry, "verdict"), planned));
         if (*planned)
             table_cell(table, "%s", planned);
         else
@@ -154,8 +166,9 @@ static void print_table(const json_t *list)
     table_destroy(&table);
 }
 
-/* The way from version to version, where two verdicts or more make one. */
-static void draw(const json_t *list)
+/* Draws the path from version to version on standard output, if at least two upgrades have passed
+ * or failed. */
+static void draw_version_graph(const json_t *list)
 {
     struct version_try tries[HISTORY_MAX];
     char names[HISTORY_MAX + 1][SHOWN_MAX];
@@ -182,7 +195,7 @@ static void draw(const json_t *list)
 
 /* --- the command --- */
 
-static int tell(struct command_call *call)
+static int run_upgrade_history(struct command_call *call)
 {
     const bool *json = call->wishes;
     struct fault fault;
@@ -191,14 +204,14 @@ static int tell(struct command_call *call)
         stderr_say(COMMAND, "note: what the agent knows is missing here: %s", fault.text);
         list = json_array();
     }
-    bool asked = add_chain(list, call->settings, &call->fault);
-    add_genesis(list, call->settings);
+    bool asked = add_upgrades_from_chain(list, call->settings, &call->fault);
+    add_rollbacks_from_genesis(list, call->settings);
     size_t count = json_array_size(list);
     if (*json)
         json_print(json_pack("{s:O}", "upgrades", list));
     else if (count > 0) {
-        print_table(list);
-        draw(list);
+        print_history_table(list);
+        draw_version_graph(list);
     } else if (asked)
         puts("no upgrade is known");
     json_decref(list);
@@ -219,4 +232,4 @@ const struct command upgrade_history = {
     COMMAND,
     "Shows which versions this network has tried, and how that ended: all upgrades that this "
     "host's\nagent has seen, and others that the chain and this host's genesis know.",
-    tell, .input = &input};
+    run_upgrade_history, .input = &input};

@@ -1,3 +1,4 @@
+/* Builds the status of an upgrade from the RPC of nodes, for `stagger upgrade status --node`. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,14 +11,16 @@
 #define COMMAND "upgrade status"
 #define HOUR_MS 3600000
 #define STILL_MS 60000
-#define RESTING_MS (11 * 60000) /* without empty blocks one comes every ten minutes all the same */
-#define TRIAL_MS (24 * HOUR_MS) /* behind a plan's time: its first blocks are younger */
+#define RESTING_MS (11 * 60000) /* without empty blocks, one still comes every ten minutes */
+#define TRIAL_MS (24 * HOUR_MS) /* a trial ends within this time after the plan's */
 
-/* --- which node is asked --- */
+/* --- choosing the node to query --- */
 
-/* What belongs to the chain, with these nodes alone. */
-static struct settings *settings_for(const struct settings *settings, const char *const *urls,
-                                     uint32_t count, struct fault *fault)
+/* Returns new settings with the chain's options from `settings` and these URLs as the only nodes,
+ * or NULL with a fault. */
+static struct settings *make_settings_for_nodes(const struct settings *settings,
+                                                const char *const *urls, uint32_t count,
+                                                struct fault *fault)
 {
     static const enum setting kept[] = {SETTING_CHAIN_KIND, SETTING_CHAIN_CA_FILE,
                                         SETTING_CHAIN_TIMEOUT, SETTING_CHAIN_PREFIX, SETTING_COUNT};
@@ -35,7 +38,8 @@ static struct settings *settings_for(const struct settings *settings, const char
     return fresh;
 }
 
-static json_t *node_json(const char *url, const struct chain_witness *witness)
+/* Returns a new JSON object with a node's URL, and its chain id and height or else its error. */
+static json_t *describe_node(const char *url, const struct chain_witness *witness)
 {
     const struct reply_status *status = &witness->status;
     return witness->answered
@@ -45,8 +49,10 @@ static json_t *node_json(const char *url, const struct chain_witness *witness)
                            json_text(witness->text));
 }
 
-/* The one with the latest block: an old chain that stands is no better than the one that came of it. RPC_ANY: none answers. */
-static uint32_t choose(struct session *session, json_t *nodes)
+/* Queries all nodes, appends each result to `nodes`, and returns the index of the node whose latest
+ * block is the newest, or RPC_ANY if none answers. It compares times, so a halted old chain does
+ * not win over its successor. */
+static uint32_t choose_freshest_node(struct session *session, json_t *nodes)
 {
     session_compare(session);
     const struct chain_comparison *all = chain_comparison(session_chain(session));
@@ -54,7 +60,7 @@ static uint32_t choose(struct session *session, json_t *nodes)
     uint32_t best = RPC_ANY;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct chain_witness *one = &all->witnesses[i];
-        (void)json_array_append_new(nodes, node_json(rpc_endpoint_url(rpc, i), one));
+        (void)json_array_append_new(nodes, describe_node(rpc_endpoint_url(rpc, i), one));
         if (one->answered && one->verdict != CHAIN_DISPROVED &&
             (best == RPC_ANY ||
              one->status.latest_time_ms > all->witnesses[best].status.latest_time_ms))
@@ -63,16 +69,18 @@ static uint32_t choose(struct session *session, json_t *nodes)
     return best;
 }
 
-/* --- what it tells --- */
+/* --- the status from that node --- */
 
-struct onlook {
+struct node_view {
     struct session *session;
     const struct chain_facts *facts;
     bool by_height; /* the plan is due at a height */
     struct reply_abci_info application;
 };
 
-static void ask_application(struct onlook *look)
+/* Fetches the application's version and last executed height into `look->application`; zeros on an
+ * error. */
+static void query_abci_info(struct node_view *look)
 {
     struct fault ignored;
     json_t *result = session_call(look->session, "abci_info", NULL, 0, NULL, &ignored);
@@ -81,8 +89,9 @@ static void ask_application(struct onlook *look)
     json_decref(result);
 }
 
-/* A program executes the first block that is due, and never the next one: its state stays one block behind its store. */
-static bool is_halted(const struct onlook *look)
+/* Returns whether the chain has halted for the scheduled upgrade. A binary executes the first block
+ * that is due and never the next, so its state stays one block behind its block store. */
+static bool is_halted(const struct node_view *look)
 {
     const struct query_plan *next = &look->facts->next;
     const struct ladder_plan plan = {.height = height_at((uint64_t)next->height),
@@ -95,14 +104,16 @@ static bool is_halted(const struct onlook *look)
         (struct instant){look->by_height ? 0 : session_time_s(look->session, applied) * 1000});
 }
 
-static void write_text(const struct onlook *look, bool stands, char *text, size_t size)
+/* Writes a sentence on when the upgrade is due, or, if `halted`, on what the chain waits for. */
+static void format_upgrade_sentence(const struct node_view *look, bool halted, char *text,
+                                    size_t size)
 {
     const struct query_plan *plan = &look->facts->next;
     const char *chain = look->facts->status.chain_id;
     int64_t head = look->facts->status.latest_height;
     bool renamed = *plan->new_chain_id && strcmp(plan->new_chain_id, chain) != 0;
     char when[UTC_TEXT_MAX];
-    if (stands)
+    if (halted)
         snprintf(text, size,
                  "upgrade %.60s: the chain %s has halted at block %" PRId64
                  " for it; %s%s when more than two thirds have the new version%s",
@@ -117,8 +128,9 @@ static void write_text(const struct onlook *look, bool stands, char *text, size_
                  plan_moment(plan->upgrade_time_s, when));
 }
 
-/* Of the plan that is scheduled, which stands before the others. */
-static json_t *votes_json(const struct onlook *look)
+/* Returns the votes on the scheduled plan, which is first among the ballots, as new JSON; null if
+ * there are none. */
+static json_t *describe_votes(const struct node_view *look)
 {
     const struct chain_ballot *ballot = look->facts->ballots;
     if (look->by_height || look->facts->ballot_count == 0 || !ballot->scheduled)
@@ -128,19 +140,20 @@ static json_t *votes_json(const struct onlook *look)
                      ballot->plan.vote_over);
 }
 
-static json_t *upgrade_json(const struct onlook *look, bool stands)
+/* Returns the status's `upgrade` object for the scheduled plan, or JSON null if there is none. */
+static json_t *describe_next_upgrade(const struct node_view *look, bool halted)
 {
     const struct query_plan *plan = &look->facts->next;
     char text[400], when[UTC_TEXT_MAX], doubt[CHAIN_DOUBT_MAX];
     if (!plan->present)
         return json_null();
-    write_text(look, stands, text, sizeof text);
-    int64_t height = stands ? look->facts->status.latest_height : plan->height;
+    format_upgrade_sentence(look, halted, text, sizeof text);
+    int64_t height = halted ? look->facts->status.latest_height : plan->height;
     json_t *upgrade =
         json_pack("{s:o, s:s, s:s, s:b, s:o, s:o, s:o, s:o}", "name", json_text(plan->name), "kind",
-                  chain_upgrade_kind(plan), "program", "unknown", "stands", stands, "text",
+                  chain_upgrade_kind(plan), "program", "unknown", "stands", halted, "text",
                   json_text(text), "next_chain_id", json_some(plan->new_chain_id), "votes",
-                  votes_json(look), "height", height > 0 ? json_integer(height) : json_null());
+                  describe_votes(look), "height", height > 0 ? json_integer(height) : json_null());
     if (!look->by_height) {
         int64_t left_ms = chain_upgrade_time(plan).ms - now_ms();
         (void)json_object_set_new(upgrade, "time",
@@ -152,59 +165,64 @@ static json_t *upgrade_json(const struct onlook *look, bool stands)
     return upgrade;
 }
 
-/* The plan that the chain runs by, and how far its trial is. */
-static json_t *current_json(const struct onlook *look)
+/* Returns the name of the upgrade that the chain runs, and as `proof` the height at which it
+ * becomes final if it is still on trial. Returns JSON null if there was none. */
+static json_t *describe_current_upgrade(const struct node_view *look)
 {
     const struct query_plan *plan = &look->facts->current;
     const struct reply_status *status = &look->facts->status;
     int64_t proof = status->earliest_height + LADDER_TRIAL;
     bool young = status->latest_time_ms - plan->upgrade_time_s * 1000 < TRIAL_MS;
     bool tried = young && !plan->instate && status->latest_height < proof;
-    return plan->present ? json_pack("{s:o, s:o}", "name", json_text(plan->name), "proof",
-                                     tried ? json_integer(proof) : json_null())
-                         : json_null();
+    if (!plan->present)
+        return json_null();
+    return json_pack("{s:o, s:o}", "name", json_text(plan->name), "proof",
+                     tried ? json_integer(proof) : json_null());
 }
 
-static bool tell(struct onlook *look, json_t *object, struct fault *fault)
+/* Queries the chosen node, and adds the chain's state and its current and next upgrade to
+ * `object`. */
+static bool add_chain_status(struct node_view *look, json_t *object, struct fault *fault)
 {
     char time[UTC_TEXT_MAX];
     if (!session_ask(look->session, CHAIN_STATUS | CHAIN_RECORDS | CHAIN_PLAN | CHAIN_VOTES, NULL,
                      fault))
         return false;
-    ask_application(look);
+    query_abci_info(look);
     const struct chain_driver *driver = chain_driver_of(session_chain(look->session));
     const struct chain_facts *facts = look->facts = session_facts(look->session);
     const struct reply_status *status = &facts->status;
     look->by_height = !driver->plans_have_time;
-    bool stands = is_halted(look), voted_upon = facts->ballot_count > 0 && !facts->next.present;
-    /* No block for so long, and not for the plan. */
-    bool still = !stands &&
+    bool halted = is_halted(look), voted_upon = facts->ballot_count > 0 && !facts->next.present;
+    /* The chain has produced no block for too long, and not because of the plan. */
+    bool still = !halted &&
                  now_ms() - status->latest_time_ms > (driver->empty_blocks ? STILL_MS : RESTING_MS);
     json_t *told = json_pack(
         "{s:b, s:b, s:o, s:I, s:s, s:o, s:o, s:o, s:o}", "ok", 1, "still", still, "chain_id",
         json_text(status->chain_id), "head", (json_int_t)status->latest_height, "head_time",
         utc_text_whole(status->latest_time_ms, time), "version",
-        json_some(look->application.version), "current", current_json(look), "plan",
-        voted_upon ? json_object() : json_null(), "upgrade", upgrade_json(look, stands));
+        json_some(look->application.version), "current", describe_current_upgrade(look), "plan",
+        voted_upon ? json_object() : json_null(), "upgrade", describe_next_upgrade(look, halted));
     (void)json_object_update(object, told);
     json_decref(told);
     return true;
 }
 
-json_t *upgrade_onlook(const struct settings *settings, const char *const *urls, uint32_t count,
-                       struct fault *fault)
+json_t *upgrade_query_nodes(const struct settings *settings, const char *const *urls,
+                            uint32_t count, struct fault *fault)
 {
-    struct settings *all = settings_for(settings, urls, count, fault), *one = NULL;
+    struct settings *all = make_settings_for_nodes(settings, urls, count, fault), *one = NULL;
     struct session *session = all ? session_open_any(COMMAND, all, fault) : NULL;
     json_t *object = session ? json_pack("{s:b, s:[]}", "ok", 0, "nodes") : NULL;
-    uint32_t best = object ? choose(session, json_object_get(object, "nodes")) : RPC_ANY;
+    uint32_t best =
+        object ? choose_freshest_node(session, json_object_get(object, "nodes")) : RPC_ANY;
     session_close(&session);
     if (best != RPC_ANY)
-        one = settings_for(settings, &urls[best], 1, fault);
+        one = make_settings_for_nodes(settings, &urls[best], 1, fault);
     if (one)
         session_learn_kind(one);
-    struct onlook look = {.session = one ? session_open_any(COMMAND, one, fault) : NULL};
-    if (object && !(look.session && tell(&look, object, fault)))
+    struct node_view look = {.session = one ? session_open_any(COMMAND, one, fault) : NULL};
+    if (object && !(look.session && add_chain_status(&look, object, fault)))
         (void)json_object_set_new(object, "text",
                                   json_text(best == RPC_ANY ? "no node answers" : fault->text));
     session_close(&look.session);

@@ -1,5 +1,5 @@
-/* `stagger upgrade prepare`: the program of a plan, or one that the operator brings, verified and put into its place before it is
- * needed. A container's image gets the name under which an upgrade looks for it. */
+/* `stagger upgrade prepare`: verifies and installs the plan's binary, or the operator's own, before
+ * it is needed. A container image gets the tag under which the upgrade looks for it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -37,27 +37,28 @@
 #define BUILD_WORDS 100
 #define BUILD_LENGTH (sizeof RESOURCE_DOCKER_BUILD - 1)
 
-struct wishes {
+struct arguments {
     const char *name, *file, *image, *checksum, *info, *url, *version; /* NULL: not given */
     struct query_plan plan;
-    char latest[128]; /* upgrade that the chain has carried out */
+    char latest[128]; /* the name of the last upgrade that the chain has applied */
     struct resource resource;
     char path[COSMOVISOR_PATH_MAX];
     char home[2048];  /* of the node */
     bool is_confined; /* the operator has not accepted the binary */
-    const char *from; /* the image that the plan names, or the operator */
+    const char *from; /* the image that the plan or the operator specifies */
     char docker[PROGRAM_PATH_MAX], host[PROGRAM_PATH_MAX], tag[IMAGE_MAX];
-    struct fetch sources; /* that it is built from; url NULL: it is not */
+    struct fetch sources; /* the image's sources; url NULL: it is not built */
 };
 
-static void say(const char *line)
+static void print_progress(const char *line)
 {
     puts(line);
     (void)fflush(stdout);
 }
 
-/* What comes from outside is handled by a process that can do no more than it must. */
-static void give_up_rights(void)
+/* Forbids new privileges and core dumps, limits the size of files, and sets the umask, because this
+ * process handles untrusted downloads. */
+static void restrict_process(void)
 {
     const struct rlimit none = {0, 0}, bytes = {FETCH_BYTES_MAX + 1, FETCH_BYTES_MAX + 1};
     (void)prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L);
@@ -66,10 +67,10 @@ static void give_up_rights(void)
     (void)umask(022);
 }
 
-/* --- what is wanted --- */
+/* --- which upgrade, and where its binary comes from --- */
 
-/* Whether our own node has not come beyond this height, or does not answer. */
-static bool stands_at(struct session *session, uint64_t height)
+/* Returns whether this node has not gone beyond `height`, or does not answer. */
+static bool is_node_not_past(struct session *session, uint64_t height)
 {
     struct fault unused;
     struct reply_status status;
@@ -80,78 +81,84 @@ static bool stands_at(struct session *session, uint64_t height)
     return !beyond;
 }
 
-/* The plan for which the node waits in `tree`, which may be NULL; the others may have left it behind. Else the next one, and that of
- * KIRA whose time has come and whose program is not installed yet. */
-static bool plan_find(struct command_call *call, const struct cosmovisor *tree)
+/* Stores the plan to prepare in the call's arguments. That is the one for which the node has
+ * halted, according to `tree` (can be NULL), even if the network has moved on. Otherwise it is the
+ * scheduled plan, or KIRA's current plan if its binary is not installed yet. Returns false if the
+ * chain cannot be queried. */
+static bool find_plan_to_prepare(struct command_call *call, const struct cosmovisor *tree)
 {
-    struct wishes *wishes = call->wishes;
+    struct arguments *args = call->wishes;
     struct height_plan asked = {.height = 0};
     struct session *session = session_open(COMMAND, call->settings, &call->fault);
     if (!session)
         return false;
     if (tree)
         asked = asked_read(tree);
-    bool waits = asked.height > 0 && stands_at(session, asked.height);
+    bool waits = asked.height > 0 && is_node_not_past(session, asked.height);
     bool good = waits || session_ask(session, CHAIN_STATUS | CHAIN_PLAN, NULL, &call->fault);
     const struct chain_facts *facts = session_facts(session);
     if (waits) {
-        snprintf(wishes->plan.name, sizeof wishes->plan.name, "%.127s", asked.name);
-        asked_info(tree, wishes->plan.info, sizeof wishes->plan.info);
+        snprintf(args->plan.name, sizeof args->plan.name, "%.127s", asked.name);
+        asked_info(tree, args->plan.info, sizeof args->plan.info);
     } else if (good) {
         bool late = !facts->next.present && facts->current.present && tree &&
                     !cosmovisor_is_current(tree, facts->current.name);
-        wishes->plan = late ? facts->current : facts->next;
-        snprintf(wishes->latest, sizeof wishes->latest, "%s",
+        args->plan = late ? facts->current : facts->next;
+        snprintf(args->latest, sizeof args->latest, "%s",
                  facts->current.present ? facts->current.name : "");
     }
     session_close(&session);
     return good;
 }
 
-/* For which upgrade it is; NULL with the status of the command. */
-static const char *name_find(struct command_call *call, const struct cosmovisor *tree, int *status)
+/* Returns the name of the upgrade to prepare, from --name or the chain. If there is none, returns
+ * NULL and sets `status` to the exit status. */
+static const char *find_upgrade_name(struct command_call *call, const struct cosmovisor *tree,
+                                     int *status)
 {
-    struct wishes *wishes = call->wishes;
+    struct arguments *args = call->wishes;
     *status = COMMAND_NO_NETWORK;
-    if (wishes->name)
-        return wishes->name;
-    if (!plan_find(call, tree))
+    if (args->name)
+        return args->name;
+    if (!find_plan_to_prepare(call, tree))
         return NULL;
-    if (*wishes->plan.name)
-        return wishes->plan.name;
+    if (*args->plan.name)
+        return args->plan.name;
     *status = COMMAND_DONE;
-    if (!wishes->file && !wishes->image)
+    if (!args->file && !args->image)
         puts("no upgrade is scheduled");
-    else /* whoever brings a program is told that it was put nowhere */
+    else /* the operator must learn that the binary was not installed */
         *status = command_fail(call, COMMAND_USAGE,
                                "no upgrade is scheduled: pass the name of yours with --name%s%.60s",
-                               *wishes->latest ? "; the latest was " : "", wishes->latest);
+                               *args->latest ? "; the latest was " : "", args->latest);
     return NULL;
 }
 
-/* Where it is to be had. The operator's checksum counts more than the plan's, and his word that none is needed where the plan has none. */
-static bool source_take(struct wishes *wishes, const struct settings *settings, struct fetch *fetch,
-                        struct fault *fault)
+/* Sets the URL and checksum to fetch, from the options or else the plan. The operator's checksum
+ * overrides the plan's; "none" counts only if the plan has none. Returns false if there is neither
+ * a source nor an installed binary. */
+static bool choose_download_source(struct arguments *args, const struct settings *settings,
+                                   struct fetch *fetch, struct fault *fault)
 {
-    const char *checksum = wishes->checksum;
-    const char *url = wishes->file ? wishes->file : wishes->url;
+    const char *checksum = args->checksum;
+    const char *url = args->file ? args->file : args->url;
     struct fault missing;
-    fetch->source = (struct fetch_source){.info = wishes->info ? wishes->info : wishes->plan.info,
+    fetch->source = (struct fetch_source){.info = args->info ? args->info : args->plan.info,
                                           .url = url,
                                           .checksum = "",
-                                          .version = wishes->version};
-    if (!url && !wishes->info && !wishes->name && settings_chain(settings)->plans_have_time) {
-        bool there = cosmovisor_binary(fetch->tree, fetch->name, wishes->path, &missing);
-        if (!resource_find(&wishes->plan, settings, &wishes->resource, there ? &missing : fault))
+                                          .version = args->version};
+    if (!url && !args->info && !args->name && settings_chain(settings)->plans_have_time) {
+        bool there = cosmovisor_binary(fetch->tree, fetch->name, args->path, &missing);
+        if (!resource_find(&args->plan, settings, &args->resource, there ? &missing : fault))
             return there;
-        fetch->source = resource_source(&wishes->resource, "");
+        fetch->source = resource_source(&args->resource, "");
     }
     if (checksum && strcmp(checksum, "none") != 0)
         fetch->source.checksum = checksum;
     return true;
 }
 
-/* --- what came of it --- */
+/* --- testing the installed binary --- */
 
 /* Returns whether a failure in the sandbox would be one outside too: the binary is for another processor, or needs a newer C library. */
 static bool is_failure_certain(int status, const char *words)
@@ -160,34 +167,38 @@ static bool is_failure_certain(int status, const char *words)
            (strstr(words, "version `GLIBC_") && strstr(words, "not found"));
 }
 
-static int say_untried(const char *how, const char *why)
+/* Prints why the binary could not be tested, and returns COMMAND_DONE: that is no failure. */
+static int report_not_tried(const char *how, const char *why)
 {
     printf(READY_NOT_TRIED "%s%s\n", how, why);
     return COMMAND_DONE;
 }
 
-static int try_out(struct command_call *call, const char *folder)
+/* Runs the installed binary's `version` in the temporary folder, in a sandbox if the operator has
+ * not accepted it, and prints the result. Returns the exit status. */
+static int test_binary(struct command_call *call, const char *folder)
 {
-    const struct wishes *wishes = call->wishes;
-    const char *const argv[] = {wishes->path, "version", NULL};
+    const struct arguments *args = call->wishes;
+    const char *const argv[] = {args->path, "version", NULL};
     char log[SCRATCH_MAX + 16], home[SCRATCH_MAX + 16], line[200];
     struct fault fault;
     snprintf(log, sizeof log, "%s/said", folder);
-    if (wishes->is_confined && !program_can_be_confined(wishes->path, wishes->home, false, &fault))
-        return say_untried("", fault.text);
-    if (wishes->is_confined)
-        program_confine_binary(wishes->path);
-    /* It must not reach the mark by which the folder is removed. */
+    if (args->is_confined && !program_can_be_confined(args->path, args->home, false, &fault))
+        return report_not_tried("", fault.text);
+    if (args->is_confined)
+        program_confine_binary(args->path);
+    /* The binary gets a subfolder, so it cannot reach the marker that is needed to remove the
+     * folder. */
     snprintf(home, sizeof home, "%s/home", folder);
     if (mkdir(home, S_IRWXU) != 0)
         return command_fail(call, COMMAND_FAILED, "%s: %s", home, strerror(errno));
     int status;
     bool runs = program_run_for_status(argv, home, log, VERSION_MS, &status, &fault);
     bool is_certain = !runs && is_failure_certain(status, fault.text);
-    if (!runs && wishes->is_confined)
+    if (!runs && args->is_confined)
         stranger_disarm_text(fault.text);
-    if (!runs && wishes->is_confined && !is_certain)
-        return say_untried("in the sandbox, ", fault.text);
+    if (!runs && args->is_confined && !is_certain)
+        return report_not_tried("in the sandbox, ", fault.text);
     if (!runs)
         return command_fail(call, COMMAND_FAILED, "it is in place, but does not run here: %s",
                             fault.text);
@@ -198,13 +209,14 @@ static int try_out(struct command_call *call, const char *folder)
     return COMMAND_DONE;
 }
 
-static int tell(struct command_call *call)
+/* Tests the installed binary, and prints its path and SHA-256. Returns the exit status. */
+static int test_and_report_binary(struct command_call *call)
 {
-    const char *path = ((const struct wishes *)call->wishes)->path;
+    const char *path = ((const struct arguments *)call->wishes)->path;
     uint8_t digest[HASH_SIZE];
     char text[HEX_TEXT(HASH_SIZE)];
     printf("%s is in place\n", path);
-    int status = command_scratch(call, try_out, COMMAND_FAILED);
+    int status = command_scratch(call, test_binary, COMMAND_FAILED);
     int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 || !file_hash(fd, digest, &call->fault)) {
         (void)(fd < 0 ? disk_fault(path, &call->fault) : fault_within(&call->fault, path));
@@ -218,30 +230,32 @@ static int tell(struct command_call *call)
     return status;
 }
 
-/* --- a container's --- */
+/* --- container images --- */
 
-/* One that is here already needs no registry. */
-static int image_take(struct command_call *call, const char *folder)
+/* Tags the image for the upgrade, and pulls it first only if it is not on this host. Returns the
+ * exit status. */
+static int pull_and_tag_image(struct command_call *call, const char *folder)
 {
-    const struct wishes *wishes = call->wishes;
-    const char *const pull[] = {wishes->docker, "--host",     wishes->host, "pull",
-                                "--quiet",      wishes->from, NULL};
-    const char *const tag[] = {wishes->docker, "--host",    wishes->host, "tag",
-                               wishes->from,   wishes->tag, NULL};
+    const struct arguments *args = call->wishes;
+    const char *const pull[] = {args->docker, "--host",   args->host, "pull",
+                                "--quiet",    args->from, NULL};
+    const char *const tag[] = {args->docker, "--host",  args->host, "tag",
+                               args->from,   args->tag, NULL};
     if (!program_run(tag, folder, PULL_MS, &call->fault) &&
         (!program_run(pull, folder, PULL_MS, &call->fault) ||
          !program_run(tag, folder, PULL_MS, &call->fault)))
         return COMMAND_FAILED;
-    printf("%s is in place, as %s\n", wishes->from, wishes->tag);
+    printf("%s is in place, as %s\n", args->from, args->tag);
     return COMMAND_DONE;
 }
 
-/* By the words of upgrade.build, of which a last "." is the sources' folder as well. The Engine runs what they say in containers. */
-static bool build(const struct wishes *wishes, const char *folder, struct fault *fault)
+/* Runs `docker build` on FOLDER/sources with the arguments of upgrade.build, in which a final "."
+ * means that folder too. The Engine runs the build's steps in containers. */
+static bool run_docker_build(const struct arguments *args, const char *folder, struct fault *fault)
 {
-    const char *argv[BUILD_WORDS + 10] = {wishes->docker, "--host", wishes->host,
-                                          "build",        "--tag",  wishes->tag};
-    char sources[SCRATCH_MAX + 16], **words = settings_words(wishes->sources.build, fault);
+    const char *argv[BUILD_WORDS + 10] = {args->docker, "--host", args->host,
+                                          "build",      "--tag",  args->tag};
+    char sources[SCRATCH_MAX + 16], **words = settings_words(args->sources.build, fault);
     size_t count = 6;
     snprintf(sources, sizeof sources, "%s/sources", folder);
     for (size_t i = 2; words && words[0] && words[1] && words[i] && i < BUILD_WORDS; i++)
@@ -253,99 +267,104 @@ static bool build(const struct wishes *wishes, const char *folder, struct fault 
     return good;
 }
 
-static int image_build(struct command_call *call, const char *folder)
+/* Fetches the sources into the temporary folder, and builds the upgrade's image. Returns the exit
+ * status. */
+static int build_image_from_source(struct command_call *call, const char *folder)
 {
-    const struct wishes *wishes = call->wishes;
+    const struct arguments *args = call->wishes;
     struct fault fault;
-    if (!fetch_sources(&wishes->sources, folder, &fault) || !build(wishes, folder, &fault))
+    if (!fetch_sources(&args->sources, folder, &fault) || !run_docker_build(args, folder, &fault))
         return command_fail(call, COMMAND_FAILED, "%.200s: %s",
-                            info_show_url(wishes->sources.source.url).text, fault.text);
-    printf("%s is in place\n", wishes->tag);
+                            info_show_url(args->sources.source.url).text, fault.text);
+    printf("%s is in place\n", args->tag);
     return COMMAND_DONE;
 }
 
-/* What the plan says, or whoever has read it before us. */
-static void sources_take(struct wishes *wishes, const struct settings *settings)
+/* Sets the repository to build the image from: that of --url and --version, which a caller has read
+ * from the plan, or else the plan's own, if it has one. */
+static void choose_image_sources(struct arguments *args, const struct settings *settings)
 {
-    const char *checksum = wishes->checksum;
+    const char *checksum = args->checksum;
     bool vouched = checksum && strcmp(checksum, "none") != 0;
-    wishes->sources =
-        (struct fetch){.build = settings_text(settings, SETTING_UPGRADE_BUILD), .say = say};
-    if (wishes->url && wishes->version)
-        wishes->sources.source = (struct fetch_source){
-            .url = wishes->url, .version = wishes->version, .checksum = vouched ? checksum : ""};
-    else if (!wishes->image && wishes->resource.form == RESOURCE_SOURCES)
-        wishes->sources.source = resource_source(&wishes->resource, "");
+    args->sources = (struct fetch){.build = settings_text(settings, SETTING_UPGRADE_BUILD),
+                                   .say = print_progress};
+    if (args->url && args->version)
+        args->sources.source = (struct fetch_source){
+            .url = args->url, .version = args->version, .checksum = vouched ? checksum : ""};
+    else if (!args->image && args->resource.form == RESOURCE_SOURCES)
+        args->sources.source = resource_source(&args->resource, "");
 }
 
+/* Pulls or builds the upgrade's container image, and tags it. Returns the exit status. */
 static int prepare_image(struct command_call *call)
 {
     RIGHTS_AS(0); /* for the Engine; nothing here touches the home */
-    struct wishes *wishes = call->wishes;
+    struct arguments *args = call->wishes;
     const struct settings *settings = call->settings;
     int status;
-    const char *name = name_find(call, NULL, &status);
+    const char *name = find_upgrade_name(call, NULL, &status);
     if (!name)
         return status;
-    if (!wishes->image && !wishes->url &&
-        !resource_find(&wishes->plan, settings, &wishes->resource, &call->fault))
+    if (!args->image && !args->url &&
+        !resource_find(&args->plan, settings, &args->resource, &call->fault))
         return COMMAND_FAILED;
-    sources_take(wishes, settings);
-    const char *source = wishes->sources.source.url, *words = wishes->sources.build;
-    wishes->from = wishes->image ? wishes->image : wishes->resource.url;
+    choose_image_sources(args, settings);
+    const char *source = args->sources.source.url, *words = args->sources.build;
+    args->from = args->image ? args->image : args->resource.url;
     if (source && (!words || strncmp(words, RESOURCE_DOCKER_BUILD, BUILD_LENGTH) != 0))
         return command_fail(call, COMMAND_FAILED,
                             "%.200s: an image is built by upgrade.build = " RESOURCE_DOCKER_BUILD,
                             info_show_url(source).text);
-    if (!source && (*wishes->from == '-' || !strstr(wishes->from, "sha256:")))
+    if (!source && (*args->from == '-' || !strstr(args->from, "sha256:")))
         return command_fail(call, COMMAND_FAILED,
                             "%.200s: a tag can be moved to a different image; expected "
                             "NAME@sha256:... (`docker images --digests`), or the image's id",
-                            wishes->from);
-    if (!program_find(beside_engine(), wishes->docker, &call->fault))
+                            args->from);
+    if (!program_find(beside_engine(), args->docker, &call->fault))
         return command_fail(call, COMMAND_FAILED,
                             "the command docker is missing: apt install docker.io");
-    snprintf(wishes->host, sizeof wishes->host, "unix://%.4000s",
+    snprintf(args->host, sizeof args->host, "unix://%.4000s",
              settings_text(settings, SETTING_DOCKER_SOCKET));
-    beside_upgrade(settings, name, wishes->tag, sizeof wishes->tag);
-    return command_scratch(call, source ? image_build : image_take, COMMAND_FAILED);
+    beside_upgrade(settings, name, args->tag, sizeof args->tag);
+    return command_scratch(call, source ? build_image_from_source : pull_and_tag_image,
+                           COMMAND_FAILED);
 }
 
 /* --- the command --- */
 
-static int prepare(struct command_call *call)
+static int run_upgrade_prepare(struct command_call *call)
 {
-    struct wishes *wishes = call->wishes;
+    struct arguments *args = call->wishes;
     struct settings *settings = call->settings;
     struct fault *fault = &call->fault;
     struct cosmovisor tree;
     struct fetch fetch = {.tree = &tree,
-                          .anew = wishes->file != NULL,
+                          .anew = args->file != NULL,
                           .build = settings_text(settings, SETTING_UPGRADE_BUILD),
                           .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
-                          .say = say};
+                          .say = print_progress};
     int status;
-    give_up_rights();
-    if (wishes->checksum &&
-        (!settings_read_flag(settings, SETTING_UPGRADE_CHECKSUM, wishes->checksum, fault) ||
+    restrict_process();
+    if (args->checksum &&
+        (!settings_read_flag(settings, SETTING_UPGRADE_CHECKSUM, args->checksum, fault) ||
          !resource_settings_good(settings, fault)))
         return COMMAND_USAGE;
-    if (wishes->image || runtime_driver(settings)->takes_image)
+    if (args->image || runtime_driver(settings)->takes_image)
         return prepare_image(call);
     if (!cosmovisor_find(&tree, settings, fault) ||
         !cosmovisor_flag("DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM", &fetch.must_have_checksum, fault))
         return COMMAND_USAGE;
-    fetch.name = name_find(call, &tree, &status);
+    fetch.name = find_upgrade_name(call, &tree, &status);
     if (!fetch.name)
         return status;
-    memcpy(wishes->home, tree.home, sizeof wishes->home);
-    if (source_take(wishes, settings, &fetch, fault) &&
-        fetch_program(&fetch, wishes->path, fault)) {
-        wishes->is_confined = settings_choice(settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
-                              fetch_is_from_plan(&tree, fetch.name);
-        return tell(call);
+    memcpy(args->home, tree.home, sizeof args->home);
+    if (choose_download_source(args, settings, &fetch, fault) &&
+        fetch_program(&fetch, args->path, fault)) {
+        args->is_confined = settings_choice(settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
+                            fetch_is_from_plan(&tree, fetch.name);
+        return test_and_report_binary(call);
     }
-    if (!wishes->file && !strchr(fault->text, '`')) {
+    if (!args->file && !strchr(fault->text, '`')) {
         const struct fault why = *fault;
         char name[SHELL_TEXT_MAX];
         (void)fault_set(fault,
@@ -357,19 +376,19 @@ static int prepare(struct command_call *call)
 
 static const struct command_option options[] = {
     {"name", "NAME", "the upgrade's name, so that the chain is not asked",
-     offsetof(struct wishes, name), .take = take_filled},
+     offsetof(struct arguments, name), .take = take_filled},
     {"file", "FILE",
      "your own binary or an archive with it, or its URL; it replaces the present one",
-     offsetof(struct wishes, file), .take = take_filled},
+     offsetof(struct arguments, file), .take = take_filled},
     {"checksum", "SUM", "the checksum that it must have: sha256:HEX; none: accept any",
-     offsetof(struct wishes, checksum), .take = take_filled},
-    {"info", "TEXT", "with --name, the plan's `info`", .at = offsetof(struct wishes, info)},
+     offsetof(struct arguments, checksum), .take = take_filled},
+    {"info", "TEXT", "with --name, the plan's `info`", .at = offsetof(struct arguments, info)},
     {"url", "URL", "with --name, where the binary or an archive with it is",
-     offsetof(struct wishes, url), .take = take_filled},
+     offsetof(struct arguments, url), .take = take_filled},
     {"version", "REF", "with --name, the URL is a repository: what to build",
-     offsetof(struct wishes, version), .take = take_filled},
+     offsetof(struct arguments, version), .take = take_filled},
     {"image", "IMAGE", "a container image, as NAME@sha256:...; for the driver docker",
-     offsetof(struct wishes, image), .take = take_filled},
+     offsetof(struct arguments, image), .take = take_filled},
     {0}};
 
 static const enum setting settings_used[] = {
@@ -384,15 +403,15 @@ static const enum setting settings_used[] = {
 };
 static struct command_needs list_needs(const struct command_call *call)
 {
-    const struct wishes *wishes = call->wishes;
-    bool is_image = wishes->image || runtime_driver(call->settings)->takes_image;
+    const struct arguments *args = call->wishes;
+    bool is_image = args->image || runtime_driver(call->settings)->takes_image;
     return (struct command_needs){
-        .file = wishes->file, .root = is_image, .binaries = !is_image, .no_data = true};
+        .file = args->file, .root = is_image, .binaries = !is_image, .no_data = true};
 }
 
-static const struct command_input input = {options, settings_used, .wishes = sizeof(struct wishes),
-                                           .rights = COMMAND_AS_HOME_OWNER,
-                                           .list_needs = list_needs};
+static const struct command_input input = {
+    options, settings_used, .wishes = sizeof(struct arguments), .rights = COMMAND_AS_HOME_OWNER,
+    .list_needs = list_needs};
 
 const struct command upgrade_prepare = {
     COMMAND,
@@ -400,4 +419,4 @@ const struct command upgrade_prepare = {
     "and\ntries it once. It comes from the address in the plan, or from you, and its checksum is "
     "verified.\nA binary that is there already is kept, unless you pass --file. The agent does the "
     "same by\nitself if process.download allows it. The plan's binary is tried in a sandbox, unless\nupgrade.mode is auto.",
-    prepare, .input = &input};
+    run_upgrade_prepare, .input = &input};

@@ -1,4 +1,5 @@
-/* `stagger upgrade rehearse`: the genesis of an upgrade, made of today's state and tried on the new program, while the node runs. */
+/* `stagger upgrade rehearse`: builds an upgrade's genesis from the present state and tries it with
+ * the new binary, while the node keeps running. */
 #include <czmq.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,20 +23,21 @@
 #include "node/base/marked.h"
 
 #define STEP_MS (6 * 3600 * 1000)
-#define COPIES 5 /* of a database that is written to meanwhile */
+#define COPIES 5 /* tries to copy a database that is being written to */
 #define MB 1000000
-#define TAKEN_MS 10000
-#define TAKEN_LOOK_MS 50
+#define LOCK_WAIT_MS 10000
+#define LOCK_POLL_MS 50
 
 struct rehearsal {
     const char *name; /* borrowed from the command line */
     struct cosmovisor tree;
-    char before[COSMOVISOR_PATH_MAX], after[COSMOVISOR_PATH_MAX]; /* the programs */
+    char before[COSMOVISOR_PATH_MAX], after[COSMOVISOR_PATH_MAX]; /* the old and the new binary */
     bool is_confined; /* the operator has not accepted the new one */
 };
 
-/* The node comes first: to the processor, and to the memory when that is short. */
-static void give_way(void)
+/* Gives this process the lowest CPU priority and makes it the OOM killer's first choice, so that
+ * the node comes first. */
+static void lower_own_priority(void)
 {
     FILE *file = fopen("/proc/self/oom_score_adj", "we");
     if (file) {
@@ -45,10 +47,12 @@ static void give_way(void)
     (void)setpriority(PRIO_PROCESS, 0, 19);
 }
 
-/* --- today's state --- */
+/* --- exporting the present state --- */
 
-/* No key, and no data but the application's. */
-static bool home_make(const struct rehearsal *rehearsal, const char *home, struct fault *fault)
+/* Creates a node home with links to the real node's configuration and genesis, an empty data
+ * folder, and no key. */
+static bool create_scratch_home(const struct rehearsal *rehearsal, const char *home,
+                                struct fault *fault)
 {
     static const char *const files[] = {"config.toml", "app.toml", "client.toml", "genesis.json"};
     char from[COSMOVISOR_PATH_MAX], to[COSMOVISOR_PATH_MAX];
@@ -64,7 +68,9 @@ static bool home_make(const struct rehearsal *rehearsal, const char *home, struc
     return good || fault_set(fault, "%.250s: %s", to, strerror(errno));
 }
 
-static bool state_copy(const struct rehearsal *rehearsal, const char *home, struct fault *fault)
+/* Copies the node's application data to `home`, without CometBFT's databases and snapshots. */
+static bool copy_application_data(const struct rehearsal *rehearsal, const char *home,
+                                  struct fault *fault)
 {
     char from[COSMOVISOR_PATH_MAX], to[COSMOVISOR_PATH_MAX];
     static const char *const without[] = {"blockstore.db", "cs.wal",   "evidence.db",
@@ -78,32 +84,37 @@ static bool state_copy(const struct rehearsal *rehearsal, const char *home, stru
     return new >= 0 && tree_copy(&copy, fault);
 }
 
-/* What is copied while it is written to may be of two moments; the next copy will do. */
-static bool state_export(const struct rehearsal *rehearsal, const char *folder, const char *out,
-                         struct fault *fault)
+/* Copies the running node's data, and exports its state to the file `out` with the old binary. A
+ * copy of live data can be inconsistent, so it tries several times. */
+static bool export_state_from_copy(const struct rehearsal *rehearsal, const char *folder,
+                                   const char *out, struct fault *fault)
 {
     char home[COSMOVISOR_PATH_MAX];
     for (int i = 0; i < COPIES; i++) {
         snprintf(home, sizeof home, "%.200s/home%d", folder, i);
         const char *const argv[] = {rehearsal->before, "export", "--home", home, NULL};
         (void)unlink(out);
-        if (home_make(rehearsal, home, fault) && state_copy(rehearsal, home, fault) &&
+        if (create_scratch_home(rehearsal, home, fault) &&
+            copy_application_data(rehearsal, home, fault) &&
             program_run_to(argv, home, out, STEP_MS, fault))
             return true;
     }
     return false;
 }
 
-/* --- all of it --- */
+/* --- the rehearsal --- */
 
-static int64_t size_of(const char *path)
+/* Returns the file's size in bytes, or 0 if it is missing. */
+static int64_t get_file_size(const char *path)
 {
     struct stat about;
     return stat(path, &about) == 0 ? (int64_t)about.st_size : 0;
 }
 
-/* One of our own commands, whose words are for people already. */
-static bool ours(const char *const *argv, const char *folder, const char *name, struct fault *fault)
+/* Runs a `stagger genesis` command with its output in FOLDER/NAME.log. If it fails, the fault is
+ * that command's own message, which is already written for people. */
+static bool run_stagger_subcommand(const char *const *argv, const char *folder, const char *name,
+                                   struct fault *fault)
 {
     char log[SCRATCH_MAX + 16];
     snprintf(log, sizeof log, "%s/%s.log", folder, name);
@@ -115,7 +126,8 @@ static bool ours(const char *const *argv, const char *folder, const char *name, 
     return false;
 }
 
-/* A failure in the sandbox can be the sandbox's. */
+/* Returns COMMAND_FAILED. If the new binary ran in the sandbox, the error says so, because the
+ * sandbox might be the cause. */
 static int fail_with_new_version(struct command_call *call)
 {
     const struct rehearsal *rehearsal = call->wishes;
@@ -128,7 +140,9 @@ static int fail_with_new_version(struct command_call *call)
                         why.text);
 }
 
-static int rehearse(struct command_call *call, const char *folder)
+/* Exports the state, converts it into a genesis, and starts the new binary on it, all in `folder`.
+ * Prints the time and disk space that this took, and returns the exit status. */
+static int export_convert_and_check(struct command_call *call, const char *folder)
 {
     const struct rehearsal *rehearsal = call->wishes;
     char export[SCRATCH_MAX + 16], genesis[SCRATCH_MAX + 16];
@@ -141,27 +155,30 @@ static int rehearse(struct command_call *call, const char *folder)
     const char *const check[] = {self,        "genesis", "check", genesis,
                                  "--program", after,     sandbox, NULL};
     int64_t began_ms = zclock_mono();
-    if (!state_export(rehearsal, folder, export, &call->fault))
+    if (!export_state_from_copy(rehearsal, folder, export, &call->fault))
         return COMMAND_FAILED;
     int64_t exported_ms = zclock_mono();
-    if (!ours(update, folder, "update", &call->fault))
+    if (!run_stagger_subcommand(update, folder, "update", &call->fault))
         return fail_with_new_version(call);
     int64_t made_ms = zclock_mono();
-    if (!ours(check, folder, "check", &call->fault))
+    if (!run_stagger_subcommand(check, folder, "check", &call->fault))
         return fail_with_new_version(call);
     printf("the new version makes blocks with today's state: exported in %.1f s, turned into a "
            "genesis in %.1f s, started in %.1f s; it needed %" PRId64 " MB of disk\n",
            (double)(exported_ms - began_ms) / 1000, (double)(made_ms - exported_ms) / 1000,
-           (double)(zclock_mono() - made_ms) / 1000, (size_of(export) + size_of(genesis)) / MB + 1);
+           (double)(zclock_mono() - made_ms) / 1000,
+           (get_file_size(export) + get_file_size(genesis)) / MB + 1);
     return COMMAND_DONE;
 }
 
-/* One rehearsal at a time. One whose agent is gone ends in a moment, and its folder with it. -1 with a fault. */
-static int place_take(const char *path, struct fault *fault)
+/* Creates and locks the rehearsal's folder, so that only one runs at a time. It waits briefly,
+ * since one whose agent has exited soon ends and removes its folder. Returns the locked descriptor,
+ * or -1 with a fault. */
+static int lock_work_folder(const char *path, struct fault *fault)
 {
     struct stat ours, there;
-    for (int64_t end_ms = zclock_mono() + TAKEN_MS; zclock_mono() < end_ms;
-         zclock_sleep(TAKEN_LOOK_MS)) {
+    for (int64_t end_ms = zclock_mono() + LOCK_WAIT_MS; zclock_mono() < end_ms;
+         zclock_sleep(LOCK_POLL_MS)) {
         if (mkdir(path, 0700) != 0 && errno != EEXIST) {
             (void)disk_fault(path, fault);
             return -1;
@@ -176,9 +193,10 @@ static int place_take(const char *path, struct fault *fault)
     return -1;
 }
 
-/* What one has left that was killed with all its processes goes. */
-static bool place_clear(int place, const char *path, const struct mark_owner *owner,
-                        struct fault *fault)
+/* Marks the locked folder as a rehearsal's, removes what a killed rehearsal has left in it, and
+ * makes it TMPDIR. */
+static bool reset_work_folder(int place, const char *path, const struct mark_owner *owner,
+                              struct fault *fault)
 {
     DIR *LISTED folder = opendir(path);
     bool good = true;
@@ -191,8 +209,9 @@ static bool place_clear(int place, const char *path, const struct mark_owner *ow
     return good && setenv("TMPDIR", path, 1) == 0;
 }
 
-/* The copy is made beside the data: their tables are linked, not copied. */
-static int work_beside(struct command_call *call, const char *home)
+/* Runs the rehearsal in a folder next to the node's data, so that database tables can be
+ * hard-linked instead of copied. Returns the exit status. */
+static int rehearse_next_to_data(struct command_call *call, const char *home)
 {
     char data[2100], path[2200];
     int status = COMMAND_FAILED;
@@ -200,19 +219,19 @@ static int work_beside(struct command_call *call, const char *home)
         return status;
     const struct mark_owner owner = {.data = data};
     place_next_to_data(data, "-rehearsal", path, sizeof path);
-    int OPENED place = place_take(path, &call->fault);
-    if (place >= 0 && place_clear(place, path, &owner, &call->fault)) {
-        status = command_scratch(call, rehearse, COMMAND_FAILED);
+    int OPENED place = lock_work_folder(path, &call->fault);
+    if (place >= 0 && reset_work_folder(place, path, &owner, &call->fault)) {
+        status = command_scratch(call, export_convert_and_check, COMMAND_FAILED);
         (void)!marked_remove(AT_FDCWD, path, NULL, &owner, NULL);
     }
     return status;
 }
 
-static int run(struct command_call *call)
+static int run_upgrade_rehearse(struct command_call *call)
 {
     struct rehearsal *rehearsal = call->wishes;
     struct cosmovisor *tree = &rehearsal->tree;
-    give_way();
+    lower_own_priority();
     if (!rehearsal->name)
         return command_fail(
             call, COMMAND_FAILED,
@@ -231,7 +250,7 @@ static int run(struct command_call *call)
                             "the binary is not accepted yet, and %s: the agent rehearses after "
                             "`stagger upgrade go`",
                             why.text);
-    return work_beside(call, tree->home);
+    return rehearse_next_to_data(call, tree->home);
 }
 
 static struct command_needs list_needs(const struct command_call *call)
@@ -259,4 +278,4 @@ const struct command upgrade_rehearse = {
     "new\nversion with it once, alone and offline, and prints how long that took and how much disk "
     "it\nneeded. The node keeps running: its state is copied first, and the rehearsal runs at "
     "low\npriority. It leaves nothing on the disk. A downloaded binary runs in a sandbox, unless\nupgrade.mode is auto.",
-    run, .input = &input};
+    run_upgrade_rehearse, .input = &input};

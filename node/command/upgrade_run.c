@@ -1,7 +1,7 @@
-/* `stagger upgrade run`: the agent in the foreground, for one upgrade. It does what the service does, tells why, and ends when the
- * upgrade is proven or given up.
- *
- * A person who ends it at any moment, or a host that dies, leaves what the service would: the next start goes on from the journal. */
+/* `stagger upgrade run`: runs the agent in the foreground for one upgrade. It does what the service
+ * does, explains each step, and exits when the upgrade is final or abandoned. An interrupt or a
+ * crash at any moment leaves what the service would leave: the next start continues from the
+ * journal. */
 #include <pwd.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -21,34 +21,39 @@
 #include "proto/base/shown.h"
 #include "node/base/rights.h"
 
-#define BEAT_MS 200
+#define POLL_MS 200
 #define SHOWN_MAX 900
 
-struct lead {
+struct foreground_run {
     const struct settings *settings;
     zloop_t *loop;
     struct agent *agent;
-    char digest[HEX_TEXT(HASH_SIZE)]; /* upper case; "": none was named */
-    char name[200];                   /* of the upgrade that is led; "": none was seen */
-    char told[SHOWN_MAX];             /* the latest explanation */
-    bool asked, listens;
-    bool over; /* there is nothing left to lead */
+    char digest[HEX_TEXT(HASH_SIZE)]; /* of --digest, in upper case; "": not given */
+    char name[200];                   /* of the upgrade; "": none was seen */
+    char last_explanation[SHOWN_MAX]; /* the latest explanation */
+    bool asked, reads_stdin;
+    bool over; /* the upgrade has ended, or there is none */
 };
 
 /* --- options --- */
 
-static bool take_digest(void *at, const char *value, struct fault *fault)
+/* Parses a SHA-256, with or without "sha256:" or "0x", and stores it at `at` as upper-case hex. */
+static bool parse_digest_option(void *at, const char *value, struct fault *fault)
 {
     uint8_t digest[HASH_SIZE];
-    value += strncmp(value, "sha256:", 7) == 0 ? 7 : strncmp(value, "0x", 2) == 0 ? 2 : 0;
+    if (strncmp(value, "sha256:", 7) == 0)
+        value += 7;
+    else if (strncmp(value, "0x", 2) == 0)
+        value += 2;
     if (!hex_decode(value, strlen(value), digest, sizeof digest))
         return fault_set(fault, "expected 64 hex digits, as `stagger genesis digest` prints them");
     hex_encode_upper(digest, sizeof digest, at);
     return true;
 }
 
-/* What root writes there the service could not read any more. */
-static bool is_our_folder(const struct settings *settings, struct fault *fault)
+/* Fails if agent.dir belongs to a different user, because the service could not read what root
+ * writes there. */
+static bool check_agent_dir_owner(const struct settings *settings, struct fault *fault)
 {
     RIGHTS_AS(0);
     const char *dir = settings_text(settings, SETTING_AGENT_DIR);
@@ -61,20 +66,23 @@ static bool is_our_folder(const struct settings *settings, struct fault *fault)
         dir, user ? user->pw_name : "a different user", user ? user->pw_name : "NAME");
 }
 
-static bool settle(void *owner, struct settings *settings, struct fault *fault)
+/* Forces upgrade.mode to auto, and checks that this user owns agent.dir and that a driver can start
+ * the node. */
+static bool on_settings_read(void *owner, struct settings *settings, struct fault *fault)
 {
-    struct lead *lead = owner;
-    lead->settings = settings;
+    struct foreground_run *foreground = owner;
+    foreground->settings = settings;
     return settings_read_flag(settings, SETTING_UPGRADE_MODE, "auto", fault) &&
-           is_our_folder(settings, fault) &&
+           check_agent_dir_owner(settings, fault) &&
            (runtime_driver(settings)->starts ||
             fault_set(fault,
                       "runtime.driver is none: set what runs the node (`stagger setup` finds it)"));
 }
 
-/* --- telling --- */
+/* --- progress output --- */
 
-__attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
+/* Prints a formatted line after the local time of day, and flushes it. */
+__attribute__((format(printf, 1, 2))) static void print_with_time(const char *format, ...)
 {
     char text[SHOWN_MAX], clock[16] = "";
     time_t now = time(NULL);
@@ -89,21 +97,23 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
     (void)fflush(stdout);
 }
 
-/* The agent's own sentences: all about the upgrade, and of others what is unusual. */
-static void on_say(void *owner, enum coord_level level, const char *text)
+/* Prints the agent's log lines about the upgrade, and its other lines if they are warnings. */
+static void on_agent_logged(void *owner, enum coord_level level, const char *text)
 {
-    const struct lead *lead = owner;
+    const struct foreground_run *foreground = owner;
     char ours[SHOWN_MAX];
-    size_t length = (size_t)snprintf(ours, sizeof ours, "upgrade %s: ", lead->name);
+    size_t length = (size_t)snprintf(ours, sizeof ours, "upgrade %s: ", foreground->name);
     if (level >= LEVEL_UNUSUAL || (strncmp(text, "upgrade ", 8) == 0 && level >= LEVEL_INFO))
-        say("%s", strncmp(text, ours, length) == 0 ? text + length : text);
+        print_with_time("%s", strncmp(text, ours, length) == 0 ? text + length : text);
 }
 
-/* Why it does what it does next. */
-static const char *explain(const json_t *upgrade)
+/* Returns the sentence that tells the operator what happens in the upgrade's present state, and
+ * why. */
+static const char *explain_upgrade_state(const json_t *upgrade)
 {
     static const struct {
-        const char *state, *first, *later; /* the first attempt; those behind it, "": the same */
+        const char *state, *first,
+            *later; /* for the first attempt, and for later ones ("": the same) */
     } steps[] = {
         {"PREPARING",
          "The new version has to be in place, verified and tried, before the chain halts.", ""},
@@ -138,30 +148,32 @@ static const char *explain(const json_t *upgrade)
     return in_text(upgrade, "text");
 }
 
-static void tell_step(struct lead *lead, const json_t *upgrade)
+/* Prints the explanation of the upgrade's state, unless it was the last one printed. */
+static void print_step_if_new(struct foreground_run *foreground, const json_t *upgrade)
 {
-    const char *why = explain(upgrade);
-    if (strcmp(why, lead->told) == 0)
+    const char *why = explain_upgrade_state(upgrade);
+    if (strcmp(why, foreground->last_explanation) == 0)
         return;
-    text_fit(lead->told, sizeof lead->told, "%s", why);
-    say("%s", why);
+    text_fit(foreground->last_explanation, sizeof foreground->last_explanation, "%s", why);
+    print_with_time("%s", why);
     if (strcmp(in_text(upgrade, "state"), "PREPARING") == 0 && *in_text(upgrade, "needs"))
-        say("%s", in_text(upgrade, "needs"));
+        print_with_time("%s", in_text(upgrade, "needs"));
 }
 
-/* --- the genesis --- */
+/* --- confirming the genesis --- */
 
-static int on_answer(zloop_t *loop, zmq_pollitem_t *item, void *owner)
+/* Reads the operator's answer. "yes" tells the agent to start with this node's genesis. */
+static int on_terminal_input(zloop_t *loop, zmq_pollitem_t *item, void *owner)
 {
-    struct lead *lead = owner;
+    struct foreground_run *foreground = owner;
     char line[100] = "";
     ssize_t size = read(item->fd, line, sizeof line - 1);
     line[strcspn(line, "\r\n")] = '\0';
     if (size <= 0) {
         zloop_poller_end(loop, item);
-        lead->listens = false;
+        foreground->reads_stdin = false;
     } else if (strcmp(line, "yes") == 0) {
-        json_decref(upgrade_command(lead->agent, "trust"));
+        json_decref(upgrade_command(foreground->agent, "trust"));
     } else {
         puts("It starts when you type yes.");
         (void)fflush(stdout);
@@ -169,135 +181,155 @@ static int on_answer(zloop_t *loop, zmq_pollitem_t *item, void *owner)
     return 0;
 }
 
-static void ask(struct lead *lead, const char *genesis)
+/* Prints the SHA-256 of this node's genesis, and asks the operator to confirm it, on the terminal
+ * if there is one. */
+static void ask_to_confirm_genesis(struct foreground_run *foreground, const char *genesis)
 {
     zmq_pollitem_t terminal = {.fd = STDIN_FILENO, .events = ZMQ_POLLIN};
-    say("The SHA-256 of this node's genesis is %s. Compare it with that of the others.", genesis);
-    if (isatty(STDIN_FILENO) && !lead->listens)
-        lead->listens = zloop_poller(lead->loop, &terminal, on_answer, lead) == 0;
-    say("%s",
-        lead->listens
+    print_with_time("The SHA-256 of this node's genesis is %s. Compare it with that of the others.",
+                    genesis);
+    if (isatty(STDIN_FILENO) && !foreground->reads_stdin)
+        foreground->reads_stdin =
+            zloop_poller(foreground->loop, &terminal, on_terminal_input, foreground) == 0;
+    print_with_time(
+        "%s",
+        foreground->reads_stdin
             ? "Is it the same? Type yes to start with it."
             : "If it is the same, run `stagger upgrade trust` in a second terminal, or start this "
               "command with --digest.");
 }
 
-/* Who has no others to compare with compares by himself. */
-static void look_genesis(struct lead *lead, const json_t *upgrade)
+/* Gets the genesis confirmed, by --digest or by asking the operator once, if too few other agents
+ * are there to compare it with. */
+static void confirm_genesis_if_needed(struct foreground_run *foreground, const json_t *upgrade)
 {
     const json_t *power = json_object_get(upgrade, "power");
     const char *genesis = in_text(upgrade, "genesis");
     bool waits = strcmp(in_text(upgrade, "state"), "AGREEING") == 0 && *genesis &&
                  in_number(power, "agents") < in_number(power, "needed");
     bool first = in_number(upgrade, "attempt") == 0;
-    if (!waits || lead->asked) {
-        lead->asked = lead->asked && waits;
+    if (!waits || foreground->asked) {
+        foreground->asked = foreground->asked && waits;
         return;
     }
-    lead->asked = true;
-    if (first && strcmp(lead->digest, genesis) == 0) {
-        say("This node's genesis is the one in --digest.");
-        json_decref(upgrade_command(lead->agent, "trust"));
+    foreground->asked = true;
+    if (first && strcmp(foreground->digest, genesis) == 0) {
+        print_with_time("This node's genesis is the one in --digest.");
+        json_decref(upgrade_command(foreground->agent, "trust"));
         return;
     }
-    if (first && *lead->digest)
-        say("This node's genesis is NOT the one in --digest. It is not started.");
-    ask(lead, genesis);
+    if (first && *foreground->digest)
+        print_with_time("This node's genesis is NOT the one in --digest. It is not started.");
+    ask_to_confirm_genesis(foreground, genesis);
 }
 
-/* --- how it ends --- */
+/* --- the end of the upgrade --- */
 
-static void on_over(void *owner)
+/* Notes that the upgrade has ended, and stops the event loop. */
+static void on_upgrade_ended(void *owner)
 {
-    struct lead *lead = owner;
-    lead->over = true;
-    zloop_timer(lead->loop, 0, 1, loop_end, lead);
+    struct foreground_run *foreground = owner;
+    foreground->over = true;
+    zloop_timer(foreground->loop, 0, 1, loop_end, foreground);
 }
 
-/* A new reference to what the history has of this upgrade, or of the latest one; NULL: nothing. */
-static json_t *entry_of(const struct lead *lead)
+/* Returns a new reference to the history's entry for this upgrade, or for the latest if none was
+ * seen. Returns NULL if there is none. */
+static json_t *read_history_entry(const struct foreground_run *foreground)
 {
-    json_t *list = history_read(settings_text(lead->settings, SETTING_AGENT_DIR), NULL);
+    json_t *list = history_read(settings_text(foreground->settings, SETTING_AGENT_DIR), NULL);
     json_t *found = NULL;
     for (size_t i = json_array_size(list); i-- > 0 && !found;)
-        if (!*lead->name || strcmp(in_text(json_array_get(list, i), "name"), lead->name) == 0)
+        if (!*foreground->name ||
+            strcmp(in_text(json_array_get(list, i), "name"), foreground->name) == 0)
             found = json_incref(json_array_get(list, i));
     json_decref(list);
     return found;
 }
 
-static int on_beat(zloop_t *loop, int timer, void *owner)
+/* Checks the upgrade's state: prints a new step, asks about the genesis, or ends the loop when the
+ * upgrade is over. */
+static int on_poll_timer(zloop_t *loop, int timer, void *owner)
 {
-    struct lead *lead = owner;
+    struct foreground_run *foreground = owner;
     (void)loop, (void)timer;
-    if (upgrade_is_idle(lead->agent)) {
-        on_over(lead);
+    if (upgrade_is_idle(foreground->agent)) {
+        on_upgrade_ended(foreground);
         return 0;
     }
-    json_t *upgrade = upgrade_json(lead->agent);
+    json_t *upgrade = upgrade_json(foreground->agent);
     if (json_is_object(upgrade)) {
-        snprintf(lead->name, sizeof lead->name, "%s", in_text(upgrade, "name"));
-        tell_step(lead, upgrade);
-        look_genesis(lead, upgrade);
+        snprintf(foreground->name, sizeof foreground->name, "%s", in_text(upgrade, "name"));
+        print_step_if_new(foreground, upgrade);
+        confirm_genesis_if_needed(foreground, upgrade);
     }
     json_decref(upgrade);
     return 0;
 }
 
-static enum command_status tell_verdict(const struct lead *lead, const json_t *entry)
+/* Prints how the upgrade has ended according to its history entry, and returns the exit status. */
+static enum command_status print_upgrade_result(const struct foreground_run *foreground,
+                                                const json_t *entry)
 {
     const char *verdict = in_text(entry, "verdict"), *runs = in_text(entry, "runs");
     bool passed = strcmp(verdict, "pass") == 0;
-    if (!*lead->name) {
-        say("No upgrade is scheduled.%s%s%s%s", *verdict ? " The latest was " : "",
-            in_text(entry, "name"), *verdict ? ": " : "", verdict);
+    if (!*foreground->name) {
+        print_with_time("No upgrade is scheduled.%s%s%s%s", *verdict ? " The latest was " : "",
+                        in_text(entry, "name"), *verdict ? ": " : "", verdict);
         return COMMAND_REFUSED;
     }
     if (passed)
-        say("%s is running, and is final.", lead->name);
+        print_with_time("%s is running, and is final.", foreground->name);
     else
-        say("%s has failed: %s. The network continues with %s.", lead->name,
-            in_text(entry, "reason"), *runs ? runs : "the previous version");
-    say("The node keeps running. No agent takes care of it until you start one: `stagger run`, or the service.");
+        print_with_time("%s has failed: %s. The network continues with %s.", foreground->name,
+                        in_text(entry, "reason"), *runs ? runs : "the previous version");
+    print_with_time(
+        "The node keeps running. No agent takes care of it until you start one: `stagger run`, or the service.");
     return passed ? COMMAND_DONE : COMMAND_FAILED;
 }
 
-static enum command_status ended(void *owner)
+/* Prints the upgrade's result, or that the command was interrupted. Returns the exit status. */
+static enum command_status on_agent_stopped(void *owner)
 {
-    const struct lead *lead = owner;
-    json_t *entry = lead->over ? entry_of(lead) : NULL;
+    const struct foreground_run *foreground = owner;
+    json_t *entry = foreground->over ? read_history_entry(foreground) : NULL;
     enum command_status status = COMMAND_FAILED;
-    if (lead->over)
-        status = tell_verdict(lead, entry);
+    if (foreground->over)
+        status = print_upgrade_result(foreground, entry);
     else
-        say("Interrupted. Start this or the agent again: it continues where it was. Until then the node stays as it is.");
+        print_with_time(
+            "Interrupted. Start this or the agent again: it continues where it was. Until then the node stays as it is.");
     json_decref(entry);
     return status;
 }
 
-/* --- life --- */
+/* --- starting the agent --- */
 
-static void begin(void *owner, struct agent_config *config)
+/* Routes the agent's log and the end of its upgrade to this command, before the agent is
+ * created. */
+static void on_agent_configured(void *owner, struct agent_config *config)
 {
-    struct lead *lead = owner;
-    lead->loop = config->loop;
+    struct foreground_run *foreground = owner;
+    foreground->loop = config->loop;
     config->notify = NULL;
-    config->say = on_say;
-    config->anew = on_over;
+    config->say = on_agent_logged;
+    config->anew = on_upgrade_ended;
     config->vouches = true;
-    config->owner = lead;
+    config->owner = foreground;
 }
 
-static void begun(void *owner, struct agent *agent)
+/* Starts the timer that follows the upgrade's progress. */
+static void on_agent_started(void *owner, struct agent *agent)
 {
-    struct lead *lead = owner;
-    lead->agent = agent;
-    zloop_timer(lead->loop, BEAT_MS, 0, on_beat, lead);
+    struct foreground_run *foreground = owner;
+    foreground->agent = agent;
+    zloop_timer(foreground->loop, POLL_MS, 0, on_poll_timer, foreground);
 }
 
-static int run(struct command_call *call)
+static int run_upgrade_in_foreground(struct command_call *call)
 {
-    static const struct run_way way = {settle, begin, begun, ended};
+    static const struct run_way way = {on_settings_read, on_agent_configured, on_agent_started,
+                                       on_agent_stopped};
     lean_begin();
     return run_agent(call, &way);
 }
@@ -305,7 +337,7 @@ static int run(struct command_call *call)
 static const struct command_option options[] = {
     {"digest", "HEX",
      "SHA-256 of the next chain's genesis, as others have it; without it you are asked, if too few agents can compare it",
-     offsetof(struct lead, digest), .take = take_digest},
+     offsetof(struct foreground_run, digest), .take = parse_digest_option},
     {0}};
 static struct command_needs list_needs(const struct command_call *call)
 {
@@ -315,7 +347,7 @@ static struct command_needs list_needs(const struct command_call *call)
 
 static const struct command_input input = {
     .options = options,
-    .wishes = sizeof(struct lead),
+    .wishes = sizeof(struct foreground_run),
     .settings = (const enum setting[]){0, UP_TO, SETTING_COUNT - 1, SETTING_COUNT},
     .rights = COMMAND_AS_AGENT,
     .list_needs = list_needs};
@@ -328,4 +360,4 @@ const struct command upgrade_run = {
     "`stagger run`\nwith upgrade.mode = auto, and replaces it: only one of the two can run.\n\nExit "
     "status 0: the new version is final; 4: it was abandoned, or this command was interrupted;\n2: "
     "no upgrade is scheduled. Ctrl-C is safe at any moment: start it again, and it continues.",
-    run, .input = &input};
+    run_upgrade_in_foreground, .input = &input};

@@ -1,5 +1,5 @@
-/* `stagger upgrade step`: what the agent has done by a process of its own while it carries its node through an upgrade. No
- * command for people, who have `stagger upgrade`; it only does what the agent has decided. */
+/* `stagger upgrade step`: the parts of an upgrade that the agent runs in a child process. It is not
+ * for people, and only does what the agent has decided. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,45 +17,49 @@
         VALUE_WHOLE, 0, UINT64_MAX, NULL                                                           \
     }
 
-struct wishes {
+struct arguments {
     const char *plan, *chain_id, *before; /* for the attempt */
     struct attempt attempt;
     uint64_t kind, last, number;
 };
 
-static int make(struct command_call *call, const char *scratch)
+/* Builds the data and genesis for this attempt at the upgrade, and prints the genesis's SHA-256.
+ * Returns the exit status. */
+static int build_attempt(struct command_call *call, const char *scratch)
 {
-    const struct wishes *wishes = call->wishes;
+    const struct arguments *args = call->wishes;
     uint8_t genesis[HASH_SIZE];
     char text[HEX_TEXT(HASH_SIZE)];
-    if (!attempt_make(&wishes->attempt, scratch, genesis, &call->fault))
+    if (!attempt_make(&args->attempt, scratch, genesis, &call->fault))
         return COMMAND_FAILED;
     hex_encode(genesis, HASH_SIZE, text);
     printf("genesis %s\n", text);
     return COMMAND_DONE;
 }
 
-/* Takes a word that is there and fits. */
-static bool word_take(const char *word, char *out, size_t room)
+/* Copies the string to `out`. Returns false if it is NULL or too long. */
+static bool copy_if_fits(const char *word, char *out, size_t room)
 {
     return word && (size_t)snprintf(out, room, "%s", word) < room;
 }
 
-static int run(struct command_call *call)
+/* Builds (`make`) or installs (`install`) the attempt that the options describe. Returns the exit
+ * status. */
+static int run_upgrade_step(struct command_call *call)
 {
-    struct wishes *wishes = call->wishes;
-    struct attempt *attempt = &wishes->attempt;
+    struct arguments *args = call->wishes;
+    struct attempt *attempt = &args->attempt;
     const char *home = settings_text(call->settings, SETTING_PROCESS_HOME);
     const char *others[SETTINGS_LIST_MAX];
     bool install = strcmp(call->words[0], "install") == 0;
     if (!install && strcmp(call->words[0], "make") != 0)
         return command_fail(call, COMMAND_USAGE, "expected make or install");
-    if (!word_take(home, attempt->home, sizeof attempt->home) ||
-        !word_take(wishes->plan, attempt->plan, sizeof attempt->plan) || !*attempt->plan ||
-        !word_take(wishes->chain_id, attempt->chain_id, sizeof attempt->chain_id) ||
+    if (!copy_if_fits(home, attempt->home, sizeof attempt->home) ||
+        !copy_if_fits(args->plan, attempt->plan, sizeof attempt->plan) || !*attempt->plan ||
+        !copy_if_fits(args->chain_id, attempt->chain_id, sizeof attempt->chain_id) ||
         !*attempt->chain_id ||
-        (wishes->before && !word_take(wishes->before, attempt->before, sizeof attempt->before)) ||
-        wishes->kind >= LADDER_KIND_COUNT || wishes->number >= ROLL_ATTEMPTS_MAX)
+        (args->before && !copy_if_fits(args->before, attempt->before, sizeof attempt->before)) ||
+        args->kind >= LADDER_KIND_COUNT || args->number >= ROLL_ATTEMPTS_MAX)
         return command_fail(call, COMMAND_USAGE,
                             "this command is for the agent; see `stagger upgrade --help`");
     /* only others can be asked, since our own node is down */
@@ -63,29 +67,31 @@ static int run(struct command_call *call)
     if (!settings_read_flag(call->settings, SETTING_CHAIN_TIMEOUT, GENESIS_TIMEOUT, &call->fault) ||
         !(alone || settings_read_flag(call->settings, SETTING_CHAIN_NODE, others[0], &call->fault)))
         return COMMAND_USAGE;
-    attempt->last = height_at(wishes->last);
-    attempt->rung = ladder_rung((enum ladder_kind)wishes->kind, attempt->last, LADDER_TRIAL,
-                                (uint32_t)wishes->number);
+    attempt->last = height_at(args->last);
+    attempt->rung = ladder_rung((enum ladder_kind)args->kind, attempt->last, LADDER_TRIAL,
+                                (uint32_t)args->number);
     attempt->settings = call->settings;
     if (strlen(home) < HOME_MAX)
         (void)setenv("TMPDIR", home, 1); /* programs in containers see nothing else */
     if (attempt->programs_need_root)
         program_keep_root();
     if (!install)
-        return command_scratch(call, make, COMMAND_FAILED);
+        return command_scratch(call, build_attempt, COMMAND_FAILED);
     return attempt_install(attempt, &call->fault) ? COMMAND_DONE : COMMAND_FAILED;
 }
 
 /* --- the command line --- */
 
-static bool take_words(void *at, const char *value, struct fault *fault)
+/* Splits a command line into words, and stores the allocated array at `at`. */
+static bool parse_command_option(void *at, const char *value, struct fault *fault)
 {
     char ***words = at;
     free(*words);
     return (*words = settings_words(value, fault)) != NULL;
 }
 
-static bool take_signed(void *at, const char *value, struct fault *fault)
+/* Parses HEIGHT/ROUND/STEP into the struct ladder_signed at `at`. */
+static bool parse_signed_option(void *at, const char *value, struct fault *fault)
 {
     struct ladder_signed *own = at;
     char rest;
@@ -95,39 +101,41 @@ static bool take_signed(void *at, const char *value, struct fault *fault)
 }
 
 static const struct command_option options[] = {
-    {"plan", "HEX", "which upgrade it is", .at = offsetof(struct wishes, plan)},
-    {"chain", "ID", "that the attempt makes", .at = offsetof(struct wishes, chain_id)},
-    {"before", "VERSION", "of the old program", .at = offsetof(struct wishes, before)},
-    {"program", "WORDS", "how it is run beside the node", offsetof(struct wishes, attempt.program),
-     .take = take_words},
-    {"next", "WORDS", "how the new one is run", offsetof(struct wishes, attempt.next),
-     .take = take_words},
+    {"plan", "HEX", "which upgrade it is", .at = offsetof(struct arguments, plan)},
+    {"chain", "ID", "that the attempt makes", .at = offsetof(struct arguments, chain_id)},
+    {"before", "VERSION", "of the old program", .at = offsetof(struct arguments, before)},
+    {"program", "WORDS", "how it is run beside the node",
+     offsetof(struct arguments, attempt.program), .take = parse_command_option},
+    {"next", "WORDS", "how the new one is run", offsetof(struct arguments, attempt.next),
+     .take = parse_command_option},
     {"programs-need-root", NULL, "both are commands of a driver",
-     .at = offsetof(struct wishes, attempt.programs_need_root)},
-    {"kind", "N", "as coord/upgrade.h numbers them", offsetof(struct wishes, kind), .rule = NUMBER},
-    {"last", "N", "the last block before the halt", offsetof(struct wishes, last), .rule = NUMBER},
-    {"attempt", "N", "which one it is", offsetof(struct wishes, number), .rule = NUMBER},
-    {"time", "N", "of the plan, Unix", offsetof(struct wishes, attempt.time), .rule = NUMBER},
+     .at = offsetof(struct arguments, attempt.programs_need_root)},
+    {"kind", "N", "as coord/upgrade.h numbers them", offsetof(struct arguments, kind),
+     .rule = NUMBER},
+    {"last", "N", "the last block before the halt", offsetof(struct arguments, last),
+     .rule = NUMBER},
+    {"attempt", "N", "which one it is", offsetof(struct arguments, number), .rule = NUMBER},
+    {"time", "N", "of the plan, Unix", offsetof(struct arguments, attempt.time), .rule = NUMBER},
     {"signed", "H/R/S", "what the validator has signed last there",
-     offsetof(struct wishes, attempt.own), .take = take_signed},
+     offsetof(struct arguments, attempt.own), .take = parse_signed_option},
     {0}};
 static struct command_needs list_needs(const struct command_call *call)
 {
     return (struct command_needs){
-        .root = ((const struct wishes *)call->wishes)->attempt.programs_need_root};
+        .root = ((const struct arguments *)call->wishes)->attempt.programs_need_root};
 }
 
 static const struct command_input input = {
     .options = options,
     .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_CHAIN_OTHERS,
                                        SETTING_CHAIN_CA_FILE, SETTING_COUNT},
-    .wishes = sizeof(struct wishes),
+    .wishes = sizeof(struct arguments),
     .rights = COMMAND_AS_HOME_OWNER,
     .list_needs = list_needs};
 
 const struct command upgrade_step = {"upgrade step",
                                      "A step of the agent's work during an upgrade.",
-                                     .run = run,
+                                     .run = run_upgrade_step,
                                      .input = &input,
                                      .operand = "make or install",
                                      .least = 1,

@@ -1,4 +1,5 @@
-/* `stagger watch`: the agent's page without an agent, from a node's blocks alone; or several agents on one page. */
+/* `stagger watch`: serves the status page for a network from a node's blocks alone, without an
+ * agent; or one page for several agents. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -17,22 +18,22 @@
 
 #define COMMAND "watch"
 #define USUAL_LISTEN "127.0.0.1:26680"
-#define BEAT_MS 1000
-#define ASK_EVERY 15 /* beats between two looks at names, votes and chain id */
-#define AGAIN_MS 3000
+#define REFRESH_MS 1000
+#define ASK_EVERY 15 /* timer ticks between queries for names, votes and the chain id */
+#define RETRY_MS 3000
 
 struct watch {
     const struct settings *settings;
     struct watch_agents *agents; /* NULL: a network is watched */
     bool text;
     int status;  /* of --text */
-    char *shown; /* what stands in the terminal */
+    char *shown; /* the text that is on the terminal */
     zloop_t *loop;
-    struct wake *again; /* to begin again: no timer of a chain is due when it ends so */
+    struct wake *again; /* reconnects; none of the chain's timers is due when this closes it */
     struct web *web;
     struct page *page;
     struct day day;
-    /* of one chain; an upgrade may begin another */
+    /* These belong to one chain; an upgrade can start a new one. */
     struct rpc *rpc;
     struct chain *chain;
     struct feed *feed;
@@ -46,13 +47,15 @@ struct watch {
 
 /* --- several agents --- */
 
-static void show_agents(struct watch *watch)
+/* Sends the watched agents' state to the web page. */
+static void publish_agents(struct watch *watch)
 {
     json_t *state = json_pack("{s:o}", "agents", watch_agents_json(watch->agents));
     page_show(watch->page, state, json_pack("{s:I}", "now", (json_int_t)zclock_time()));
 }
 
-/* False: that was all. */
+/* Prints the watched agents' state if all have been polled and it has changed. Returns false when
+ * the command is done: output that is not a terminal gets it only once. */
 static bool print_agents(struct watch *watch)
 {
     bool terminal = isatty(STDOUT_FILENO);
@@ -73,11 +76,12 @@ static bool print_agents(struct watch *watch)
 
 /* --- the page --- */
 
-static void show(void *owner)
+/* Sends the current state of the network, or of the watched agents, to the web page. */
+static void publish_page_state(void *owner)
 {
     struct watch *watch = owner;
     if (watch->agents) {
-        show_agents(watch);
+        publish_agents(watch);
         return;
     }
     json_t *now = watch->feed ? onlooker_json(watch->feed) : NULL, *warnings = json_array();
@@ -103,11 +107,11 @@ static void show(void *owner)
     page_show(watch->page, state, page_once(&watch->day));
 }
 
-/* --- one chain --- */
+/* --- following one chain --- */
 
-static void begin(struct watch *watch);
+static void connect_to_chain(struct watch *watch);
 
-static void end(struct watch *watch)
+static void disconnect_from_chain(struct watch *watch)
 {
     feed_destroy(&watch->feed);
     chain_destroy(&watch->chain);
@@ -115,21 +119,23 @@ static void end(struct watch *watch)
     watch->ticket = 0;
 }
 
-static void on_again(void *owner)
+static void on_retry_due(void *owner)
 {
-    begin(owner);
+    connect_to_chain(owner);
 }
 
-/* Whatever went wrong is tried again, with the chain that the node shows then. */
-static void fail(struct watch *watch, const char *why)
+/* Reports the error if it is new, and reconnects after a delay, to whichever chain the node is on
+ * then. */
+static void schedule_reconnect(struct watch *watch, const char *why)
 {
     if (strcmp(why, watch->trouble) != 0)
         stderr_say(COMMAND, "note: %s", why);
     text_fit(watch->trouble, sizeof watch->trouble, "%s", why);
-    wake_set(watch->again, AGAIN_MS);
+    wake_set(watch->again, RETRY_MS);
 }
 
-static void on_block(void *owner, const struct feed *feed, struct height height)
+/* Records a new block's time and validators for the page. */
+static void on_block_read(void *owner, const struct feed *feed, struct height height)
 {
     struct watch *watch = owner;
     (void)height;
@@ -137,22 +143,24 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
     page_block(&watch->day, feed_view(feed));
 }
 
-static void on_done(void *owner, const struct fault *fault)
+/* Reconnects if reading blocks has failed, and else clears the page's warning. */
+static void on_feed_finished(void *owner, const struct fault *fault)
 {
     struct watch *watch = owner;
     if (fault)
-        fail(watch, fault->text);
+        schedule_reconnect(watch, fault->text);
     else
         watch->trouble[0] = '\0';
 }
 
-static void on_note(void *owner, const char *line)
+static void on_feed_warned(void *owner, const char *line)
 {
     (void)owner;
     stderr_say(COMMAND, "note: %s", line);
 }
 
-static bool follow(struct watch *watch, struct fault *fault)
+/* Starts reading the chain's blocks, and keeps following new ones. */
+static bool start_block_feed(struct watch *watch, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(watch->chain);
     const struct chain_driver *driver = chain_driver_of(watch->chain);
@@ -164,9 +172,9 @@ static bool follow(struct watch *watch, struct fault *fault)
         .record_count = facts->record_count,
         .follow = true,
         .owner = watch,
-        .note = on_note,
-        .block = on_block,
-        .done = on_done,
+        .note = on_feed_warned,
+        .block = on_block_read,
+        .done = on_feed_finished,
     };
     if (!charter_read(watch->settings, facts, &config.charter, fault))
         return false;
@@ -178,49 +186,56 @@ static bool follow(struct watch *watch, struct fault *fault)
     return true;
 }
 
-static void on_asked(void *owner, const struct fault *trouble)
+/* Starts the block feed on the first answer, and later updates its validators. Reconnects if the
+ * start fails or the chain id has changed. */
+static void on_chain_answered(void *owner, const struct fault *trouble)
 {
     struct watch *watch = owner;
     const struct chain_facts *facts = chain_facts(watch->chain);
     struct fault fault;
     watch->ticket = 0;
     if (!watch->feed) {
-        if (trouble || !follow(watch, &fault))
-            fail(watch, trouble ? trouble->text : fault.text);
+        if (trouble || !start_block_feed(watch, &fault))
+            schedule_reconnect(watch, trouble ? trouble->text : fault.text);
     } else if (!trouble && strcmp(facts->status.chain_id, watch->chain_id) != 0) {
-        fail(watch,
-             "the node has moved to a different chain, which is now read from its first block");
+        schedule_reconnect(
+            watch,
+            "the node has moved to a different chain, which is now read from its first block");
     } else if (!trouble) {
         feed_records(watch->feed, facts->records, facts->record_count);
     }
 }
 
-static void ask(struct watch *watch)
+/* Queries the chain's status, validators, properties and votes, unless a query is in progress. */
+static void query_chain(struct watch *watch)
 {
     if (watch->chain && watch->ticket == 0)
         watch->ticket =
             chain_ask(watch->chain, CHAIN_STATUS | CHAIN_RECORDS | CHAIN_PROPERTIES | CHAIN_VOTES,
-                      NULL, on_asked, watch);
+                      NULL, on_chain_answered, watch);
 }
 
-static void begin(struct watch *watch)
+/* Opens a new connection to the node in place of any old one, and queries its chain. */
+static void connect_to_chain(struct watch *watch)
 {
     struct fault fault;
     char id[CHAIN_ID_MAX];
-    end(watch);
+    disconnect_from_chain(watch);
     watch->rpc = session_rpc(watch->settings, watch->loop, &fault);
     watch->chain = watch->rpc ? session_network(watch->settings, watch->loop, watch->rpc,
                                                 session_chain_id(watch->settings, id), &fault)
                               : NULL;
     if (watch->chain)
-        ask(watch);
+        query_chain(watch);
     else
-        fail(watch, fault.text);
+        schedule_reconnect(watch, fault.text);
 }
 
-/* --- life --- */
+/* --- the event loop --- */
 
-static int on_beat(zloop_t *loop, int timer, void *owner)
+/* Refreshes the terminal or the open pages, and now and then queries the chain. Returns -1 to end
+ * the loop. */
+static int on_refresh_timer(zloop_t *loop, int timer, void *owner)
 {
     struct watch *watch = owner;
     (void)loop;
@@ -228,18 +243,20 @@ static int on_beat(zloop_t *loop, int timer, void *owner)
     if (watch->text)
         return print_agents(watch) ? 0 : -1;
     if (web_streams(watch->web) > 0)
-        show(watch);
+        publish_page_state(watch);
     if (++watch->beats % ASK_EVERY == 0 && watch->feed)
-        ask(watch);
+        query_chain(watch);
     return 0;
 }
 
+/* Returns whether the command keeps running: only after SIGHUP. */
 static bool on_signal(void *owner, int number)
 {
     (void)owner;
     return number == SIGHUP;
 }
 
+/* Starts the web server for the page, and prints its URL. */
 static bool open_page(struct watch *watch, struct fault *fault)
 {
     watch->web = web_create(watch->loop, watch->settings, fault);
@@ -249,38 +266,41 @@ static bool open_page(struct watch *watch, struct fault *fault)
     if (*web_trouble(watch->web))
         return fault_set(fault, "%.80s: %.200s; pass a different address with --web-listen", listen,
                          web_trouble(watch->web));
-    watch->page = page_create(watch->web, show, watch);
+    watch->page = page_create(watch->web, publish_page_state, watch);
     printf("http://%s/\n", listen);
     (void)fflush(stdout);
     return true;
 }
 
-static bool start(struct watch *watch, struct fault *fault)
+/* Opens the page unless --text is given, starts the refresh timer, and starts polling the agents or
+ * following the chain. */
+static bool start_watching(struct watch *watch, struct fault *fault)
 {
-    if (!wake_open(&watch->again, watch->loop, on_again, watch, fault) ||
+    if (!wake_open(&watch->again, watch->loop, on_retry_due, watch, fault) ||
         (!watch->text && !open_page(watch, fault)))
         return false;
     day_begin(&watch->day);
-    zloop_timer(watch->loop, BEAT_MS, 0, on_beat, watch);
+    zloop_timer(watch->loop, REFRESH_MS, 0, on_refresh_timer, watch);
     if (watch->agents)
         return watch_agents_run(watch->agents, watch->loop,
                                 settings_text(watch->settings, SETTING_CHAIN_CA_FILE), fault);
-    begin(watch);
+    connect_to_chain(watch);
     return true;
 }
 
-static int serve(struct command_call *call)
+/* Watches until a signal or an error ends it, frees everything, and returns the exit status. */
+static int run_event_loop(struct command_call *call)
 {
     struct watch *watch = call->wishes;
     struct fault *fault = &call->fault;
     zsys_handler_set(NULL);
     watch->loop = zloop_new();
     struct signals *signals = watch->loop ? signals_create(watch->loop, on_signal, watch) : NULL;
-    bool good =
-        signals ? start(watch, fault) : fault_set(fault, "out of memory, or of file descriptors");
+    bool good = signals ? start_watching(watch, fault)
+                        : fault_set(fault, "out of memory, or of file descriptors");
     if (good)
         (void)zloop_start(watch->loop);
-    end(watch);
+    disconnect_from_chain(watch);
     wake_destroy(&watch->again);
     watch_agents_destroy(&watch->agents);
     free(watch->shown);
@@ -289,10 +309,12 @@ static int serve(struct command_call *call)
     json_decref(watch->network);
     signals_destroy(&signals);
     zloop_destroy(&watch->loop);
-    return !good ? COMMAND_USAGE : watch->text ? watch->status : COMMAND_DONE;
+    if (!good)
+        return COMMAND_USAGE;
+    return watch->text ? watch->status : COMMAND_DONE;
 }
 
-static int run(struct command_call *call)
+static int run_watch(struct command_call *call)
 {
     struct watch *watch = call->wishes;
     watch->settings = call->settings;
@@ -304,13 +326,14 @@ static int run(struct command_call *call)
     return settings_given(call->settings, SETTING_WEB_LISTEN) ||
                    settings_read_flag(call->settings, SETTING_WEB_LISTEN, USUAL_LISTEN,
                                       &call->fault)
-               ? serve(call)
+               ? run_event_loop(call)
                : COMMAND_USAGE;
 }
 
 /* --- the command line --- */
 
-static bool take_agent(void *at, const char *value, struct fault *fault)
+/* Adds the URL of an --agent option to the list at `at`, which it creates if needed. */
+static bool parse_agent_option(void *at, const char *value, struct fault *fault)
 {
     struct watch_agents **agents = at;
     if (!*agents && !(*agents = watch_agents_create()))
@@ -318,7 +341,7 @@ static bool take_agent(void *at, const char *value, struct fault *fault)
     return watch_agents_add(*agents, value, fault);
 }
 
-static void watch_clear(void *wishes)
+static void free_watched_agents(void *wishes)
 {
     watch_agents_destroy(&((struct watch *)wishes)->agents);
 }
@@ -326,7 +349,7 @@ static void watch_clear(void *wishes)
 static const struct command_option options[] = {
     {"agent", "URL",
      "the address of an agent's page, http://x:TOKEN@HOST:26680; can be passed several times",
-     offsetof(struct watch, agents), take_agent, .many = true},
+     offsetof(struct watch, agents), parse_agent_option, .many = true},
     {"text", NULL,
      "show the agents as lines in the terminal; a pipe or file gets them once, and the exit status "
      "of a check",
@@ -341,7 +364,7 @@ static const struct command_input input = {
                                SETTING_CHARTER_MIN_VALIDATORS, UP_TO, SETTING_CHARTER_BLOCK_TIME,
                                SETTING_WEB_LISTEN, SETTING_WEB_TOKEN_FILE, SETTING_COUNT},
     .wishes = sizeof(struct watch),
-    .clear = watch_clear,
+    .clear = free_watched_agents,
     .for_all = true,
     .rights = COMMAND_LOWERED};
 
@@ -351,9 +374,9 @@ static const struct command command = {
     "out,\nand which upgrade comes. It needs no agent and no key, and sends nothing to the chain. "
     "It prints\nthe page's address; Ctrl-C ends it.\n\nWith --agent URL... it shows several agents "
     "of yours, on any chains, most urgent first.",
-    run, .input = &input};
+    run_watch, .input = &input};
 
-/* "--agent A B" names two. */
+/* Runs `stagger watch`, after rewriting "--agent A B" as "--agent A --agent B". */
 int command_watch(int argc, char **argv)
 {
     static char agent[] = "--agent";

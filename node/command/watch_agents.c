@@ -1,3 +1,4 @@
+/* Polls several agents over HTTP for their problems, and lists them, the worst first. */
 #include "node/command/watch_agents.h"
 
 #include <stdlib.h>
@@ -14,10 +15,10 @@
 #define PATH "/concerns"
 
 struct watched {
-    struct rpc_url url, asks;
-    json_t *said; /* its latest answer; NULL: none */
-    bool waits, heard;
-    char trouble[300]; /* why the latest look has brought none; "" */
+    struct rpc_url url, concerns_url;
+    json_t *last_answer; /* its latest answer; NULL: none */
+    bool is_pending, was_polled;
+    char trouble[300]; /* why the latest request failed; "": it did not */
 };
 
 struct watch_agents {
@@ -28,12 +29,14 @@ struct watch_agents {
     int timer;
 };
 
-/* --- asking --- */
+/* --- polling --- */
 
-static void take(struct watched *one, const struct rpc_http_answer *answer)
+/* Keeps an agent's HTTP answer if it is a valid list of problems, and else records the error. */
+static void store_answer(struct watched *one, const struct rpc_http_answer *answer)
 {
-    json_t *said = answer->status == 200 ? json_loadb(answer->body, answer->size, 0, NULL) : NULL;
-    bool good = json_is_array(json_object_get(said, "concerns"));
+    json_t *last_answer =
+        answer->status == 200 ? json_loadb(answer->body, answer->size, 0, NULL) : NULL;
+    bool good = json_is_array(json_object_get(last_answer, "concerns"));
     one->trouble[0] = '\0';
     if (answer->status == 0)
         snprintf(one->trouble, sizeof one->trouble, "its agent does not answer: %.200s",
@@ -45,33 +48,34 @@ static void take(struct watched *one, const struct rpc_http_answer *answer)
         snprintf(one->trouble, sizeof one->trouble,
                  "no agent of this version answers there (HTTP %ld)", answer->status);
     if (!good) {
-        json_decref(said);
+        json_decref(last_answer);
         return;
     }
-    json_decref(one->said);
-    one->said = said;
+    json_decref(one->last_answer);
+    one->last_answer = last_answer;
 }
 
-static void on_done(void *owner, void *subject, const struct rpc_http_answer *answer)
+static void on_agent_answered(void *owner, void *subject, const struct rpc_http_answer *answer)
 {
     struct watched *one = subject;
     (void)owner;
-    one->waits = false;
-    one->heard = true;
-    take(one, answer);
+    one->is_pending = false;
+    one->was_polled = true;
+    store_answer(one, answer);
 }
 
-static int on_time(zloop_t *loop, int timer, void *owner)
+/* Sends a request to each agent that has none pending. */
+static int on_poll_timer(zloop_t *loop, int timer, void *owner)
 {
     struct watch_agents *agents = owner;
     (void)loop, (void)timer;
     for (uint32_t i = 0; i < agents->count; i++) {
         struct watched *one = &agents->list[i];
-        if (one->waits)
+        if (one->is_pending)
             continue;
-        one->waits = true;
-        rpc_http_send(agents->http, &(struct rpc_http_request){.url = &one->asks, .method = "GET"},
-                      one);
+        one->is_pending = true;
+        rpc_http_send(agents->http,
+                      &(struct rpc_http_request){.url = &one->concerns_url, .method = "GET"}, one);
     }
     return 0;
 }
@@ -84,23 +88,23 @@ bool watch_agents_run(struct watch_agents *agents, zloop_t *loop, const char *ca
                                            .reply_max = REPLY_MAX,
                                            .in_flight_max = agents->count};
     agents->loop = loop;
-    agents->http = rpc_http_create(loop, &config, on_done, agents);
+    agents->http = rpc_http_create(loop, &config, on_agent_answered, agents);
     if (!agents->http)
         return fault_set(fault, "out of memory, or of file descriptors");
-    agents->timer = zloop_timer(loop, ASK_MS, 0, on_time, agents);
-    (void)on_time(loop, 0, agents);
+    agents->timer = zloop_timer(loop, ASK_MS, 0, on_poll_timer, agents);
+    (void)on_poll_timer(loop, 0, agents);
     return true;
 }
 
 bool watch_agents_heard(const struct watch_agents *agents)
 {
     for (uint32_t i = 0; i < agents->count; i++)
-        if (!agents->list[i].heard)
+        if (!agents->list[i].was_polled)
             return false;
     return true;
 }
 
-/* --- which --- */
+/* --- the list of agents --- */
 
 struct watch_agents *watch_agents_create(void)
 {
@@ -118,8 +122,8 @@ void watch_agents_destroy(struct watch_agents **slot)
     }
     for (uint32_t i = 0; i < agents->count; i++) {
         rpc_url_destroy(&agents->list[i].url);
-        rpc_url_destroy(&agents->list[i].asks);
-        json_decref(agents->list[i].said);
+        rpc_url_destroy(&agents->list[i].concerns_url);
+        json_decref(agents->list[i].last_answer);
     }
     free(agents);
     *slot = NULL;
@@ -141,7 +145,7 @@ bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault
     if (!rpc_url_parse(text, &one->url, fault))
         return false;
     snprintf(text, sizeof text, "%s%.*s" PATH, scheme, (int)length, url);
-    if (!rpc_url_parse(text, &one->asks, fault)) {
+    if (!rpc_url_parse(text, &one->concerns_url, fault)) {
         rpc_url_destroy(&one->url);
         return false;
     }
@@ -149,49 +153,58 @@ bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault
     return true;
 }
 
-/* --- telling --- */
+/* --- output --- */
 
-static const json_t *first_of(const struct watched *one)
+/* Returns the first, and so the worst, problem in the agent's last answer; NULL if there is
+ * none. */
+static const json_t *get_worst_concern(const struct watched *one)
 {
-    return json_array_get(json_object_get(one->said, "concerns"), 0);
+    return json_array_get(json_object_get(one->last_answer, "concerns"), 0);
 }
 
-/* An agent that says nothing may have a validator that is in trouble. */
-static enum message_level badness(const struct watched *one)
+/* Returns the level of the agent's worst problem. An agent that does not answer is critical, since
+ * its validator might be in trouble. */
+static enum message_level get_severity(const struct watched *one)
 {
-    return *one->trouble ? MESSAGE_CRITICAL : message_level_of(in_text(first_of(one), "level"));
+    return *one->trouble ? MESSAGE_CRITICAL
+                         : message_level_of(in_text(get_worst_concern(one), "level"));
 }
 
-static int compare(const void *a, const void *b)
+/* Orders agents for qsort(): the worst first, and then by URL. */
+static int compare_by_severity(const void *a, const void *b)
 {
     const struct watched *const *x = a, *const *y = b;
-    int by = (int)badness(*y) - (int)badness(*x);
+    int by = (int)get_severity(*y) - (int)get_severity(*x);
     return by != 0 ? by : strcmp((*x)->url.text, (*y)->url.text);
 }
 
-static void order(struct watch_agents *agents, struct watched *sorted[WATCH_AGENTS_MAX])
+static void sort_by_severity(struct watch_agents *agents, struct watched *sorted[WATCH_AGENTS_MAX])
 {
     for (uint32_t i = 0; i < agents->count; i++)
         sorted[i] = &agents->list[i];
-    qsort(sorted, agents->count, sizeof *sorted, compare);
+    qsort(sorted, agents->count, sizeof *sorted, compare_by_severity);
 }
 
-static const char *headline(const struct watched *one)
+/* Returns the agent's state in one line: the error of the last request, or the agent's own
+ * headline, or "asked" before the first answer. */
+static const char *get_headline(const struct watched *one)
 {
-    return *one->trouble ? one->trouble : one->heard ? in_text(one->said, "headline") : "asked";
+    if (*one->trouble)
+        return one->trouble;
+    return one->was_polled ? in_text(one->last_answer, "headline") : "asked";
 }
 
 json_t *watch_agents_json(struct watch_agents *agents)
 {
     struct watched *sorted[WATCH_AGENTS_MAX];
     json_t *list = json_array();
-    order(agents, sorted);
+    sort_by_severity(agents, sorted);
     for (uint32_t i = 0; i < agents->count; i++) {
         const struct watched *one = sorted[i];
-        json_t *object = one->said ? json_copy(one->said) : json_object();
+        json_t *object = one->last_answer ? json_copy(one->last_answer) : json_object();
         json_object_set_new(object, "url", json_text(one->url.text));
-        json_object_set_new(object, "level", json_string(message_level_name(badness(one))));
-        json_object_set_new(object, "headline", json_text(headline(one)));
+        json_object_set_new(object, "level", json_string(message_level_name(get_severity(one))));
+        json_object_set_new(object, "headline", json_text(get_headline(one)));
         if (*one->trouble)
             (void)json_object_del(object, "concerns");
         json_array_append_new(list, object);
@@ -203,17 +216,18 @@ int watch_agents_print(struct watch_agents *agents, FILE *out)
 {
     static const char *const words[] = {"well", "warning", "error", "CRITICAL"};
     struct watched *sorted[WATCH_AGENTS_MAX];
-    order(agents, sorted);
+    sort_by_severity(agents, sorted);
     for (uint32_t i = 0; i < agents->count; i++) {
         const struct watched *one = sorted[i];
-        const json_t *first = first_of(one);
-        const char *name = in_text(one->said, "moniker");
-        bool bad = badness(one) > 0 && !*one->trouble;
-        print_line(out, "%-8s %s%s%s: %s", words[badness(one)], *name ? name : one->url.text,
-                   *in_text(one->said, "chain_id") ? " on " : "", in_text(one->said, "chain_id"),
-                   bad ? in_text(first, "text") : headline(one));
+        const json_t *first = get_worst_concern(one);
+        const char *name = in_text(one->last_answer, "moniker");
+        bool bad = get_severity(one) > 0 && !*one->trouble;
+        print_line(out, "%-8s %s%s%s: %s", words[get_severity(one)], *name ? name : one->url.text,
+                   *in_text(one->last_answer, "chain_id") ? " on " : "",
+                   in_text(one->last_answer, "chain_id"),
+                   bad ? in_text(first, "text") : get_headline(one));
         if (bad && *in_text(first, "remedy"))
             print_line(out, "%-8s %s", "", in_text(first, "remedy"));
     }
-    return agents->count > 0 ? (int)check_level_of(badness(sorted[0])) : CHECK_UNKNOWN;
+    return agents->count > 0 ? (int)check_level_of(get_severity(sorted[0])) : CHECK_UNKNOWN;
 }

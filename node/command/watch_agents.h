@@ -1,4 +1,4 @@
-/* Several agents of one operator, on whatever chains, worst first: asked at /concerns of their web listeners.
+/* Polls /concerns of one operator's agents, on any chains, and lists them, the worst first.
  *
  *     agent A --GET /concerns--> watch_agents --> watch_agents_json() --> the page
  *     agent B -------- ... ----/             \--> watch_agents_print() --> a terminal
@@ -15,20 +15,22 @@
 
 struct watch_agents;
 
-/* To be filled before it runs; NULL when memory is short. */
+/* Returns an empty list, to be filled before watch_agents_run(); NULL if out of memory. */
 struct watch_agents *watch_agents_create(void);
 void watch_agents_destroy(struct watch_agents **agents);
-/* "http://x:TOKEN@host:26680", or only "host:26680". */
+/* Adds the agent at "http://x:TOKEN@host:26680", or just "host:26680". */
 MUST_CHECK bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault *fault);
 
-/* Asks them all, again and again. */
+/* Starts polling all agents on the loop, every few seconds. */
 MUST_CHECK bool watch_agents_run(struct watch_agents *agents, zloop_t *loop, const char *ca_file,
                                  struct fault *fault);
-bool watch_agents_heard(const struct watch_agents *agents); /* each has answered, or has not */
+/* Returns whether the first request to every agent has been answered or has failed. */
+bool watch_agents_heard(const struct watch_agents *agents);
 
-/* A list of objects, as JSON.md has them. */
+/* Returns a new array with an object for each agent, as JSON.md describes. */
 json_t *watch_agents_json(struct watch_agents *agents);
-/* Returns how bad it is, as --check counts it. */
+/* Prints a line for each agent, and returns the worst level as the exit status of `status
+ * --check`. */
 int watch_agents_print(struct watch_agents *agents, FILE *out);
 
 #endif
