@@ -55,7 +55,7 @@ bool marked_write(int folder, const char *label, const char *data, struct fault 
            fault_within(fault, MARK_NAME);
 }
 
-/* Makes a folder for the present user, also where only root can make names. */
+/* Makes a folder for the present user, even where only root can make names. */
 static bool make_folder(int above, const char *name)
 {
     const struct rights_owner user = rights_find_present();

@@ -11,8 +11,8 @@
  * one that a file of the node names.
  *
  * A child of spawn_run() keeps for good what its thread is at that moment. In a process that was not started as root, or that has
- * dropped its rights, all of this does nothing. A scope that cannot be entered ends the process with a message, as nothing may go
- * on with the wrong rights.
+ * dropped its rights, all of this does nothing. A scope that cannot be entered ends the process with a message, as nothing must
+ * continue with the wrong rights.
  *
  * While a thread is lowered, its real user stays root, so that the other user cannot signal or trace it. access(2) asks about the
  * real user: use disk_allows().
