@@ -1,3 +1,5 @@
+/* Merges what was found on the host, the old configuration and the options into the new
+ * settings. */
 #include "node/setup/answers.h"
 
 #include <assert.h>
@@ -8,20 +10,21 @@
 
 #define ARGS_MAX 1024
 
-static bool is_named(const struct settings *settings, enum setting setting)
+/* Returns whether `settings`, which can be NULL, set this setting explicitly. */
+static bool is_setting_set(const struct settings *settings, enum setting setting)
 {
     return settings && !settings_is_default(settings, setting);
 }
 
-static bool is_given(const struct answers *answers, enum setting setting)
+static bool is_set_by_operator(const struct answers *answers, enum setting setting)
 {
-    return is_named(answers->given, setting);
+    return is_setting_set(answers->given, setting);
 }
 
 /* --- the old configuration --- */
 
-/* What setup has found out; NULL or "" for nothing. */
-static const char *found_text(const struct host_node *node, enum runtime_found found)
+/* Returns the node's discovered property that `found` selects; NULL or "" if it is unknown. */
+static const char *get_discovered_value(const struct host_node *node, enum runtime_found found)
 {
     const char *const texts[] = {[FOUND_HOME] = node->home,
                                  [FOUND_NAME] = node->name,
@@ -37,51 +40,56 @@ static const char *found_text(const struct host_node *node, enum runtime_found f
 
 bool answers_are_of(const struct settings *before, const struct host_node *node)
 {
-    if (!is_named(before, SETTING_RUNTIME_DRIVER))
+    if (!is_setting_set(before, SETTING_RUNTIME_DRIVER))
         return false;
     const struct runtime_driver *driver = runtime_driver(before);
     const struct runtime_setting *first = &driver->settings[0];
     const char *text = driver->names_node ? settings_text(before, first->setting) : NULL;
-    const char *found = driver->names_node && node ? found_text(node, first->found) : NULL;
+    const char *found =
+        driver->names_node && node ? get_discovered_value(node, first->found) : NULL;
     bool same = text && found &&
                 (first->found == FOUND_UNIT ? unit_is(text, found) : strcmp(text, found) == 0);
     return same || !driver->names_node;
 }
 
-/* What says which node it is, and how it is run. */
-static bool is_of_node(enum setting setting)
+/* Returns whether the setting identifies the node or says how it is run. */
+static bool is_node_setting(enum setting setting)
 {
     return setting == SETTING_CHAIN_KIND || setting == SETTING_CHAIN_ID ||
            setting == SETTING_CHAIN_NODE ||
            (setting >= SETTING_RUNTIME_DRIVER && setting < SETTING_HOOKS_PRE_STOP);
 }
 
-static bool is_of_account(enum setting setting)
+static bool is_account_setting(enum setting setting)
 {
     return setting >= SETTING_ACCOUNT_KEY && setting <= SETTING_ACCOUNT_PASSPHRASE_FD;
 }
 
-static bool names_account(const struct settings *settings)
+static bool has_signing_account(const struct settings *settings)
 {
-    return is_named(settings, SETTING_ACCOUNT_KEY) ||
-           is_named(settings, SETTING_ACCOUNT_KEY_FILE) ||
-           is_named(settings, SETTING_ACCOUNT_SIGNER);
+    return is_setting_set(settings, SETTING_ACCOUNT_KEY) ||
+           is_setting_set(settings, SETTING_ACCOUNT_KEY_FILE) ||
+           is_setting_set(settings, SETTING_ACCOUNT_SIGNER);
 }
 
-static bool former_copy(const struct answers *answers, bool same_node, struct settings *settings,
-                        struct fault *fault)
+/* Copies the old configuration, without the node's settings if the node is a different one, and
+ * without the account's if the operator has specified one. */
+static bool copy_old_settings(const struct answers *answers, bool same_node,
+                              struct settings *settings, struct fault *fault)
 {
     bool good = true;
     for (enum setting i = 0; answers->before && good && i < SETTING_COUNT; i++)
-        if ((same_node || !is_of_node(i)) && !(is_of_account(i) && names_account(answers->given)))
+        if ((same_node || !is_node_setting(i)) &&
+            !(is_account_setting(i) && has_signing_account(answers->given)))
             good = settings_copy(settings, answers->before, i, fault);
     return good;
 }
 
 /* --- what was found --- */
 
-/* What cosmovisor runs the agent can start itself, in its place. */
-static enum runtime_keeper keeper_of(const struct host_node *node)
+/* Returns what is to stop and start the node. The agent replaces cosmovisor if it knows the binary
+ * and the home. */
+static enum runtime_keeper choose_node_keeper(const struct host_node *node)
 {
     bool can_start = *node->name && *node->home;
     if (node->keeper == KEEPER_CONTAINER)
@@ -95,35 +103,35 @@ static enum runtime_keeper keeper_of(const struct host_node *node)
 
 const struct runtime_driver *answers_runtime(const struct answers *answers)
 {
-    if (is_given(answers, SETTING_RUNTIME_DRIVER))
+    if (is_set_by_operator(answers, SETTING_RUNTIME_DRIVER))
         return runtime_driver(answers->given);
     if (answers_are_of(answers->before, answers->node))
         return runtime_driver(answers->before);
-    return runtime_keeping(answers->node ? keeper_of(answers->node) : KEEPER_NOBODY);
+    return runtime_keeping(answers->node ? choose_node_keeper(answers->node) : KEEPER_NOBODY);
 }
 
 const char *answers_url(const struct answers *answers, bool *named)
 {
-    *named = is_given(answers, SETTING_CHAIN_NODE);
+    *named = is_set_by_operator(answers, SETTING_CHAIN_NODE);
     if (*named)
         return settings_text(answers->given, SETTING_CHAIN_NODE);
     if (answers_are_of(answers->before, answers->node) &&
-        is_named(answers->before, SETTING_CHAIN_NODE)) {
+        is_setting_set(answers->before, SETTING_CHAIN_NODE)) {
         *named = true;
         return settings_text(answers->before, SETTING_CHAIN_NODE);
     }
     return answers->node ? answers->node->rpc : "";
 }
 
-static bool put(struct settings *settings, enum setting setting, const char *text,
-                struct fault *fault)
+static bool set_if_not_empty(struct settings *settings, enum setting setting, const char *text,
+                             struct fault *fault)
 {
     return !text || !*text || settings_read_flag(settings, setting, text, fault);
 }
 
-/* Whether it knows its home by the agent's arguments alone: it was started by hand, or told by a variable such as SIMD_HOME. What
- * cosmovisor has, DAEMON_HOME, it is not told. */
-static bool needs_home(const struct host_node *node)
+/* Returns whether the agent must pass --home: the node was started by hand, or got its home from a
+ * variable such as SIMD_HOME. Cosmovisor's DAEMON_HOME does not count. */
+static bool needs_home_argument(const struct host_node *node)
 {
     const char *name;
     json_t *value;
@@ -138,9 +146,11 @@ static bool needs_home(const struct host_node *node)
     return needs;
 }
 
-/* The node's arguments, its home in full: no shell is there to read "~", and the agent has a folder of its own. A flag whose
- * value a script would have filled in is left out. */
-static bool args_put(const struct host_node *node, struct settings *settings, struct fault *fault)
+/* Sets process.args to the node's arguments, with an absolute home: no shell expands "~", and the
+ * agent has a different working directory. A flag whose value a script would have filled in is left
+ * out. */
+static bool set_process_args(const struct host_node *node, struct settings *settings,
+                             struct fault *fault)
 {
     char line[ARGS_MAX];
     json_t *args = json_array();
@@ -158,7 +168,7 @@ static bool args_put(const struct host_node *node, struct settings *settings, st
             words_add(args, is_home || is_short ? node->home : word);
         has_home = has_home || strncmp(word, "--home", 6) == 0;
     }
-    if (!has_home && *node->home && needs_home(node)) {
+    if (!has_home && *node->home && needs_home_argument(node)) {
         words_add(args, "--home");
         words_add(args, node->home);
     }
@@ -171,95 +181,106 @@ static bool args_put(const struct host_node *node, struct settings *settings, st
         return fault_set(fault,
                          "an argument of the node has a line break or another character that "
                          "cannot be shown; start the node without it");
-    return good && put(settings, SETTING_PROCESS_ARGS, line, fault);
+    return good && set_if_not_empty(settings, SETTING_PROCESS_ARGS, line, fault);
 }
 
-static bool runtime_put(const struct answers *answers, struct settings *settings,
-                        struct fault *fault)
+/* Sets runtime.driver, and that driver's settings from the discovered node. */
+static bool set_driver_settings(const struct answers *answers, struct settings *settings,
+                                struct fault *fault)
 {
     const struct host_node *node = answers->node;
     const struct runtime_driver *driver = answers_runtime(answers);
     const struct runtime_setting *one = driver->settings;
-    bool good = put(settings, SETTING_RUNTIME_DRIVER, driver->name, fault);
+    bool good = set_if_not_empty(settings, SETTING_RUNTIME_DRIVER, driver->name, fault);
     for (; node && good && one->found != FOUND_NOTHING; one++)
         good = one->found == FOUND_ARGS
-                   ? args_put(node, settings, fault)
-                   : put(settings, one->setting, found_text(node, one->found), fault);
+                   ? set_process_args(node, settings, fault)
+                   : set_if_not_empty(settings, one->setting,
+                                      get_discovered_value(node, one->found), fault);
     return good;
 }
 
-/* The node's program was not there yet when the configuration was written. */
-static bool name_put(const struct answers *answers, struct settings *settings, struct fault *fault)
+/* Sets process.name if it is needed and missing, as when the binary was installed after the
+ * configuration was written. */
+static bool set_missing_binary_name(const struct answers *answers, struct settings *settings,
+                                    struct fault *fault)
 {
-    return !answers->node || is_named(settings, SETTING_PROCESS_NAME) ||
+    return !answers->node || is_setting_set(settings, SETTING_PROCESS_NAME) ||
            !runtime_driver(settings)->keeps_tree ||
-           put(settings, SETTING_PROCESS_NAME, answers->node->name, fault);
+           set_if_not_empty(settings, SETTING_PROCESS_NAME, answers->node->name, fault);
 }
 
-/* Whether the old configuration names the chain that the node is of, as far as anybody knows. */
-static bool chain_is_known(const struct answers *answers, bool same_node)
+/* Returns whether the old configuration specifies the node's chain, as far as the RPC shows. */
+static bool is_old_chain_valid(const struct answers *answers, bool same_node)
 {
     const struct network *network = answers->network;
     if (network->answers && *network->kind && answers->before &&
         strcmp(settings_chain(answers->before)->name, network->kind) != 0)
         return false;
     return same_node &&
-           (!network->answers || !is_named(answers->before, SETTING_CHAIN_ID) ||
+           (!network->answers || !is_setting_set(answers->before, SETTING_CHAIN_ID) ||
             strcmp(settings_text(answers->before, SETTING_CHAIN_ID), network->chain_id) == 0);
 }
 
-/* The chain by its own word, by the node's files, by the program's name. */
-static bool chain_put(const struct answers *answers, bool same_node, struct settings *settings,
-                      struct fault *fault)
+/* Sets the chain's RPC, kind and id from the node's answer, or else its files or binary, unless the
+ * old ones are still valid. */
+static bool set_chain_settings(const struct answers *answers, bool same_node,
+                               struct settings *settings, struct fault *fault)
 {
     const struct network *network = answers->network;
     const struct host_node *node = answers->node;
     bool named;
-    if (chain_is_known(answers, same_node))
+    if (is_old_chain_valid(answers, same_node))
         return true;
-    const char *id = network->answers ? network->chain_id : node ? node->chain_id : "";
+    const char *id = node ? node->chain_id : "";
+    if (network->answers)
+        id = network->chain_id;
     const char *kind = network->kind;
-    return put(settings, SETTING_CHAIN_NODE, answers_url(answers, &named), fault) &&
-           put(settings, SETTING_CHAIN_KIND, *kind ? kind : settings_chain(settings)->name,
-               fault) && /* so it is seen */
-           put(settings, SETTING_CHAIN_ID, id, fault);
+    return set_if_not_empty(settings, SETTING_CHAIN_NODE, answers_url(answers, &named), fault) &&
+           set_if_not_empty(settings, SETTING_CHAIN_KIND,
+                            *kind ? kind : settings_chain(settings)->name,
+                            fault) && /* even the default, so that the file shows it */
+           set_if_not_empty(settings, SETTING_CHAIN_ID, id, fault);
 }
 
 /* --- all of it --- */
 
-/* The agent's own files, where nobody has named them. */
-static bool places_put(const struct answers *answers, struct settings *settings,
-                       struct fault *fault)
+/* Sets the agent's folder, key and passphrase file where they are not set. */
+static bool set_default_paths(const struct answers *answers, struct settings *settings,
+                              struct fault *fault)
 {
-    if (!is_named(settings, SETTING_AGENT_DIR) &&
-        !put(settings, SETTING_AGENT_DIR, answers->dir, fault))
+    if (!is_setting_set(settings, SETTING_AGENT_DIR) &&
+        !set_if_not_empty(settings, SETTING_AGENT_DIR, answers->dir, fault))
         return false;
     if (settings_watches_only(settings))
         return true;
-    if (!names_account(settings) && !put(settings, SETTING_ACCOUNT_KEY, answers->key, fault))
+    if (!has_signing_account(settings) &&
+        !set_if_not_empty(settings, SETTING_ACCOUNT_KEY, answers->key, fault))
         return false;
-    if (!is_named(settings, SETTING_ACCOUNT_KEY))
+    if (!is_setting_set(settings, SETTING_ACCOUNT_KEY))
         return true;
-    return (is_named(settings, SETTING_ACCOUNT_KEYS_DIR) ||
-            put(settings, SETTING_ACCOUNT_KEYS_DIR, answers->keys_dir, fault)) &&
-           (is_named(settings, SETTING_ACCOUNT_PASSPHRASE_FILE) ||
-            is_named(settings, SETTING_ACCOUNT_PASSPHRASE_FD) ||
-            put(settings, SETTING_ACCOUNT_PASSPHRASE_FILE, answers->passphrase_file, fault));
+    return (is_setting_set(settings, SETTING_ACCOUNT_KEYS_DIR) ||
+            set_if_not_empty(settings, SETTING_ACCOUNT_KEYS_DIR, answers->keys_dir, fault)) &&
+           (is_setting_set(settings, SETTING_ACCOUNT_PASSPHRASE_FILE) ||
+            is_setting_set(settings, SETTING_ACCOUNT_PASSPHRASE_FD) ||
+            set_if_not_empty(settings, SETTING_ACCOUNT_PASSPHRASE_FILE, answers->passphrase_file,
+                             fault));
 }
 
 struct settings *answers_settings(const struct answers *answers, struct fault *fault)
 {
     bool same_node = answers_are_of(answers->before, answers->node);
-    if (same_node && is_given(answers, SETTING_RUNTIME_DRIVER))
+    if (same_node && is_set_by_operator(answers, SETTING_RUNTIME_DRIVER))
         same_node = settings_same(answers->before, answers->given, SETTING_RUNTIME_DRIVER);
     struct settings *settings = settings_create();
     assert(settings);
-    bool good = (same_node || runtime_put(answers, settings, fault)) &&
-                former_copy(answers, same_node, settings, fault) &&
-                chain_put(answers, same_node, settings, fault);
+    bool good = (same_node || set_driver_settings(answers, settings, fault)) &&
+                copy_old_settings(answers, same_node, settings, fault) &&
+                set_chain_settings(answers, same_node, settings, fault);
     for (enum setting i = 0; good && i < SETTING_COUNT; i++)
         good = settings_copy(settings, answers->given, i, fault);
-    if (good && name_put(answers, settings, fault) && places_put(answers, settings, fault))
+    if (good && set_missing_binary_name(answers, settings, fault) &&
+        set_default_paths(answers, settings, fault))
         return settings;
     settings_destroy(&settings);
     return NULL;

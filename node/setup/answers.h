@@ -22,16 +22,16 @@ struct answers {
     const char *key; /* its name in the store */
 };
 
-/* Whether the configuration speaks of this node. */
+/* Returns whether the old configuration is for this node. */
 bool answers_are_of(const struct settings *before, const struct host_node *node);
 
-/* What is to stop and start the node. */
+/* Returns the driver that is to stop and start the node. */
 const struct runtime_driver *answers_runtime(const struct answers *answers);
 
-/* The URL to ask, "" for none; *named when it comes from the operator. */
+/* Returns the node's RPC URL, or "". Sets `named` if the operator has specified it. */
 const char *answers_url(const struct answers *answers, bool *named);
 
-/* The new settings; NULL with a fault. */
+/* Returns the new settings, or NULL with a fault. */
 struct settings *answers_settings(const struct answers *answers, struct fault *fault);
 
 #endif

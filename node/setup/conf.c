@@ -1,3 +1,4 @@
+/* Reads, compares and atomically writes the agent's configuration file. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* htole16 */
 #endif
@@ -29,7 +30,7 @@
     "; The agent of one validator. `stagger run --help` lists every setting; what you change here\n" \
     "; stays when `stagger setup` runs again.\n"
 
-static bool same(const struct settings *one, const struct settings *other)
+static bool are_settings_equal(const struct settings *one, const struct settings *other)
 {
     for (enum setting i = 0; i < SETTING_COUNT; i++)
         if (!settings_same(one, other, i))
@@ -37,7 +38,8 @@ static bool same(const struct settings *one, const struct settings *other)
     return true;
 }
 
-static char *text_of(const struct settings *settings, const char *head, bool secrets)
+/* Returns `head` and the settings as a file's text (free), with or without their secrets. */
+static char *format_settings(const struct settings *settings, const char *head, bool secrets)
 {
     char *text = NULL;
     size_t size;
@@ -51,11 +53,11 @@ static char *text_of(const struct settings *settings, const char *head, bool sec
 
 char *conf_text(const struct settings *settings, const char *path, struct fault *fault)
 {
-    char *text = text_of(settings, HEAD, true);
+    char *text = format_settings(settings, HEAD, true);
     struct settings *again = settings_create();
     assert(again);
     bool good = settings_read_text(again, path, text, strlen(text), fault) &&
-                (same(settings, again) ||
+                (are_settings_equal(settings, again) ||
                  fault_set(fault, "a value cannot be written to a file as it was given; take the "
                                   "quotation marks and comment signs (; #) out of it"));
     settings_destroy(&again);
@@ -68,7 +70,8 @@ char *conf_text(const struct settings *settings, const char *path, struct fault 
 /* What is shown lacks the secrets. */
 bool conf_is_secret(const struct settings *settings)
 {
-    char *whole = text_of(settings, "", true), *shown = text_of(settings, "", false);
+    char *whole = format_settings(settings, "", true),
+         *shown = format_settings(settings, "", false);
     bool secret = strcmp(whole, shown) != 0;
     free(whole);
     free(shown);
@@ -97,8 +100,9 @@ struct settings *conf_read(const struct host *host, const char *name, bool *miss
     return settings;
 }
 
-static void line_add(json_t *lines, const char *mark, const struct settings *settings,
-                     enum setting setting)
+/* Appends the setting as text, after `mark`, to the list of differences. */
+static void add_diff_lines(json_t *lines, const char *mark, const struct settings *settings,
+                           enum setting setting)
 {
     char *text = NULL, *rest = NULL;
     size_t size;
@@ -118,9 +122,9 @@ void conf_difference(const struct settings *before, const struct settings *after
         if (before && settings_same(before, after, i))
             continue;
         if (before && !settings_is_default(before, i))
-            line_add(lines, "- ", before, i);
+            add_diff_lines(lines, "- ", before, i);
         if (!settings_is_default(after, i))
-            line_add(lines, "+ ", after, i);
+            add_diff_lines(lines, "+ ", after, i);
     }
 }
 
@@ -134,7 +138,8 @@ struct conf_owner conf_share_with(const struct host *host, const struct host_use
     return (struct conf_owner){0, host_has_own_group(host, user) ? user->gid : 0, mode, user->uid};
 }
 
-/* The user's group is not enough: other users can be in it, and a unit's Group= replaces it. */
+/* Gives `owner->reader` the group's rights through an ACL. The user's group is not enough: other
+ * users can be in it, and a unit's Group= replaces it. */
 static bool set_access_list(int fd, const struct conf_owner *owner)
 {
     const uint16_t shared = htole16((uint16_t)(owner->mode >> 3 & 7));
@@ -160,8 +165,8 @@ bool conf_set_rights(int fd, const struct conf_owner *owner)
 
 /* --- the file --- */
 
-/* "agent.conf.before-2026-12-18T150402Z" */
-static void backup_name(const char *name, char out[HOST_PATH_MAX])
+/* Writes a name with the present time, such as "agent.conf.before-2026-12-18T150402Z". */
+static void format_backup_name(const char *name, char out[HOST_PATH_MAX])
 {
     char now[UTC_TEXT_MAX], *to = now;
     (void)utc_text_whole((int64_t)time(NULL) * 1000, now);
@@ -172,21 +177,23 @@ static void backup_name(const char *name, char out[HOST_PATH_MAX])
     snprintf(out, HOST_PATH_MAX, "%.2000s.before-%s", name, now);
 }
 
-/* A link to what is there: the file that takes its place is another one. */
-static bool keep_former(int folder, const char *name, char backup[HOST_PATH_MAX],
+/* Keeps the existing file under a backup name, as a hard link, and writes that name; "" if there is
+ * no file. */
+static bool link_backup(int folder, const char *name, char backup[HOST_PATH_MAX],
                         struct fault *fault)
 {
     struct stat about;
     *backup = '\0';
     if (fstatat(folder, name, &about, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
         return true;
-    backup_name(name, backup);
+    format_backup_name(name, backup);
     if (linkat(folder, name, folder, backup, 0) == 0 || errno == EEXIST)
         return true;
     return fault_set(fault, "it cannot be stored as %.200s: %s", backup, strerror(errno));
 }
 
-/* The file has its rights before it has its name, and is never the folder's owner's on the way, as with file_put(). */
+/* Replaces the file atomically. It has its rights before it has its name, and never belongs to the
+ * folder's owner in between, as it would with file_put(). */
 static bool replace_file(int folder, const char *name, const char *text,
                          const struct conf_owner *owner, struct fault *fault)
 {
@@ -216,7 +223,7 @@ bool conf_put(const struct host *host, const char *path, const char *text,
     if (folder < 0)
         return false;
     RIGHTS_OF(writer);
-    return ((!backup || keep_former(folder, name, backup, fault)) &&
+    return ((!backup || link_backup(folder, name, backup, fault)) &&
             replace_file(folder, name, text, owner, fault)) ||
            fault_within(fault, path);
 }

@@ -22,22 +22,23 @@ struct conf_owner conf_share_with(const struct host *host, const struct host_use
 /* Gives an open file these rights; its owner changes only if we are root. False with errno. */
 bool conf_set_rights(int fd, const struct conf_owner *owner);
 
-/* The text of a file that gives these settings (free), or NULL with a fault: there is a value that no file can hold. */
+/* Returns the text of a file with these settings (free), or NULL with a fault if a value cannot be
+ * written. */
 char *conf_text(const struct settings *settings, const char *path, struct fault *fault);
 
 /* Whether nobody but the agent should read the file: a password in a URL, the arguments of a command. */
 bool conf_is_secret(const struct settings *settings);
 
-/* What is in the file; NULL with a fault when there is none (*missing) or it cannot be read. The example that is installed
- * counts as none: nobody has answered anything in it. */
+/* Reads a configuration. Returns NULL if it is missing (`missing` is set) or unreadable. The
+ * installed example counts as missing. */
 struct settings *conf_read(const struct host *host, const char *name, bool *missing,
                            struct fault *fault);
 
 /* Adds a line for each setting that differs: "- " what was, "+ " what is. `before` may be NULL. */
 void conf_difference(const struct settings *before, const struct settings *after, json_t *lines);
 
-/* Puts a text into a file, in one step; backup (HOST_PATH_MAX) becomes the name of what was there before, "" for nothing. With
- * NULL that is not kept. */
+/* Replaces a file atomically. Unless `backup` (HOST_PATH_MAX) is NULL, the old file is kept, and
+ * `backup` gets its name, or "" if there was none. */
 MUST_CHECK bool conf_put(const struct host *host, const char *path, const char *text,
                          const struct conf_owner *owner, char *backup, struct fault *fault);
 

@@ -1,3 +1,4 @@
+/* Chooses the systemd sandboxing lines for the agent's service. */
 #include "node/setup/confine.h"
 
 #include <string.h>

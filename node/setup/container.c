@@ -27,7 +27,7 @@ struct engine {
     const char *podman; /* its socket; NULL: Docker's */
 };
 
-static int loop_leave(zloop_t *loop, int timer, void *owner)
+static int on_leave_timer(zloop_t *loop, int timer, void *owner)
 {
     (void)loop;
     (void)timer;
@@ -35,19 +35,20 @@ static int loop_leave(zloop_t *loop, int timer, void *owner)
     return -1;
 }
 
-static void on_reply(void *owner, const struct docker_reply *reply)
+static void on_engine_replied(void *owner, const struct docker_reply *reply)
 {
     struct engine *engine = owner;
     engine->body = reply->ok ? json_incref(reply->body) : NULL;
     if (!reply->ok)
         snprintf(engine->fault, FAULT_MAX, "%s", reply->text);
-    zloop_timer(engine->loop, 1, 1, loop_leave, NULL);
+    zloop_timer(engine->loop, 1, 1, on_leave_timer, NULL);
 }
 
-/* The reply's body (json_decref); NULL with the fault. */
-static json_t *ask(struct engine *engine, const char *path)
+/* Sends a GET to the Docker Engine and waits. Returns the reply's body (json_decref), or NULL with
+ * the engine's fault. */
+static json_t *query_engine(struct engine *engine, const char *path)
 {
-    const struct docker_request request = {.owner = engine, .done = on_reply};
+    const struct docker_request request = {.owner = engine, .done = on_engine_replied};
     struct docker_call *call = NULL;
     docker_send(engine->docker, &call, &request, "%s", path);
     zloop_start(engine->loop);
@@ -56,20 +57,22 @@ static json_t *ask(struct engine *engine, const char *path)
 
 /* --- one container --- */
 
-static const json_t *inside(const json_t *object, const char *one, const char *two)
+static const json_t *get_nested_value(const json_t *object, const char *one, const char *two)
 {
     return json_object_get(json_object_get(object, one), two);
 }
 
-/* Where the host reaches a port of the container; "" when it does not. */
-static void published(const json_t *about, const char *listens, char out[HOST_WORD_MAX])
+/* Writes the URL at which the host reaches the container's address `listens`; "" if that port is
+ * not published. */
+static void find_published_url(const json_t *about, const char *listens, char out[HOST_WORD_MAX])
 {
     const char *colon = strrchr(listens, ':');
     char name[32];
     snprintf(name, sizeof name, "%.10s/tcp", colon ? colon + 1 : RPC_PORT);
-    const json_t *ports = json_object_get(inside(about, "NetworkSettings", "Ports"), name);
+    const json_t *ports =
+        json_object_get(get_nested_value(about, "NetworkSettings", "Ports"), name);
     if (json_array_size(ports) == 0) /* it is stopped */
-        ports = json_object_get(inside(about, "HostConfig", "PortBindings"), name);
+        ports = json_object_get(get_nested_value(about, "HostConfig", "PortBindings"), name);
     const json_t *first = json_array_get(ports, 0);
     const char *host = in_text(first, "HostIp"), *port = in_text(first, "HostPort");
     *out = '\0';
@@ -81,13 +84,14 @@ static void published(const json_t *about, const char *listens, char out[HOST_WO
              all ? "127.0.0.1" : host, port);
 }
 
-/* What runs in it, when its own command is none of a node: an entry point that starts the node when it is asked to. */
-static bool top_find(struct engine *engine, const struct host *host, const char *id,
-                     struct host_node *node)
+/* Looks for a node among the container's processes, for an entry point that starts the node later.
+ * Returns whether it has found one. */
+static bool find_node_process(struct engine *engine, const struct host *host, const char *id,
+                              struct host_node *node)
 {
     char path[DOCKER_PATH_MAX];
     snprintf(path, sizeof path, "/containers/%.80s/top", id);
-    json_t *top = node->runs ? ask(engine, path) : NULL;
+    json_t *top = node->runs ? query_engine(engine, path) : NULL;
     const json_t *process;
     size_t index;
     bool found = false;
@@ -101,7 +105,8 @@ static bool top_find(struct engine *engine, const struct host *host, const char 
     return found;
 }
 
-static json_t *command_of(const json_t *about)
+/* Returns the container's command line as a new array of words. */
+static json_t *get_container_command(const json_t *about)
 {
     json_t *words = json_array();
     assert(words);
@@ -110,8 +115,8 @@ static json_t *command_of(const json_t *about)
     return words;
 }
 
-/* The home as the host has it. */
-static void home_outside(const struct host *container, struct host_node *node)
+/* Replaces the node's home in the container by its path on the host; "" if it is not mounted. */
+static void map_home_to_host(const struct host *container, struct host_node *node)
 {
     char path[HOST_PATH_MAX];
     size_t root = strlen(container->outside->root);
@@ -124,8 +129,8 @@ static void home_outside(const struct host *container, struct host_node *node)
     snprintf(node->home, sizeof node->home, "%s", path + (within ? root : 0));
 }
 
-/* A container that only waits for somebody to start the node in it: a home is mounted there. */
-static bool home_find(const struct host *container, struct host_node *node)
+/* Looks for a node's home among the mounts of a container in which the node is not started yet. */
+static bool find_mounted_home(const struct host *container, struct host_node *node)
 {
     const json_t *mount;
     size_t index;
@@ -138,33 +143,35 @@ static bool home_find(const struct host *container, struct host_node *node)
     return false;
 }
 
-static void container_read(struct engine *engine, const json_t *about, struct host_nodes *nodes)
+/* Adds the node in the inspected container `about` to `nodes`, if it has one. */
+static void add_container_node(struct engine *engine, const json_t *about, struct host_nodes *nodes)
 {
     const struct host container = {
         .root_fd = -1, .outside = engine->host, .mounts = json_object_get(about, "Mounts")};
     struct host_node node = {.keeper = KEEPER_CONTAINER, .engine = engine->podman};
     const char *name = in_text(about, "Name");
-    const json_t *labels = inside(about, "Config", "Labels");
-    json_t *words = command_of(about);
+    const json_t *labels = get_nested_value(about, "Config", "Labels");
+    json_t *words = get_container_command(about);
     node.environment = json_object();
     assert(node.environment);
-    node.runs = json_is_true(inside(about, "State", "Running"));
+    node.runs = json_is_true(get_nested_value(about, "State", "Running"));
     snprintf(node.container, sizeof node.container, "%s", name + (*name == '/'));
     snprintf(node.service, sizeof node.service, "%s",
              in_text(labels, "com.docker.compose.service"));
-    words_assign_all(node.environment, inside(about, "Config", "Env"));
+    words_assign_all(node.environment, get_nested_value(about, "Config", "Env"));
     bool found = program_read(&container, words, node.environment, &node) ||
-                 top_find(engine, &container, in_text(about, "Id"), &node);
+                 find_node_process(engine, &container, in_text(about, "Id"), &node);
     json_decref(words);
     const char *folder = in_text(json_object_get(about, "Config"), "WorkingDir");
-    if (found ? !node_complete(&container, folder, NULL, &node) : !home_find(&container, &node)) {
+    if (found ? !node_complete(&container, folder, NULL, &node)
+              : !find_mounted_home(&container, &node)) {
         host_node_clear(&node);
         return;
     }
     if (strcmp(in_text(json_object_get(about, "HostConfig"), "NetworkMode"), "host") != 0)
-        published(about, node.listens, node.rpc);
+        find_published_url(about, node.listens, node.rpc);
     if (*node.home)
-        home_outside(&container, &node);
+        map_home_to_host(&container, &node);
     host_nodes_add(engine->host, nodes, &node);
 }
 
@@ -185,17 +192,17 @@ void host_containers(const struct host *host, const char *socket, struct host_no
     engine.loop = zloop_new();
     assert(engine.loop);
     engine.docker = docker_create(engine.loop, place, TIMEOUT_MS, &fault);
-    json_t *list = engine.docker ? ask(&engine, "/containers/json?all=1") : NULL;
+    json_t *list = engine.docker ? query_engine(&engine, "/containers/json?all=1") : NULL;
     if (!engine.docker)
         snprintf(nodes->docker, sizeof nodes->docker, "%s", fault.text);
     json_array_foreach(list, index, one)
     {
         snprintf(path, sizeof path, "/containers/%.80s/json", in_text(one, "Id"));
-        json_t *whole = ask(&engine, path);
+        json_t *whole = query_engine(&engine, path);
         const char *name = in_text(whole, "Name");
         size_t length = strlen(name), end = strlen(REPLACED);
         if (whole && (length <= end || strcmp(name + length - end, REPLACED) != 0))
-            container_read(&engine, whole, nodes);
+            add_container_node(&engine, whole, nodes);
         json_decref(whole);
     }
     json_decref(list);

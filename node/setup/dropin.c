@@ -1,3 +1,4 @@
+/* Builds the text of setup.conf, the drop-in of the agent's service. */
 #include "node/setup/dropin.h"
 
 #include <assert.h>
@@ -19,7 +20,8 @@ char *dropin_read_text(const struct host *host, const char *service)
     return host_text(host, path);
 }
 
-static const char *find_second_part(const char *text)
+/* Returns where the drop-in's confinement lines start in its text, or NULL. */
+static const char *find_confinement_part(const char *text)
 {
     if (!text || strncmp(text, DROPIN_CONFINED, strlen(DROPIN_CONFINED)) == 0)
         return text;
@@ -29,12 +31,12 @@ static const char *find_second_part(const char *text)
 
 bool dropin_is_confined(const char *text)
 {
-    return find_second_part(text) != NULL;
+    return find_confinement_part(text) != NULL;
 }
 
 json_t *dropin_list_first_part(const char *text)
 {
-    const char *end = find_second_part(text);
+    const char *end = find_confinement_part(text);
     json_t *lines = json_array();
     assert(lines);
     while (text && *text && text != end) {
@@ -64,6 +66,8 @@ static void copy_node_variables(const struct service_plan *plan, const json_t *k
     }
 }
 
+/* Adds the drop-in's lines for an agent that starts the node itself: the old unit's settings and
+ * the node's variables. */
 static void add_process_lines(const struct service_plan *plan, json_t *lines, json_t *secrets)
 {
     struct unit unit = {.name = ""};
@@ -86,7 +90,8 @@ static void add_process_lines(const struct service_plan *plan, json_t *lines, js
     old_unit_allow_writing(plan->node->home, lines);
 }
 
-/* The installed unit runs as SERVICE_USER, who may not talk to the Engine. */
+/* Adds the lines for an agent that does not start the node itself. The installed unit runs as
+ * SERVICE_USER, who cannot use the Docker Engine. */
 static void add_driver_lines(const struct service_plan *plan, json_t *lines)
 {
     char group[65];
@@ -103,8 +108,8 @@ static void add_driver_lines(const struct service_plan *plan, json_t *lines)
 
 /* --- additions to the first part --- */
 
-/* The last line counts. */
-static void set_user(const struct service_plan *plan, json_t *lines)
+/* Appends User= unless the lines already select the plan's user. The last such line counts. */
+static void add_user_line(const struct service_plan *plan, json_t *lines)
 {
     const char *user = words_find_key(lines, "User=");
     if (strcmp(user ? user + strlen("User=") : SERVICE_USER, plan->user) == 0 &&
@@ -115,7 +120,8 @@ static void set_user(const struct service_plan *plan, json_t *lines)
     words_add(lines, line);
 }
 
-/* The scripts of packages write to /usr and /proc/sys, and load profiles of AppArmor through /sys. */
+/* Lifts the write protection of system folders if hooks run: package scripts write to /usr and
+ * /proc/sys, and load AppArmor profiles through /sys. */
 static void allow_installs(const struct service_plan *plan, json_t *lines)
 {
     static const char *const openings[] = {"ProtectSystem=no", "ProtectKernelTunables=no"};
@@ -144,7 +150,8 @@ void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t 
     json_decref(before);
 }
 
-/* An earlier release dropped the old unit's confinement. The first line names that unit. */
+/* Adds the old unit's confinement, which an earlier release dropped. The drop-in's first line names
+ * that unit. */
 static void restore_old_confinement(const struct service_plan *plan, json_t *lines)
 {
     char name[HOST_WORD_MAX];
@@ -160,8 +167,9 @@ static void restore_old_confinement(const struct service_plan *plan, json_t *lin
     unit_clear(&unit);
 }
 
-/* It stands first, since the files of the old unit win over its variables. */
-static void name_secrets_file(const char *path, json_t *lines)
+/* Inserts EnvironmentFile= for the secret variables. It comes first, since the old unit's files
+ * override its variables. */
+static void add_secrets_file_line(const char *path, json_t *lines)
 {
     char line[HOST_PATH_MAX];
     size_t section = words_find_word(lines, SECTION);
@@ -172,7 +180,8 @@ static void name_secrets_file(const char *path, json_t *lines)
 
 /* --- the second part --- */
 
-/* `systemctl edit` writes override.conf, which systemd reads before setup.conf: the operator's keys win only if ours are left out. */
+/* Adds the lines of the operator's own drop-ins. systemd reads override.conf before setup.conf, so
+ * their keys win only if setup leaves them out. */
 static void add_operator_lines(const struct service_plan *plan, json_t *lines)
 {
     const char *const services[] = {plan->service, strchr(plan->service, '@') ? "stagger@" : NULL};
@@ -190,7 +199,8 @@ static void add_operator_lines(const struct service_plan *plan, json_t *lines)
     }
 }
 
-static json_t *list_second_part(const struct service_plan *plan, const json_t *first)
+/* Returns a new list of the confinement lines, without keys that `first` or the operator sets. */
+static json_t *list_confinement_lines(const struct service_plan *plan, const json_t *first)
 {
     json_t *lines = json_array(), *others = json_copy((json_t *)first);
     assert(lines && others);
@@ -207,9 +217,10 @@ static json_t *list_second_part(const struct service_plan *plan, const json_t *f
 
 bool dropin_is_current(const struct service_plan *plan, const char *text)
 {
-    json_t *first = dropin_list_first_part(text), *second = list_second_part(plan, first);
+    json_t *first = dropin_list_first_part(text), *second = list_confinement_lines(plan, first);
     char *expected = words_join_lines(second);
-    bool is_current = dropin_is_confined(text) && strcmp(find_second_part(text), expected) == 0;
+    bool is_current =
+        dropin_is_confined(text) && strcmp(find_confinement_part(text), expected) == 0;
     free(expected);
     json_decref(first);
     json_decref(second);
@@ -218,7 +229,8 @@ bool dropin_is_current(const struct service_plan *plan, const char *text)
 
 /* --- the whole --- */
 
-/* Once the agent runs the node, nothing but the first part knows what the old unit had. */
+/* Returns whether the drop-in's existing user and unit settings stay. Once the agent runs the node,
+ * nothing else records what the old unit had. */
 static bool keeps_first_part(const struct service_plan *plan, const json_t *first)
 {
     bool is_only_source =
@@ -245,12 +257,12 @@ void dropin_write_texts(const struct service_plan *plan, struct service_file *dr
             restore_old_confinement(plan, lines);
     }
     if (json_array_size(lines) > 0 && (!keeps || plan->names_user))
-        set_user(plan, lines);
+        add_user_line(plan, lines);
     if (json_array_size(lines) > 0 && (!keeps || is_ours))
         allow_installs(plan, lines);
     if (json_object_size(secrets) > 0)
-        name_secrets_file(variables->path, lines);
-    json_t *second = plan->confines ? list_second_part(plan, lines) : NULL;
+        add_secrets_file_line(variables->path, lines);
+    json_t *second = plan->confines ? list_confinement_lines(plan, lines) : NULL;
     (void)json_array_extend(lines, second);
     dropin->text = json_array_size(lines) > 0 ? words_join_lines(lines) : NULL;
     variables->text = environment_write_file(hidden, secrets);

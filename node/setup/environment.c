@@ -1,3 +1,4 @@
+/* Sorts the service's variables into public ones and secrets, and formats both for systemd. */
 #include "node/setup/environment.h"
 
 #include <assert.h>

@@ -1,4 +1,4 @@
-/* Nodes by their homes alone: nobody runs them, or nobody who could be found. */
+/* Finds nodes by their home folders alone, when no process or unit was found. */
 #include <assert.h>
 #include <glob.h>
 #include <stdio.h>
@@ -11,8 +11,8 @@
 
 #define CONFIG "/config/config.toml"
 
-/* The only program in the first version of cosmovisor's tree. */
-static void tree_read(const struct host *host, struct host_node *node)
+/* Sets the node's name to that of the only file in cosmovisor/genesis/bin, or to "". */
+static void read_binary_name(const struct host *host, struct host_node *node)
 {
     char folder[HOST_PATH_MAX];
     uint32_t count = 0;
@@ -36,7 +36,7 @@ bool host_home(const struct host *host, const char *home, struct host_node *node
     snprintf(node->home, sizeof node->home, "%s", home);
     if (!words_can_show(home) || !node_home_read(host, node))
         return false;
-    tree_read(host, node);
+    read_binary_name(host, node);
     if (host_owner(host, home, &user))
         snprintf(node->user, sizeof node->user, "%s", user.name);
     node->args = json_array();

@@ -1,3 +1,4 @@
+/* Resolves paths and users on the host or in a --root tree, and merges the discovered nodes. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* O_PATH, syscall, fgetpwent */
 #endif
@@ -43,8 +44,8 @@ bool host_open(struct host *host, const char *root, struct fault *fault)
 
 /* --- paths --- */
 
-/* A path in the tree with its links followed as if the tree were "/". False: it is not there. */
-static bool path_follow(const struct host *host, const char *path, char out[HOST_PATH_MAX])
+/* Resolves a path's links as if the --root tree were "/". Returns false if it does not exist. */
+static bool resolve_in_root(const struct host *host, const char *path, char out[HOST_PATH_MAX])
 {
     struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT};
     char self[64];
@@ -53,8 +54,9 @@ static bool path_follow(const struct host *host, const char *path, char out[HOST
     return fd >= 0 && disk_link(AT_FDCWD, self, out, HOST_PATH_MAX);
 }
 
-/* A container's path by what is mounted there. */
-static void path_inside(const struct host *host, const char *path, char out[HOST_PATH_MAX])
+/* Maps a container's path to the host by its mounts; to a path that never exists if it is not
+ * mounted. */
+static void map_container_path(const struct host *host, const char *path, char out[HOST_PATH_MAX])
 {
     char source[HOST_PATH_MAX];
     const json_t *mount, *best = NULL;
@@ -81,20 +83,20 @@ void host_path(const struct host *host, const char *path, char out[HOST_PATH_MAX
 {
     char parent[HOST_PATH_MAX], above[HOST_PATH_MAX];
     if (host && host->outside) {
-        path_inside(host, path, out);
+        map_container_path(host, path, out);
         return;
     }
     if (!host || host->root_fd < 0) {
         snprintf(out, HOST_PATH_MAX, "%s", path);
         return;
     }
-    if (path_follow(host, path, out))
+    if (resolve_in_root(host, path, out))
         return;
     snprintf(parent, sizeof parent, "%s", path);
     char *slash = strrchr(parent, '/');
     if (slash && slash > parent) {
         *slash = '\0';
-        if (path_follow(host, parent, above)) {
+        if (resolve_in_root(host, parent, above)) {
             snprintf(out, HOST_PATH_MAX, "%.3000s/%.1000s", above, slash + 1);
             return;
         }
@@ -158,7 +160,7 @@ json_t *host_texts(const struct host *host, const char *pattern)
 
 /* --- users --- */
 
-static bool user_take(const struct passwd *entry, struct host_user *user)
+static bool copy_passwd_entry(const struct passwd *entry, struct host_user *user)
 {
     if (!entry)
         return false;
@@ -175,14 +177,14 @@ bool host_user(const struct host *host, const char *name, struct host_user *user
     uint64_t number;
     bool numeric = input_whole(name, &number);
     if (host->root_fd < 0 && !host->outside)
-        return user_take(numeric ? getpwuid((uid_t)number) : getpwnam(name), user);
+        return copy_passwd_entry(numeric ? getpwuid((uid_t)number) : getpwnam(name), user);
     host_path(host, "/etc/passwd", path);
     FILE *STREAMED file = fopen(path, "re");
     const struct passwd *entry = NULL;
     while (file && (entry = fgetpwent(file)))
         if (numeric ? entry->pw_uid == number : strcmp(entry->pw_name, name) == 0)
             break;
-    return user_take(entry, user);
+    return copy_passwd_entry(entry, user);
 }
 
 bool host_owner(const struct host *host, const char *path, struct host_user *user)
@@ -260,9 +262,10 @@ void host_nodes_clear(struct host_nodes *nodes)
         host_node_clear(&nodes->list[--nodes->count]);
 }
 
-/* Where systemd runs, a process without a unit is really none of a unit's. Two have found the same home. Containers come first, then what runs, then units: one that does not run counts when
- * nobody else has the node. */
-static void node_merge(const struct host *host, struct host_node *known, struct host_node *node)
+/* Merges `node` into `known`, two findings of the same node, and takes ownership of `node`.
+ * Containers come first, then what runs, then units: a stopped unit counts only if nothing else has
+ * the node. Where systemd runs, a process without a unit really has none. */
+static void merge_nodes(const struct host *host, struct host_node *known, struct host_node *node)
 {
     bool is_its_own = strcmp(known->unit, node->unit) == 0, replaces = false;
     bool below = node->pid && node->keeper == known->keeper;
@@ -321,7 +324,7 @@ void host_nodes_add(const struct host *host, struct host_nodes *nodes, struct ho
         if (host_same(host, known->home, node->home) ||
             (*node->unit && strcmp(known->unit, node->unit) == 0 &&
              (!*node->home || !*known->home))) {
-            node_merge(host, known, node);
+            merge_nodes(host, known, node);
             return;
         }
     }

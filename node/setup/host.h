@@ -40,7 +40,8 @@ struct host {
 
 MUST_CHECK bool host_open(struct host *host, const char *root, struct fault *fault);
 
-/* Where a path of the host lies for us. The last part need not exist. */
+/* Writes the path at which this process reaches a path of the host. The last part need not
+ * exist. */
 void host_path(const struct host *host, const char *path, char out[HOST_PATH_MAX]);
 
 /* Writes the folder in which a path lies, and returns the name in it. */
@@ -65,9 +66,9 @@ struct host_user {
     gid_t gid;
 };
 
-/* By name, or by number in decimal digits. */
+/* Looks up a user by name or decimal uid. Returns false if there is none. */
 bool host_user(const struct host *host, const char *name, struct host_user *user);
-/* Whose a file or folder is; false: nobody can tell. */
+/* Looks up the owner of a file or folder. Returns false if that is unknown. */
 bool host_owner(const struct host *host, const char *path, struct host_user *user);
 /* Returns whether no other user is in this user's own group. */
 bool host_has_own_group(const struct host *host, const struct host_user *user);
@@ -103,25 +104,30 @@ struct host_nodes {
     char docker[FAULT_MAX];
 };
 
-/* `socket`: of the Docker Engine. host_nodes_clear() is due. */
+/* Discovers the host's nodes. `socket` is the Docker Engine's. Free them with
+ * host_nodes_clear(). */
 void host_look(const struct host *host, const char *socket, struct host_nodes *nodes);
 void host_nodes_clear(struct host_nodes *nodes);
 
-/* Whether both are one folder, also where a link leads to it. */
+/* Returns whether both paths are the same folder, even through a link. */
 bool host_same(const struct host *host, const char *one, const char *other);
 
-/* The node of a home that was named; its binary is the one of cosmovisor's tree, if there is one. False: it is no home. */
+/* Fills in the node of this home, with the binary in cosmovisor's folders, if any. Returns false if
+ * it is not a node's home. */
 bool host_home(const struct host *host, const char *home, struct host_node *node);
 
-/* The shell script that has started this process, and may do so again; 0: none has. */
+/* Returns the pid of the shell script that has started this process, and might do so again; 0 if
+ * none has. */
 pid_t host_script_of(const struct host *host, pid_t pid);
 
 /* --- for the files that look --- */
 
-/* Forgets what cannot be written or shown as it is: the node's user has chosen these texts. */
+/* Clears the node's strings that cannot be written or shown safely: the node's user has chosen
+ * them. */
 void host_node_check(struct host_node *node);
 
-/* The node is the list's then, or what it tells of one that is there already, with all that it owns. */
+/* Adds the node to the list, or merges it with the same node there. Takes ownership of its
+ * contents. */
 void host_nodes_add(const struct host *host, struct host_nodes *nodes, struct host_node *node);
 void host_node_clear(struct host_node *node);
 

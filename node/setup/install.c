@@ -1,3 +1,4 @@
+/* Creates the agent's folders and user, and cosmovisor's folders in the node's home. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* O_PATH, chroot, unshare */
 #endif
@@ -58,9 +59,10 @@ bool install_folder(const struct host *host, const char *path, const struct conf
     return true;
 }
 
-/* The previous owner can still move things about, so each entry is held by a descriptor, and what is another's stays so. */
-static bool hand_over_entry(int folder, const char *name, uid_t previous,
-                            const struct conf_owner *owner, int depth)
+/* Gives an entry and its contents to `owner`. The previous owner can still move files, so each is
+ * held by a descriptor; a third user's file stays as it is. */
+static bool chown_recursively(int folder, const char *name, uid_t previous,
+                              const struct conf_owner *owner, int depth)
 {
     struct stat about;
     int OPENED entry = openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
@@ -72,7 +74,7 @@ static bool hand_over_entry(int folder, const char *name, uid_t previous,
     if (S_ISDIR(about.st_mode) && depth < DEPTH_MAX) {
         DIR *LISTED list = disk_list(entry);
         for (const char *inner; (inner = disk_next(list)) != NULL;)
-            if (!hand_over_entry(entry, inner, previous, owner, depth + 1))
+            if (!chown_recursively(entry, inner, previous, owner, depth + 1))
                 return false;
     }
     return fchownat(entry, "", owner->uid, owner->gid, AT_EMPTY_PATH) == 0;
@@ -94,7 +96,7 @@ bool install_hand_over(const struct host *host, const char *path, const struct c
     if (about.st_uid != user)
         return fault_set(fault, "%.200s is a user's link to a folder of someone else; remove it",
                          path);
-    return hand_over_entry(folder, ".", about.st_uid, owner, 0) || disk_fault(path, fault);
+    return chown_recursively(folder, ".", about.st_uid, owner, 0) || disk_fault(path, fault);
 }
 
 bool install_allows(const struct host *host, const char *path, const struct host_user *user,
@@ -226,7 +228,8 @@ static bool copy_binary(const struct host *host, int from, const char *path,
     return false;
 }
 
-/* The link is the user's, so that anyone who follows it does so with the user's rights. */
+/* Creates `path` as a link to cosmovisor's folder `tree`. The link is the user's, so anyone who
+ * follows it does so with that user's rights. */
 static bool link_tree(const struct host *host, const char *tree, const char *path,
                       const struct conf_owner *owner, struct fault *fault)
 {

@@ -4,7 +4,7 @@
 
 #include "node/setup/conf.h"
 
-/* Made with those above it; one that is there stays as it is. */
+/* Creates a folder and its parents. An existing one stays as it is. */
 MUST_CHECK bool install_folder(const struct host *host, const char *path,
                                const struct conf_owner *owner, struct fault *fault);
 
@@ -19,19 +19,21 @@ bool install_allows(const struct host *host, const char *path, const struct host
 /* Gives a file or folder these rights, unless it is a link. Returns whether anything had to be changed. */
 bool install_owner(const struct host *host, const char *path, const struct conf_owner *owner);
 
-/* A system user, by useradd(8). */
+/* Creates a system user with useradd(8), and looks it up. */
 MUST_CHECK bool install_user(const struct host *host, const char *name, const char *home,
                              struct host_user *user, struct fault *fault);
 
-/* This process is the user's from here on, and sees nothing but the host: for a child, or who is about to end. It gets the group of
- * the Engine's socket if the service of these settings does. */
+/* Switches this process to the user for good, inside the --root tree if there is one: for a child,
+ * or a process about to exit. It gets the Engine socket's group if the service does. */
 MUST_CHECK bool install_become(const struct host *host, const struct host_user *user,
                                const struct settings *settings);
 
-/* cosmovisor's tree in the node's home, with its present program as the first version; a link where cosmovisor has it elsewhere
- * (DAEMON_HOME). Nothing to do when there is one. */
+/* Returns whether cosmovisor keeps its folders outside the node's home (DAEMON_HOME), and writes
+ * their path. */
 bool install_tree_elsewhere(const struct host *host, const struct host_node *node,
                             char tree[HOST_PATH_MAX]);
+/* Creates cosmovisor's folders in the node's home, with the present binary as the first version, or
+ * a link to them if they are elsewhere. Does nothing if they exist. */
 MUST_CHECK bool install_tree(const struct host *host, const struct host_node *node,
                              const struct conf_owner *owner, bool *changed, struct fault *fault);
 

@@ -1,3 +1,4 @@
+/* Imports the account's key into the key store, encrypted with a generated passphrase. */
 #include "node/setup/key.h"
 
 #include <openssl/rand.h>
@@ -36,16 +37,19 @@ bool key_read(const char *option, const char *from, const struct hd_path *path,
               struct secret_key *key, enum keys_text *kind, struct fault *fault)
 {
     struct secret text SECRET_WIPED = SECRET_NONE;
-    bool good = strcmp(from, KEY_STDIN) == 0
-                    ? secret_read_stream("standard input", STDIN_FILENO, SECRET_TEXT_MAX,
-                                         SECRET_TEXT, &text, fault)
-                : strcmp(from, KEY_TERMINAL) == 0
-                    ? prompt_line("Mnemonic or private key (not shown): ", false, &text, fault)
-                    : secret_read_file(option, from, SECRET_TEXT_MAX, SECRET_TEXT, &text, fault);
+    bool good;
+    if (strcmp(from, KEY_STDIN) == 0)
+        good = secret_read_stream("standard input", STDIN_FILENO, SECRET_TEXT_MAX, SECRET_TEXT,
+                                  &text, fault);
+    else if (strcmp(from, KEY_TERMINAL) == 0)
+        good = prompt_line("Mnemonic or private key (not shown): ", false, &text, fault);
+    else
+        good = secret_read_file(option, from, SECRET_TEXT_MAX, SECRET_TEXT, &text, fault);
     return good && keys_from_text(text.bytes, text.size, path, key, kind, fault);
 }
 
-static bool passphrase_make(const struct key_place *place, struct fault *fault)
+/* Writes a random passphrase to its file, unless that exists. */
+static bool create_passphrase_file(const struct key_place *place, struct fault *fault)
 {
     uint8_t bytes[PASSPHRASE_SIZE];
     char text[HEX_TEXT(PASSPHRASE_SIZE) + 1];
@@ -62,8 +66,8 @@ static bool passphrase_make(const struct key_place *place, struct fault *fault)
     return good;
 }
 
-static bool is_the_same(const struct key_place *place, const struct secret_key *key,
-                        struct fault *fault)
+static bool check_stored_key_matches(const struct key_place *place, const struct secret_key *key,
+                                     struct fault *fault)
 {
     uint8_t public_key[ACCOUNT_PUBLIC_SIZE];
     struct sealed_key sealed;
@@ -99,7 +103,8 @@ static bool read_passphrase(const struct key_place *place, struct secret *passph
            passphrase_read(&source, PASSPHRASE_SEALS, place->name, passphrase, fault);
 }
 
-/* The folder becomes the agent's first, and then its user writes the key. */
+/* Writes the encrypted key to the store. The folder becomes the agent's first, and then its user
+ * writes the key. */
 static bool save_key(const struct key_place *place, const struct sealed_key *sealed,
                      struct fault *fault)
 {
@@ -122,9 +127,9 @@ bool key_import(const struct key_place *place, const char *from, bool *changed, 
     if (!keys_name_check(place->name, fault) || !read_imported_key(from, &key, fault))
         return false;
     if (key_is_there(place))
-        return is_the_same(place, &key, fault);
+        return check_stored_key_matches(place, &key, fault);
     *changed = true;
-    return passphrase_make(place, fault) && read_passphrase(place, &passphrase, fault) &&
+    return create_passphrase_file(place, fault) && read_passphrase(place, &passphrase, fault) &&
            keys_seal(place->name, &key, passphrase.bytes, KEYS_COST, &sealed, fault) &&
            save_key(place, &sealed, fault);
 }

@@ -19,16 +19,18 @@ struct key_place {
     struct conf_owner owner; /* of all that is made */
 };
 
-/* What a store's key is called: its only one's name, else "validator". */
+/* Writes the name of the store's only key, or else "validator". */
 void key_name(const struct host *host, const char *directory, char out[65]);
 
 bool key_is_there(const struct key_place *place);
 
-/* The mnemonic or raw key in a file, which `option` has named, or from KEY_STDIN or KEY_TERMINAL. */
+/* Reads a mnemonic or raw key from the file that `option` specifies, or from KEY_STDIN or
+ * KEY_TERMINAL. */
 MUST_CHECK bool key_read(const char *option, const char *from, const struct hd_path *path,
                          struct secret_key *key, enum keys_text *kind, struct fault *fault);
 
-/* *changed stays as it is when the store has this key already. A fault when it has another one of that name. */
+/* Encrypts the key in `from` into the store and sets `changed`, unless it is there already. Fails
+ * if a different key has that name. */
 MUST_CHECK bool key_import(const struct key_place *place, const char *from, bool *changed,
                            struct fault *fault);
 

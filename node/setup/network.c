@@ -1,3 +1,4 @@
+/* Queries the node for its chain, and checks that the account owns its validator. */
 #define _GNU_SOURCE /* memmem */
 #include "node/setup/network.h"
 
@@ -17,7 +18,7 @@
 #define GENESIS_PART ((size_t)1 << 20)
 #define GENESIS_MOST ((size_t)256 << 20)
 
-static bool is_own(const char *url)
+static bool is_loopback_url(const char *url)
 {
     const char *host = strstr(url, "://");
     host = host ? host + 3 : url;
@@ -25,8 +26,8 @@ static bool is_own(const char *url)
            strncmp(host, "[::1]:", 6) == 0;
 }
 
-/* From the port on; "" for none. */
-static const char *port_of(const char *url)
+/* Returns the rest of the URL from the port's colon, or "". */
+static const char *find_url_port(const char *url)
 {
     const char *host = strstr(url, "://");
     const char *end = host ? strrchr(host + 3, ':') : NULL;
@@ -35,13 +36,14 @@ static const char *port_of(const char *url)
 
 bool network_same_url(const char *one, const char *other)
 {
-    size_t length = strcspn(port_of(one), "/");
+    size_t length = strcspn(find_url_port(one), "/");
     return strcmp(one, other) == 0 ||
-           (is_own(one) && is_own(other) && length > 0 && strcspn(port_of(other), "/") == length &&
-            strncmp(port_of(one), port_of(other), length) == 0);
+           (is_loopback_url(one) && is_loopback_url(other) && length > 0 &&
+            strcspn(find_url_port(other), "/") == length &&
+            strncmp(find_url_port(one), find_url_port(other), length) == 0);
 }
 
-static bool status_ask(struct session *session, struct network *network, struct fault *fault)
+static bool query_node_status(struct session *session, struct network *network, struct fault *fault)
 {
     struct reply_status status;
     json_t *result = session_call(session, "status", NULL, 0, NULL, fault);
@@ -55,8 +57,8 @@ static bool status_ask(struct session *session, struct network *network, struct 
     return good;
 }
 
-/* The name that the application gives itself: "SekaiApp", "dcl", "SimApp". */
-static bool kind_ask(struct session *session, struct network *network, struct fault *fault)
+/* Sets the kind of chain from the application's name in abci_info: "SekaiApp", "dcl", "SimApp". */
+static bool query_chain_kind(struct session *session, struct network *network, struct fault *fault)
 {
     struct reply_abci_info info;
     json_t *result = session_call(session, "abci_info", NULL, 0, NULL, fault);
@@ -77,7 +79,7 @@ void network_ask(const char *url, bool named, struct network *network)
         return;
     if (!*url)
         (void)fault_set(&fault, "it has no RPC that this host can reach");
-    else if (!named && !is_own(url))
+    else if (!named && !is_loopback_url(url))
         (void)fault_set(&fault,
                         "%.200s was not asked, since it is not an address of this host; --node URL "
                         "allows it",
@@ -85,8 +87,8 @@ void network_ask(const char *url, bool named, struct network *network)
     else if (settings_read_flag(settings, SETTING_CHAIN_NODE, url, &fault) &&
              settings_read_flag(settings, SETTING_CHAIN_TIMEOUT, PATIENCE, &fault)) {
         struct session *session = session_open("setup", settings, &fault);
-        network->answers =
-            session && status_ask(session, network, &fault) && kind_ask(session, network, &fault);
+        network->answers = session && query_node_status(session, network, &fault) &&
+                           query_chain_kind(session, network, &fault);
         session_close(&session);
     }
     if (!network->answers)
@@ -96,9 +98,11 @@ void network_ask(const char *url, bool named, struct network *network)
 
 /* --- whose validator it is --- */
 
-static enum network_account compare(const struct chain *chain,
-                                    const uint8_t account[ACCOUNT_ADDRESS_SIZE],
-                                    struct fault *fault)
+/* Returns whether the account owns the validator that the node signs for. The fault explains a
+ * mismatch. */
+static enum network_account match_account_to_node(const struct chain *chain,
+                                                  const uint8_t account[ACCOUNT_ADDRESS_SIZE],
+                                                  struct fault *fault)
 {
     static const uint8_t untold[ADDRESS_SIZE];
     const struct chain_facts *facts = chain_facts(chain);
@@ -139,14 +143,16 @@ enum network_account network_account(const struct settings *settings, struct fau
     struct session *session = good ? session_open_any("setup", asked, fault) : NULL;
     enum network_account found = ACCOUNT_UNSURE;
     if (session && session_ask(session, CHAIN_STATUS | CHAIN_RECORDS, NULL, fault))
-        found = compare(session_chain(session), account, fault);
+        found = match_account_to_node(session_chain(session), account, fault);
     session_close(&session);
     settings_destroy(&asked);
     return found;
 }
 
-/* A state of gigabytes is read up to the module that tells, and a large one of another chain is left alone. */
-static const struct chain_driver *chain_of_modules(FILE *file, char *text)
+/* Returns the chain whose module the genesis mentions, the generic one for any other complete
+ * genesis, or NULL. It stops at that module or at GENESIS_MOST, since a state can have gigabytes.
+ * `text` is a buffer of GENESIS_PART bytes. */
+static const struct chain_driver *detect_chain_from_genesis(FILE *file, char *text)
 {
     const struct chain_driver *const *driver;
     size_t kept = 0, size = 1;
@@ -171,7 +177,7 @@ void network_guess(const struct host *host, const struct host_node *node, struct
 {
     FILE *STREAMED file = node_genesis(host, node);
     char *text = file ? malloc(GENESIS_PART) : NULL;
-    const struct chain_driver *chain = text ? chain_of_modules(file, text) : NULL;
+    const struct chain_driver *chain = text ? detect_chain_from_genesis(file, text) : NULL;
     free(text);
     if (*node->name && !(chain && chain->module)) /* a genesis tells most where it names a module */
         chain = chain_driver_of_program(node->name);

@@ -13,10 +13,11 @@ struct network {
     char why[FAULT_MAX]; /* it did not answer, or was not asked */
 };
 
-/* `named`: the URL comes from the operator. "" is no URL. */
+/* Queries the node at `url` ("": none) for its chain. `named` means that the operator has specified
+ * the URL. */
 void network_ask(const char *url, bool named, struct network *network);
 
-/* Whether both lead to one port of this host, whatever they call the host; or are the same. */
+/* Returns whether the URLs are equal, or are loopback URLs with the same port. */
 bool network_same_url(const char *one, const char *other);
 
 /* Whether the account that signs owns the validator that this node signs for; nothing is asked for that needs a passphrase. A
@@ -24,7 +25,7 @@ bool network_same_url(const char *one, const char *other);
 enum network_account { ACCOUNT_FITS, ACCOUNT_UNSURE, ACCOUNT_WRONG };
 enum network_account network_account(const struct settings *settings, struct fault *fault);
 
-/* The chain's kind by its genesis or the name of the program, where nobody has answered. */
+/* Guesses the kind of chain from the node's genesis or binary, for a node that does not answer. */
 void network_guess(const struct host *host, const struct host_node *node, struct network *network);
 
 #endif

@@ -1,4 +1,4 @@
-/* A node's home, and what its files say. */
+/* Finds a node's home, and reads its RPC address and chain id from the files there. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,8 +33,9 @@ void node_rpc_url(const char *listens, char out[HOST_WORD_MAX])
 
 /* --- the chain's id --- */
 
-/* The value of a key of the outermost object; "" when it is not in the text. */
-static void top_text(const char *text, const char *key, char *out, size_t room)
+/* Copies the string value of a top-level key from JSON that can be truncated; "" if it is not
+ * there. */
+static void find_top_level_string(const char *text, const char *key, char *out, size_t room)
 {
     size_t length = strlen(key);
     int depth = 0;
@@ -65,12 +66,12 @@ FILE *node_genesis(const struct host *host, const struct host_node *node)
     return fd < 0 ? NULL : fdopen(fd, "r");
 }
 
-static void chain_read(const struct host *host, struct host_node *node)
+static void read_chain_id(const struct host *host, struct host_node *node)
 {
     FILE *STREAMED file = node_genesis(host, node);
     char *text = file ? calloc(1, GENESIS_LOOK + 1) : NULL;
     if (text && fread(text, 1, GENESIS_LOOK, file) > 0)
-        top_text(text, "chain_id", node->chain_id, sizeof node->chain_id);
+        find_top_level_string(text, "chain_id", node->chain_id, sizeof node->chain_id);
     free(text);
 }
 
@@ -98,12 +99,12 @@ bool node_home_read(const struct host *host, struct host_node *node)
     if (!*node->listens)
         read_rpc_address(host, path, node);
     node_rpc_url(node->listens, node->rpc);
-    chain_read(host, node);
+    read_chain_id(host, node);
     return true;
 }
 
-/* Its arguments and variables as lists that end with NULL; the arguments stay the node's. */
-static void lists_make(const struct host_node *node, char ***args, char ***environment)
+/* Builds NULL-terminated arrays of the node's arguments (borrowed) and variables. */
+static void make_argv_and_envp(const struct host_node *node, char ***args, char ***environment)
 {
     size_t count = json_array_size(node->args), i = 0;
     const char *name;
@@ -124,7 +125,7 @@ static void lists_make(const struct host_node *node, char ***args, char ***envir
     }
 }
 
-static void lists_free(char **args, char **environment)
+static void free_argv_and_envp(char **args, char **environment)
 {
     for (char **pair = environment; *pair; pair++)
         free(*pair);
@@ -143,16 +144,16 @@ void node_unit_tell(const char *name, said_take *take)
         return;
     node.environment = unit_environment(&here, &unit);
     if (program_read(&here, unit.words, node.environment, &node)) {
-        lists_make(&node, &args, &environment);
+        make_argv_and_envp(&node, &args, &environment);
         take(node.name, args, environment);
-        lists_free(args, environment);
+        free_argv_and_envp(args, environment);
     }
     host_node_clear(&node);
     unit_clear(&unit);
 }
 
-/* As people write it: "/srv/./node/", "../node". */
-static void path_clean(char *path)
+/* Removes ".", ".." and extra slashes from a path, in place. */
+static void normalize_path(char *path)
 {
     char *to = path;
     for (const char *from = path; *from;) {
@@ -173,8 +174,10 @@ static void path_clean(char *path)
     *to = '\0';
 }
 
-static bool home_try(const struct host *host, struct host_node *node, const char *folder,
-                     const char *home)
+/* Sets the node's home to `home`, relative to `folder`, and returns whether it has a
+ * config.toml. */
+static bool try_as_home(const struct host *host, struct host_node *node, const char *folder,
+                        const char *home)
 {
     if (!*home)
         return false;
@@ -183,48 +186,53 @@ static bool home_try(const struct host *host, struct host_node *node, const char
     else
         snprintf(node->home, sizeof node->home, "%.2000s/%.2000s", folder,
                  home + (strncmp(home, "~/", 2) == 0 ? 2 : 0));
-    path_clean(node->home);
+    normalize_path(node->home);
     return node_home_read(host, node);
 }
 
-/* ".simapp" may be that of simd, and is not that of apachectl. */
-static bool is_akin(const char *folder, const char *name)
+/* Returns whether a dot folder starts like the binary's name: ".simapp" for simd, not for
+ * apachectl. */
+static bool resembles_binary_name(const char *folder, const char *name)
 {
     return strlen(name) >= 3 && strncmp(folder + 1, name, 3) == 0;
 }
 
-/* What the program takes when nobody says: ~/.sekaid, ~/.dcl, or the only folder there that is the home of such a node. */
-static bool home_guess(const struct host *host, struct host_node *node, const char *user_home)
+/* Finds the binary's default home: ~/.sekaid, ~/.dcl, or the only home there with a similar
+ * name. */
+static bool find_default_home(const struct host *host, struct host_node *node,
+                              const char *user_home)
 {
     char name[80], path[HOST_PATH_MAX], only[HOST_WORD_MAX] = "";
     uint32_t count = 0;
     snprintf(name, sizeof name, ".%s", node->name);
-    if (home_try(host, node, user_home, name))
+    if (try_as_home(host, node, user_home, name))
         return true;
     if (name[strlen(name) - 1] == 'd')
         name[strlen(name) - 1] = '\0';
-    if (strlen(name) > 1 && home_try(host, node, user_home, name))
+    if (strlen(name) > 1 && try_as_home(host, node, user_home, name))
         return true;
     host_path(host, user_home, path);
     DIR *LISTED folder = opendir(path);
     for (const char *entry; (entry = disk_next(folder)) != NULL;) {
-        if (*entry != '.' || !is_akin(entry, node->name) || !home_try(host, node, user_home, entry))
+        if (*entry != '.' || !resembles_binary_name(entry, node->name) ||
+            !try_as_home(host, node, user_home, entry))
             continue;
         snprintf(only, sizeof only, "%s", entry);
         count++;
     }
-    return count == 1 && home_try(host, node, user_home, only);
+    return count == 1 && try_as_home(host, node, user_home, only);
 }
 
-/* Known by name, also before it was ever started. */
-static bool is_known(const struct host_node *node)
+/* Returns whether the binary is known to be a node even without a home. */
+static bool is_known_node_binary(const struct host_node *node)
 {
     return strcmp(node->name, "sekaid") == 0 || strcmp(node->name, "dcld") == 0 || node->cosmovisor;
 }
 
-/* The folder that holds data/, by what is open in it: /srv/node/data/cs.wal/wal. False: it cannot be seen, or data/ is a link. */
-static bool home_held(const struct host *host, const struct said_files *held,
-                      struct host_node *node)
+/* Finds the home from a file that the process has open, such as /srv/node/data/cs.wal/wal. Fails if
+ * it is not visible, or data/ is a link. */
+static bool find_home_from_open_files(const struct host *host, const struct said_files *held,
+                                      struct host_node *node)
 {
     char path[HOST_PATH_MAX];
     const char *const files[] = {held->wal, held->databases};
@@ -232,20 +240,23 @@ static bool home_held(const struct host *host, const struct said_files *held,
         snprintf(path, sizeof path, "%s", files[i]);
         for (int up = i == 0 ? 3 : 1; up > 0 && strrchr(path, '/'); up--)
             *strrchr(path, '/') = '\0';
-        if (home_try(host, node, "", path))
+        if (try_as_home(host, node, "", path))
             return true;
     }
     return false;
 }
 
-/* The user's home, of whom the node runs as. */
-static void user_home(const struct host *host, const struct host_node *node,
-                      char home[HOST_PATH_MAX])
+/* Writes the home directory of the user that runs the node. */
+static void get_user_home(const struct host *host, const struct host_node *node,
+                          char home[HOST_PATH_MAX])
 {
     struct host_user user;
     const char *own = in_text(node->environment, "HOME");
-    bool known = *own || host_user(host, *node->user ? node->user : "root", &user);
-    snprintf(home, HOST_PATH_MAX, "%s", *own ? own : known ? user.home : "/root");
+    if (!*own) {
+        bool known = host_user(host, *node->user ? node->user : "root", &user);
+        own = known ? user.home : "/root";
+    }
+    snprintf(home, HOST_PATH_MAX, "%s", own);
 }
 
 bool node_complete(const struct host *host, const char *folder, const struct said_files *held,
@@ -256,23 +267,24 @@ bool node_complete(const struct host *host, const char *folder, const struct sai
                                             "TM_HOME"};
     char said[NODE_CONFIG_VALUE_MAX] = "", listens[NODE_CONFIG_VALUE_MAX] = "";
     char usual[HOST_PATH_MAX], **args, **environment;
-    lists_make(node, &args, &environment);
+    make_argv_and_envp(node, &args, &environment);
     (void)said_by_words(node->name, args, environment, "home", said); /* --home, SEKAID_HOME */
     (void)said_by_words(node->name, args, environment, "rpc.laddr", listens);
-    lists_free(args, environment);
+    free_argv_and_envp(args, environment);
     snprintf(node->listens, sizeof node->listens, "%.250s", listens);
-    user_home(host, node, usual);
+    get_user_home(host, node, usual);
     const char *base = strncmp(said, "~/", 2) == 0 || !*folder ? usual : folder;
     const char *daemon = node->cosmovisor ? in_text(node->environment, "DAEMON_HOME") : "";
     const char *named = *said ? said : daemon;
-    bool found = home_try(host, node, base, said);
+    bool found = try_as_home(host, node, base, said);
     for (size_t i = 0; !found && i < sizeof variables / sizeof *variables; i++)
-        found = home_try(host, node, base, in_text(node->environment, variables[i]));
-    if (found || home_try(host, node, base, daemon) || (held && home_held(host, held, node)) ||
-        (!*named && home_guess(host, node, usual)))
+        found = try_as_home(host, node, base, in_text(node->environment, variables[i]));
+    if (found || try_as_home(host, node, base, daemon) ||
+        (held && find_home_from_open_files(host, held, node)) ||
+        (!*named && find_default_home(host, node, usual)))
         return true;
     *node->home = *node->listens = *node->rpc = *node->chain_id = '\0';
     if (*named)
-        (void)home_try(host, node, base, named);
-    return is_known(node);
+        (void)try_as_home(host, node, base, named);
+    return is_known_node_binary(node);
 }

@@ -1,3 +1,4 @@
+/* Decides which lines of the node's old unit move to the agent's service, and explains that. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* realpath */
 #endif
@@ -115,7 +116,7 @@ static struct rule find_rule(const struct rule *rules, const char *text)
 
 /* --- what the agent cannot work under --- */
 
-static bool lies_in(const char *path, const char *folder)
+static bool is_path_under(const char *path, const char *folder)
 {
     size_t length = strlen(folder);
     while (length > 0 && folder[length - 1] == '/')
@@ -126,13 +127,13 @@ static bool lies_in(const char *path, const char *folder)
 /* Returns whether the agent needs a file in this folder. The old unit has let the node reach its home in some way if `has_home`. */
 static bool needs_folder(const struct service_plan *plan, const char *folder, bool has_home)
 {
-    bool needs = lies_in(plan->config, folder);
+    bool needs = is_path_under(plan->config, folder);
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
         enum setting_kind kind = setting_row(i)->kind;
         if ((kind == SETTING_IS_PATH || kind == SETTING_IS_COMMAND || kind == SETTING_IS_SECRET) &&
             !settings_is_default(plan->settings, i) && i != SETTING_PROCESS_LOG &&
             !(has_home && i == SETTING_PROCESS_HOME))
-            needs = needs || lies_in(settings_text(plan->settings, i), folder);
+            needs = needs || is_path_under(settings_text(plan->settings, i), folder);
     }
     return needs;
 }
@@ -184,7 +185,9 @@ bool old_unit_would_steer_root(const struct service_plan *plan, const char *line
            environment_find_writer(plan->host, line).uid != 0;
 }
 
-static struct rule judge_line(const struct service_plan *plan, const char *line)
+/* Returns whether a line of the node's old unit is kept, replaced or lost in the agent's service,
+ * and why. */
+static struct rule classify_unit_line(const struct service_plan *plan, const char *line)
 {
     static const char *const switched_off[] = {"*=no", "*=false", "*=off", "*=0", NULL};
     struct rule rule = find_rule(line_rules, line);
@@ -215,7 +218,7 @@ void old_unit_copy_settings(const struct service_plan *plan, const struct unit *
 {
     for (size_t i = 0; i < json_array_size(unit->lines); i++) {
         const char *line = in_list(unit->lines, i), *name;
-        if (judge_line(plan, line).fate != FATE_STAYS)
+        if (classify_unit_line(plan, line).fate != FATE_STAYS)
             continue;
         json_t *variables = environment_read_line(line), *value;
         bool has_secret = environment_find_secret(variables) != NULL;
@@ -237,7 +240,8 @@ void old_unit_allow_writing(const char *path, json_t *lines)
     free(escaped);
 }
 
-/* Backups are made next to the data, which can be on another disk. The node has had a /tmp of its own, or none. */
+/* Adds ReadWritePaths= for the agent's folders. Backups are made next to the data, which can be on
+ * another disk. The node has had a /tmp of its own, or none. */
 static void allow_agent_writing(const struct service_plan *plan, json_t *lines)
 {
     char path[HOST_PATH_MAX], whole[HOST_PATH_MAX], data[HOST_PATH_MAX];
@@ -248,13 +252,14 @@ static void allow_agent_writing(const struct service_plan *plan, json_t *lines)
     snprintf(path, sizeof path, "%.4000s/data", plan->node->home);
     host_path(plan->host, path, whole);
     char *inside = realpath(whole, data) ? data + strlen(plan->host->root) : NULL;
-    if (!inside || !lies_in(data, plan->host->root) || !strchr(inside, '/'))
+    if (!inside || !is_path_under(data, plan->host->root) || !strchr(inside, '/'))
         return;
     *strrchr(inside, '/') = '\0';
     old_unit_allow_writing(inside, lines);
 }
 
-/* Later lines widen earlier ones, whether those list what is allowed or what is refused. */
+/* Appends lines that relax the copied confinement enough for the agent. Later lines widen earlier
+ * ones, in allow lists and deny lists alike. */
 static void widen_for_agent(const struct service_plan *plan, json_t *copied)
 {
     static const char *const read_only[] = {"ProtectSystem=strict", "ProtectHome=read-only",
@@ -281,7 +286,7 @@ void old_unit_copy_confinement(const struct service_plan *plan, const struct uni
     char keys[HOST_PATH_MAX];
     for (size_t i = 0; i < json_array_size(unit->lines); i++) {
         const char *line = in_list(unit->lines, i);
-        enum fate fate = judge_line(plan, line).fate;
+        enum fate fate = classify_unit_line(plan, line).fate;
         if (fate == FATE_CONFINES)
             copy_line(words_match_pattern(line, weaker) ? "ProtectSystem=full" : line, copied);
         else if (fate == FATE_LOST)
@@ -310,11 +315,12 @@ static void print_verdict(struct rule rule, const char *line, FILE *out)
     fprintf(out, "%*s  %s\n", used < COLUMN ? COLUMN - used : 0, "", rule.text);
 }
 
-/* Secrets are not printed: the output of `setup` ends up in logs. */
+/* Prints what becomes of one line of the old unit. Secrets are hidden, since the output ends up in
+ * logs. */
 static void explain_line(const struct service_plan *plan, const char *line, FILE *out)
 {
     char text[HOST_PATH_MAX];
-    const struct rule rule = judge_line(plan, line);
+    const struct rule rule = classify_unit_line(plan, line);
     json_t *variables = environment_read_line(line), *value;
     const char *name;
     json_object_foreach(variables, name, value)
@@ -331,8 +337,9 @@ static void explain_line(const struct service_plan *plan, const char *line, FILE
     json_decref(variables);
 }
 
-/* The node's user decides what stagger.pid says and where it leads, so that user runs the commands. */
-static void print_way_back(const struct service_plan *plan, FILE *out)
+/* Prints the commands that return the node to its old unit. The node's user controls stagger.pid,
+ * so that user runs those that read it. */
+static void print_revert_commands(const struct service_plan *plan, FILE *out)
 {
     char path[HOST_PATH_MAX], file[SHELL_TEXT_MAX], word[SHELL_TEXT_MAX];
     char as_user[SHELL_TEXT_MAX + 20] = "";
@@ -364,5 +371,5 @@ void old_unit_explain_switch(const struct service_plan *plan, FILE *out)
     for (size_t i = 0; i < json_array_size(unit.lines); i++)
         explain_line(plan, in_list(unit.lines, i), out);
     unit_clear(&unit);
-    print_way_back(plan, out);
+    print_revert_commands(plan, out);
 }

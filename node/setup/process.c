@@ -1,4 +1,4 @@
-/* Nodes by their processes and by their units. */
+/* Discovers nodes among the host's processes and systemd units. */
 #include <assert.h>
 #include <ctype.h>
 #include <fcntl.h>
@@ -20,8 +20,8 @@
 
 /* --- processes --- */
 
-/* A file of /proc whose parts end with zero bytes, as a list. */
-static json_t *parts_read(const char *folder, const char *name)
+/* Returns the NUL-separated strings of a file in /proc as a new array. */
+static json_t *read_proc_strings(const char *folder, const char *name)
 {
     char path[HOST_PATH_MAX], *text = malloc(TEXT_ROOM + 1);
     json_t *parts = json_array();
@@ -36,15 +36,15 @@ static json_t *parts_read(const char *folder, const char *name)
     return parts;
 }
 
-static void cgroup_read(const char *folder, char out[HOST_PATH_MAX])
+static void read_cgroup(const char *folder, char out[HOST_PATH_MAX])
 {
-    json_t *parts = parts_read(folder, "cgroup");
+    json_t *parts = read_proc_strings(folder, "cgroup");
     snprintf(out, HOST_PATH_MAX, "%s", in_list(parts, 0));
     json_decref(parts);
 }
 
 /* The id of the container that a control group belongs to; NULL: none. */
-static const char *container_in(const char *cgroup)
+static const char *find_container_id(const char *cgroup)
 {
     size_t digits = 0;
     for (const char *c = cgroup; *c; c++) {
@@ -55,8 +55,9 @@ static const char *container_in(const char *cgroup)
     return NULL;
 }
 
-/* The unit of a control group, unless it is one that starts what people ask it to. */
-static void unit_in(const char *cgroup, char out[HOST_WORD_MAX])
+/* Writes the control group's service; "" for one that only starts others' commands, such as cron or
+ * ssh. */
+static void find_cgroup_unit(const char *cgroup, char out[HOST_WORD_MAX])
 {
     static const char *const others[] = {"user@",      "cron",       "ssh",     "docker",
                                          "containerd", "supervisor", "stagger", "getty@"};
@@ -80,7 +81,7 @@ bool process_read_user(const char *folder, uid_t *uid)
     return line != NULL;
 }
 
-static void name_user(const struct host *host, uid_t uid, char name[65])
+static void get_user_name(const struct host *host, uid_t uid, char name[65])
 {
     struct host_user user;
     snprintf(name, 65, "%u", (unsigned)uid);
@@ -88,7 +89,8 @@ static void name_user(const struct host *host, uid_t uid, char name[65])
         snprintf(name, 65, "%s", user.name);
 }
 
-/* Any user can start a process that names the home of another, and would get the agent and its key. */
+/* Returns whether the process's user neither owns the home nor can write to it. Any user can start
+ * a process that names another's home, and would get the agent and its key. */
 static bool is_impostor(const struct host *host, uid_t uid, const char *home)
 {
     static const char *const folders[] = {"", "/data"};
@@ -108,15 +110,15 @@ static bool is_impostor(const struct host *host, uid_t uid, const char *home)
 }
 
 /* What /proc says of where a process is and what it executes, in the place of what it calls itself. */
-static void link_read(const char *folder, const char *name, char out[HOST_PATH_MAX])
+static void read_proc_link(const char *folder, const char *name, char out[HOST_PATH_MAX])
 {
     char path[HOST_PATH_MAX];
     snprintf(path, sizeof path, "%.4000s/%s", folder, name);
     (void)disk_link(AT_FDCWD, path, out, HOST_PATH_MAX);
 }
 
-/* An agent that runs a node leaves its number in the home: node/base/identity.h. */
-static bool is_of_agent(const struct host *host, const struct host_node *node)
+/* Returns whether the home's stagger.pid has the node's process id (node/base/identity.h). */
+static bool is_started_by_agent(const struct host *host, const struct host_node *node)
 {
     char path[HOST_PATH_MAX];
     long pid = 0;
@@ -127,11 +129,12 @@ static bool is_of_agent(const struct host *host, const struct host_node *node)
     return same;
 }
 
-/* It works with the databases of a node, so it is one, whatever its command line says. */
-static bool program_held(const char *folder, const json_t *words, struct host_node *node)
+/* Takes the node's name and arguments from a process that has a node's databases open, whatever its
+ * command line says. */
+static bool identify_node_by_exe(const char *folder, const json_t *words, struct host_node *node)
 {
     char program[HOST_PATH_MAX];
-    link_read(folder, "exe", program);
+    read_proc_link(folder, "exe", program);
     const char *name = launch_name(program);
     snprintf(node->name, sizeof node->name, "%.*s", (int)strcspn(name, " "), name);
     json_decref(node->args);
@@ -142,8 +145,10 @@ static bool program_held(const char *folder, const json_t *words, struct host_no
     return *node->name;
 }
 
-/* Its data are a link, and nobody has told it a home: whose data they are. */
-static void home_search(const struct host *host, const char *folder, struct host_node *node)
+/* Switches to the home whose databases the process has open, if those are not in the assumed one,
+ * as when data/ is a link. */
+static void find_home_by_databases(const struct host *host, const char *folder,
+                                   struct host_node *node)
 {
     struct host_nodes *all = calloc(1, sizeof *all);
     struct said_files held;
@@ -163,9 +168,10 @@ static void home_search(const struct host *host, const char *folder, struct host
     free(all);
 }
 
-/* Its user has chosen its words and variables, so the files that they name are read with that user's rights. */
-static void process_look(const struct host *whole, const char *folder, pid_t pid,
-                         const char *own_cgroup, struct host_nodes *nodes)
+/* Adds the process in this /proc folder to `nodes` if it is a node. Its user has chosen its
+ * arguments and variables, so the files that they name are read with that user's rights. */
+static void add_process_node(const struct host *whole, const char *folder, pid_t pid,
+                             const char *own_cgroup, struct host_nodes *nodes)
 {
     struct host named = *whole;
     const struct host *host = &named;
@@ -175,25 +181,26 @@ static void process_look(const struct host *whole, const char *folder, pid_t pid
     named.reader.gid = named.reader.uid;
     char cgroup[HOST_PATH_MAX], cwd[HOST_PATH_MAX], program[HOST_PATH_MAX];
     struct host_node node = {.keeper = KEEPER_PROCESS, .runs = true, .pid = pid};
-    json_t *words = parts_read(folder, "cmdline"), *variables = parts_read(folder, "environ");
+    json_t *words = read_proc_strings(folder, "cmdline"),
+           *variables = read_proc_strings(folder, "environ");
     node.environment = json_object();
     assert(node.environment);
     words_assign_all(node.environment, variables);
-    cgroup_read(folder, cgroup);
-    const char *container = container_in(cgroup);
+    read_cgroup(folder, cgroup);
+    const char *container = find_container_id(cgroup);
     bool elsewhere = container && !strstr(own_cgroup, container); /* the Engine tells of it */
     struct said_files held;
     bool works = !elsewhere && said_files(folder, "", &held);
     bool found = !elsewhere && (program_read(host, words, node.environment, &node) ||
-                                (works && program_held(folder, words, &node)));
+                                (works && identify_node_by_exe(folder, words, &node)));
     if (found) {
         node.works = works;
         if (has_user)
-            name_user(host, named.reader.uid, node.user);
-        unit_in(cgroup, node.unit);
+            get_user_name(host, named.reader.uid, node.user);
+        find_cgroup_unit(cgroup, node.unit);
         supervisor_find(folder, cgroup, &node);
-        link_read(folder, "cwd", cwd);
-        link_read(folder, "exe", program);
+        read_proc_link(folder, "cwd", cwd);
+        read_proc_link(folder, "exe", program);
         if (!node.cosmovisor && strstr(program, " (deleted)")) /* a newer one may be in its place */
             snprintf(node.program, sizeof node.program, "/proc/%ld/exe", (long)pid);
         else if (*program && !node.cosmovisor && host->root_fd < 0)
@@ -201,10 +208,10 @@ static void process_look(const struct host *whole, const char *folder, pid_t pid
         found = node_complete(host, cwd, works ? &held : NULL, &node) && *node.home &&
                 words_can_show(node.home);
         if (found && works)
-            home_search(host, folder, &node);
+            find_home_by_databases(host, folder, &node);
         found = found && !is_impostor(host, named.reader.uid, node.home);
-        node.by_agent = found && is_of_agent(host, &node);
-        link_read(folder, "fd/1", node.log);
+        node.by_agent = found && is_started_by_agent(host, &node);
+        read_proc_link(folder, "fd/1", node.log);
         if (*node.log != '/' || strncmp(node.log, "/dev/", 5) == 0)
             *node.log = '\0';
     }
@@ -227,7 +234,7 @@ pid_t host_script_of(const struct host *host, pid_t pid)
         return 0;
     snprintf(path, sizeof path, "%.4000s/%ld", proc, about.parent);
     /* "bash" alone, or "-bash", is somebody's terminal */
-    json_t *words = parts_read(path, "cmdline");
+    json_t *words = read_proc_strings(path, "cmdline");
     const char *shell = in_list(words, 0);
     bool is_script =
         json_array_size(words) > 1 && (launch_is_shell(shell) || launch_is(shell, busybox));
@@ -239,7 +246,7 @@ void host_processes(const struct host *host, struct host_nodes *nodes)
 {
     char path[HOST_PATH_MAX], folder[HOST_PATH_MAX], own[HOST_PATH_MAX];
     host_path(host, "/proc", path);
-    cgroup_read("/proc/self", own);
+    read_cgroup("/proc/self", own);
     DIR *LISTED list = opendir(path);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         char *end = NULL;
@@ -247,14 +254,14 @@ void host_processes(const struct host *host, struct host_nodes *nodes)
         if (*end || pid <= 0 || (host->root_fd < 0 && pid == getpid()))
             continue;
         snprintf(folder, sizeof folder, "%.4000s/%ld", path, pid);
-        process_look(host, folder, (pid_t)pid, own, nodes);
+        add_process_node(host, folder, (pid_t)pid, own, nodes);
     }
 }
 
 /* --- units --- */
 
-/* "StandardOutput=append:/var/log/gaiad.log" */
-static void log_read(const struct unit *unit, char log[HOST_PATH_MAX])
+/* Writes the file of a line such as "StandardOutput=append:/var/log/gaiad.log", or "". */
+static void get_unit_log_path(const struct unit *unit, char log[HOST_PATH_MAX])
 {
     const char *colon = strchr(unit_value(unit, "StandardOutput"), ':');
     snprintf(log, HOST_PATH_MAX, "%s", colon && colon[1] == '/' ? colon + 1 : "");
@@ -271,7 +278,8 @@ static struct rights_owner find_command_writer(const struct host *host, const st
     return writer;
 }
 
-static void unit_look(const struct host *host, const char *name, struct host_nodes *nodes)
+/* Adds the node that this systemd unit starts to `nodes`, if it starts one. */
+static void add_unit_node(const struct host *host, const char *name, struct host_nodes *nodes)
 {
     struct host_node node = {.keeper = KEEPER_UNIT};
     struct unit unit;
@@ -280,7 +288,7 @@ static void unit_look(const struct host *host, const char *name, struct host_nod
     snprintf(node.unit, sizeof node.unit, "%s", name);
     snprintf(node.user, sizeof node.user, "%s", unit_value(&unit, "User"));
     node.environment = unit_environment(host, &unit);
-    log_read(&unit, node.log);
+    get_unit_log_path(&unit, node.log);
     struct host named = *host;
     named.reader = find_command_writer(host, &unit);
     bool found = program_read(&named, unit.words, node.environment, &node);
@@ -301,7 +309,7 @@ void host_units(const struct host *host, struct host_nodes *nodes)
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = in_list(names, i);
         if (strcmp(name, "stagger.service") != 0 && strncmp(name, "stagger@", 8) != 0)
-            unit_look(host, name, nodes);
+            add_unit_node(host, name, nodes);
     }
     json_decref(names);
 }

@@ -1,3 +1,4 @@
+/* Recognizes a node's binary and arguments in a command line or a shell script. */
 #include "node/setup/program.h"
 
 #include <assert.h>
@@ -24,7 +25,7 @@ static bool is_one_of(const char *word, const char *const list[])
 }
 
 /* Programs that have a `start` of their own, and start no node by it that could be found here. */
-static bool is_other(const char *name)
+static bool is_non_node_program(const char *name)
 {
     static const char *const others[] = {"docker",  "podman", "systemctl", "service",
                                          "stagger", "lxc",    "kubectl",   "docker-compose",
@@ -37,9 +38,9 @@ static bool is_cosmovisor(const char *word)
     return strncmp(launch_name(word), COSMOVISOR, strlen(COSMOVISOR)) == 0;
 }
 
-/* Where the node's own command stands: `start`, of CometBFT alone `node`, of Story and Omni `run`; behind `cosmovisor run` it is
- * whatever comes. 0: nowhere. */
-static size_t start_find(const json_t *words)
+/* Returns the index of the node's subcommand, or 0: `start`, CometBFT's `node`, Story's and Omni's
+ * `run`, or whatever follows `cosmovisor run`. */
+static size_t find_start_subcommand(const json_t *words)
 {
     size_t run = 0;
     for (size_t i = 1; i < json_array_size(words); i++) {
@@ -55,8 +56,9 @@ static size_t start_find(const json_t *words)
     return run;
 }
 
-/* The program before its command: the first word, or the last one in front of it behind `env`, `nice` and their like. */
-static size_t program_place(const json_t *words, size_t start)
+/* Returns the index of the binary: the first word, or after a wrapper such as `env` the one before
+ * the subcommand. */
+static size_t find_binary_index(const json_t *words, size_t start)
 {
     static const char *const wrappers[] = {
         "env",     "nice",    "ionice", "taskset",   "chrt", "numactl", "sudo",
@@ -70,9 +72,9 @@ static size_t program_place(const json_t *words, size_t start)
 
 /* --- cosmovisor's settings in a file --- */
 
-/* A line of that file as the variable that says the same: "daemon_name = 'gaiad'" is DAEMON_NAME=gaiad. What the environment says
- * stays. */
-static void config_line(char *line, json_t *environment)
+/* Adds a line such as "daemon_name = 'gaiad'" to the environment as DAEMON_NAME=gaiad, unless that
+ * is set. */
+static void parse_cosmovisor_setting(char *line, json_t *environment)
 {
     static const char *const times[] = {"_GRACE", "_DELAY", "_INTERVAL"};
     char *equals = strchr(line, '='), *name = line + strspn(line, " \t"), word[HOST_PATH_MAX];
@@ -95,21 +97,21 @@ static void config_line(char *line, json_t *environment)
     json_decref(value);
 }
 
-static void config_read(const struct host *host, const char *path, json_t *environment)
+static void read_cosmovisor_config(const struct host *host, const char *path, json_t *environment)
 {
     char *text = *path == '/' ? host_text(host, path) : NULL, *line = NULL;
     const char *rest = text;
     if (text)
         line = malloc(strlen(text) + 1);
     while (line && words_line(&rest, line))
-        config_line(line, environment);
+        parse_cosmovisor_setting(line, environment);
     free(line);
     free(text);
 }
 
-/* The options that are cosmovisor's own, `--cosmovisor-config FILE`, in any case and with one dash too, are no more among those of
- * the node. */
-static void config_take(const struct host *host, json_t *args, json_t *environment)
+/* Removes `--cosmovisor-config FILE` (in any case, also with one dash) from the arguments, and
+ * reads that file into the environment. */
+static void extract_cosmovisor_config(const struct host *host, json_t *args, json_t *environment)
 {
     static const char option[] = "cosmovisor-config";
     for (size_t i = 0; i < json_array_size(args);) {
@@ -121,24 +123,26 @@ static void config_take(const struct host *host, json_t *args, json_t *environme
             continue;
         }
         bool apart = !*value;
-        config_read(host, apart ? in_list(args, i + 1) : value + 1, environment);
+        read_cosmovisor_config(host, apart ? in_list(args, i + 1) : value + 1, environment);
         (void)json_array_remove(args, i);
         if (apart)
             (void)json_array_remove(args, i);
     }
 }
 
-static bool line_read(const struct host *host, const json_t *words, json_t *environment,
-                      struct host_node *node)
+/* Fills in the node's binary and arguments from a plain command line. Returns false if it starts no
+ * node. */
+static bool parse_node_command(const struct host *host, const json_t *words, json_t *environment,
+                               struct host_node *node)
 {
-    size_t start = start_find(words);
+    size_t start = find_start_subcommand(words);
     if (!start)
         return false;
-    size_t at = program_place(words, start);
+    size_t at = find_binary_index(words, start);
     const char *name = launch_name(in_list(words, at));
     for (size_t i = 0; i < at; i++)
         (void)words_assign(environment, in_list(words, i));
-    if (!*name || is_other(name))
+    if (!*name || is_non_node_program(name))
         return false;
     node->cosmovisor = is_cosmovisor(name);
     json_decref(node->args);
@@ -149,7 +153,7 @@ static bool line_read(const struct host *host, const json_t *words, json_t *envi
             words_add(node->args, word);
     }
     if (node->cosmovisor) {
-        config_take(host, node->args, environment);
+        extract_cosmovisor_config(host, node->args, environment);
         name = in_text(environment, "DAEMON_NAME");
     } else {
         snprintf(node->program, sizeof node->program, "%s", in_list(words, at));
@@ -160,13 +164,14 @@ static bool line_read(const struct host *host, const json_t *words, json_t *envi
 
 /* --- shells --- */
 
-/* A line of a script up to what is no longer its command: `dcld start >> log 2>&1 &`. */
-static json_t *command_cut(const json_t *words)
+/* Returns a new array with the node's command alone, without operators and redirections: `dcld
+ * start >> log 2>&1 &`. */
+static json_t *strip_shell_syntax(const json_t *words)
 {
     static const char *const ends[] = {"&&", "||", "|", ";", "&", "then", "do", "{", NULL};
     static const char *const left_out[] = {"exec", "@", "*", NULL};
     json_t *command = json_array();
-    size_t start = start_find(words);
+    size_t start = find_start_subcommand(words);
     assert(command);
     for (size_t i = 0; i < json_array_size(words); i++) {
         const char *word = in_list(words, i);
@@ -181,33 +186,34 @@ static json_t *command_cut(const json_t *words)
     return command;
 }
 
-static bool script_read(const struct host *host, const char *text, json_t *environment,
-                        struct host_node *node, int depth);
+static bool find_node_in_script(const struct host *host, const char *text, json_t *environment,
+                                struct host_node *node, int depth);
 
-static bool words_read(const struct host *host, const json_t *words, json_t *environment,
-                       struct host_node *node, int depth)
+/* Looks for the node in a command line, and in the shell commands and scripts that it runs. */
+static bool find_node_in_command(const struct host *host, const json_t *words, json_t *environment,
+                                 struct host_node *node, int depth)
 {
     const char *first = in_list(words, 0);
     size_t script = 0;
     if (launch_is_shell(first)) {
         for (script = 1; *in_list(words, script) == '-'; script++)
             if (strchr(in_list(words, script), 'c'))
-                return depth < DEPTH_MAX &&
-                       script_read(host, in_list(words, script + 1), environment, node, depth + 1);
-    } else if (line_read(host, words, environment, node)) {
+                return depth < DEPTH_MAX && find_node_in_script(host, in_list(words, script + 1),
+                                                                environment, node, depth + 1);
+    } else if (parse_node_command(host, words, environment, node)) {
         return true;
     }
     /* "tmux new -d 'dcld start'", "su -c 'dcld start' dcl" */
     for (size_t i = 1; !script && depth < DEPTH_MAX && i < json_array_size(words); i++)
         if (strchr(in_list(words, i), ' ') &&
-            script_read(host, in_list(words, i), environment, node, depth + 1))
+            find_node_in_script(host, in_list(words, i), environment, node, depth + 1))
             return true;
     char *text = *in_list(words, script) == '/' ? host_text(host, in_list(words, script)) : NULL;
     struct host named = *host; /* who can write the script names the files in it */
     if (text && named.reader.uid == 0)
         named.reader = way_find_controller(host, in_list(words, script));
     bool good = text && strncmp(text, "#!", 2) == 0 && depth < DEPTH_MAX &&
-                script_read(&named, text, environment, node, depth + 1);
+                find_node_in_script(&named, text, environment, node, depth + 1);
     free(text);
     return good;
 }
@@ -223,8 +229,8 @@ static bool skips_upgrades(const struct host_node *node)
     return at < json_array_size(node->args);
 }
 
-/* The next command of a line: what stands before a ';' may set what stands behind it. */
-static json_t *command_next(const json_t *line, size_t *at)
+/* Returns the words up to the next ';' as a new array, and advances `at`. */
+static json_t *take_next_command(const json_t *line, size_t *at)
 {
     json_t *words = json_array();
     bool ends = false;
@@ -239,8 +245,8 @@ static json_t *command_next(const json_t *line, size_t *at)
     return words;
 }
 
-/* "cd DIR && ...": what is named from there on begins in it. */
-static void folder_follow(const json_t *words, json_t *environment)
+/* Updates PWD in the environment for each "cd DIR". */
+static void track_cd_command(const json_t *words, json_t *environment)
 {
     char path[HOST_PATH_MAX];
     for (size_t i = 0; i + 1 < json_array_size(words); i++) {
@@ -253,20 +259,21 @@ static void folder_follow(const json_t *words, json_t *environment)
     }
 }
 
-/* Assignments and folders are followed, nothing else that a script may do. */
-static bool command_read(const struct host *host, json_t *command, json_t *environment,
-                         struct host_node *node, int depth)
+/* Follows one command's assignments and `cd`, and nothing else. Returns whether it starts a node.
+ * Takes ownership of `command`. */
+static bool interpret_script_command(const struct host *host, json_t *command, json_t *environment,
+                                     struct host_node *node, int depth)
 {
     json_t *words = words_expand(command, environment, false);
     size_t first = strcmp(in_list(words, 0), "export") == 0;
     bool found = false;
-    if (words_assign(environment, in_list(words, first)) && !start_find(words)) {
+    if (words_assign(environment, in_list(words, first)) && !find_start_subcommand(words)) {
         for (size_t i = first + 1; i < json_array_size(words); i++)
             (void)words_assign(environment, in_list(words, i));
     } else {
-        folder_follow(words, environment);
-        json_t *cut = command_cut(words);
-        found = words_read(host, cut, environment, node, depth);
+        track_cd_command(words, environment);
+        json_t *cut = strip_shell_syntax(words);
+        found = find_node_in_command(host, cut, environment, node, depth);
         json_decref(cut);
     }
     json_decref(words);
@@ -274,8 +281,8 @@ static bool command_read(const struct host *host, json_t *command, json_t *envir
     return found;
 }
 
-static bool script_read(const struct host *host, const char *text, json_t *environment,
-                        struct host_node *node, int depth)
+static bool find_node_in_script(const struct host *host, const char *text, json_t *environment,
+                                struct host_node *node, int depth)
 {
     char *line = malloc(strlen(text) + 1);
     bool found = false;
@@ -283,7 +290,9 @@ static bool script_read(const struct host *host, const char *text, json_t *envir
     while ((!found || skips_upgrades(node)) && words_line(&text, line)) {
         json_t *split = words_split(line);
         for (size_t at = 0; at < json_array_size(split) && (!found || skips_upgrades(node));)
-            found = command_read(host, command_next(split, &at), environment, node, depth) || found;
+            found = interpret_script_command(host, take_next_command(split, &at), environment, node,
+                                             depth) ||
+                    found;
         json_decref(split);
     }
     free(line);
@@ -293,7 +302,7 @@ static bool script_read(const struct host *host, const char *text, json_t *envir
 bool program_read(const struct host *host, const json_t *words, json_t *environment,
                   struct host_node *node)
 {
-    if (words_read(host, words, environment, node, 0))
+    if (find_node_in_command(host, words, environment, node, 0))
         return true;
     /* cosmovisor behind a script that cannot be followed: its variables say enough */
     if (!*in_text(environment, "DAEMON_NAME") || !*in_text(environment, "DAEMON_HOME") ||

@@ -22,7 +22,8 @@ bool program_read(const struct host *host, const json_t *words, json_t *environm
 bool node_complete(const struct host *host, const char *folder, const struct said_files *held,
                    struct host_node *node);
 
-/* What is known of a home by itself: listens, rpc, chain_id. False: it is none. */
+/* Reads the RPC address and chain id from the node's home. Returns false if it has no
+ * config.toml. */
 bool node_home_read(const struct host *host, struct host_node *node);
 
 /* Reads the real user of a process by its folder in /proc. False with root: it cannot be read. */
@@ -34,10 +35,11 @@ void supervisor_find(const char *process, const char *cgroup, struct host_node *
 /* A said_reader: how this host's unit starts its node. */
 void node_unit_tell(const char *unit, said_take *take);
 
-/* "tcp://0.0.0.0:26657" as this host reaches it: "http://127.0.0.1:26657"; "" when it does not. */
+/* Converts a listen address such as "tcp://0.0.0.0:26657" to the URL that this host uses,
+ * "http://127.0.0.1:26657"; "" if there is none. */
 void node_rpc_url(const char *listens, char out[HOST_WORD_MAX]);
 
-/* The genesis.json in its home, to be read and closed; NULL: none can be read. */
+/* Opens the genesis.json in the node's home for reading; NULL if that fails. */
 FILE *node_genesis(const struct host *host, const struct host_node *node);
 
 #endif

@@ -1,3 +1,4 @@
+/* Builds the files of the agent's service: drop-ins, polkit rules and proxy variables. */
 #include "node/setup/service.h"
 
 #include <assert.h>
@@ -23,9 +24,9 @@ void service_add_variable(const struct service_plan *plan, const char *name, con
 
 /* --- the Engine --- */
 
-/* Where the socket is that the driver speaks to; false: to none. */
-static bool socket_path(const struct host *host, const struct settings *settings,
-                        char path[HOST_PATH_MAX])
+/* Writes the path of the container engine's socket. Returns false if the driver uses none. */
+static bool find_engine_socket(const struct host *host, const struct settings *settings,
+                               char path[HOST_PATH_MAX])
 {
     enum setting socket = runtime_setting(runtime_driver(settings), FOUND_ENGINE);
     if (socket != SETTING_COUNT)
@@ -37,8 +38,8 @@ bool service_needs_root(const struct host *host, const struct settings *settings
 {
     char path[HOST_PATH_MAX];
     struct stat about;
-    return host->root_fd < 0 && socket_path(host, settings, path) && stat(path, &about) == 0 &&
-           about.st_gid == 0;
+    return host->root_fd < 0 && find_engine_socket(host, settings, path) &&
+           stat(path, &about) == 0 && about.st_gid == 0;
 }
 
 void service_find_engine_group(const struct host *host, const struct settings *settings,
@@ -48,7 +49,7 @@ void service_find_engine_group(const struct host *host, const struct settings *s
     struct stat about;
     gid_t gid;
     *group = '\0';
-    if (!socket_path(host, settings, path))
+    if (!find_engine_socket(host, settings, path))
         return;
     const struct group *entry =
         host->root_fd < 0 && stat(path, &about) == 0 ? getgrgid(about.st_gid) : NULL;
@@ -60,9 +61,10 @@ void service_find_engine_group(const struct host *host, const struct settings *s
 
 /* --- polkit --- */
 
-/* The installed rules ask the installed configuration for the unit, as a user of their own. */
-static bool has_leave(const struct host *host, const char *service, const struct settings *settings,
-                      const char *user)
+/* Returns whether the user needs no new polkit rule. The installed rules read the unit from the
+ * installed configuration, as a separate user. */
+static bool can_already_manage_unit(const struct host *host, const char *service,
+                                    const struct settings *settings, const char *user)
 {
     static const char *const installed[] = {SERVICE_INSTALLED_RULES};
     return strcmp(user, "root") == 0 ||
@@ -70,7 +72,7 @@ static bool has_leave(const struct host *host, const char *service, const struct
             (host_has(host, installed[0]) || host_has(host, installed[1])));
 }
 
-static void rules_write(const struct host_node *node, const char *user, FILE *out)
+static void print_polkit_rule(const struct host_node *node, const char *user, FILE *out)
 {
     char unit[2 * HOST_WORD_MAX], *to = unit;
     for (const char *from = node->unit; *from; *to++ = *from++)
@@ -87,7 +89,7 @@ static void rules_write(const struct host_node *node, const char *user, FILE *ou
             user, unit);
 }
 
-/* Debian 11, and Ubuntu up to 22.04. */
+/* Returns whether polkit predates JavaScript rules: Debian 11, and Ubuntu up to 22.04. */
 static bool polkit_is_old(const struct host *host)
 {
     return host_has(host, "/etc/polkit-1/localauthority") &&
@@ -95,7 +97,7 @@ static bool polkit_is_old(const struct host *host)
            !host_has(host, "/etc/polkit-1/rules.d/50-default.rules");
 }
 
-static void old_rules_write(const struct settings *settings, bool manages, const char *user,
+static void print_pkla_rule(const struct settings *settings, bool manages, const char *user,
                             FILE *out)
 {
     bool boots = settings_given(settings, SETTING_AGENT_REBOOT_REQUIRED);
@@ -131,8 +133,9 @@ static void keep_operators_text(const struct service_plan *plan, const char *use
         file->text = there;
 }
 
-static void write_permission(const struct service_plan *plan,
-                             struct service_file files[SERVICE_FILES])
+/* Builds the polkit file that lets the agent stop and start the node's unit, if one is needed. */
+static void build_polkit_file(const struct service_plan *plan,
+                              struct service_file files[SERVICE_FILES])
 {
     const struct host_node *node = plan->node;
     bool manages = runtime_driver(plan->settings)->keeper == KEEPER_UNIT && node && *node->unit;
@@ -145,9 +148,10 @@ static void write_permission(const struct service_plan *plan,
     snprintf(user, sizeof user, is_old ? "Identity=unix-user:%s" : "subject.user == \"%s\"",
              plan->user);
     if (is_old)
-        old_rules_write(plan->settings, manages, user, out);
-    else if (manages && !has_leave(plan->host, plan->service, plan->settings, plan->user))
-        rules_write(node, user, out);
+        print_pkla_rule(plan->settings, manages, user, out);
+    else if (manages &&
+             !can_already_manage_unit(plan->host, plan->service, plan->settings, plan->user))
+        print_polkit_rule(node, user, out);
     (void)fclose(out);
     if (size == 0) {
         free(file->text);
@@ -182,8 +186,9 @@ static json_t *find_proxies(const struct host *host)
     return proxies;
 }
 
-static void write_proxies(const struct service_plan *plan, struct service_file *dropin,
-                          struct service_file *variables)
+/* Builds the drop-in and the secret file that give the host's proxy variables to the service. */
+static void build_proxy_files(const struct service_plan *plan, struct service_file *dropin,
+                              struct service_file *variables)
 {
     json_t *proxies = find_proxies(plan->host), *secrets = json_object(), *value;
     char *there = host_text(plan->host, dropin->path);
@@ -229,6 +234,6 @@ void service_files(const struct service_plan *plan, struct service_file files[SE
              "/etc/polkit-1/rules.d/50-stagger%s%s.rules", at ? "-" : "", at ? at + 1 : "");
     service_name_old_rules(plan->service, &files[SERVICE_OLD_LEAVE]);
     dropin_write_texts(plan, &files[SERVICE_UNIT], &files[SERVICE_VARIABLES]);
-    write_permission(plan, files);
-    write_proxies(plan, &files[SERVICE_PROXY], &files[SERVICE_PROXY_VARIABLES]);
+    build_polkit_file(plan, files);
+    build_proxy_files(plan, &files[SERVICE_PROXY], &files[SERVICE_PROXY_VARIABLES]);
 }

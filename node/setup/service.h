@@ -64,6 +64,7 @@ struct service_plan {
     json_t *notes; /* a list that gains what the operator must know */
 };
 
+/* Computes the path, mode and text of each of the service's files. Writes nothing. */
 void service_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES]);
 
 /* Writes the path of the file that gives this service's user the permission of a polkit before 0.106. */

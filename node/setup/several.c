@@ -1,3 +1,4 @@
+/* Matches configuration files to nodes on a host that has several validators. */
 #include "node/setup/several.h"
 
 #include <glob.h>

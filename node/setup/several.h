@@ -9,14 +9,16 @@
 #include "node/setup/host.h"
 #include "node/settings/settings.h"
 
-/* Whether the configuration is of this node and no other one. */
+/* Returns whether the configuration is for this node and no other. */
 bool several_is_of(const struct settings *settings, const struct host_node *node);
 
-/* The configuration beside `installed`, or that one itself, which is of this node; false: it has none yet. */
+/* Finds this node's configuration in the folder of `installed`, and writes its path. Returns false
+ * if it has none. */
 bool several_find(const struct host *host, const char *installed, const struct host_node *node,
                   char config[HOST_PATH_MAX]);
 
-/* A name for it that nobody has, after its chain, its unit or its program. */
+/* Writes an unused path for the node's configuration, named after its chain, unit, container or
+ * binary. */
 void several_name(const struct host *host, const char *installed, const struct host_node *node,
                   char config[HOST_PATH_MAX]);
 

@@ -1,5 +1,6 @@
-/* Who else than systemd and Docker starts a node again when it ends: supervisord, runit, s6, OpenRC, a user's own systemd. The agent
- * asks them to stop and start it, by the driver `command`. */
+/* Detects supervisors other than systemd and Docker that restart a node: supervisord, runit, s6,
+ * OpenRC, and a user's own systemd. The agent stops and starts the node through them, with the
+ * driver `command`. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +31,9 @@ static const struct supervisor supervisors[] = {
 static const struct supervisor of_user = {NULL, NULL, "systemctl --user -M %s stop",
                                           "systemctl --user -M %s start", NULL};
 
-static void take(const struct supervisor *supervisor, const char *name, struct host_node *node)
+/* Fills in the node's stop, start and health commands from the supervisor's templates. */
+static void set_supervisor_commands(const struct supervisor *supervisor, const char *name,
+                                    struct host_node *node)
 {
     const char *const from[] = {supervisor->stop, supervisor->start, supervisor->health};
     char *const to[] = {node->stop, node->start, node->health};
@@ -42,7 +45,9 @@ static void take(const struct supervisor *supervisor, const char *name, struct h
         to[i][0] = '\0';
         for (const char *c = from[i]; c && *c && used < HOST_WORD_MAX; c += *c == '%' ? 2 : 1) {
             bool is_url = strncmp(c, "%u", 2) == 0, is_name = strncmp(c, "%s", 2) == 0;
-            const char *text = is_url ? url : is_name ? name : (const char[]){*c, '\0'};
+            const char *text = is_name ? name : (const char[]){*c, '\0'};
+            if (is_url)
+                text = url;
             used += (size_t)snprintf(to[i] + used, HOST_WORD_MAX - used, "%s%s",
                                      is_url && *url ? " -s " : "", text);
         }
@@ -50,8 +55,10 @@ static void take(const struct supervisor *supervisor, const char *name, struct h
     *node->unit = '\0'; /* what starts the supervisor */
 }
 
-static bool ancestor_find(const struct supervisor *supervisor, const char *proc,
-                          struct host_node *node)
+/* Looks for this supervisor among the node's parent processes, and sets the node's commands for
+ * it. */
+static bool find_supervisor_ancestor(const struct supervisor *supervisor, const char *proc,
+                                     struct host_node *node)
 {
     char path[HOST_PATH_MAX], folder[HOST_PATH_MAX];
     struct process_stat about;
@@ -68,7 +75,7 @@ static bool ancestor_find(const struct supervisor *supervisor, const char *proc,
                    words_join(words, folder, HOST_WORD_MAX - 20);
             json_decref(words);
             if (good)
-                take(supervisor, folder, node);
+                set_supervisor_commands(supervisor, folder, node);
             snprintf(path, sizeof path, "%.4000s/%ld", proc, pid);
             (void)process_read_user(path, &node->supervisor);
             return good;
@@ -78,8 +85,9 @@ static bool ancestor_find(const struct supervisor *supervisor, const char *proc,
     return false;
 }
 
-/* ".../user@1000.service/app.slice/gaiad.service" */
-static bool user_unit(const char *cgroup, struct host_node *node)
+/* Sets the node's commands if its control group is a user's unit:
+ * ".../user@1000.service/app.slice/gaiad.service". */
+static bool detect_user_unit(const char *cgroup, struct host_node *node)
 {
     const char *manager = strstr(cgroup, "/user@");
     char *const lines[] = {node->stop, node->start};
@@ -90,7 +98,7 @@ static bool user_unit(const char *cgroup, struct host_node *node)
     if (!slash || slash == path || !unit_is_name(slash + 1) || strlen(slash) > 100)
         return false;
     snprintf(whose, sizeof whose, "%s@", *node->user ? node->user : "root");
-    take(&of_user, whose, node);
+    set_supervisor_commands(&of_user, whose, node);
     for (size_t i = 0; i < 2; i++)
         snprintf(lines[i] + strlen(lines[i]), HOST_WORD_MAX - strlen(lines[i]), " %.100s",
                  slash + 1);
@@ -110,9 +118,9 @@ void supervisor_find(const char *process, const char *cgroup, struct host_node *
         /* The node's user chooses these variables, and root runs the command. */
         bool is_told = *told && words_is_name(name, "-_.:@");
         if (is_told)
-            take(one, name, node);
-        if (is_told || (one->process && ancestor_find(one, proc, node)))
+            set_supervisor_commands(one, name, node);
+        if (is_told || (one->process && find_supervisor_ancestor(one, proc, node)))
             return;
     }
-    (void)user_unit(cgroup, node);
+    (void)detect_user_unit(cgroup, node);
 }

@@ -1,3 +1,4 @@
+/* Reviews an existing installation for rights that are wider than needed. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* realpath */
 #endif
@@ -21,22 +22,23 @@ struct review {
     char setup[COMMAND_MAX]; /* the command that tightens */
 };
 
-static bool look_at_file(const struct host *host, const char *path, struct stat *about)
+static bool stat_host_file(const struct host *host, const char *path, struct stat *about)
 {
     char whole[HOST_PATH_MAX];
     host_path(host, path, whole);
     return stat(whole, about) == 0;
 }
 
-/* A configuration in a folder of its own user is that user's business, unless a service reads it. */
+/* Adds a note if a user other than root can change the configuration, or all can read its secrets.
+ * One in a user's own folder is that user's business, unless a service reads it. */
 static void review_config(const struct review *review)
 {
     const struct service_plan *plan = &review->plan;
     char folder[HOST_PATH_MAX];
     struct stat file, above;
     host_split_path(plan->config, folder);
-    if (!look_at_file(plan->host, plan->config, &file) ||
-        !look_at_file(plan->host, folder, &above) || !S_ISREG(file.st_mode))
+    if (!stat_host_file(plan->host, plan->config, &file) ||
+        !stat_host_file(plan->host, folder, &above) || !S_ISREG(file.st_mode))
         return;
     bool is_shared = above.st_mode & S_IWOTH;
     bool is_for_root = review->has_service || (above.st_uid == 0 && !is_shared);
@@ -55,7 +57,8 @@ static void review_config(const struct review *review)
             plan->config, review->setup);
 }
 
-/* An earlier release copied variables as they were, so a line break in one could add any line. */
+/* Adds a note for each readable secret and each command in a drop-in. An earlier release copied
+ * variables verbatim, so a line break in one could add any line. */
 static void review_dropin(const struct review *review, const char *name)
 {
     static const char *const commands[] = {"Exec*", NULL};
@@ -86,7 +89,8 @@ static void review_dropin(const struct review *review, const char *name)
     free(text);
 }
 
-/* Without the unit, the drop-in alone says who the agent is. */
+/* Adds a note if the service's confinement is missing or outdated, or if a user can change root's
+ * variables. Without the unit, the drop-in alone gives the agent's user. */
 static void review_confinement(struct review *review)
 {
     struct service_plan *plan = &review->plan;

@@ -1,3 +1,4 @@
+/* Reads a systemd service from its unit file, drop-ins and environment files. */
 #include "node/setup/unit.h"
 
 #include <assert.h>
@@ -41,7 +42,7 @@ bool unit_is(const char *text, const char *unit)
 }
 
 /* "node@0.service" is made from "node@.service". */
-static void template_name(const char *name, char out[HOST_WORD_MAX])
+static void get_template_name(const char *name, char out[HOST_WORD_MAX])
 {
     const char *at = strchr(name, '@');
     if (at)
@@ -50,11 +51,11 @@ static void template_name(const char *name, char out[HOST_WORD_MAX])
         snprintf(out, HOST_WORD_MAX, "%s", name);
 }
 
-/* The path of its own file; false: there is none, or it is masked. */
-static bool file_find(const struct host *host, const char *name, char path[HOST_PATH_MAX])
+/* Writes the path of the unit's file. Returns false if there is none, or it is masked. */
+static bool find_unit_file(const struct host *host, const char *name, char path[HOST_PATH_MAX])
 {
     char from[HOST_WORD_MAX], seen[HOST_PATH_MAX], target[HOST_PATH_MAX];
-    template_name(name, from);
+    get_template_name(name, from);
     for (size_t i = 0; i < FOLDER_COUNT; i++) {
         snprintf(path, HOST_PATH_MAX, "%s/%s", folders[i], from);
         snprintf(seen, sizeof seen, "%.2000s%.2000s", host->root, path);
@@ -77,7 +78,7 @@ static bool is_alias(const char *path, const char *name)
 }
 
 /* Services in a folder, and in those of what wants them, where instances of templates are found. */
-static void names_collect(const char *path, bool inside, json_t *names)
+static void collect_service_names(const char *path, bool inside, json_t *names)
 {
     DIR *LISTED list = opendir(path);
     for (const char *name; (name = disk_next(list)) != NULL;) {
@@ -85,7 +86,7 @@ static void names_collect(const char *path, bool inside, json_t *names)
         const char *dot = strrchr(name, '.');
         snprintf(whole, sizeof whole, "%.3000s/%s", path, name);
         if (!inside && dot && (strcmp(dot, ".wants") == 0 || strcmp(dot, ".requires") == 0))
-            names_collect(whole, true, names);
+            collect_service_names(whole, true, names);
         else if (unit_is_name(name) && !strstr(name, "@.") && !is_alias(whole, name))
             (void)json_object_set_new_nocheck(names, name, json_null());
     }
@@ -98,7 +99,7 @@ json_t *unit_names(const struct host *host)
     assert(names);
     for (size_t i = 0; i < FOLDER_COUNT; i++) {
         host_path(host, folders[i], path);
-        names_collect(path, false, names);
+        collect_service_names(path, false, names);
     }
     json_t *sorted = words_sorted(names);
     json_decref(names);
@@ -108,7 +109,8 @@ json_t *unit_names(const struct host *host)
 /* --- specifiers --- */
 
 /* What %c stands for in the unit `name`; NULL: it is left as it is. */
-static const char *specifier(const char *name, const char *home, char c, char out[HOST_WORD_MAX])
+static const char *expand_specifier(const char *name, const char *home, char c,
+                                    char out[HOST_WORD_MAX])
 {
     static const char *const usual[128] = {
         ['%'] = "%",    ['u'] = "root", ['U'] = "0",        ['S'] = "/var/lib",
@@ -139,14 +141,14 @@ static const char *specifier(const char *name, const char *home, char c, char ou
 }
 
 /* A copy with the specifiers replaced (free). */
-static char *specifiers_replace(const char *name, const char *home, const char *text)
+static char *expand_specifiers(const char *name, const char *home, const char *text)
 {
     char *whole = NULL, memory[HOST_WORD_MAX];
     size_t size = 0;
     FILE *out = open_memstream(&whole, &size);
     assert(out);
     for (; *text; text++) {
-        const char *value = *text == '%' ? specifier(name, home, text[1], memory) : NULL;
+        const char *value = *text == '%' ? expand_specifier(name, home, text[1], memory) : NULL;
         if (value) {
             fputs(value, out);
             text++;
@@ -161,7 +163,7 @@ static char *specifiers_replace(const char *name, const char *home, const char *
 /* --- its lines --- */
 
 /* "Key = value" becomes "Key=value" in its place. Returns the value; NULL: it is none. */
-static char *pair_tidy(char *line)
+static char *trim_assignment(char *line)
 {
     char *equals = strchr(line, '=');
     if (!equals)
@@ -175,24 +177,26 @@ static char *pair_tidy(char *line)
 }
 
 /* The value of a line "Key=value"; NULL: it has another key. */
-static const char *value_of(const char *line, const char *key)
+static const char *get_value_for_key(const char *line, const char *key)
 {
     size_t length = strlen(key);
     return strncmp(line, key, length) == 0 && line[length] == '=' ? line + length + 1 : NULL;
 }
 
-/* An assignment without a value, "Key=", takes back those before it. An empty bounding set is a value. */
-static void line_keep(json_t *lines, const char *line, bool has_value)
+/* Appends the line; an empty "Key=" instead removes the key's earlier lines. An empty bounding set
+ * is a value. */
+static void apply_assignment(json_t *lines, const char *line, bool has_value)
 {
     for (size_t i = has_value ? 0 : json_array_size(lines); i-- > 0;)
         if (strncmp(in_list(lines, i), line, strlen(line)) == 0)
             (void)json_array_remove(lines, i);
-    if (has_value || value_of(line, "CapabilityBoundingSet"))
+    if (has_value || get_value_for_key(line, "CapabilityBoundingSet"))
         words_add(lines, line);
 }
 
-/* Adds those of a section as they count, or with `keeps_all` as they are written. */
-static void text_take(const char *text, const char *section, bool keeps_all, json_t *lines)
+/* Adds a section's assignments to `lines`: the effective ones, or with `keeps_all` all as
+ * written. */
+static void add_section_lines(const char *text, const char *section, bool keeps_all, json_t *lines)
 {
     char *line = malloc(strlen(text) + 1);
     bool inside = false;
@@ -203,30 +207,31 @@ static void text_take(const char *text, const char *section, bool keeps_all, jso
             inside = strncmp(first, section, strlen(section)) == 0;
             continue;
         }
-        const char *value = inside ? pair_tidy(first) : NULL;
+        const char *value = inside ? trim_assignment(first) : NULL;
         if (value)
-            line_keep(lines, first, keeps_all || *value);
+            apply_assignment(lines, first, keeps_all || *value);
     }
     free(line);
 }
 
 void unit_add_service_lines(const char *text, json_t *lines)
 {
-    text_take(text, "[Service]", true, lines);
+    add_section_lines(text, "[Service]", true, lines);
 }
 
-static void file_take(const struct host *host, const char *path, const char *section, json_t *lines)
+static void add_file_section(const struct host *host, const char *path, const char *section,
+                             json_t *lines)
 {
     char *text = host_text(host, path);
     if (text)
-        text_take(text, section, false, lines);
+        add_section_lines(text, section, false, lines);
     free(text);
 }
 
 /* --- drop-ins --- */
 
 /* The names in NAME.d of all folders, each with the first path that has it. */
-static void dropins_collect(const struct host *host, const char *name, json_t *found)
+static void collect_dropin_paths(const struct host *host, const char *name, json_t *found)
 {
     char folder[HOST_PATH_MAX], path[HOST_PATH_MAX];
     for (size_t i = 0; i < FOLDER_COUNT; i++) {
@@ -243,54 +248,55 @@ static void dropins_collect(const struct host *host, const char *name, json_t *f
     }
 }
 
-static void dropins_take(const struct host *host, const char *name, const char *section,
-                         json_t *lines)
+static void add_dropin_sections(const struct host *host, const char *name, const char *section,
+                                json_t *lines)
 {
     char from[HOST_WORD_MAX];
     json_t *found = json_object();
     assert(found);
-    template_name(name, from);
-    dropins_collect(host, name, found);
+    get_template_name(name, from);
+    collect_dropin_paths(host, name, found);
     if (strcmp(from, name) != 0)
-        dropins_collect(host, from, found);
+        collect_dropin_paths(host, from, found);
     json_t *names = words_sorted(found);
     for (size_t i = 0; i < json_array_size(names); i++)
-        file_take(host, in_text(found, in_list(names, i)), section, lines);
+        add_file_section(host, in_text(found, in_list(names, i)), section, lines);
     json_decref(names);
     json_decref(found);
 }
 
 /* --- variables --- */
 
-static void assignments_take(const json_t *lines, const char *key, json_t *environment)
+static void add_assigned_variables(const json_t *lines, const char *key, json_t *environment)
 {
     for (size_t i = 0; i < json_array_size(lines); i++) {
-        const char *value = value_of(in_list(lines, i), key);
+        const char *value = get_value_for_key(in_list(lines, i), key);
         json_t *words = value ? words_split(value) : NULL;
         words_assign_all(environment, words);
         json_decref(words);
     }
 }
 
-/* What every service of this host has, ours too. A new object. */
-static json_t *manager_environment(const struct host *host)
+/* Returns a new object with systemd's DefaultEnvironment, which every service has. */
+static json_t *read_default_environment(const struct host *host)
 {
     json_t *lines = json_array(), *environment = json_object();
     assert(lines && environment);
-    file_take(host, "/etc/systemd/system.conf", "[Manager]", lines);
-    dropins_take(host, "../system.conf", "[Manager]", lines); /* .d, beside the folders of units */
-    assignments_take(lines, "DefaultEnvironment", environment);
+    add_file_section(host, "/etc/systemd/system.conf", "[Manager]", lines);
+    add_dropin_sections(host, "../system.conf", "[Manager]",
+                        lines); /* .d, beside the folders of units */
+    add_assigned_variables(lines, "DefaultEnvironment", environment);
     json_decref(lines);
     return environment;
 }
 
-static void variables_take(const char *text, json_t *environment)
+static void parse_environment_file(const char *text, json_t *environment)
 {
     char *line = malloc(strlen(text) + 1);
     assert(line);
     while (words_line(&text, line)) {
         char *first = line + strspn(line, BLANKS);
-        char *value = pair_tidy(first);
+        char *value = trim_assignment(first);
         if (value && strpbrk(value, "\"'\\")) { /* else blanks may stand in it */
             json_t *words = words_split(value);
             const char *whole = in_list(words, 0); /* which is no longer */
@@ -302,14 +308,15 @@ static void variables_take(const char *text, json_t *environment)
     free(line);
 }
 
-/* A path may have wildcards, and a '-' before it when it may be missing. */
-static void environment_files_take(const struct host *host, struct unit *unit)
+/* Adds the variables of each EnvironmentFile= to the unit. A path can have wildcards, and a leading
+ * '-' if it is optional. */
+static void read_environment_files(const struct host *host, struct unit *unit)
 {
     for (size_t i = 0; i < json_array_size(unit->lines); i++) {
-        const char *pattern = value_of(in_list(unit->lines, i), "EnvironmentFile"), *path;
+        const char *pattern = get_value_for_key(in_list(unit->lines, i), "EnvironmentFile"), *path;
         json_t *texts = pattern ? host_texts(host, pattern + (*pattern == '-')) : NULL, *text;
         json_object_foreach(texts, path, text)
-            variables_take(json_string_value(text), unit->environment);
+            parse_environment_file(json_string_value(text), unit->environment);
         json_decref(texts);
     }
 }
@@ -326,7 +333,7 @@ json_t *unit_environment(const struct host *host, const struct unit *unit)
 
 bool unit_all_have(const struct host *host, const char *variable)
 {
-    json_t *environment = manager_environment(host);
+    json_t *environment = read_default_environment(host);
     bool all = *in_text(environment, variable);
     json_decref(environment);
     return all;
@@ -335,14 +342,14 @@ bool unit_all_have(const struct host *host, const char *variable)
 /* --- all of it --- */
 
 /* The program and its arguments up to a ';' alone. Each is split off before anything is replaced, so that a blank in it stays. */
-static json_t *command_split(const char *name, const char *home, const char *exec)
+static json_t *split_exec_start(const char *name, const char *home, const char *exec)
 {
     const char *text = exec + strspn(exec, MARKS);
     bool renamed = memchr(exec, '@', (size_t)(text - exec)) != NULL;
     json_t *words = words_split(text + strspn(text, BLANKS)), *replaced = json_array();
     assert(replaced);
     for (size_t i = 0; i < json_array_size(words) && strcmp(in_list(words, i), ";") != 0; i++) {
-        char *whole = specifiers_replace(name, home, in_list(words, i));
+        char *whole = expand_specifiers(name, home, in_list(words, i));
         if (!renamed || i != 1) /* the second word is what it is called */
             words_add(replaced, whole);
         free(whole);
@@ -352,29 +359,30 @@ static json_t *command_split(const char *name, const char *home, const char *exe
 }
 
 /* What systemd opens itself, before it becomes the user. */
-static bool is_roots(const char *line)
+static bool is_opened_as_root(const char *line)
 {
-    return value_of(line, "EnvironmentFile") || strncmp(line, "Standard", 8) == 0;
+    return get_value_for_key(line, "EnvironmentFile") || strncmp(line, "Standard", 8) == 0;
 }
 
-static void lines_replace(struct unit *unit, const char *home)
+static void expand_unit_specifiers(struct unit *unit, const char *home)
 {
     for (size_t i = 0; i < json_array_size(unit->lines); i++) {
         const char *line = in_list(unit->lines, i);
-        char *whole = specifiers_replace(unit->name, is_roots(line) ? ROOT : home, line);
+        char *whole = expand_specifiers(unit->name, is_opened_as_root(line) ? ROOT : home, line);
         (void)json_array_set_new(unit->lines, i, json_string_nocheck(whole));
         free(whole);
     }
 }
 
-/* Whether there is anything that the unit names in this home: "%h/.gaia". */
-static bool is_home(const struct host *host, const struct unit *unit, const char *home)
+/* Returns whether a path of the unit such as "%h/.gaia" exists under this home. */
+static bool has_unit_paths_in_home(const struct host *host, const struct unit *unit,
+                                   const char *home)
 {
     char path[HOST_PATH_MAX];
     bool found = false;
     for (size_t i = 0; !found && i < json_array_size(unit->lines); i++) {
         const char *line = in_list(unit->lines, i);
-        char *whole = specifiers_replace(unit->name, "%h", is_roots(line) ? "" : line);
+        char *whole = expand_specifiers(unit->name, "%h", is_opened_as_root(line) ? "" : line);
         for (const char *at = whole; !found && (at = strstr(at, "%h/")); at++) {
             snprintf(path, sizeof path, "%.2000s%.*s", home, (int)strcspn(at + 2, BLANKS "\"';:"),
                      at + 2);
@@ -385,14 +393,17 @@ static bool is_home(const struct host *host, const struct unit *unit, const char
     return found;
 }
 
-/* What systemd means, or if there is nothing of the unit the home of User=, which may be "%i". */
-static void home_find(const struct host *host, const struct unit *unit, char home[HOST_PATH_MAX])
+/* Writes what %h stands for: root's home, as in systemd, or that of User= (which can be "%i") if
+ * the unit's paths are only there. */
+static void choose_home_for_specifier(const struct host *host, const struct unit *unit,
+                                      char home[HOST_PATH_MAX])
 {
     struct host_user user;
-    char *name = specifiers_replace(unit->name, ROOT, unit_value(unit, "User"));
-    bool other =
-        *name && host_user(host, name, &user) && !is_home(host, unit, ROOT) &&
-        (is_home(host, unit, user.home) || strcmp(unit_value(unit, "WorkingDirectory"), "%h") == 0);
+    char *name = expand_specifiers(unit->name, ROOT, unit_value(unit, "User"));
+    bool other = *name && host_user(host, name, &user) &&
+                 !has_unit_paths_in_home(host, unit, ROOT) &&
+                 (has_unit_paths_in_home(host, unit, user.home) ||
+                  strcmp(unit_value(unit, "WorkingDirectory"), "%h") == 0);
     snprintf(home, HOST_PATH_MAX, "%s", other ? user.home : ROOT);
     free(name);
 }
@@ -400,7 +411,7 @@ static void home_find(const struct host *host, const struct unit *unit, char hom
 const char *unit_value(const struct unit *unit, const char *key)
 {
     for (size_t i = json_array_size(unit->lines); i-- > 0;) {
-        const char *value = value_of(in_list(unit->lines, i), key);
+        const char *value = get_value_for_key(in_list(unit->lines, i), key);
         if (value)
             return value;
     }
@@ -420,25 +431,26 @@ bool unit_read(const struct host *host, const char *name, struct unit *unit)
     char path[HOST_PATH_MAX], home[HOST_PATH_MAX];
     const char *exec = NULL;
     *unit = (struct unit){.name = ""};
-    if (!file_find(host, name, path))
+    if (!find_unit_file(host, name, path))
         return false;
     snprintf(unit->name, sizeof unit->name, "%s", name);
     unit->lines = json_array();
     assert(unit->lines);
-    file_take(host, path, "[Service]", unit->lines);
-    dropins_take(host, name, "[Service]", unit->lines);
+    add_file_section(host, path, "[Service]", unit->lines);
+    add_dropin_sections(host, name, "[Service]", unit->lines);
     for (size_t i = 0; !exec && i < json_array_size(unit->lines); i++)
-        exec = value_of(in_list(unit->lines, i), "ExecStart"); /* of a oneshot the first counts */
+        exec = get_value_for_key(in_list(unit->lines, i),
+                                 "ExecStart"); /* of a oneshot the first counts */
     if (!exec) {
         unit_clear(unit);
         return false;
     }
-    home_find(host, unit, home);
-    json_t *command = command_split(name, home, exec);
-    lines_replace(unit, home);
-    unit->environment = manager_environment(host);
-    assignments_take(unit->lines, "Environment", unit->environment);
-    environment_files_take(host, unit);
+    choose_home_for_specifier(host, unit, home);
+    json_t *command = split_exec_start(name, home, exec);
+    expand_unit_specifiers(unit, home);
+    unit->environment = read_default_environment(host);
+    add_assigned_variables(unit->lines, "Environment", unit->environment);
+    read_environment_files(host, unit);
     json_t *environment = unit_environment(host, unit);
     unit->words = words_expand(command, environment, true);
     json_decref(environment);

@@ -23,7 +23,8 @@ struct unit {
     json_t *environment;
 };
 
-/* False: there is no such unit, it is masked, or it starts nothing. */
+/* Reads the service and its drop-ins. Returns false if it is missing, is masked, or starts
+ * nothing. */
 bool unit_read(const struct host *host, const char *name, struct unit *unit);
 void unit_clear(struct unit *unit);
 const char *unit_value(const struct unit *unit, const char *key); /* the latest of [Service]; "" */
@@ -34,16 +35,17 @@ bool unit_is_name(const char *name);
 /* Adds the lines of [Service] in a file's text to a list, also those without a value. */
 void unit_add_service_lines(const char *text, json_t *lines);
 
-/* "dcld" is "dcld.service". */
+/* Returns whether `text` names this unit, with or without ".service". */
 bool unit_is(const char *text, const char *unit);
 
-/* What its command finds: its variables, and the user's HOME. A new object. */
+/* Returns a new object with the variables that the unit's command gets, including its user's
+ * HOME. */
 json_t *unit_environment(const struct host *host, const struct unit *unit);
 
-/* Whether all services have this variable: then it says nothing of one. */
+/* Returns whether systemd gives this variable to all services, so that it identifies none. */
 bool unit_all_have(const struct host *host, const char *variable);
 
-/* The names of all services: files, and instances of templates that are enabled. A JSON list. */
+/* Returns a new sorted list of all services: unit files, and enabled instances of templates. */
 json_t *unit_names(const struct host *host);
 
 #endif

@@ -1,3 +1,4 @@
+/* Detects automatic jobs that reboot the host or restart the node. */
 #include "node/setup/upkeep.h"
 
 #include <glob.h>
@@ -11,8 +12,9 @@
 
 #define DNF "/etc/dnf/automatic.conf"
 
-/* What the last line has that is no comment and assigns this; it ends at ';'. */
-static void value_take(const char *text, const char *name, char out[HOST_WORD_MAX])
+/* Copies the value of the last uncommented assignment to `name`, up to ';'. Leaves `out` as it is
+ * if there is none. */
+static void find_last_assignment(const char *text, const char *name, char out[HOST_WORD_MAX])
 {
     for (const char *line = text; line; line = strchr(line, '\n')) {
         line += strspn(line, " \t\r\n");
@@ -35,34 +37,35 @@ static bool is_yes(const char *value)
     return false;
 }
 
-/* What the last of these files that assigns it says; "" for none. */
-static void setting_take(const struct host *host, const char *pattern, const char *name,
-                         char value[HOST_WORD_MAX])
+/* Copies the last value of `name` in the files that match the pattern, if there is one. */
+static void read_setting_from_files(const struct host *host, const char *pattern, const char *name,
+                                    char value[HOST_WORD_MAX])
 {
     json_t *files = host_texts(host, pattern), *text;
     const char *path;
-    json_object_foreach(files, path, text) value_take(json_string_value(text), name, value);
+    json_object_foreach(files, path, text)
+        find_last_assignment(json_string_value(text), name, value);
     json_decref(files);
 }
 
 static bool apt_reboots(const struct host *host)
 {
     char value[HOST_WORD_MAX] = "";
-    setting_take(host, "/etc/apt/apt.conf.d/*", "Automatic-Reboot", value);
+    read_setting_from_files(host, "/etc/apt/apt.conf.d/*", "Automatic-Reboot", value);
     return is_yes(value);
 }
 
 static bool dnf_reboots(const struct host *host)
 {
     char value[HOST_WORD_MAX] = "";
-    setting_take(host, DNF, "reboot", value);
+    read_setting_from_files(host, DNF, "reboot", value);
     return strncmp(value, "when-", 5) == 0;
 }
 
 static bool coreos_reboots(const struct host *host)
 {
     char value[HOST_WORD_MAX] = "";
-    setting_take(host, "/etc/zincati/config.d/*.toml", "strategy", value);
+    read_setting_from_files(host, "/etc/zincati/config.d/*.toml", "strategy", value);
     return strcmp(value, "fleet_lock") != 0 &&
            host_has(host, "/usr/lib/systemd/system/zincati.service");
 }
@@ -87,7 +90,7 @@ const struct upkeep upkeep_list[] = {
     {0}};
 
 /* Whether a rule is about it: $nrconf{override_rc}{qr(^gaiad)} = 0; */
-static bool is_spared(const char *text, const char *stem)
+static bool has_needrestart_override(const char *text, const char *stem)
 {
     char rule[HOST_WORD_MAX + 8];
     snprintf(rule, sizeof rule, "qr(^%s", stem);
@@ -106,8 +109,8 @@ bool upkeep_restarts(const struct host *host, const char *unit, char stem[HOST_W
         const char *path;
         json_object_foreach(files, path, text)
         {
-            value_take(json_string_value(text), "$nrconf{restart", mode);
-            spared = spared || is_spared(json_string_value(text), stem);
+            find_last_assignment(json_string_value(text), "$nrconf{restart", mode);
+            spared = spared || has_needrestart_override(json_string_value(text), stem);
         }
         json_decref(files);
     }
@@ -116,8 +119,9 @@ bool upkeep_restarts(const struct host *host, const char *unit, char stem[HOST_W
 
 /* --- cron --- */
 
-/* "@reboot" is a time, and `stagger reboot` waits for its turn. */
-static bool line_restarts(char *line, const struct host_node *node)
+/* Returns whether a command line reboots the host or restarts the node. "@reboot" is a time, and
+ * `stagger reboot` waits for its turn. Modifies `line`. */
+static bool does_line_restart_node(char *line, const struct host_node *node)
 {
     bool reboots = false, shuts = false, again = false, restarts = false, named = false;
     char *rest = NULL;
@@ -155,7 +159,7 @@ uint32_t upkeep_cron(const struct host *host, const struct host_node *node,
                 next = strchr(line, '\n');
                 if (next)
                     *next++ = '\0';
-                number = line_restarts(line, node) ? count : 0;
+                number = does_line_restart_node(line, node) ? count : 0;
             }
             free(lines);
             if (number) {
@@ -170,8 +174,8 @@ uint32_t upkeep_cron(const struct host *host, const struct host_node *node,
 
 /* --- systemd --- */
 
-static bool service_restarts(const struct host *host, const char *name,
-                             const struct host_node *node)
+static bool does_service_restart_node(const struct host *host, const char *name,
+                                      const struct host_node *node)
 {
     static const char key[] = "ExecStart";
     struct unit unit;
@@ -180,7 +184,8 @@ static bool service_restarts(const struct host *host, const char *name,
         return false;
     for (size_t i = 0; !restarts && i < json_array_size(unit.lines); i++) {
         char *line = strdup(in_list(unit.lines, i));
-        restarts = line && strncmp(line, key, strlen(key)) == 0 && line_restarts(line, node);
+        restarts =
+            line && strncmp(line, key, strlen(key)) == 0 && does_line_restart_node(line, node);
         free(line);
     }
     unit_clear(&unit);
@@ -188,7 +193,8 @@ static bool service_restarts(const struct host *host, const char *name,
 }
 
 /* What a timer starts: Unit=, or the service of its name. */
-static void timer_service(const struct host *host, const char *timer, char service[HOST_WORD_MAX])
+static void find_timer_service(const struct host *host, const char *timer,
+                               char service[HOST_WORD_MAX])
 {
     static const char *const folders[] = {UNIT_FOLDERS};
     char path[HOST_PATH_MAX], *text = NULL;
@@ -199,7 +205,7 @@ static void timer_service(const struct host *host, const char *timer, char servi
     snprintf(service, HOST_WORD_MAX, "%.*s.service", (int)(strlen(timer) - strlen(".timer")),
              timer);
     if (text)
-        value_take(text, "Unit", service);
+        find_last_assignment(text, "Unit", service);
     free(text);
 }
 
@@ -213,8 +219,8 @@ bool upkeep_timer(const struct host *host, const struct host_node *node, char ti
     for (size_t i = 0; !restarts && i < count; i++) {
         char service[HOST_WORD_MAX];
         snprintf(timer, HOST_WORD_MAX, "%s", strrchr(found.gl_pathv[i], '/') + 1);
-        timer_service(host, timer, service);
-        restarts = service_restarts(host, service, node);
+        find_timer_service(host, timer, service);
+        restarts = does_service_restart_node(host, service, node);
     }
     globfree(&found);
     return restarts;

@@ -1,4 +1,5 @@
-/* What keeps a host up to date and takes its node down by itself, whosever turn it is: on all hosts of a network in the same night. */
+/* Detects automatic maintenance that takes a node down without waiting for its turn, and so on all
+ * hosts of a network in the same night. */
 #ifndef STAGGER_NODE_SETUP_UPKEEP_H
 #define STAGGER_NODE_SETUP_UPKEEP_H
 
@@ -14,17 +15,20 @@ struct upkeep {
 
 extern const struct upkeep upkeep_list[];
 
-/* needrestart restarts this unit after an update; `stem` is what a rule against that begins with. */
+/* Returns whether needrestart restarts this unit after updates. `stem` gets the name for a rule
+ * against that. */
 bool upkeep_restarts(const struct host *host, const char *unit, char stem[HOST_WORD_MAX]);
 
-/* The line of a crontab, or of a script of cron's, that reboots the host or restarts the node, and its file; 0: none. node: NULL for none. */
+/* Returns the number of the first line of a crontab or cron script that reboots the host or
+ * restarts the node, and writes its file; 0 if there is none. `node` can be NULL. */
 uint32_t upkeep_cron(const struct host *host, const struct host_node *node,
                      char file[HOST_PATH_MAX]);
 
-/* An enabled timer of systemd does the same. */
+/* Returns whether an enabled systemd timer reboots the host or restarts the node, and writes its
+ * name. */
 bool upkeep_timer(const struct host *host, const struct host_node *node, char timer[HOST_WORD_MAX]);
 
-/* The node's unit ends it `after` a time, by RuntimeMaxSec=. */
+/* Returns whether RuntimeMaxSec= stops the unit, and writes that time to `after`. */
 bool upkeep_ends(const struct host *host, const char *name, char after[HOST_WORD_MAX]);
 
 #endif

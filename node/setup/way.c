@@ -1,3 +1,4 @@
+/* Opens the host's files with the rights of the user who controls their path. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* O_PATH */
 #endif
@@ -29,11 +30,13 @@ struct rights_owner way_find_controller(const struct host *host, const char *pat
     }
     host_path(host, path, whole);
     struct rights_owner user = rights_find_controller(whole);
-    user.is_shut_out = false; /* it would get root's right to read; try_start() needs less */
+    user.is_shut_out =
+        false; /* it would get root's right to read; try_anchor_at_folder() needs less */
     return user;
 }
 
-/* A user who owns such a file can change what is in it, but not which file it is. */
+/* Returns whether the path is a regular file in a folder that only root controls. Its owner can
+ * change its contents, but not which file it is. */
 static bool is_held_by_root(const struct host *host, const char *path)
 {
     char folder[HOST_PATH_MAX], whole[2 * HOST_PATH_MAX];
@@ -53,8 +56,9 @@ static bool can_enter(struct rights_owner user, const char *folder)
     return disk_allows(folder, X_OK);
 }
 
-/* Starts the way at its first `length` bytes, if that folder is the user's own or `is_top`, and the user cannot get there. */
-static void try_start(struct way *way, size_t length, bool is_top)
+/* Makes the path start at a descriptor of its first `length` bytes, if that folder is the user's
+ * own or `is_top`, and the user cannot reach it. */
+static void try_anchor_at_folder(struct way *way, size_t length, bool is_top)
 {
     char folder[HOST_PATH_MAX], rest[HOST_PATH_MAX];
     struct stat about;
@@ -87,9 +91,9 @@ struct way way_find(const struct host *host, const char *path)
     top = host && *host->root ? host->root : top;
     for (size_t end = 1; way.start < 0 && end <= strlen(way.path); end++)
         if (way.path[end] == '/' || way.path[end] == '\0')
-            try_start(&way, end, false);
+            try_anchor_at_folder(&way, end, false);
     if (way.start < 0 && *top && strncmp(way.path, top, strlen(top)) == 0)
-        try_start(&way, strlen(top), true);
+        try_anchor_at_folder(&way, strlen(top), true);
     return way;
 }
 

@@ -17,7 +17,8 @@ struct way {
     int start; /* owned; -1: none is needed */
 };
 
-/* `host` can be NULL: this host. */
+/* Returns the path to open for a file of the host, and the user whose rights apply. `host` can be
+ * NULL: this host. */
 struct way way_find(const struct host *host, const char *path);
 void way_close(const struct way *way);
 

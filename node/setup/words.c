@@ -1,3 +1,4 @@
+/* Splits, joins, quotes and expands command lines and variables as systemd and shells do. */
 #include "node/setup/words.h"
 
 #include <assert.h>
@@ -39,7 +40,7 @@ bool words_line(const char **text, char *line)
 }
 
 /* The character behind a backslash, as systemd reads it; returns how many bytes it took, 0: it is no escape. */
-static size_t escape_read(const char *text, char *out)
+static size_t decode_escape(const char *text, char *out)
 {
     static const char names[] = "abfnrtvs\\\"'", values[] = "\a\b\f\n\r\t\v \\\"'";
     const char *found = *text ? strchr(names, *text) : NULL;
@@ -63,7 +64,7 @@ json_t *words_split(const char *text)
         size_t used = 0;
         char quote = '\0';
         for (; *text && (quote || !strchr(BLANKS, *text)); text++) {
-            size_t escaped = *text == '\\' ? escape_read(text + 1, &word[used]) : 0;
+            size_t escaped = *text == '\\' ? decode_escape(text + 1, &word[used]) : 0;
             if (escaped) {
                 text += escaped;
                 used++;
@@ -203,8 +204,8 @@ char *words_unescape_from_unit(const char *line)
     return plain;
 }
 
-/* The word in marks when it needs them; one with both kinds of marks is put together from parts. */
-static void word_write(const char *word, FILE *out)
+/* Prints the word, quoted if needed; one with both kinds of quotes is joined from parts. */
+static void print_quoted_word(const char *word, FILE *out)
 {
     if (text_is_word(word)) {
         fputs(word, out);
@@ -226,7 +227,7 @@ bool words_join(const json_t *words, char *out, size_t room)
     assert(stream);
     for (size_t i = 0; i < json_array_size(words); i++) {
         fputs(i ? " " : "", stream);
-        word_write(in_list(words, i), stream);
+        print_quoted_word(in_list(words, i), stream);
     }
     bool good = fclose(stream) == 0 && size < room;
     snprintf(out, room, "%s", good ? text : "");
@@ -234,7 +235,7 @@ bool words_join(const json_t *words, char *out, size_t room)
     return good;
 }
 
-static int compare(const void *a, const void *b)
+static int compare_strings(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
@@ -246,7 +247,7 @@ json_t *words_sorted(const json_t *object)
     json_t *sorted = json_array(), *unused;
     assert(names && sorted);
     json_object_foreach((json_t *)object, name, unused) names[i++] = name;
-    qsort(names, count, sizeof *names, compare);
+    qsort(names, count, sizeof *names, compare_strings);
     for (i = 0; i < count; i++)
         words_add(sorted, names[i]);
     free(names);
@@ -255,7 +256,7 @@ json_t *words_sorted(const json_t *object)
 
 /* --- variables --- */
 
-static size_t name_length(const char *text)
+static size_t measure_variable_name(const char *text)
 {
     size_t length = 0;
     while (isalnum((unsigned char)text[length]) || text[length] == '_')
@@ -266,7 +267,7 @@ static size_t name_length(const char *text)
 bool words_assign(json_t *environment, const char *word)
 {
     char name[256];
-    size_t length = name_length(word);
+    size_t length = measure_variable_name(word);
     if (!length || length >= sizeof name || word[length] != '=')
         return false;
     memcpy(name, word, length);
@@ -281,13 +282,13 @@ void words_assign_all(json_t *environment, const json_t *words)
         (void)words_assign(environment, in_list(words, i));
 }
 
-/* The value of the variable that the text names behind its '$'; moves it on. NULL: it names none. */
-static const char *variable_read(const char **text, const json_t *environment)
+/* Returns the value of the variable after a '$' and advances `text`; NULL if no name follows. */
+static const char *read_variable_reference(const char **text, const json_t *environment)
 {
     char name[256];
     bool braces = **text == '{';
     const char *at = *text + braces;
-    size_t length = name_length(at);
+    size_t length = measure_variable_name(at);
     if (!length || length >= sizeof name || (braces && !strchr(at, '}')))
         return NULL;
     memcpy(name, at, length);
@@ -296,8 +297,9 @@ static const char *variable_read(const char **text, const json_t *environment)
     return in_text(environment, name);
 }
 
-/* systemd leaves "$NAME" inside of a word to the shell that it starts. */
-static char *word_expand(const char *word, const json_t *environment, bool braces)
+/* Returns a copy (free) with variables expanded. With `braces` only ${NAME} is: systemd leaves
+ * "$NAME" inside a word to the shell. */
+static char *expand_word_variables(const char *word, const json_t *environment, bool braces)
 {
     char *text = NULL;
     size_t size = 0;
@@ -305,7 +307,8 @@ static char *word_expand(const char *word, const json_t *environment, bool brace
     assert(out);
     while (*word) {
         bool is_variable = *word == '$' && (!braces || word[1] == '{' || word[1] == '$');
-        const char *value = is_variable ? (word++, variable_read(&word, environment)) : NULL;
+        const char *value =
+            is_variable ? (word++, read_variable_reference(&word, environment)) : NULL;
         if (value)
             fputs(value, out);
         else if (*word)
@@ -321,8 +324,8 @@ json_t *words_expand(const json_t *words, const json_t *environment, bool split)
     assert(expanded);
     for (size_t i = 0; i < json_array_size(words); i++) {
         const char *text = in_list(words, i);
-        bool whole = *text == '$' && name_length(text + 1) == strlen(text + 1) && text[1];
-        char *value = word_expand(text, environment, split && !whole);
+        bool whole = *text == '$' && measure_variable_name(text + 1) == strlen(text + 1) && text[1];
+        char *value = expand_word_variables(text, environment, split && !whole);
         assert(value);
         if (split && whole) {
             json_t *parts = words_split(value);

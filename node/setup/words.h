@@ -7,11 +7,12 @@
 
 #include "node/base/json_value.h"
 
-/* The next line of a text, with those that a backslash at its end joins to it; comments (#, ;) and blank lines are left
- * out. `line` has as much room as the text. False: there is none. */
+/* Copies the next line of a text, with its backslash continuations, and advances `text`. Skips
+ * comments (#, ;) and blank lines. `line` must be as large as the text. Returns false at the
+ * end. */
 bool words_line(const char **text, char *line);
 
-/* Split at blanks; '...' and "..." hold words together, and a backslash is read as in C. */
+/* Splits a text at blanks into a new list. Quotes group words, and backslash escapes are C's. */
 json_t *words_split(const char *text);
 
 void words_add(json_t *words, const char *word);
@@ -48,19 +49,20 @@ char *words_escape_for_unit(const char *text, const char *marked);
 /* Returns a copy of a unit's line (free) with "%%" as '%'. NULL: it has a specifier, or continues in the next line. */
 char *words_unescape_from_unit(const char *line);
 
-/* One line that settings_words() splits into the same words. False: it does not fit. */
+/* Joins the words into a line that settings_words() splits into the same words. Returns false if it
+ * does not fit. */
 bool words_join(const json_t *words, char *out, size_t room);
 
-/* The names in an object, in their order. A new list. */
+/* Returns the object's keys as a new sorted list. */
 json_t *words_sorted(const json_t *object);
 
-/* "NAME=value" into the environment, where in_text() finds it; false: it is none. */
+/* Stores "NAME=value" in the environment. Returns false if the word is no assignment. */
 bool words_assign(json_t *environment, const char *word);
-/* Each of a list. */
+/* Calls words_assign() for each word of the list. */
 void words_assign_all(json_t *environment, const json_t *words);
 
-/* $NAME and ${NAME} replaced; with `split` a word that is nothing but $NAME becomes as many as its value has, as systemd has
- * it. A new list. */
+/* Returns a new list with $NAME and ${NAME} expanded. With `split`, a word that is only $NAME is
+ * split into words, as in systemd. */
 json_t *words_expand(const json_t *words, const json_t *environment, bool split);
 
 #endif
