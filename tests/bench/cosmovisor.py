@@ -4,8 +4,8 @@ with a backup of the data before each switch.
 
     STAGGER=build/release/stagger python3 tests/bench/cosmovisor.py [--rounds 5] [--gb 2] [--contracts-gb 0] [--validators 4]
 
-Both have a tree of cosmovisor's and data of the same make. stagger is the agent (`stagger run`) of a validator on a
-devnet, which has a whole turn each time: pause, stop, backup, switch, start, unpause. cosmovisor has a program that ends
+Both have a tree of cosmovisor's and data of the same make. stagger is the agent (`stagger run`) of a different validator on a
+devnet each time, which has a whole turn: pause, stop, backup, switch, start, unpause. cosmovisor has a program that ends
 once upgrade-info.json is written, as nodes do when their chain halts for an upgrade. Both times are from the end of the old
 binary, seen through a pidfd, to the first thing that the new one does. They take turns, after a sync of the disk.
 
@@ -150,8 +150,10 @@ class BenchFleet(Fleet):
 
 
 class Stagger:
-    def __init__(self, fleet, options):
-        self.host = fleet.hosts[0]
+    """One validator for one switch. A second one would fall into the trial of the first, and make no backup."""
+
+    def __init__(self, host, options):
+        self.host = host
         self.home = self.host.tree
         fill_home(self.home, options)
 
@@ -221,9 +223,10 @@ def measure(one, versions):
 def compare(fleet, options, versions):
     other = Cosmovisor(fleet.net.home, versions, options)
     try:
-        ours, sides = Stagger(fleet, options), {}
+        sides = {}
         fleet.wait_all_sign()
-        for version in versions:
+        for host, version in zip(fleet.hosts, versions):
+            ours = Stagger(host, options)
             for name, side in (("cosmovisor", other), ("stagger", ours)):
                 took, most = measure(side, [version])
                 all_took, all_most = sides.setdefault(name, ([], []))
@@ -271,7 +274,7 @@ def main():
     peer("cosmovisor")
     own_world()
     versions = [f"v{number}" for number in range(2, options.rounds + 2)]
-    with Place(options.validators, cables=False) as place, \
+    with Place(max(options.validators, options.rounds), cables=False) as place, \
             BenchFleet(place, options.block_time, versions, charter={"joins_max": 20}) as fleet:
         sides = compare(fleet, options, versions)
     sys.exit(0 if tell(sides, options) else 1)
