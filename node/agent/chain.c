@@ -96,7 +96,11 @@ static void self_beat(struct agent *agent, int64_t now_ms)
     struct coord_self own = agent->core.own;
     /* who cannot pay is asked more often whether coins have come, and who has left the set by no pause why that is */
     bool lost = settings_watches_only(agent->settings) && !agent_in_set(agent);
-    int64_t pause_ms = own.known && (lost || !own.funded) ? PLAN_HASTE_MS : SELF_MS;
+    /* The budget of a turn is taken from the chain's count of missed blocks, so that count has to be recent. */
+    bool awaits_turn = settings_watches_only(agent->settings) &&
+                       agent->core.memory.errand == ERRAND_REBOOT &&
+                       agent->core.memory.state < COORD_OFFLINE;
+    int64_t pause_ms = own.known && (lost || awaits_turn || !own.funded) ? PLAN_HASTE_MS : SELF_MS;
     if (agent->asks.self_wanted
             ? now_ms - agent->asks.self_wanted_ms >= SELF_LATE_MS && is_known_by_turn(agent, &own)
             : own.known) /* an upgrade may have been installed since */
