@@ -14,6 +14,7 @@
 #define READ_MS 10000
 #define FIND_MS 60000 /* the node's settings say where the file is */
 #define PASSED_BLOCKS 3
+#define FAR_BLOCKS 100000 /* no trial lasts as long */
 
 /* --- the agent's file --- */
 
@@ -187,6 +188,16 @@ static void follow_restarted_network(struct agent *agent)
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
+/* A version on trial can bring a state file of its own, with a height that this chain has never had. As a copy it would outlast that
+ * version, and keep the validator from ever signing again. */
+static bool is_made_up(const struct agent *agent, struct signing_point point)
+{
+    const struct guarded_signing *s = &agent->guard.signing;
+    return agent->guard.trial.record.stage >= TRIAL_INSTALLED && s->copy.content &&
+           point.height > s->copy.point.height + FAR_BLOCKS &&
+           point.height > guard_chain_height(agent) + FAR_BLOCKS;
+}
+
 /* Returns whether the agent's file has to be saved. */
 static bool read_file(struct agent *agent, bool is_down)
 {
@@ -194,7 +205,9 @@ static bool read_file(struct agent *agent, bool is_down)
     struct signing_state file;
     bool was_final = s->is_final, rises = false;
     bool is_read = signing_state_read(s->path, &file);
-    if (file.content) {
+    if (file.content && is_made_up(agent, file.point)) {
+        s->is_final = false;
+    } else if (file.content) {
         if (signing_is_lower(file.point, s->copy.point) && !is_down && is_of_other_owner(agent))
             guard_drop_signing(agent);
         rises = signing_is_lower(s->copy.point, file.point);

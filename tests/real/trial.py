@@ -226,15 +226,17 @@ class Trial(Judged):
     def test_it_signs_nothing(self) -> None:
         """The new version follows the chain, but its signer refuses to sign."""
         self.returns_from("mute")
+        copy = json.loads((self.host.agent_dir / "signing-state.json").read_text())["state"]
+        self.assertLessEqual(int(copy["height"]), self.height() + 2, "the agent has kept the state of the failed version")
 
     def test_it_has_another_key(self) -> None:
         """The new version follows the chain with a key that is not in the validator set."""
         self.returns_from("stranger")
 
     def test_it_migrates(self) -> None:
-        """The new version migrates data for longer than a version may stall, and then signs."""
+        """It works for longer than a version may stall and than its budget allows, which the operator has waived, and then signs."""
         self.host.limit(f"trial = {MIGRATES_S // 2}s\n")
-        status, _ = self.host.command("reboot", "--to", "migrates", "--wait")
+        status, _ = self.host.command("reboot", "--to", "migrates", "--no-budget", "--wait")
         self.assertEqual(status, 0)
         self.signs()
         self.assertEqual(self.host.installed(), "migrates")
