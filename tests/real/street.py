@@ -144,7 +144,7 @@ class Life:
 
     def a_turn(self) -> str:
         """Takes a turn that changes nothing, then one to a new version, which the node's previous supervisor must accept."""
-        self.shell("touch /srv/gate; stagger reboot --wait")
+        self.shell("stagger reboot --wait")
         version = f"{self.house.versions[0]}-1"
         self.house.bring(version)
         self.shell(f"stagger reboot --to {self.house.target(version)} --wait")
@@ -155,7 +155,9 @@ class Life:
         return "yes"
 
     def a_version_that_fails(self) -> str:
-        """Installs a version that does not start, and checks that the previous one returns."""
+        """Installs a version that does not start, and checks that the previous one returns. This comes before any other version is
+        installed, since one that is still on trial does not count as the previous one."""
+        self.shell("touch /srv/gate")
         broken = f"{self.house.versions[1]}-no-start"
         before = self.version()
         self.house.bring(broken)
@@ -231,8 +233,8 @@ class Life:
 
 
 STEPS = {
-    "`setup` before the node runs": Life.setup_before_the_node, "beside it": Life.setup_beside_the_node, "a turn": Life.a_turn,
-    "a version that fails": Life.a_version_that_fails, "an upgrade": Life.an_upgrade, "the next one": Life.the_next_upgrade,
+    "`setup` before the node runs": Life.setup_before_the_node, "beside it": Life.setup_beside_the_node, "a version that fails": Life.a_version_that_fails,
+    "a turn": Life.a_turn, "an upgrade": Life.an_upgrade, "the next one": Life.the_next_upgrade,
     "an update in mid-turn": Life.an_update_in_a_turn, "a new Debian": Life.a_new_release, "the return to its previous version": Life.the_way_back,
     "removal": Life.removal,
 }
