@@ -322,8 +322,9 @@ static struct docker_next next_create(const struct docker_seen *seen, struct fau
         return node(PAIR_PULL);
     if (!now->exists)
         return node(PAIR_CREATE);
-    if (strcmp(now->image, wanted) != 0)
-        return node(PAIR_REMOVE); /* the target was changed */
+    if (strcmp(now->image, wanted) !=
+        0) /* the target was changed; the last container is the model for the next */
+        return node(before->exists ? PAIR_REMOVE : PAIR_RENAME);
     if (seen->networks_missing)
         return node(PAIR_CONNECT);
     if (before->exists && !is_off(before))
@@ -483,6 +484,17 @@ static struct docker_next next_again(const struct docker_seen *seen, struct faul
     return before->exists ? clear(true, seen) : node(PAIR_RENAME);
 }
 
+/* Returns whether no container has the previous version: the replaced one is gone, or was itself on trial. */
+static bool needs_new_container(const struct docker_seen *seen)
+{
+    const struct docker_container *old =
+        is(&seen->node, seen->replaced) ? &seen->node : &seen->previous;
+    if (seen->replaced[0] == '\0' || seen->image == NULL)
+        return false;
+    return !is(old, seen->replaced) ||
+           (seen->image[0] != '\0' && strcmp(old->image, seen->image) != 0);
+}
+
 static struct docker_next next_restore(const struct docker_seen *seen, struct fault *fault)
 {
     const struct docker_container *now = &seen->node, *before = &seen->previous;
@@ -490,8 +502,7 @@ static struct docker_next next_restore(const struct docker_seen *seen, struct fa
         return failed;
     if (before->running)
         return previous(PAIR_STOP);
-    if (seen->replaced[0] != '\0' && seen->image != NULL && !is(now, seen->replaced) &&
-        !is(before, seen->replaced))
+    if (needs_new_container(seen))
         return next_again(seen, fault);
     if (now->exists && is(before, replaced(seen)))
         return next_undo(seen);

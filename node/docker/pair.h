@@ -26,6 +26,7 @@
  *   P1 docker_next() starts nothing while the other one runs, or could be started by the Engine itself.
  *   P2 a container is removed only when it is new and to be restored from, or is the previous one of the turn before, or
  *      the previous one after a successful start where Docker Compose would start both, or one whose restarts cannot be switched off.
+ *      The last one is never removed.
  *   P3 it names each action until what it is for is seen.
  */
 #ifndef STAGGER_NODE_DOCKER_PAIR_H

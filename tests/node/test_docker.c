@@ -122,6 +122,7 @@ static void apply(struct world *w, enum coord_step_kind step, const struct docke
         if (!w->fixed && !which->compose)
             assert_string_not_equal(which->id, OLD);
         *which = (struct docker_container){0};
+        assert_true(w->node.exists || w->previous.exists);
         return;
     case PAIR_ASIDE:
         assert_true(which->exists && !may_run(which));
@@ -281,6 +282,37 @@ static void restores_after_a_good_start(void **unused)
             assert_string_equal(w.node.restart, restart);
             assert_true(w.node.running && !w.previous.running);
             assert_true(w.stuck || !w.previous.exists || !w.previous.compose);
+        }
+}
+
+/* Docker Compose has left no previous container when a second version comes during the trial of the first. At each action of that REINIT the
+ * agent dies, or the version is given up. */
+static void installs_a_second_version_on_trial(void **unused)
+{
+    (void)unused;
+    bool ended = false, ok;
+    for (uint32_t cut = 0; !ended; cut++)
+        for (uint32_t i = 0; i < 9; i++) {
+            const char *restart = policies[i % 3];
+            struct world w = begin(restart, false);
+            w.node.compose = true;
+            ends(&w, STEP_STOP, true);
+            ends(&w, STEP_REINIT, true);
+            ends(&w, STEP_START, true);
+            assert_false(w.previous.exists);
+            w.image = "three";
+            ends(&w, STEP_STOP, true);
+            act(&w, STEP_REINIT, cut, &ended, &ok);
+            if (i >= 3) {
+                ends(&w, STEP_REINIT, true);
+                assert_string_equal(w.node.image, "three");
+            }
+            if (i >= 6)
+                ends(&w, STEP_START, true);
+            ends(&w, STEP_RESTORE, true);
+            assert_string_equal(w.node.image, "one");
+            assert_string_equal(w.node.restart, restart);
+            assert_true(w.node.running && !w.previous.running);
         }
 }
 
@@ -529,6 +561,7 @@ int main(void)
         cmocka_unit_test(turns_cut_anywhere),
         cmocka_unit_test(restores_from_anywhere),
         cmocka_unit_test(restores_after_a_good_start),
+        cmocka_unit_test(installs_a_second_version_on_trial),
         cmocka_unit_test(a_restore_without_a_reinit),
         cmocka_unit_test(a_start_is_alone),
         cmocka_unit_test(a_node_inside_its_container),
