@@ -184,7 +184,7 @@ class Agent:
 
 METHODS = ("status", "block", "block_results", "validators", "commit", "header", "blockchain", "abci_query", "abci_info",
            "health", "broadcast_tx_sync", "tx", "unconfirmed_txs", "num_unconfirmed_txs", "consensus_params", "net_info",
-           "block_by_hash", "header_by_hash", "tx_search", "check_tx", "genesis", "dump_consensus_state")
+           "block_by_hash", "header_by_hash", "tx_search", "check_tx", "genesis")
 
 
 class Proxy:
@@ -192,7 +192,7 @@ class Proxy:
 
     def __init__(self, url, changes=None):
         self.url, self.changes = url, changes or {}
-        self.server = RpcServer({method: lambda params, method=method: self.answer(method, params) for method in METHODS})
+        self.server = RpcServer({method: lambda params, method=method: self.answer(method, params) for method in (*METHODS, *self.changes)})
 
     def answer(self, method, params):
         try:

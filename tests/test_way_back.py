@@ -70,6 +70,9 @@ class Node(Proxy):
 
     call, habit = "", None
 
+    def __init__(self, url):
+        super().__init__(url, {"dump_consensus_state": lambda _, dump: dump})  # it passes on its peers' heights too
+
     def answer(self, method, params):
         result = super().answer(method, params)
         name, _, path = self.call.partition(" ")

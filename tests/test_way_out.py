@@ -133,6 +133,25 @@ class OnTrial(unittest.TestCase):
         agent.until(lambda status: status.get("signing") and status["state"] == "DONE", "the patch signs")
         agent.stop()
 
+    def test_the_budget_is_waived_for_one_turn(self) -> None:
+        """A further version has a budget again, though the one before it is still on trial."""
+        net = self.enterContext(Devnet("cosmos", 4, *BLOCKS, "--signed-blocks-window", "10000", "--base-port", str(PORT + 600)))
+        home = net.home_of(0)
+        for folder in ("genesis", "upgrades/v2", "upgrades/v3"):
+            program = home / "cosmovisor" / folder / "bin" / "node"
+            program.parent.mkdir(parents=True)
+            net.hand("program", str(program))
+        net.node("stop", 0)
+        agent = self.enterContext(Agent(net, 0, {
+            "charter.block_time": None, "account.key_file": None, "runtime.driver": "process", "runtime.signs_on": "yes", "process.home": home,
+            "process.name": "node", "process.args": f"start --home {home}", "process.on_stop": "stop"}))
+        agent.start().until(lambda status: status.get("signing"), "it signs")
+        self.assertEqual(agent.command("reboot", "--to", "v2", "--no-budget", "--wait")[0], 0)
+        self.assertIsNone(agent.status()["trial"]["budget"])
+        self.assertEqual(agent.command("reboot", "--to", "v3", "--wait")[0], 0)
+        self.assertGreater(agent.status()["trial"]["budget"], 0)
+        agent.stop()
+
     def test_it_signs_nothing_and_blocks_are_fast(self) -> None:
         """Each time it should propose, no block comes for six times as long as usual. That is no halt of the chain."""
         net = self.enterContext(Devnet("kira", 4, "--block-time", "500ms", "--min-validators", "2", "--base-port", str(PORT + 200)))

@@ -86,6 +86,15 @@ void guard_open_account(struct agent *agent)
     record->has_signed_last = false;
 }
 
+void guard_end_waiver(struct agent *agent)
+{
+    struct verdict_account *account = &agent->guard.trial.record.account;
+    if (account->budget != VERDICT_NO_BUDGET)
+        return;
+    account->budget = find_budget(agent);
+    account->missed = 0; /* the chain's count has them */
+}
+
 /* --- from then on --- */
 
 /* An agent that was down reads what has happened meanwhile. A whole period without a missed block is evidence too. */

@@ -95,6 +95,9 @@ bool guard_free_reserve(const struct agent *agent);
 /* Fixes the budget and the share of signatures, for a change that begins now. */
 void guard_open_account(struct agent *agent);
 
+/* Gives a further version the budget that was waived for the turn of the one on trial. */
+void guard_end_waiver(struct agent *agent);
+
 /* Returns whether the validator signs with the version on trial, which has replaced one that was stuck. */
 bool guard_has_mended_node(const struct agent *agent);
 void guard_count_block(struct agent *agent, const struct view *view, struct height height);

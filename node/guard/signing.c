@@ -193,8 +193,9 @@ static void follow_restarted_network(struct agent *agent)
 static bool is_made_up(const struct agent *agent, struct signing_point point)
 {
     const struct guarded_signing *s = &agent->guard.signing;
-    return agent->guard.trial.record.stage >= TRIAL_INSTALLED && s->copy.content &&
-           point.height > s->copy.point.height + FAR_BLOCKS &&
+    return (agent->guard.trial.record.stage >= TRIAL_INSTALLED ||
+            point.height == s->made_up_height) &&
+           s->copy.content && point.height > s->copy.point.height + FAR_BLOCKS &&
            point.height > guard_chain_height(agent) + FAR_BLOCKS;
 }
 
@@ -206,6 +207,7 @@ static bool read_file(struct agent *agent, bool is_down)
     bool was_final = s->is_final, rises = false;
     bool is_read = signing_state_read(s->path, &file);
     if (file.content && is_made_up(agent, file.point)) {
+        s->made_up_height = file.point.height;
         s->is_final = false;
     } else if (file.content) {
         if (signing_is_lower(file.point, s->copy.point) && !is_down && is_of_other_owner(agent))

@@ -129,6 +129,9 @@ static void begin_change(struct agent *agent)
         (aims_at_further_version(agent) && guard_has_mended_node(agent))) {
         guard_open_account(agent);
         record->stage = TRIAL_BEGUN;
+    } else if (record->stage == TRIAL_INSTALLED && aims_at_further_version(agent) &&
+               agent->core.memory.attempts == 0) {
+        guard_end_waiver(agent);
     }
     if (record->is_waived)
         record->account.budget = VERDICT_NO_BUDGET;
