@@ -108,12 +108,13 @@ class Status(unittest.TestCase):
 
     @unittest.skipIf(os.geteuid(), "only root can work in the folder of another")
     def test_run_leaves_the_folder_of_the_service(self) -> None:
+        """It becomes the folder's user, so it writes nothing that the service could not read. The signer prints as whom it runs."""
         with tempfile.TemporaryDirectory(prefix="stagger-status-") as folder:
             os.chown(folder, 65534, -1)
-            done = subprocess.run([STAGGER, "upgrade", "run", "--dir", folder, "--runtime", "process"], stdin=subprocess.DEVNULL,
-                                  capture_output=True, text=True, timeout=30, check=False)
+            done = subprocess.run([STAGGER, "upgrade", "run", "--dir", folder, "--runtime", "process", "--signer", "sh -c 'id -u >&2; false'"],
+                                  stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30, check=False)
             self.assertEqual((done.returncode, os.listdir(folder)), (1, []))
-            self.assertIn("run this as that user", done.stderr)
+            self.assertEqual(done.stderr.splitlines()[0], "65534", done.stderr)
 
 
 class Check(unittest.TestCase):

@@ -161,7 +161,9 @@ bool words_can_show(const char *text)
     assert(plain && shown);
     for (char *tab = plain; (tab = strchr(tab, '\t')) != NULL;)
         *tab = ' ';
-    bool is_same = strcmp(text_shown(plain, shown, room), plain) == 0;
+    (void)text_columns(plain, UINT32_MAX / 2, shown,
+                       room); /* text_shown() would also hide a URL's password */
+    bool is_same = strcmp(shown, plain) == 0;
     free(plain);
     free(shown);
     return is_same;
