@@ -670,11 +670,10 @@ class Death(unittest.TestCase):
                 if self.one(tool, step) is None:
                     break
                 self.assertIn(home.current(), ("genesis", "upgrades/v2"))
-            if not tool.ended:
-                calls = tool.ask("quit", "calls")
-                tool.close()
-                return int(calls.split()[1])
+            calls = None if tool.ended else tool.ask("quit", "calls")  # it can also be killed while it gives up its lock
             tool.close()
+            if calls:
+                return int(calls.split()[1])
             try:
                 if self.STEPS[at] != "supervise" or home.current() != "current":  # it was the first use
                     self.assertIn(home.current(), ("genesis", "upgrades/v2"))

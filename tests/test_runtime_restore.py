@@ -329,7 +329,7 @@ class Interrupted(Case):
     def test_a_second_try_without_room_does_not_give_the_backup_up(self):
         host = self.fail_upgrade(data="mount")
         self.kill_in_the_middle(lambda: host.leave_room(host.data, MIB))
-        self.refuse("No space left", "restore", self.backup, prefix=self.inject("refuse", 3))  # two calls open the lock and give it away
+        self.refuse("No space left", "restore", self.backup, prefix=self.inject("refuse", 4))  # three calls open the two locks, and give one away
         self.assertIn("is restored", self.succeed("restore", self.backup))
         self.assert_data("old")
 
@@ -352,7 +352,7 @@ class Interrupted(Case):
     def test_tidy_leaves_alone_what_is_being_made_or_restored(self):
         host = self.make_host()
         self.succeed("make", NAME)
-        with self.halted(15, "make"):
+        with self.halted(25, "make"):
             self.assertEqual(len(list(host.home.glob("*.part"))), 1)
             self.succeed("tidy")
         host.write_files("new")

@@ -72,8 +72,7 @@ static struct walk walk_path(const char *path)
         if (next < 0 || fstat(next, &about) != 0)
             break;
         if (!S_ISLNK(about.st_mode)) {
-            replace_descriptor(&here, next);
-            next = -1;
+            replace_descriptor(&here, fcntl(next, F_DUPFD_CLOEXEC, 0));
             continue;
         }
         if (about.st_uid != 0)

@@ -133,7 +133,9 @@ static void format_env_prefix(const struct setup *setup, char out[LINE_MAX_SHOWN
     size_t used = 0;
     json_t *value;
     *out = '\0';
-    json_object_foreach(agent_takes_over(setup) ? setup->node->environment : NULL, name, value)
+    if (!setup->node || !agent_takes_over(setup))
+        return;
+    json_object_foreach(setup->node->environment, name, value)
     {
         const char *text = json_string_value(value);
         const struct shell_line line = SHELL_LINE(text);
