@@ -326,7 +326,8 @@ class Neighbour(Cosmovisor):
 
     name, grows = "cosmovisor, two chains on one host", False
     other, setup = "/var/lib/second/.secondd", ("--node-home", Cosmovisor.home)
-    stays = ("/etc/stagger/second-1.conf", "/var/lib/second/.secondd/stagger.pid", "/tmp/stagger-1001/ports-28657.lock")
+    stays = ("/etc/stagger/second-1.conf", f"{other}/stagger.pid", f"{other}/.stagger-reserve", "/tmp/stagger-1001/ports-28657.lock",
+             f"{other}/cosmovisor/.stagger-backups/running/.stagger", f"{other}/cosmovisor/.stagger-backups/running/folder/bin/secondd")
 
     def make(self) -> None:
         super().make()
