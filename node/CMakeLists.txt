@@ -12,7 +12,7 @@ add_custom_command(
 
 # The example is known again where nobody has changed it, and a browser takes the page whole.
 stagger_embed_text(example_table setting_example agent.conf node/settings/internal.h)
-stagger_embed_text(page_table page_text surface/page.html node/surface/page.h)
+stagger_embed_text(page_table page_text web/page.html node/web/page.h)
 
 set(rule_table "${CMAKE_CURRENT_BINARY_DIR}/rules.c")
 set(rules
@@ -45,64 +45,54 @@ add_custom_command(
 )
 
 add_library(stagger_node STATIC
-    stand/account.c
-    stand/because.c
     agent/agent.c
-    agent/begin.c
     agent/blind.c
     agent/blocks.c
     agent/chain.c
-    stand/concern.c
-    stand/concern_list.c
-    stand/concern_memory.c
-    stand/concern_network.c
-    stand/concern_node.c
-    stand/concern_ours.c
-    stand/advice.c
-    base/named.c
-    base/rights.c
-    base/rights_owner.c
-    command/rights.c
-    runtime/home_owner.c
-    base/shell.c
-    agent/refusal.c
-    agent/signing.c
-    stand/concern_upgrade.c
     agent/control.c
-    stand/concern_down.c
-    stand/permit.c
-    stand/stand.c
-    stand/when.c
-    stand/why.c
     agent/forget.c
     agent/host.c
     agent/metrics.c
-    agent/news.c
+    agent/node_state.c
+    agent/notifications.c
     agent/operator.c
     agent/page.c
     agent/peers.c
+    agent/refusal.c
     agent/request.c
     agent/runtime.c
     agent/send.c
     agent/settings_check.c
-    guard/budget.c
-    guard/cause.c
-    guard/guard.c
-    guard/progress.c
-    guard/signing.c
-    guard/start.c
-    guard/trial.c
-    guard/trial_file.c
-    runtime/signing_state.c
-    agent/shown.c
+    agent/signing.c
+    agent/start.c
     agent/status.c
     agent/status_explain.c
     agent/status_open.c
     agent/step.c
     agent/wait.c
     agent/web.c
+    backup/backup.c
+    backup/backup_run.c
+    backup/config_copy.c
+    backup/copy.c
+    backup/facts.c
+    backup/folder.c
+    backup/outside.c
+    backup/reserve.c
+    backup/restore.c
+    backup/restore_earlier.c
+    backup/restore_folder.c
+    backup/restore_places.c
+    backup/space_check.c
+    backup/swap.c
+    backup/swap_step.c
+    backup/tidy.c
+    backup/tree.c
+    backup/tree_compare.c
+    backup/version_copy.c
     base/argv.c
     base/disk.c
+    base/errand.c
     base/field.c
     base/file.c
     base/filter.c
@@ -112,46 +102,55 @@ add_library(stagger_node STATIC
     base/lean.c
     base/lock.c
     base/marked.c
+    base/named.c
+    base/node_options.c
     base/packages.c
     base/prompt.c
     base/readers.c
     base/reason.c
-    base/said.c
+    base/rights.c
+    base/rights_owner.c
     base/sandbox.c
     base/secret.c
-    base/stderr.c
+    base/shell.c
     base/signals.c
     base/spawn.c
+    base/stderr.c
     base/table.c
     base/thread.c
     base/wake.c
     base/watch.c
+    binary/download.c
+    binary/fetch.c
+    binary/plan_info.c
+    binary/ready.c
+    binary/resource.c
+    binary/sources.c
+    binary/unpack.c
     chain/ask.c
     chain/chain.c
     chain/compare.c
     chain/compare_block.c
-    chain/names.c
-    chain/patience.c
+    chain/monikers.c
     chain/records.c
     chain/self.c
     chain/session.c
     chain/set.c
+    chain/slashing.c
     chain/submit.c
+    chain/submit_confirm.c
     chain/submit_facts.c
     chain/submit_send.c
-    chain/submit_look.c
     chain/votes.c
-    command/absent.c
     command/backup.c
     command/chain.c
     command/chain_decided.c
     command/chain_plan.c
-    command/plan_view.c
     command/chain_status.c
     command/chain_validators.c
     command/commands.c
     command/control.c
-    command/elsewhere.c
+    command/copied_home.c
     command/explain.c
     command/genesis.c
     command/genesis_check.c
@@ -162,14 +161,17 @@ add_library(stagger_node STATIC
     command/gossip_key.c
     command/keys.c
     command/keys_new.c
+    command/no_agent.c
     command/notify.c
     command/operator.c
     command/options.c
+    command/plan_view.c
     command/replay.c
+    command/rights.c
     command/run.c
     command/setup.c
     command/setup_ask.c
-    command/setup_say.c
+    command/setup_output.c
     command/setup_write.c
     command/status.c
     command/status_check.c
@@ -178,30 +180,48 @@ add_library(stagger_node STATIC
     command/tx.c
     command/tx_guard.c
     command/tx_online.c
-    command/tx_back.c
     command/tx_options.c
     command/tx_plan.c
     command/tx_request.c
+    command/tx_rollback_plan.c
     command/tx_show.c
     command/upgrade.c
-    command/upgrade_ask.c
     command/upgrade_history.c
-    command/upgrade_onlooker.c
+    command/upgrade_observer.c
     command/upgrade_prepare.c
     command/upgrade_rehearse.c
+    command/upgrade_request.c
     command/upgrade_run.c
     command/upgrade_step.c
     command/watch.c
     command/watch_agents.c
     docker/body.c
+    docker/compose.c
     docker/docker.c
+    docker/exit_reason.c
     docker/inside.c
     docker/look.c
     docker/pair.c
     docker/pull.c
     docker/ready.c
+    docker/recreate.c
     docker/watch.c
-    docker/words.c
+    driver/binary_command.c
+    driver/bus.c
+    driver/bus_unit.c
+    driver/command.c
+    driver/container.c
+    driver/daemon.c
+    driver/docker.c
+    driver/driver.c
+    driver/exit_count.c
+    driver/node_log.c
+    driver/node_output.c
+    driver/none.c
+    driver/preupgrade.c
+    driver/process.c
+    driver/remedy.c
+    driver/systemd.c
     feed/answer.c
     feed/ask.c
     feed/chain.c
@@ -210,7 +230,7 @@ add_library(stagger_node STATIC
     feed/head.c
     feed/kept.c
     feed/map.c
-    feed/onlooker.c
+    feed/observer.c
     feed/range.c
     feed/replay.c
     feed/set.c
@@ -220,6 +240,7 @@ add_library(stagger_node STATIC
     feed/turns_json.c
     feed/turns_open.c
     feed/turns_print.c
+    genesis/changes.c
     genesis/diff.c
     genesis/edit.c
     genesis/holdings.c
@@ -229,7 +250,6 @@ add_library(stagger_node STATIC
     genesis/plan.c
     genesis/program.c
     genesis/proposer.c
-    genesis/changes.c
     genesis/rollback.c
     genesis/rules.c
     genesis/scratch.c
@@ -247,6 +267,22 @@ add_library(stagger_node STATIC
     gossip/resolve.c
     gossip/transport_zmq.c
     gossip/tunnel.c
+    guard/budget.c
+    guard/cause.c
+    guard/guard.c
+    guard/progress.c
+    guard/signing.c
+    guard/start.c
+    guard/trial.c
+    guard/trial_file.c
+    home/binary_check.c
+    home/cosmovisor.c
+    home/halt_settings.c
+    home/mempool.c
+    home/owner.c
+    home/places.c
+    home/signing_state.c
+    home/upgrade_info.c
     journal/append.c
     journal/code.c
     journal/disk.c
@@ -265,88 +301,36 @@ add_library(stagger_node STATIC
     keys/seal.c
     keys/signer.c
     keys/text.c
-    parts/self.c
-    parts/state.c
-    parts/voice.c
-    program/download.c
-    program/fetch.c
-    program/info.c
-    program/ready.c
-    program/resource.c
-    program/sources.c
-    program/unpack.c
     rpc/http.c
     rpc/pace.c
+    rpc/params.c
     rpc/parse.c
     rpc/refusal.c
     rpc/reply_block.c
     rpc/reply_set.c
     rpc/reply_tx.c
-    rpc/params.c
     rpc/rpc.c
     rpc/url.c
-    runtime/ahead.c
-    runtime/asked.c
-    runtime/backup.c
-    runtime/backup_facts.c
-    runtime/backup_folder.c
-    runtime/backup_outside.c
-    runtime/backup_reserve.c
-    runtime/backup_run.c
-    runtime/backup_tidy.c
-    runtime/beside.c
-    runtime/bus.c
-    runtime/bus_unit.c
-    runtime/command.c
-    runtime/compose.c
-    runtime/config_copy.c
-    runtime/container.c
-    runtime/copy.c
-    runtime/cosmovisor.c
-    runtime/daemon.c
-    runtime/docker.c
-    runtime/driver.c
-    runtime/errand.c
-    runtime/falls.c
-    runtime/halted.c
-    runtime/hold.c
-    runtime/kept.c
-    runtime/mempool.c
-    runtime/node_log.c
-    runtime/node_output.c
-    runtime/none.c
-    runtime/orders.c
-    runtime/places.c
-    runtime/preupgrade.c
-    runtime/process.c
-    runtime/program.c
-    runtime/recreate.c
-    runtime/remedy.c
-    runtime/restore.c
-    runtime/restore_earlier.c
-    runtime/restore_folder.c
-    runtime/restore_places.c
+    runtime/early_backup.c
+    runtime/hook_check.c
+    runtime/hook_variables.c
+    runtime/hooks.c
+    runtime/host_lock.c
+    runtime/journal_note.c
+    runtime/node_progress.c
     runtime/rollback.c
-    runtime/room.c
-    runtime/run.c
     runtime/runtime.c
     runtime/services.c
     runtime/start_gate.c
-    runtime/swap.c
-    runtime/swap_step.c
-    runtime/systemd.c
-    runtime/tree.c
-    runtime/tree_compare.c
-    runtime/version_copy.c
-    runtime/works.c
-    runtime/variables.c
     settings/file.c
     settings/installed.c
     settings/limits.c
     settings/print.c
     settings/settings.c
     settings/value.c
+    setup/access.c
     setup/answers.c
+    setup/auto_updates.c
     setup/conf.c
     setup/confine.c
     setup/container.c
@@ -355,6 +339,7 @@ add_library(stagger_node STATIC
     setup/home.c
     setup/host.c
     setup/install.c
+    setup/instances.c
     setup/key.c
     setup/network.c
     setup/node.c
@@ -362,57 +347,72 @@ add_library(stagger_node STATIC
     setup/process.c
     setup/program.c
     setup/service.c
-    setup/several.c
+    setup/shell_words.c
     setup/supervisor.c
     setup/tighten.c
     setup/unit.c
-    setup/upkeep.c
-    setup/way.c
-    setup/words.c
+    state/log.c
+    state/queries.c
+    state/self.c
+    status/account.c
+    status/advice.c
+    status/blocker.c
+    status/concern.c
+    status/concern_down.c
+    status/concern_list.c
+    status/concern_memory.c
+    status/concern_network.c
+    status/concern_node.c
+    status/concern_upgrade.c
+    status/concern_validator.c
+    status/estimate.c
+    status/permit.c
+    status/reason.c
+    status/status.c
     "${example_table}"
     "${page_table}"
-    stretch/ask.c
-    stretch/saved.c
-    stretch/stretch.c
-    stretch/take.c
-    surface/alerts.c
-    surface/board.c
-    surface/carrier.c
-    surface/control.c
-    surface/control_client.c
-    surface/day.c
-    surface/message.c
-    surface/messages.c
-    surface/messages_file.c
-    surface/metrics.c
-    surface/notify.c
-    surface/page.c
-    surface/receiver.c
-    surface/web.c
-    surface/web_exchange.c
-    surface/web_gate.c
-    upgrade/alone.c
+    history/download.c
+    history/saved.c
+    history/history.c
+    history/parse.c
+    notify/alerts.c
+    web/page_state.c
+    notify/sender.c
+    control/control.c
+    control/control_client.c
+    web/day_chart.c
+    notify/message.c
+    notify/queue.c
+    notify/queue_file.c
+    web/metrics.c
+    notify/notify.c
+    web/page.c
+    notify/receiver.c
+    web/web.c
+    web/web_exchange.c
+    web/web_gate.c
+    upgrade/at_height.c
     upgrade/attempt.c
     upgrade/attempt_genesis.c
-    upgrade/beside.c
-    upgrade/node.c
+    upgrade/services.c
+    upgrade/node_height.c
     upgrade/height.c
     upgrade/history.c
     upgrade/plan.c
-    upgrade/next.c
+    upgrade/next_binary.c
     upgrade/rehearse.c
     upgrade/reopen.c
     upgrade/rolling.c
     upgrade/halt.c
     upgrade/confirmed.c
-    upgrade/fresh.c
+    upgrade/trial.c
     upgrade/target.c
-    upgrade/told.c
-    upgrade/halt_told.c
+    upgrade/report.c
+    upgrade/halt_report.c
     upgrade/upgrade.c
     upgrade/verdict.c
-    upgrade/voices.c
-    upgrade/work.c
+    upgrade/voters.c
+    upgrade/halt_steps.c
     "${rule_table}"
     "${word_table}"
 )

@@ -5,7 +5,7 @@
 #include "node/base/json_value.h"
 #include "node/command/commands.h"
 #include "node/setup/program.h"
-#include "node/stretch/stretch.h"
+#include "node/history/history.h"
 #include "proto/base/input.h"
 #include "sim/demo/demo.h"
 #include "sim/devnet/devnet.h"

@@ -47,7 +47,7 @@ add_library(stagger_proto STATIC
     block/check.c
     block/commit.c
     block/header.c
-    block/stretch.c
+    block/history.c
     block/vote.c
     chain/chain.c
     chain/code.c

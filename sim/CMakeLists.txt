@@ -216,10 +216,10 @@ add_library(stagger_sim STATIC
     run/sim.c
     run/sweep.c
     run/vary.c
-    stretch/look.c
-    stretch/play.c
-    stretch/run.c
-    stretch/show.c
+    history/analyse.c
+    history/simulate.c
+    history/run.c
+    history/report.c
     upgrade/agents.c
     upgrade/blocks.c
     upgrade/checks.c

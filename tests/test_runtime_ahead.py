@@ -40,7 +40,7 @@ def list_differing_names(one, two):
 
 
 def is_never_changed(path):
-    """Returns whether a database never writes to this file again, by the rule in node/runtime/tree.h."""
+    """Returns whether a database never writes to this file again, by the rule in node/backup/tree.h."""
     newest = max((int(log.stem) for log in path.parent.glob("*.log")), default=0)
     return path.name.startswith("wal.") or (path.suffix in (".ldb", ".sst") and int(path.stem) < newest)
 

@@ -15,9 +15,9 @@
 #include "node/keys/account_open.h"
 #include "node/runtime/services.h"
 #include "node/settings/limits.h"
-#include "node/stand/concern.h"
-#include "node/surface/alerts.h"
-#include "node/surface/messages.h"
+#include "node/status/concern.h"
+#include "node/notify/alerts.h"
+#include "node/notify/queue.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
 
@@ -142,7 +142,7 @@ static bool open_account(struct agent *agent, struct fault *fault)
 {
     uint8_t key[ACCOUNT_PUBLIC_SIZE];
     if (settings_watches_only(agent->settings))
-        return true; /* nothing is ever signed; begin.c sees who we are */
+        return true; /* nothing is ever signed; start.c sees who we are */
     agent->self.signer = signer_from_settings(agent->settings, fault);
     if (!agent->self.signer)
         return refuse_account(agent->settings, fault);

@@ -27,7 +27,7 @@
 #ifndef STAGGER_NODE_AGENT_H
 #define STAGGER_NODE_AGENT_H
 
-#include "node/parts/config.h"
+#include "node/state/config.h"
 
 struct agent;
 

@@ -16,9 +16,9 @@
 #define STAGGER_NODE_AGENT_DESK_H
 
 #include "node/base/exit_status.h"
-#include "node/parts/parts.h"
-#include "node/stand/stand.h"
-#include "node/surface/control.h"
+#include "node/state/state.h"
+#include "node/status/status.h"
+#include "node/control/control.h"
 
 enum agent_question {
     ASK_STATUS,

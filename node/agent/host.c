@@ -14,9 +14,9 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/base/packages.h"
-#include "node/runtime/errand.h"
-#include "node/runtime/orders.h"
-#include "node/surface/web.h"
+#include "node/base/errand.h"
+#include "node/runtime/hook_check.h"
+#include "node/web/web.h"
 #include "proto/base/input.h"
 
 #define STATE_FILE "host-boot"

@@ -1,12 +1,12 @@
 /* What the agent's files call in one another. Calls go down this list.
  *
  *     agent.c      creation, destruction, and running each part
- *     begin.c      asks the chain until the validator is identified
+ *     start.c      asks the chain until the validator is identified
  *     blocks.c     reads blocks into view and journal; blind.c runs the core if none can be read
  *     step.c       turns: events into the core and effects out, the one place that calls coord_step()
  *     send.c       sends the core's transactions
  *     runtime.c    the node's steps, and the runtime's state for the journal
- *     chain.c      periodic queries of the chain; shown.c derives the node's state from them
+ *     chain.c      periodic queries of the chain; node_state.c derives the node's state from them
  *
  * Others have a header of their own: desk.h (operators), peers.h (gossip), host.h (who wants to boot this host), page.h.
  */
@@ -15,12 +15,12 @@
 
 #include <jansson.h>
 
-#include "node/parts/parts.h"
-#include "node/stand/stand.h"
-#include "node/surface/metrics.h"
-#include "node/surface/web.h"
+#include "node/state/state.h"
+#include "node/status/status.h"
+#include "node/web/metrics.h"
+#include "node/web/web.h"
 
-/* --- begin.c --- */
+/* --- start.c --- */
 
 /* Opens the journal and the runtime if agent.json has given the identity. Otherwise it creates only
  * a runtime, without stored state. */
@@ -106,7 +106,7 @@ void agent_ask_plan(struct agent *agent);
 void agent_tell_plan(struct agent *agent);
 void agent_chain_beat(struct agent *agent); /* each second */
 
-/* --- shown.c --- */
+/* --- node_state.c --- */
 
 /* Returns the node's state for the core, as far as its latest answer proves it. */
 struct coord_node agent_node_shown(struct agent *agent);
@@ -114,7 +114,7 @@ struct coord_node agent_node_shown(struct agent *agent);
  * (`halted`). */
 void agent_judge_trial(struct agent *agent, struct coord_node *node);
 
-/* --- news.c: notifications to the operator --- */
+/* --- notifications.c: notifications to the operator --- */
 
 void agent_news_start(struct agent *agent);
 /* Collects the concerns and reports the new ones, at once if one is urgent and otherwise every few

@@ -1,6 +1,6 @@
 /* Serves /metrics. Each metric's meaning is given only here; monitoring/alerts.yml has alerting
  * rules for them. */
-#include "node/surface/metrics.h"
+#include "node/web/metrics.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,9 +11,9 @@
 #include "node/agent/page.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
-#include "node/feed/onlooker.h"
+#include "node/feed/observer.h"
 #include "node/feed/turns.h"
-#include "node/stand/concern.h"
+#include "node/status/concern.h"
 #include "node/upgrade/upgrade.h"
 
 /* Writes a gauge in seconds from a value in milliseconds. */

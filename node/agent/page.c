@@ -8,9 +8,9 @@
 #include "node/agent/page.h"
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
-#include "node/feed/onlooker.h"
+#include "node/feed/observer.h"
 #include "node/feed/turns.h"
-#include "node/stand/concern.h"
+#include "node/status/concern.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
 

@@ -1,11 +1,11 @@
-/* The state that the agent keeps for its live page (surface/page.h). */
+/* The state that the agent keeps for its live page (web/page.h). */
 #ifndef STAGGER_NODE_AGENT_PAGE_H
 #define STAGGER_NODE_AGENT_PAGE_H
 
-#include "node/parts/parts.h"
-#include "node/surface/board.h"
-#include "node/surface/day.h"
-#include "node/surface/page.h"
+#include "node/state/state.h"
+#include "node/web/page_state.h"
+#include "node/web/day_chart.h"
+#include "node/web/page.h"
 
 #define PAGE_SIGNS 100 /* the page shows this validator's signatures for this many blocks */
 

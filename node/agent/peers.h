@@ -21,7 +21,7 @@
 #ifndef STAGGER_NODE_AGENT_PEERS_H
 #define STAGGER_NODE_AGENT_PEERS_H
 
-#include "node/parts/parts.h"
+#include "node/state/state.h"
 
 /* Gossip from the settings; does nothing with gossip.off, or where it has begun. Needs to know who we are. */
 MUST_CHECK bool agent_peers_start(struct agent *agent, struct fault *fault);

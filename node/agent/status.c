@@ -7,7 +7,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/runtime/services.h"
-#include "node/stand/concern.h"
+#include "node/status/concern.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "node/guard/guard.h"

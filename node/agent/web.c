@@ -5,7 +5,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
 #include "node/base/json_value.h"
-#include "node/stand/concern.h"
+#include "node/status/concern.h"
 
 /* Answers /healthz with 200 always. An answer shows that the loop is alive, and waiting for
  * something is no reason for a restart. */

@@ -3,9 +3,9 @@
  *
  *     session.c                                  commands, which wait
  *     submit.c                                   a transaction, until it is in a block or never will be
- *     submit_send.c  submit_look.c               shown to the nodes; looked for in blocks
+ *     submit_send.c  submit_confirm.c               shown to the nodes; looked for in blocks
  *     ask.c                                      topics, each begun when what it rests on is known
- *     records.c  set.c  names.c  votes.c  self.c  patience.c   the topics that take more than a call or two
+ *     records.c  set.c  monikers.c  votes.c  self.c  slashing.c   the topics that take more than a call or two
  *     compare.c  compare_block.c                 which endpoint is to be believed
  *     chain.c                                    the network's state and its jobs
  *     driver/                                    what chains differ in: questions, codes, fees

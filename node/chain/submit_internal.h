@@ -6,7 +6,7 @@
  *                   +------ its sequence was used by another --------+
  *     submit_facts.c  what it has to say of account and fee
  *     submit_send.c   shows the bytes to every node that can be used, and reads what they make of them
- *     submit_look.c   finds out whether a block holds them
+ *     submit_confirm.c   finds out whether a block holds them
  *
  * The last two end in submit_shown() and submit_looked(). What nodes say when they are shown the bytes decides
  * nothing but one thing, whether others may be signed. `loose` is the heart of that: from the first moment at which

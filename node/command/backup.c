@@ -10,15 +10,15 @@
 
 #include "node/base/disk.h"
 #include "node/command/commands.h"
-#include "node/runtime/backup.h"
-#include "node/runtime/hold.h"
-#include "node/runtime/backup_facts.h"
-#include "node/runtime/restore.h"
-#include "node/runtime/signing_state.h"
-#include "node/runtime/swap.h"
+#include "node/backup/backup.h"
+#include "node/runtime/host_lock.h"
+#include "node/backup/facts.h"
+#include "node/backup/restore.h"
+#include "node/home/signing_state.h"
+#include "node/backup/swap.h"
 #include "node/base/marked.h"
 #include "node/base/json_value.h"
-#include "node/runtime/backup_folder.h"
+#include "node/backup/folder.h"
 
 #define PROGRESS_S 1
 #define MB ((uint64_t)1000000)

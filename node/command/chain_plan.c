@@ -4,9 +4,9 @@
 
 #include "node/command/chain_decided.h"
 #include "node/command/plan_view.h"
-#include "node/runtime/cosmovisor.h"
-#include "node/runtime/places.h"
-#include "node/runtime/program.h"
+#include "node/home/cosmovisor.h"
+#include "node/home/places.h"
+#include "node/home/binary_check.h"
 
 #define MS_PER_S 1000
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "node/base/disk.h"
-#include "node/command/absent.h"
+#include "node/command/no_agent.h"
 #include "node/keys/account_open.h"
 #include "proto/base/bech32.h"
 #include "proto/base/input.h"

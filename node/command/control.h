@@ -8,7 +8,7 @@
 
 #include "node/base/json_value.h"
 #include "node/command/commands.h"
-#include "node/surface/control.h"
+#include "node/control/control.h"
 
 /* What every one of them takes: agent.dir and agent.control. */
 extern const enum setting control_settings[];

@@ -7,7 +7,7 @@
 
 #include "node/base/json_value.h"
 #include "node/command/commands.h"
-#include "node/surface/carrier.h"
+#include "node/notify/sender.h"
 
 #define DELIVERY_TIMEOUT_MS 90000 /* longer than any answer may take */
 

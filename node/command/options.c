@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base/said.h"
+#include "node/base/node_options.h"
 #include "node/base/secret.h"
 #include "node/command/commands.h"
 #include "proto/base/option.h"

@@ -10,8 +10,8 @@
 #include "coord/upgrade.h"
 #include "node/command/chain.h"
 #include "node/genesis/rollback.h"
-#include "node/program/info.h"
-#include "node/program/resource.h"
+#include "node/binary/plan_info.h"
+#include "node/binary/resource.h"
 #include "proto/base/shown.h"
 #include "node/base/disk.h"
 

@@ -8,9 +8,9 @@
 #include "node/base/rights.h"
 #include "node/base/spawn.h"
 #include "node/command/commands.h"
-#include "node/runtime/backup.h"
-#include "node/runtime/home_owner.h"
-#include "node/runtime/places.h"
+#include "node/backup/backup.h"
+#include "node/home/owner.h"
+#include "node/home/places.h"
 
 /* Drops privileges to the user who can write the configuration, so that its commands and paths
  * never get more rights than that user has. */

@@ -10,8 +10,8 @@
 #include "node/command/commands.h"
 #include "node/command/setup.h"
 #include "node/settings/limits.h"
-#include "node/setup/several.h"
-#include "node/setup/upkeep.h"
+#include "node/setup/instances.h"
+#include "node/setup/auto_updates.h"
 #include "proto/base/shown.h"
 
 /* --- choosing the node --- */

@@ -3,7 +3,7 @@
  *     setup.c        the options, the choice of the node, and the order of the steps
  *     setup_ask.c    questions to the person at the terminal
  *     setup_write.c  writes the files, and checks them as the agent's user
- *     setup_say.c    the output, as text or JSON, and the next commands to run
+ *     setup_output.c    the output, as text or JSON, and the next commands to run
  */
 #ifndef STAGGER_NODE_COMMAND_SETUP_H
 #define STAGGER_NODE_COMMAND_SETUP_H
@@ -81,7 +81,7 @@ void setup_preview_service(struct setup *setup);
  * its faults and notes to `setup`. */
 void setup_check(struct setup *setup);
 
-/* --- setup_say.c --- */
+/* --- setup_output.c --- */
 
 /* Prints one line on the node: its binary, what runs it, its home and its chain. */
 void setup_print_node(const struct host_node *node, FILE *out);

@@ -16,8 +16,8 @@
 #include "node/setup/dropin.h"
 #include "node/setup/install.h"
 #include "node/setup/tighten.h"
-#include "node/setup/way.h"
-#include "node/setup/words.h"
+#include "node/setup/access.h"
+#include "node/setup/shell_words.h"
 
 /* --- the agent's paths and user --- */
 

@@ -8,7 +8,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "node/surface/message.h"
+#include "node/notify/message.h"
 
 enum check_level {
     CHECK_OK,

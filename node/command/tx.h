@@ -2,7 +2,7 @@
  *
  *     command/tx.c            the verbs, and which way a command goes
  *     command/tx_options.c    command line -> struct tx_wish
- *     command/tx_back.c       the plan that leads back to the version before
+ *     command/tx_rollback_plan.c       the plan that leads back to the version before
  *     command/tx_plan.c       an upgrade's file and values -> struct tx_wish
  *     command/tx_request.c    wish, settings and signer -> struct tx_request; signing without a network
  *     command/tx_guard.c      what is refused before anything is sent: pure, on facts
@@ -66,7 +66,7 @@ MUST_CHECK bool tx_span_read(const char *text, int64_t *seconds);
 /* The plan's file, or what --back knows; what the command line gave already stays. */
 MUST_CHECK bool tx_plan_read(struct command_call *call);
 
-/* --- command/tx_back.c --- */
+/* --- command/tx_rollback_plan.c --- */
 
 /* What --back means, as a plan's file has it. NULL with a fault: what nobody knows has to be given. */
 json_t *tx_plan_back(const struct tx_wish *wish, const struct settings *settings,

@@ -6,7 +6,7 @@
 
 #include "node/command/chain.h"
 #include "node/command/tx.h"
-#include "node/runtime/places.h"
+#include "node/home/places.h"
 #include "proto/base/input.h"
 
 #define MONIKER_SIZE 71       /* 70 bytes are what DCL takes */

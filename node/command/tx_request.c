@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "node/command/tx.h"
-#include "node/program/resource.h"
+#include "node/binary/resource.h"
 
 #define CHAINS_TEXT_MAX 200
 

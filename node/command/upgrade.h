@@ -9,7 +9,7 @@
 extern const struct command upgrade_give_up, upgrade_go, upgrade_history, upgrade_prepare,
     upgrade_rehearse, upgrade_retry, upgrade_run, upgrade_status, upgrade_step, upgrade_trust;
 
-/* --- upgrade_onlooker.c: an upgrade's status without an agent --- */
+/* --- upgrade_observer.c: an upgrade's status without an agent --- */
 
 /* Queries all the nodes at once, and then the one with the latest block for the upgrade's status.
  * The settings give the kind of chain and the timeout. Returns a new object in the format of the

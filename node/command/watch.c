@@ -11,9 +11,9 @@
 #include "node/command/commands.h"
 #include "node/command/chain.h"
 #include "node/command/watch_agents.h"
-#include "node/feed/onlooker.h"
+#include "node/feed/observer.h"
 #include "node/feed/turns.h"
-#include "node/surface/page.h"
+#include "node/web/page.h"
 #include "proto/base/shown.h"
 
 #define COMMAND "watch"

@@ -1,4 +1,4 @@
-/* A client of the Docker Engine: its API over its unix socket, on an event loop; for node/runtime/docker.c.
+/* A client of the Docker Engine: its API over its unix socket, on an event loop; for node/driver/docker.c.
  *
  *     docker_send(GET /containers/node/json) --> GET /version, if not known --> GET /v1.41/containers/node/json
  *                                                     |                                  |

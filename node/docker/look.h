@@ -2,7 +2,7 @@
  *
  *     GET /containers/NAME/json, GET /containers/NAME.stagger-previous/json, GET /images/IMAGE/json --> done()
  *
- * For node/runtime/docker.c; what is seen is decided upon in node/docker/pair.h.
+ * For node/driver/docker.c; what is seen is decided upon in node/docker/pair.h.
  */
 #ifndef STAGGER_NODE_DOCKER_LOOK_H
 #define STAGGER_NODE_DOCKER_LOOK_H

@@ -1,4 +1,4 @@
-/* Fetching an image: POST /images/create, and its progress lines; for node/runtime/docker.c.
+/* Fetching an image: POST /images/create, and its progress lines; for node/driver/docker.c.
  *
  * An image behind a login is for the operator to fetch: no passwords of registries are kept here.
  */

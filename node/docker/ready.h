@@ -4,7 +4,7 @@
  *     docker/inside.h   whether the node would run again in them
  *     GET /containers/json   whether other containers share its network
  *
- * For node/runtime/docker.c.
+ * For node/driver/docker.c.
  */
 #ifndef STAGGER_NODE_DOCKER_READY_H
 #define STAGGER_NODE_DOCKER_READY_H

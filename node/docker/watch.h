@@ -1,5 +1,5 @@
 /* A container watched from afar: the Engine's events say when to look at it, and a timer when they are silent; for
- * node/runtime/docker.c.
+ * node/driver/docker.c.
  *
  *     GET /events -- a line --> GET /containers/NAME/json --> seen()
  *         |                            ^            |
@@ -11,7 +11,7 @@
 #include "node/base/wake.h"
 #include "node/docker/docker.h"
 #include "node/docker/pair.h"
-#include "node/docker/words.h"
+#include "node/docker/exit_reason.h"
 
 struct docker_watch {
     /* the caller's */

@@ -5,7 +5,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/table.h"
-#include "node/feed/onlooker.h"
+#include "node/feed/observer.h"
 #include "node/feed/turns.h"
 
 /* Returns the draw's validators in order, each with position, permit, address and power. The one

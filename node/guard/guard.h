@@ -6,12 +6,12 @@
  *     budget.c     which blocks has the change cost?              --+
  *     signing.c    what has the validator signed last?            -----> start.c     start_decide()    coord/start.h
  *
- * Its state is agent->guard (node/parts/guarded.h), and its files in agent.dir are trial.json, signing-state.json and failure.json.
+ * Its state is agent->guard (node/state/guard_state.h), and its files in agent.dir are trial.json, signing-state.json and failure.json.
  */
 #ifndef STAGGER_NODE_GUARD_GUARD_H
 #define STAGGER_NODE_GUARD_GUARD_H
 
-#include "node/parts/parts.h"
+#include "node/state/state.h"
 
 /* --- guard.c --- */
 

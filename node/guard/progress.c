@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base/said.h"
+#include "node/base/node_options.h"
 #include "node/guard/guard.h"
-#include "node/runtime/places.h"
+#include "node/home/places.h"
 #include "proto/base/input.h"
 
 #define AHEAD_BLOCKS 3

@@ -7,8 +7,8 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
-#include "node/runtime/places.h"
-#include "node/runtime/daemon.h"
+#include "node/home/places.h"
+#include "node/driver/daemon.h"
 
 #define NAME "signing-state.json"
 #define READ_MS 10000

@@ -2,9 +2,9 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 
-#include "node/base/said.h"
+#include "node/base/node_options.h"
 #include "node/guard/guard.h"
-#include "node/runtime/places.h"
+#include "node/home/places.h"
 
 #define EARLY_STILL_MS 30000
 

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "node/guard/guard.h"
-#include "node/runtime/halted.h"
-#include "node/runtime/places.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
 
 #define SAVE_MS 5000
 #define LAG_MAX 2 /* as the core has it */

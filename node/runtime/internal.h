@@ -1,9 +1,9 @@
-/* The runtime's private state, which runtime.c and run.c share. */
+/* The runtime's private state, which runtime.c and hooks.c share. */
 #ifndef STAGGER_NODE_RUNTIME_INTERNAL_H
 #define STAGGER_NODE_RUNTIME_INTERNAL_H
 
-#include "node/runtime/errand.h"
-#include "node/runtime/hold.h"
+#include "node/base/errand.h"
+#include "node/runtime/host_lock.h"
 #include "node/runtime/runtime.h"
 
 enum phase {

@@ -1,7 +1,7 @@
 /* Keeps what the previous version needs in order to return, and puts it back: its data, its settings and its folder.
  *
  *     while it runs, and none is on trial   its folder is copied (version_copy.h)
- *     some blocks before a change           what can be copied of the data while the node runs (ahead.h)
+ *     some blocks before a change           what can be copied of the data while the node runs (early_backup.h)
  *     REINIT of a different version         settings and data are copied --> driver
  *     START that has gone well              older backups are removed
  *     RESTORE                               driver stops the node --> all three return as one change (restore.h) --> driver

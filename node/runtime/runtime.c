@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "node/base/wake.h"
-#include "node/runtime/kept.h"
-#include "node/runtime/orders.h"
-#include "node/runtime/places.h"
+#include "node/runtime/journal_note.h"
+#include "node/runtime/hook_check.h"
+#include "node/home/places.h"
 #include "node/runtime/rollback.h"
 #include "proto/base/shown.h"
-#include "node/runtime/cosmovisor.h"
+#include "node/home/cosmovisor.h"
 #include "node/runtime/start_gate.h"
 #include "node/runtime/internal.h"
 

@@ -6,10 +6,10 @@
  *
  * Four drivers behind struct runtime_driver, each with its word in SETTINGS_RUNTIMES:
  *
- *     process   a supervised process; the tree, links and variables of cosmovisor    node/runtime/process.c
- *     docker    a container, through the Docker Engine's socket                      node/runtime/docker.c
- *     systemd   a unit, over D-Bus                                                   node/runtime/systemd.c
- *     command   whatever the operator's commands do                                  node/runtime/command.c
+ *     process   a supervised process; the tree, links and variables of cosmovisor    node/driver/process.c
+ *     docker    a container, through the Docker Engine's socket                      node/driver/docker.c
+ *     systemd   a unit, over D-Bus                                                   node/driver/systemd.c
+ *     command   whatever the operator's commands do                                  node/driver/command.c
  *
  * and "none": the operator runs the node himself. Pauses for maintenance need no more; a reboot is refused, with a
  * sentence that says which setting is missing.
@@ -30,9 +30,9 @@
  *   U1 each runtime_step() ends in exactly one ended(), never from within the call.
  *   U2 one step at a time; a driver never acts but in a step, except that it starts again what ended by itself
  *      (process), and not while the node is meant to be down.
- *   U3 nothing here waits: children, sockets and timers belong to the zloop; backups have a thread (node/runtime/backup_run.h).
+ *   U3 nothing here waits: children, sockets and timers belong to the zloop; backups have a thread (node/backup/backup_run.h).
  *   U4 two nodes of one validator never run at once by this agent, however often it dies.
- *   U5 nothing is done to a node on which another agent of this host works (node/runtime/hold.h).
+ *   U5 nothing is done to a node on which another agent of this host works (node/runtime/host_lock.h).
  *   U6 no node is started unless start_decide() allows it (coord/start.h).
  *
  * Hooks and commands run without a shell, in a process group of their own, with our environment and these:
@@ -64,7 +64,7 @@
 #include "coord/coord.h"
 #include "node/settings/settings.h"
 #include "coord/start.h"
-#include "node/runtime/backup_node.h"
+#include "node/backup/node_health.h"
 
 #define RUNTIME_TARGET_MAX 200 /* with its terminator, and where blanks and '%' take three bytes */
 #define RUNTIME_KEPT_MAX 500   /* with its terminator; fits JOURNAL_NOTE_MAX */

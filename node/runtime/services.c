@@ -13,9 +13,9 @@
 #include "node/base/packages.h"
 #include "node/base/spawn.h"
 #include "node/base/wake.h"
-#include "node/runtime/compose.h"
-#include "node/runtime/errand.h"
-#include "node/runtime/variables.h"
+#include "node/docker/compose.h"
+#include "node/base/errand.h"
+#include "node/runtime/hook_variables.h"
 #include "node/base/rights.h"
 
 #define KEPT "services"

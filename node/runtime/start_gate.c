@@ -2,11 +2,11 @@
 
 #include <stdlib.h>
 
-#include "node/runtime/backup.h"
-#include "node/runtime/halted.h"
-#include "node/runtime/places.h"
-#include "node/runtime/restore.h"
-#include "node/runtime/swap.h"
+#include "node/backup/backup.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
+#include "node/backup/restore.h"
+#include "node/backup/swap.h"
 
 static const char *const sentences[] = {
     [START_NOT_IN_MAINTENANCE] = "it is stopped for maintenance",

@@ -45,7 +45,7 @@
 #define SETTINGS_LIST_MAX 15       /* items of a list */
 #define SETTINGS_PATH_MAX 4096     /* of the installed file */
 
-/* What can run the node, by the word that runtime.driver has for it: a driver each, in node/runtime/. */
+/* What can run the node, by the word that runtime.driver has for it: a driver each, in node/driver/. */
 #define SETTINGS_RUNTIMES(X)                                                                       \
     X(none)                                                                                        \
     X(process)                                                                                     \

@@ -138,7 +138,7 @@ IS_DURATION(LIMITS_RETRY, "limits", "retry", "retry", "30s", 100, 3600000,
             "pause between two attempts")
 IS_DURATION(LIMITS_TRIAL, "limits", "trial", "trial", "10m", 1000, 86400000,
             "how long a new version can make no progress before the old one is restored")
-/* node/surface/alerts.h */
+/* node/notify/alerts.h */
 IS_URL(LIMITS_PROMETHEUS, "limits", "prometheus", "prometheus", NULL,
        "a Prometheus such as http://127.0.0.1:9090: no turn starts while an alert is firing there")
 IS_URL(LIMITS_ALERTMANAGER, "limits", "alertmanager", "alertmanager", NULL,
@@ -199,7 +199,7 @@ IS_PATH(PROCESS_LOG, "process", "log", "process-log", NULL, "FILE",
 IS_CHOICE(UPGRADE_MODE, "upgrade", "mode", "upgrade-mode", "ask", upgrade_modes, "MODE",
           "take the node through upgrades that halt the chain: after `stagger upgrade go`, by "
           "itself, or not at all")
-/* node/program/resource.h */
+/* node/binary/resource.h */
 IS_TEXT(UPGRADE_RESOURCES, "upgrade", "resources", "upgrade-resources", NULL, 1, 800, "LIST",
         "what the resources of a plan are, such as sekai-node: program, explorer: ignored")
 IS_TEXT(UPGRADE_CHECKSUM, "upgrade", "checksum", "upgrade-checksum", NULL, 1, 140, "SUM",
@@ -262,7 +262,7 @@ IS_COMMAND(HOOKS_POST_START, "hooks", "post_start", "post-start", NULL, "after t
 IS_DURATION(HOOKS_TIMEOUT, "hooks", "timeout", "hooks-timeout", "10m", 100, 86400000,
             "how long a hook or a command of the driver can take")
 
-/* [notify]: node/surface/receiver.h */
+/* [notify]: node/notify/receiver.h */
 IS_SECRET(NOTIFY_WEBHOOK, "notify", "webhook", "notify-webhook", SECRET_URL, "URL",
           "receives each message as JSON")
 IS_SECRET(NOTIFY_WEBHOOK_SECRET, "notify", "webhook_secret", "notify-webhook-secret", 0, "FILE",

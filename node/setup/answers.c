@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "node/setup/unit.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 
 #define ARGS_MAX 1024
 

@@ -21,8 +21,8 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/secret.h"
-#include "node/setup/way.h"
-#include "node/setup/words.h"
+#include "node/setup/access.h"
+#include "node/setup/shell_words.h"
 #include "proto/base/input.h"
 #include "proto/base/utc.h"
 

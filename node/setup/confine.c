@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 
 #define AMBIENT "AmbientCapabilities="
 

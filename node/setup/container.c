@@ -12,7 +12,7 @@
 
 #include "node/docker/docker.h"
 #include "node/setup/program.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 
 #define TIMEOUT_MS 10000
 #define RPC_PORT "26657" /* CometBFT's own */

@@ -8,7 +8,7 @@
 #include "node/setup/confine.h"
 #include "node/setup/old_unit.h"
 #include "node/setup/environment.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 
 #define SECTION "[Service]"
 #define FROM_UNIT "# " SERVICE_MARK ": the agent starts the node, with what this had of "

@@ -7,8 +7,8 @@
 #include <strings.h>
 
 #include "node/setup/service.h"
-#include "node/setup/way.h"
-#include "node/setup/words.h"
+#include "node/setup/access.h"
+#include "node/setup/shell_words.h"
 
 #define KEY "Environment="
 

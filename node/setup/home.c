@@ -6,8 +6,8 @@
 
 #include "node/base/disk.h"
 #include "node/setup/program.h"
-#include "node/setup/way.h"
-#include "node/setup/words.h"
+#include "node/setup/access.h"
+#include "node/setup/shell_words.h"
 
 #define CONFIG "/config/config.toml"
 

@@ -21,8 +21,8 @@
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/setup/unit.h"
-#include "node/setup/way.h"
-#include "node/setup/words.h"
+#include "node/setup/access.h"
+#include "node/setup/shell_words.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 

@@ -34,7 +34,7 @@ struct host {
     /* A container on it: what is mounted there ({"Source":..., "Destination":...}), and nothing else can be seen. */
     const struct host *outside;
     const json_t *mounts;
-    /* The user who has named the paths that are looked up, and whose rights count; root: none has (way.h). */
+    /* The user who has named the paths that are looked up, and whose rights count; root: none has (access.h). */
     struct rights_owner reader;
 };
 

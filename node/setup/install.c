@@ -18,7 +18,7 @@
 #include "node/base/filter.h"
 #include "node/base/json_value.h"
 #include "node/setup/service.h"
-#include "node/setup/way.h"
+#include "node/setup/access.h"
 
 #define USERADD_MS 60000
 #define DEPTH_MAX 64 /* of folders in the agent's */

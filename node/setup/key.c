@@ -10,7 +10,7 @@
 #include "node/base/prompt.h"
 #include "node/keys/passphrase.h"
 #include "node/setup/install.h"
-#include "node/setup/way.h"
+#include "node/setup/access.h"
 #include "proto/base/encoding.h"
 
 #define KEY_NAME "validator"

@@ -7,8 +7,8 @@
 #include "node/base/disk.h"
 #include "node/setup/program.h"
 #include "node/setup/unit.h"
-#include "node/setup/way.h"
-#include "node/setup/words.h"
+#include "node/setup/access.h"
+#include "node/setup/shell_words.h"
 
 #define GENESIS_LOOK ((size_t)1 << 20) /* chain_id stands before the state */
 

@@ -12,7 +12,7 @@
 #include "node/base/shell.h"
 #include "node/setup/confine.h"
 #include "node/setup/environment.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 #include "proto/base/shown.h"
 
 #define COLUMN 58

@@ -12,7 +12,7 @@
 #include "node/setup/environment.h"
 #include "node/setup/program.h"
 #include "node/setup/unit.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 #include "proto/base/process.h"
 
 #define TEXT_ROOM 131072 /* of a command line or an environment */

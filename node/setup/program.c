@@ -10,8 +10,8 @@
 
 #include "node/base/launch.h"
 #include "node/setup/unit.h"
-#include "node/setup/way.h"
-#include "node/setup/words.h"
+#include "node/setup/access.h"
+#include "node/setup/shell_words.h"
 
 #define COSMOVISOR "cosmovisor"
 #define DEPTH_MAX 3 /* scripts that start scripts */

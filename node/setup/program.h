@@ -9,7 +9,7 @@
 #ifndef STAGGER_NODE_SETUP_PROGRAM_H
 #define STAGGER_NODE_SETUP_PROGRAM_H
 
-#include "node/base/said.h"
+#include "node/base/node_options.h"
 #include "node/setup/host.h"
 
 /* Fills name, program, args and cosmovisor of the node. `environment` gains what the command line sets. False: it starts

@@ -10,7 +10,7 @@
 #include "node/runtime/runtime.h"
 #include "node/setup/dropin.h"
 #include "node/setup/environment.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 
 void service_add_variable(const struct service_plan *plan, const char *name, const char *value,
                           json_t *lines, json_t *secrets)

@@ -9,7 +9,7 @@
 #include "node/base/json_value.h"
 #include "node/setup/program.h"
 #include "node/setup/unit.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 #include "proto/base/process.h"
 #include "proto/base/shown.h"
 

@@ -12,7 +12,7 @@
 #include "node/base/shell.h"
 #include "node/setup/dropin.h"
 #include "node/setup/environment.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 
 #define COMMAND_MAX (2 * SHELL_TEXT_MAX + 60)
 

@@ -10,7 +10,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/launch.h"
-#include "node/setup/words.h"
+#include "node/setup/shell_words.h"
 #include "proto/base/text.h"
 
 #define SUFFIX ".service"

@@ -14,11 +14,11 @@
 #include <unistd.h>
 
 #include "node/base/file.h"
-#include "node/base/said.h"
+#include "node/base/node_options.h"
 #include "node/base/disk.h"
-#include "node/runtime/backup.h"
-#include "node/runtime/places.h"
-#include "node/runtime/tree.h"
+#include "node/backup/backup.h"
+#include "node/home/places.h"
+#include "node/backup/tree.h"
 #include "proto/base/input.h"
 #include "node/base/marked.h"
 

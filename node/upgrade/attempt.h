@@ -29,7 +29,7 @@
 #include <sys/types.h>
 
 #include "coord/upgrade.h"
-#include "node/runtime/cosmovisor.h"
+#include "node/home/cosmovisor.h"
 #include "node/settings/settings.h"
 
 #define ATTEMPT_PLAN_MAX 65 /* with its terminator */

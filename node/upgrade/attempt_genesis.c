@@ -18,7 +18,7 @@
 #include "node/upgrade/attempt.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
-#include "node/runtime/home_owner.h"
+#include "node/home/owner.h"
 
 #define EXPORT_MS (12 * 3600 * 1000)
 #define SMALL 4096

@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "node/base/said.h"
-#include "node/runtime/places.h"
+#include "node/base/node_options.h"
+#include "node/home/places.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 

@@ -1,10 +1,10 @@
-/* An upgrade with a halt, as those see it who show it or speak for it: stand/concern_upgrade.c, agent/page.c and agent/peers.c. Everybody
- * else asks the agent (parts/parts.h): does the chain make blocks (follow.halted), is the node ours to change (node.holder), is there
+/* An upgrade with a halt, as those see it who show it or speak for it: status/concern_upgrade.c, agent/page.c and agent/peers.c. Everybody
+ * else asks the agent (state/state.h): does the chain make blocks (follow.halted), is the node ours to change (node.holder), is there
  * anything left to do (life.rests). */
 #ifndef STAGGER_NODE_UPGRADE_HALT_H
 #define STAGGER_NODE_UPGRADE_HALT_H
 
-#include "node/parts/parts.h"
+#include "node/state/state.h"
 #include "proto/gossip/statement.h"
 
 /* A summary of the upgrade. Its pointers are valid until the event loop continues. */

@@ -3,11 +3,11 @@
  *
  *     plan, set ------- chain facts, view --+                       +--> journal, durable first
  *     records --------- gossip -------------+--> halt.c ------------+--> our record
- *     halt, blocks ---- our node's RPC -----+    ladder_step()      +--> work.c: the node stops, gets data and a program, starts
- *     commands -------- the operator -------+                       +--> halt_told.c: what is so
+ *     halt, blocks ---- our node's RPC -----+    ladder_step()      +--> halt_steps.c: the node stops, gets data and a program, starts
+ *     commands -------- the operator -------+                       +--> halt_report.c: what is so
  *
- *     voices.c     whose word counts, and what they say
- *     node.c       the node looked at: does it stand, what does it show of an attempt
+ *     voters.c     whose word counts, and what they say
+ *     node_height.c       the node looked at: does it stand, what does it show of an attempt
  *     rehearse.c   the next genesis tried days before
  *     reopen.c     the node takes no transactions during a trial, and again behind it
  *
@@ -20,8 +20,8 @@
 #ifndef STAGGER_NODE_UPGRADE_HALT_INTERNAL_H
 #define STAGGER_NODE_UPGRADE_HALT_INTERNAL_H
 
-#include "node/program/ready.h"
-#include "node/runtime/errand.h"
+#include "node/binary/ready.h"
+#include "node/base/errand.h"
 #include "node/upgrade/attempt.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
@@ -153,7 +153,7 @@ void halt_heard(struct halt *halt, bool first);
 /* Saves the operator's confirmation of the upgrade durably. */
 MUST_CHECK bool halt_go(struct halt *halt, struct fault *fault);
 
-/* --- work.c --- */
+/* --- halt_steps.c --- */
 
 MUST_CHECK bool work_open(struct halt *halt, struct fault *fault);
 void work_close(struct halt *halt);
@@ -163,7 +163,7 @@ void work_want(struct halt *halt, enum work_want want, const struct ladder_effec
  * it. */
 void work_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late);
 
-/* --- voices.c --- */
+/* --- voters.c --- */
 
 /* Updates the voters to the validator set after the latest block, until a halt fixes the set. */
 void voices_follow_set(struct halt *halt);
@@ -198,7 +198,7 @@ void reopen_ended(struct halt *halt, bool ok);
  * report. */
 MUST_CHECK bool reopen_sentence(const struct halt *halt, char *text, size_t size);
 
-/* --- halt_told.c --- */
+/* --- halt_report.c --- */
 
 struct halt_count {
     int64_t total, needed, heard, ready;

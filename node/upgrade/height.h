@@ -16,7 +16,7 @@
  * time. So the node must stand at H: its store one block ahead of its application, or, when it does not answer, it ends by
  * itself again and again and the chain has come as far. One end alone proves nothing where the file was written before the height.
  *
- * The upgrade is through when the validator signs with the new program, or is in sync out of the set (fresh.c). Until then a program that
+ * The upgrade is through when the validator signs with the new program, or is in sync out of the set (trial.c). Until then a program that
  * fails is started again and again, and one that replaces it is taken at once.
  *
  * A node that its own settings have stopped (halted.h) stands for no plan. Whatever is asked for there is due at once.
@@ -31,7 +31,7 @@
 #define STAGGER_NODE_UPGRADE_HEIGHT_H
 
 #include "coord/change.h"
-#include "node/runtime/asked.h"
+#include "node/home/upgrade_info.h"
 
 enum height_node {
     HEIGHT_NODE_UNKNOWN, /* it has just been started, or is down because somebody wants it so */

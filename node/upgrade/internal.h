@@ -2,24 +2,24 @@
  * list.
  *
  *     upgrade.c    life; each file's turn; the operator's words
- *     told.c       what is so, in a sentence and as JSON
+ *     report.c       what is so, in a sentence and as JSON
  *     confirmed.c  which plan the operator has confirmed
- *     alone.c      at a height, as cosmovisor does it: height.h decides, runtime/asked.h reads what the node asks for
- *     fresh.c      its program, until the validator signs with it
+ *     at_height.c      at a height, as cosmovisor does it: height.h decides, home/upgrade_info.h reads what the node asks for
+ *     trial.c      its program, until the validator signs with it
  *     rolling.c    while the chain goes on
  *     halt.c       with a halt: halt_internal.h has the files below it
- *     node.c       the node looked at: does it stand, what does it show of an attempt
+ *     node_height.c       the node looked at: does it stand, what does it show of an attempt
  *     verdict.c    what has become of each, kept for good: history.h
- *     next.c       the program that it needs
- *     beside.c     what else it names
+ *     next_binary.c       the program that it needs
+ *     services.c     what else it names
  *     plan.c       which plan it is, and who acts
  */
 #ifndef STAGGER_NODE_UPGRADE_INTERNAL_H
 #define STAGGER_NODE_UPGRADE_INTERNAL_H
 
 #include "node/base/watch.h"
-#include "node/program/resource.h"
-#include "node/runtime/room.h"
+#include "node/binary/resource.h"
+#include "node/backup/space_check.h"
 #include "node/runtime/services.h"
 #include "node/upgrade/halt_internal.h"
 #include "node/upgrade/height.h"
@@ -48,7 +48,7 @@ bool plan_is_past(const struct agent *agent, const struct query_plan *plan);
  * plan is not known yet. */
 const struct query_plan *plan_next(const struct agent *agent, enum upgrade_way way);
 
-/* --- next.c --- */
+/* --- next_binary.c --- */
 
 struct upgrade_program {
     struct cosmovisor tree;
@@ -69,7 +69,7 @@ void next_read_plan(struct agent *agent, const struct query_plan *plan);
  * plan with a height, or NULL. Does nothing while a turn has the node down. */
 void next_prepare_binary(struct agent *agent, const char *name, const char *info);
 
-/* --- node.c --- */
+/* --- node_height.c --- */
 
 #define NODE_FRESH_MS 5000 /* how long an answer of the node counts as current */
 
@@ -120,7 +120,7 @@ void verdict_name(struct agent *agent);
  * gets the new memory: repeating it after a crash changes nothing. */
 void verdict_record_attempt(struct halt *halt, const struct ladder_memory *before);
 
-/* --- fresh.c --- */
+/* --- trial.c --- */
 
 /* What one run of an upgrade's program has shown. */
 struct fresh_life {
@@ -146,12 +146,12 @@ void fresh_begin_trial(struct agent *agent, const struct height_plan *plan);
 /* Resets the trial's observations when the node is started. */
 void fresh_start(struct agent *agent);
 /* Checks whether the binary on trial has succeeded, fails or was replaced, from the facts of
- * alone.c. */
+ * at_height.c. */
 void fresh_check_trial(struct agent *agent);
 /* Returns whether the node must be restarted at once, because its binary was replaced or hangs. */
 bool fresh_needs_restart(const struct agent *agent);
 
-/* --- alone.c --- */
+/* --- at_height.c --- */
 
 struct upgrade_alone {
     bool
@@ -214,7 +214,7 @@ void rolling_prepare(struct agent *agent);
 /* Requests the turn once it is confirmed and ready. */
 void rolling_request_if_due(struct agent *agent);
 bool rolling_is_pending(const struct agent *agent); /* a rolling upgrade is still to be installed */
-bool rolling_needs_binary(const struct agent *agent); /* next.c has to prepare its binary */
+bool rolling_needs_binary(const struct agent *agent); /* next_binary.c has to prepare its binary */
 /* Returns whether the upgrade can be installed now. `needs` receives what is missing, or "". */
 bool rolling_ready(const struct agent *agent, const char **needs);
 /* Returns whether the operator or upgrade.mode allows the turn to be requested. */
@@ -231,7 +231,7 @@ MUST_CHECK bool confirmed_save_plan(const struct agent *agent, struct fault *fau
 /* Ends the confirmation if the plan of that name has other resources by now. */
 void confirmed_check_plan(struct agent *agent);
 
-/* --- beside.c --- */
+/* --- services.c --- */
 
 struct upgrade_beside {
     int64_t again_ms;
@@ -246,7 +246,7 @@ bool beside_has_work(const struct agent *agent, const struct query_plan *plan);
  * form of services_json(). */
 json_t *beside_json(const struct agent *agent, const struct query_plan *plan);
 
-/* --- told.c --- */
+/* --- report.c --- */
 
 /* Returns the refusal for a turn while a halt prevents all turns, with a command to run instead.
  * Returns NULL if none does. */

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "coord/reopen.h"
-#include "node/runtime/mempool.h"
-#include "node/runtime/places.h"
+#include "node/home/mempool.h"
+#include "node/home/places.h"
 #include "node/upgrade/internal.h"
 
 /* --- at a launch --- */

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "node/runtime/asked.h"
-#include "node/runtime/places.h"
+#include "node/home/upgrade_info.h"
+#include "node/home/places.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 

@@ -2,7 +2,7 @@
 #ifndef STAGGER_NODE_UPGRADE_TARGET_H
 #define STAGGER_NODE_UPGRADE_TARGET_H
 
-#include "node/parts/parts.h"
+#include "node/state/state.h"
 
 /* Returns whether it is too early to install `target` in a turn, because an upgrade of the chain
  * comes first. Writes the reason to `text`. */

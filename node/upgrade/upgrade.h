@@ -1,7 +1,7 @@
 /* Whatever a plan wants of this validator's node. Three ways, and one state:
  *
  *     the plan names                        the chain             who acts                    file
- *     a height (DCL, Cosmos SDK)            stands at it          each node, as cosmovisor    alone.c
+ *     a height (DCL, Cosmos SDK)            stands at it          each node, as cosmovisor    at_height.c
  *     a time, instate and skip_handler      goes on               a turn for each             rolling.c
  *     a time                                stands behind it      all together, and back      halt.c
  *
@@ -9,8 +9,8 @@
  *     the operator's word --> upgrade_command() --------------+--> one state -+--> the journal, the history
  *     steps that ended -----> upgrade_ended() ----------------+               +--> upgrade_json(): status, page, metrics, messages
  *
- * What they share is here once: which plan it is and who acts (plan.c), its program found, fetched and tried (next.c), whether
- * the chain stands for it (ladder_stands()), what people are told (told.c), what became of it (verdict.c).
+ * What they share is here once: which plan it is and who acts (plan.c), its program found, fetched and tried (next_binary.c), whether
+ * the chain stands for it (ladder_stands()), what people are told (report.c), what became of it (verdict.c).
  *
  * The node is the upgrade's while node.holder says so. All that must be known again after a crash stands in the journal, or in the
  * node's own tree and data.
@@ -20,7 +20,7 @@
 
 #include <jansson.h>
 
-#include "node/parts/parts.h"
+#include "node/state/state.h"
 
 enum upgrade_mode { UPGRADE_ASK, UPGRADE_AUTO, UPGRADE_OFF }; /* upgrade.mode */
 

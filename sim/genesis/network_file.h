@@ -16,7 +16,7 @@
 #define STAGGER_SIM_NETWORK_FILE_H
 
 #include "proto/base/input.h"
-#include "proto/block/stretch.h"
+#include "proto/block/history.h"
 #include "proto/genesis/genesis.h"
 
 /* Reads a network from a file; "-" is standard input. If the file does not show the kind of chain

@@ -3,7 +3,7 @@
 #ifndef STAGGER_SIM_RUN_NETWORK_H
 #define STAGGER_SIM_RUN_NETWORK_H
 
-#include "proto/block/stretch.h"
+#include "proto/block/history.h"
 #include "proto/genesis/genesis.h"
 #include "sim/config/config.h"
 

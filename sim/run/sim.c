@@ -17,7 +17,7 @@
 #include "sim/run/shrink.h"
 #include "sim/run/sweep.h"
 #include "sim/run/vary.h"
-#include "sim/stretch/stretch.h"
+#include "sim/history/history.h"
 
 enum output_kind {
     OUTPUT_JSON,

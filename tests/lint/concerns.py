@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Every concern that `stagger status` can show has a scene in tests/obedient, in which an operator types what is shown. A scene
-names the function of node/stand/ that raises the concern and, if that raises several, a piece of the call. The words for which a scene
+names the function of node/status/ that raises the concern and, if that raises several, a piece of the call. The words for which a scene
 waits have to be in a text of the program.
 
 usage: concerns.py ROOT
@@ -18,7 +18,7 @@ BEGIN = r"(?<![\w>.])(\w+)\("
 
 
 class Call(NamedTuple):
-    """A place in node/stand/ that raises a concern."""
+    """A place in node/status/ that raises a concern."""
     path: str
     function: str
     text: str  # as it is in the source, with one blank for each gap and string literals joined
@@ -106,7 +106,7 @@ def main() -> None:
         sys.exit("usage: concerns.py ROOT")
     root = sys.argv[1]
     files = csource.tracked(root)
-    raised = [call for path in files if path.startswith("node/stand/") and path.endswith(".c") for call in calls(path, csource.read(root, path))]
+    raised = [call for path in files if path.startswith("node/status/") and path.endswith(".c") for call in calls(path, csource.read(root, path))]
     played = [scene for path in files if path.startswith("tests/obedient/") for scene in scenes(csource.read(root, path))]
     words = [word for path in files if path.startswith("tests/obedient/") for word in find_awaited_patterns(csource.read(root, path))]
     said = "\n".join(extract_string_literals(csource.read(root, path)) for path in files if path.startswith(("coord/", "node/", "sim/devnet/")) and path.endswith(".c"))

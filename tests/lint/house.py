@@ -14,7 +14,7 @@ sys.path.append(str(Path(__file__).resolve().parent.parent / "mutations"))
 import catch
 import variants
 
-PARTS = re.compile(r"node/(?:agent|guard|parts|program|stand|upgrade)/\w+\.c$")
+PARTS = re.compile(r"node/(?:agent|binary|guard|state|status|upgrade)/\w+\.c$")
 CHAIN = re.compile(r'"(?:kira|dcl|cosmos)"|\bCHAIN_(?:KIRA|DCL|COSMOS)\b')
 COMPARED = re.compile(r"[=!]=\s*(?:CHAIN_(?:KIRA|DCL|COSMOS)\b)|str\w*cmp\([^;]*\"(?:kira|dcl|cosmos)\"")
 DRIVER = re.compile(r"RUNTIME_DRIVER\) *[=!]=|str\w*cmp\([^;]*\"(?:docker|systemd|process)\"")
@@ -29,11 +29,11 @@ DOORS = {"Where do I add a driver?": r"struct runtime_driver|SETTINGS_RUNTIMES|\
          "Where do I add a chain?": r"X\(kira\)|kira__",
          "How long does a simulated message take?": r"\bdelay_ms\(|\bGOSSIP_DELAY_MS\b"}
 
-OTHERS = re.compile(r"node/(?:agent|parts|stand)/")
+OTHERS = re.compile(r"node/(?:agent|state|status)/")
 # Details of an upgrade with a halt, which other modules must reach only through node/upgrade/halt.h.
 HALT = re.compile(r"\b(?:ladder|roll|statement|halt_told)(?:\b|_)|\b(?:LADDER|ROLL)_")
 
-LED = re.compile(r"node/upgrade/(?:halt\w*|reopen|rehearse|voices|work)\.[ch]$")
+LED = re.compile(r"node/upgrade/(?:halt\w*|reopen|rehearse|voters)\.[ch]$")
 
 Read = Callable[[str], str]
 
@@ -105,7 +105,7 @@ def measures(paths: list[str], text_of: Read) -> list[tuple[str, int, int, list[
     ring = find_largest_cycle(build_call_graph([path for path in paths if PARTS.match(path)], text_of))
     source = [path for path in paths if not path.startswith("tests/")]
     names = find_matching_lines([path for path in paths if path.startswith("node/")], text_of, COMPARED)
-    drivers = find_matching_lines([path for path in source if re.match("node/(?!runtime/)", path)], text_of, DRIVER)
+    drivers = find_matching_lines([path for path in source if re.match("node/(?!driver/)", path)], text_of, DRIVER)
     stands = find_matching_lines([path for path in source if not path.startswith("sim/")], text_of, STANDS)
     broken = find_matching_lines([path for path in paths if path.startswith("coord/")], text_of, BROKEN)
     trust = find_matching_lines(source, text_of, TRUST)
@@ -116,7 +116,7 @@ def measures(paths: list[str], text_of: Read) -> list[tuple[str, int, int, list[
     missed = uncaught(text_of(variants.LIST) or "")
     doors = wrong_doors(text_of("coord/README.md") or "", text_of)
     return [
-        ("fields of struct agent", count_struct_fields(text_of("node/parts/parts.h"), "agent"), 40, []),
+        ("fields of struct agent", count_struct_fields(text_of("node/state/state.h"), "agent"), 40, []),
         ("files of the agent and its upgrades that call one another in a circle", len(ring), 3, ring),
         ("functions between the agent and its upgrades", count_declared_functions(text_of("node/upgrade/upgrade.h")), 11, []),
         ("files of the agent that know of an upgrade with a halt", len(halts), 3, halts),
@@ -124,7 +124,7 @@ def measures(paths: list[str], text_of: Read) -> list[tuple[str, int, int, list[
         ("places that judge whether a node stands at an upgrade", len(stands), 1, stands),
         ("places that keep whether an endpoint tells the truth", len(trust), 1, trust),
         ("comparisons with a chain's name in node", len(names), 0, names),
-        ("comparisons with a runtime driver's name outside of node/runtime", len(drivers), 0, drivers),
+        ("comparisons with a runtime driver's name outside of node/driver", len(drivers), 0, drivers),
         ("lines of coord/ for broken variants", len(broken), 0, broken),
         ("files in no room of proto/", len(loose), 0, loose),
         ("ways to install a version, prove it and go back", len(ways), 1, sorted(ways)),

@@ -8,7 +8,7 @@
 Inside proto/, node/ and sim/ every folder is a room; modules.txt says which others of the same house it may include.
 
 Beyond that coord/ reads no clock, opens nothing and draws no entropy: it includes a short list of
-standard headers, and SHA-256 in one file. A driver (proto/chain/kira.c, node/runtime/docker.c and so
+standard headers, and SHA-256 in one file. A driver (proto/chain/kira.c, node/driver/docker.c and so
 on) sees the interface of its kind, never another driver. What protobuf-c generates (NAME.pb-c.h, from
 proto/message/NAME.proto) and its own headers are seen by proto/'s .c files and private headers only.
 
@@ -44,7 +44,7 @@ CORE_HEADERS = {
 HASH_HEADERS = {"openssl/sha.h", "openssl/evp.h"}
 GENERATED = re.compile(r"(\w+)\.pb-c\.h$")
 SEES_GENERATED = re.compile(r"proto/\w+/(?:\w+\.c|internal\.h|bounded\.h)$")
-DRIVER = re.compile(r"(proto/chain/(?!code|chain)\w+|node/runtime/(?:command|docker|none|process|systemd))\.[ch]$")
+DRIVER = re.compile(r"(proto/chain/(?!code|chain)\w+|node/driver/(?:command|docker|none|process|systemd))\.[ch]$")
 
 
 def read_rooms(text: str) -> dict[str, list[str]]:

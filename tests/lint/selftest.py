@@ -154,9 +154,9 @@ class Includes(unittest.TestCase):
         self.assertTrue(wrong[0].startswith("coord/b.c:2: SHA-256 is already used by coord/a.c"))
 
     def test_a_driver_sees_no_driver(self):
-        files = {"proto/chain/kira.c": '#include "proto/chain/dcl.h"\n#include "node/runtime/docker.h"\n'
+        files = {"proto/chain/kira.c": '#include "proto/chain/dcl.h"\n#include "node/driver/docker.h"\n'
                                              '#include "proto/chain/kira.h"\n#include "proto/chain/chain.h"\n',
-                 "proto/chain/dcl.h": "", "proto/chain/kira.h": "", "node/runtime/docker.h": "",
+                 "proto/chain/dcl.h": "", "proto/chain/kira.h": "", "node/driver/docker.h": "",
                  "proto/chain/chain.h": ""}
         self.assertEqual([line.split(":")[1] for line in lint_includes(files)], ["1", "2"])
 
@@ -194,7 +194,7 @@ class Links(unittest.TestCase):
 class House(unittest.TestCase):
     """The measures of the middle of the tree."""
     TREE = {
-        "node/parts/parts.h": "struct agent {\n    int a, b; /* two; of them */\n    struct self self;\n};\n",
+        "node/state/state.h": "struct agent {\n    int a, b; /* two; of them */\n    struct self self;\n};\n",
         "node/upgrade/upgrade.h": "struct upgrade;\nvoid upgrade_look(struct agent *agent);\nint upgrade_told(void);\n",
         "node/agent/a.c": "void a(void)\n{\n    b();\n}\n",
         "node/agent/b.c": "void b(void)\n{\n    c();\n}\n",

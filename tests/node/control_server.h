@@ -4,7 +4,7 @@
 #ifndef STAGGER_TESTS_CONTROL_SERVER_H
 #define STAGGER_TESTS_CONTROL_SERVER_H
 
-#include "node/surface/control.h"
+#include "node/control/control.h"
 #include "tests/node/control_probe.h"
 
 #define WAITING_MAX 64

@@ -12,14 +12,14 @@
 #include <cmocka.h>
 
 #include "node/agent/internal.h"
-#include "node/stand/concern.h"
+#include "node/status/concern.h"
 #include "node/agent/desk.h"
 #include "node/agent/page.h"
 #include "node/command/status_check.h"
 #include "node/command/status_page.h"
 #include "node/settings/limits.h"
-#include "node/surface/carrier.h"
-#include "node/surface/messages.h"
+#include "node/notify/sender.h"
+#include "node/notify/queue.h"
 #include "node/guard/guard.h"
 
 #define TICK_MS 3000

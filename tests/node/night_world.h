@@ -14,8 +14,8 @@
 #include <jansson.h>
 
 #include "node/chain/chain.h"
-#include "node/parts/parts.h"
-#include "node/surface/message.h"
+#include "node/state/state.h"
+#include "node/notify/message.h"
 #include "node/upgrade/internal.h"
 #include "tests/coord/member_world.h"
 

@@ -3,7 +3,7 @@
 #ifndef STAGGER_TESTS_NIGHTS_H
 #define STAGGER_TESTS_NIGHTS_H
 
-#include "node/stand/concern.h"
+#include "node/status/concern.h"
 #include "tests/node/night_world.h"
 
 #define NOTHING MESSAGE_KIND_COUNT /* as a kind: the incident is not worth a mention */

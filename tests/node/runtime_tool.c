@@ -39,8 +39,8 @@
 #include <unistd.h>
 
 #include "node/command/commands.h"
-#include "node/runtime/backup_facts.h"
-#include "node/runtime/beside.h"
+#include "node/backup/facts.h"
+#include "node/driver/binary_command.h"
 #include "node/runtime/runtime.h"
 #include "node/runtime/services.h"
 

@@ -1,5 +1,5 @@
 /* A stand-in for systemd on a private bus: org.freedesktop.systemd1 with one unit, node.service. It is no systemd: it
- * knows only what node/runtime/bus_unit.c asks, and moves its unit as it is told.
+ * knows only what node/driver/bus_unit.c asks, and moves its unit as it is told.
  *
  *     systemd_standin ADDRESS
  *

@@ -10,8 +10,8 @@
 #include "node/base/file.h"
 #include "node/guard/guard.h"
 #include "node/runtime/internal.h"
-#include "node/stand/concern.h"
-#include "node/stand/stand.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
 #include "tests/node/desk_world.h"
 
 #define FIRST_DRAW 512

@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "node/surface/board.h"
-#include "node/surface/day.h"
-#include "node/surface/metrics.h"
+#include "node/web/page_state.h"
+#include "node/web/day_chart.h"
+#include "node/web/metrics.h"
 
 /* --- the board --- */
 

@@ -22,7 +22,7 @@
 #include "node/base/identity.h"
 #include "node/base/wake.h"
 #include "node/base/reason.h"
-#include "node/runtime/errand.h"
+#include "node/base/errand.h"
 
 #define LONG_MS 60000 /* more than any of these commands takes */
 #define LINES_MAX 64

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "node/runtime/halted.h"
+#include "node/home/halt_settings.h"
 
 static char home[] = "halted-XXXXXX";
 

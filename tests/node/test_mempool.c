@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "node/runtime/mempool.h"
+#include "node/home/mempool.h"
 
 #define CLOSED "0 # stagger: no transactions until block 61, then "
 #define TEXT_MAX 1000

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <jansson.h>
 
-#include "node/surface/messages_file.h"
+#include "node/notify/queue_file.h"
 
 #define MINUTE INT64_C(60000)
 #define LISTED(array) (sizeof(array) / sizeof *(array))

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "node/stand/concern.h"
+#include "node/status/concern.h"
 #include "node/command/status_check.h"
 #include "tests/node/nights.h"
 

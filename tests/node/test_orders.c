@@ -1,6 +1,6 @@
 /* Tests that hooks and commands that cannot run are found before a turn begins
- * (node/runtime/orders.h). */
-#include "node/runtime/orders.h"
+ * (node/runtime/hook_check.h). */
+#include "node/runtime/hook_check.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "node/runtime/program.h"
+#include "node/home/binary_check.h"
 
 #define COBRA "unknown command %q for %q"
 

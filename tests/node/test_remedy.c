@@ -1,6 +1,6 @@
 /* Tests that the commands which operators are advised to type fit this host
- * (node/runtime/remedy.h). */
-#include "node/runtime/remedy.h"
+ * (node/driver/remedy.h). */
+#include "node/driver/remedy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "node/base/said.h"
+#include "node/base/node_options.h"
 
 static char home[200];
 static int create_home(void **state), remove_home(void **state);

@@ -23,7 +23,7 @@
 #include <cmocka.h>
 
 #include "node/base/sandbox.h"
-#include "node/runtime/beside.h"
+#include "node/driver/binary_command.h"
 
 #define COUNT(list) (sizeof(list) / sizeof *(list))
 

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "node/runtime/asked.h"
+#include "node/home/upgrade_info.h"
 #include "node/upgrade/height.h"
 
 #define PLAN 50

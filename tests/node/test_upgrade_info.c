@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "node/program/info.h"
+#include "node/binary/plan_info.h"
 #include "proto/query/query.h"
 
 #define SUM "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "node/program/resource.h"
+#include "node/binary/resource.h"
 
 #define SUM "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 #define OWN "28b39d2866aa90869060daf553db1907e0a72b35fd39e7f1af0aef75212a4e0f"

@@ -14,7 +14,7 @@
 
 #include "node/agent/internal.h"
 #include "node/base/exit_status.h"
-#include "node/runtime/mempool.h"
+#include "node/home/mempool.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 #include "tests/node/journal_sim.h"

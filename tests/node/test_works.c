@@ -1,5 +1,5 @@
 /* Tests that a node which does not answer counts as working while its databases change
- * (node/runtime/works.h). */
+ * (node/runtime/node_progress.h). */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "node/runtime/works.h"
+#include "node/runtime/node_progress.h"
 
 static int64_t now_ms = 1000;
 

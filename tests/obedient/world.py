@@ -50,7 +50,7 @@ Acts = dict[str, Callable[[], object]]
 
 class Scene(NamedTuple):
     name: str
-    function: str  # of node/stand/, which raises the concern,
+    function: str  # of node/status/, which raises the concern,
     piece: str  # and a piece of that call
     says: str  # a pattern for the text that status then shows
     informs: bool  # no command is needed, and the concern may still be shown at the end

@@ -1,0 +1,70 @@
+/* Reports the agent's concerns (concern.h) to the log and to the notifier (messages.h), which knows
+ * what has been sent before. */
+#include "node/agent/internal.h"
+#include "node/status/concern.h"
+#include "node/notify/queue.h"
+#include "proto/base/text.h"
+
+#define CHECK_MS 3000
+#define WARN_MS 10000
+
+/* Returns whether a warning with this text_gist() is among those that were logged lately. */
+static bool was_warned(const struct agent_voice *voice, uint32_t gist)
+{
+    for (uint32_t i = 0; i < AGENT_WARNED_MAX; i++)
+        if (voice->warned[i] == gist)
+            return true;
+    return false;
+}
+
+/* Logs each concern above the level info that has not been logged lately. */
+static void log_new_warnings(struct agent *agent, const struct concerns *all)
+{
+    struct agent_voice *voice = &agent->voice;
+    voice->warned_ms = zclock_mono();
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct concern *concern = &all->list[i];
+        uint32_t gist = text_gist(concern->text);
+        if (concern->level <= MESSAGE_INFO || was_warned(voice, gist))
+            continue;
+        voice->warned[voice->warned_count++ % AGENT_WARNED_MAX] = gist;
+        agent_say(agent, LEVEL_UNUSUAL, "%s", concern->text);
+    }
+}
+
+void agent_news_look(struct agent *agent)
+{
+    struct agent_voice *voice = &agent->voice;
+    bool urgent = voice->urgent != voice->told;
+    if (!agent->concerns || (!urgent && zclock_mono() - voice->told_ms < CHECK_MS))
+        return;
+    voice->told_ms = zclock_mono();
+    voice->told = voice->urgent;
+    if (!agent->messages ||
+        !messages_trouble(agent->messages, voice->unheard, sizeof voice->unheard))
+        voice->unheard[0] = '\0';
+    struct concerns *all = concerns_collect(agent);
+    if (agent->follow.stage != AGENT_CONNECTING &&
+        (urgent || zclock_mono() - voice->warned_ms >= WARN_MS))
+        log_new_warnings(agent, all);
+    concerns_remember(agent, all);
+    if (agent->messages)
+        messages_look(agent->messages, agent->self.moniker, agent->self.chain_id, all);
+    free(all);
+}
+
+static void on_notifier_log(void *owner, enum coord_level level, const char *text)
+{
+    agent_say(owner, level, "%s", text);
+}
+
+void agent_news_start(struct agent *agent)
+{
+    const struct messages_config config = {.loop = agent->loop,
+                                           .settings = agent->settings,
+                                           .owner = agent,
+                                           .say = on_notifier_log,
+                                           .ended = concerns_end_of};
+    concerns_begin(agent);
+    agent->messages = messages_create(&config);
+}

@@ -1,0 +1,448 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* flock */
+#endif
+
+#include "node/backup/backup.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/lock.h"
+#include "node/base/identity.h"
+#include "node/backup/folder.h"
+#include "node/backup/outside.h"
+#include "node/backup/reserve.h"
+#include "node/home/places.h"
+#include "node/backup/tree.h"
+#include "node/backup/restore.h"
+#include "node/backup/swap.h"
+#include "node/base/rights.h"
+
+#define AHEAD_MAX (UINT64_C(64) << 20) /* more is not copied twice */
+
+/* --- settings --- */
+
+/* Where the file system cannot exchange two names, a restore that was killed can have left no data folder. */
+static bool find_missing_data(struct backup *backup)
+{
+    char path[COSMOVISOR_PATH_MAX], above[PATH_MAX];
+    if (!swap_is_pending(backup->tree.home) ||
+        !place_data(backup->tree.home, path, sizeof path, NULL))
+        return false;
+    char *name = strrchr(path, '/');
+    *name++ = '\0';
+    return realpath(path, above) && snprintf(backup->data, sizeof backup->data, "%s/%s", above,
+                                             name) < (int)sizeof backup->data;
+}
+
+static bool data_find(struct backup *backup, struct fault *fault)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/data", backup->tree.home);
+    if (realpath(path, backup->data))
+        return true;
+    if (errno != ENOENT)
+        return disk_fault(path, fault);
+    if (!find_missing_data(backup))
+        backup->data[0] = '\0';
+    return true;
+}
+
+static bool folder_take(struct backup *backup, const char *given, struct fault *fault)
+{
+    struct stat about;
+    if (rights_are_reduced() && !disk_allows(given, R_OK | X_OK) && errno == EACCES)
+        return fault_set(
+            fault,
+            "process.backup_dir: %.200s is closed to the user %s, as whom root reads the node's data: name a folder that this user can read",
+            given, rights_name_user(rights_find_present()));
+    return (realpath(given, backup->folder) && stat(backup->folder, &about) == 0 &&
+            S_ISDIR(about.st_mode) && !place_is_within(backup->folder, backup->data)) ||
+           fault_set(fault,
+                     "process.backup_dir (DAEMON_DATA_BACKUP_DIR): there is no directory "
+                     "%.200s outside of the data; make it",
+                     given);
+}
+
+const char *backup_named_folder(const struct settings *settings)
+{
+    const char *given = settings_text(settings, SETTING_PROCESS_BACKUP_DIR);
+    const char *folder = given ? given : getenv("DAEMON_DATA_BACKUP_DIR");
+    return folder && *folder ? folder : NULL;
+}
+
+static bool folder_find(struct backup *backup, const struct settings *settings, struct fault *fault)
+{
+    const char *folder = backup_named_folder(settings);
+    return !folder || folder_take(backup, folder, fault);
+}
+
+/* Which need not have cosmovisor's tree. */
+static bool home_take(struct backup *backup, const char *home, struct fault *fault)
+{
+    char real[COSMOVISOR_PATH_MAX];
+    if (!realpath(home, real) || strlen(real) >= sizeof backup->tree.home)
+        return fault_set(fault, "process.home: %.200s: %s", home, strerror(errno));
+    memcpy(backup->tree.home, real, strlen(real) + 1);
+    return true;
+}
+
+bool backup_open_home(struct backup *backup, const struct settings *settings, struct fault *fault)
+{
+    const char *home = place_home(settings);
+    *backup = (struct backup){0};
+    const struct runtime_driver *driver = runtime_driver(settings);
+    backup->adopts_node = driver->is_parent;
+    backup->plain = home && driver->starts && !driver->keeps_tree &&
+                    (settings_given(settings, SETTING_PROCESS_HOME) ||
+                     !cosmovisor_find(&backup->tree, settings, NULL));
+    if (!(backup->plain ? home_take(backup, home, fault)
+                        : cosmovisor_find(&backup->tree, settings, fault)) ||
+        !data_find(backup, fault))
+        return false;
+    backup->apart = *backup->data && place_is_apart(backup->data);
+    backup_find_above(backup, backup->folder);
+    return true;
+}
+
+bool backup_open(struct backup *backup, const struct settings *settings, struct fault *fault)
+{
+    return backup_open_home(backup, settings, fault) && folder_find(backup, settings, fault);
+}
+
+bool backup_count(const struct settings *settings, uint32_t *count, struct fault *fault)
+{
+    bool skip = false;
+    *count = (uint32_t)settings_whole(settings, SETTING_PROCESS_BACKUPS);
+    if (!settings_is_default(settings, SETTING_PROCESS_BACKUPS))
+        return true;
+    if (!cosmovisor_flag("UNSAFE_SKIP_BACKUP", &skip, fault))
+        return false;
+    *count = skip ? 0 : *count;
+    return true;
+}
+
+/* --- nobody may run --- */
+
+static bool is_locked(int folder, const char *path)
+{
+    int OPENED fd = openat(folder, path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
+    return fd >= 0 && lock_is_held(fd);
+}
+
+/* The node has inherited it from an agent that can be gone, and no stranger can open the file. */
+static bool is_node_lock_held(const char *path)
+{
+    int OPENED fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
+    return fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+/* goleveldb (flock), LevelDB, RocksDB and Pebble (fcntl) lock NAME/LOCK; Badger locks the folder, and bbolt its file. */
+static bool is_in_use(const char *data, const char *const *only)
+{
+    char path[300];
+    DIR *LISTED folder = opendir(data);
+    for (const char *name; (name = disk_next(folder)) != NULL;) {
+        snprintf(path, sizeof path, "%s/LOCK", name);
+        if (*name != '.' && tree_takes(NULL, only, name) &&
+            (is_locked(dirfd(folder), path) || is_locked(dirfd(folder), name)))
+            return true;
+    }
+    return false;
+}
+
+static bool has_locked_database(const struct backup *backup)
+{
+    struct place_outside place;
+    bool runs = is_in_use(backup->data, NULL);
+    for (unsigned i = 0; i < PLACES_OUTSIDE && !runs; i++)
+        runs = place_outside(backup->tree.home, backup->data, i, &place) &&
+               is_in_use(place.path, place.only[0] ? place.only : NULL);
+    return runs;
+}
+
+bool backup_is_in_use(const struct backup *backup)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/stagger.pid", backup->tree.home);
+    return has_locked_database(backup) && !(backup->adopts_node && is_node_lock_held(path));
+}
+
+/* Asked again when all is copied: those whom others start do not heed our lock. */
+bool backup_is_still_down(const struct backup *backup, struct fault *fault)
+{
+    return !has_locked_database(backup) ||
+           fault_set(fault, "a node was started in the meantime; make sure that nothing starts it");
+}
+
+/* The number in the file may be somebody else's by now: it is told only when it is the node's. */
+static void say_who_runs(int lock, struct fault *fault)
+{
+    struct identity identity;
+    int OPENED process = identity_read(&identity, lock) ? identity_open(&identity) : -1;
+    if (process < 0)
+        (void)fault_set(fault, "the node is running, or another backup is being made or restored; "
+                               "stop the node first, and make sure that nothing starts it again");
+    else
+        (void)fault_set(
+            fault,
+            "the node is running (pid %d); stop the agent, so that it is not started again, and "
+            "then the node: `kill %d`",
+            (int)identity.pid, (int)identity.pid);
+}
+
+/* Whoever holds it is the node, for every agent (node/driver/daemon.h): none is started, and one that waits for it ends us. */
+static int take_lock(const struct backup *backup, bool needs_node_down, struct fault *fault)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    struct stat about;
+    snprintf(path, sizeof path, "%s/stagger.pid", backup->tree.home);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
+    bool taken = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0;
+    if (taken && !(needs_node_down && has_locked_database(backup))) {
+        if (geteuid() == 0 && stat(backup->tree.home, &about) == 0)
+            (void)!fchown(fd, about.st_uid, about.st_gid);
+        return fd;
+    }
+    if (fd < 0)
+        (void)disk_fault(path, fault);
+    else
+        say_who_runs(fd, fault);
+    disk_close(&fd);
+    return -1;
+}
+
+int backup_lock(const struct backup *backup, struct fault *fault)
+{
+    return take_lock(backup, true, fault);
+}
+
+int backup_lock_home(const struct backup *backup, struct fault *fault)
+{
+    return take_lock(backup, false, fault);
+}
+
+/* --- making one --- */
+
+static void part_remove(const struct backup *backup, int beside, const char *part)
+{
+    const struct mark_owner owner = backup_owner(backup, backup->folder);
+    (void)!marked_remove(beside, part, NULL, &owner, NULL); /* the next one tries again */
+}
+
+/* Of the backups; within the data it is made when it is needed. */
+static int backups_open(const struct backup *backup, int data, struct fault *fault)
+{
+    char above[COSMOVISOR_PATH_MAX];
+    backup_find_above(backup, above);
+    return backup->apart && strcmp(above, backup->folder) == 0 ? tree_open_store(data, fault)
+                                                               : disk_folder(backup->folder, fault);
+}
+
+static struct tree_copy copy_of(const struct backup *backup, int from, int to)
+{
+    return (struct tree_copy){.from = from,
+                              .to = to,
+                              .without = backup_left_out,
+                              .progress = backup->progress,
+                              .owner = backup->owner,
+                              .links = place_links};
+}
+
+/* Copies all of `from` into the new folder PART, which says from the beginning whose it is, and returns that open and in use. What is there
+ * already is somebody else's. */
+static int copy_into(const struct backup *backup, int from, int beside, const char *part,
+                     const char *version, struct fault *fault)
+{
+    if (!places_check(backup->tree.home, backup->data, fault))
+        return -1;
+    int OPENED made = marked_create(beside, part, version, backup->data, fault);
+    int to = made < 0 ? -1 : backup_open_in_use(beside, part, fault);
+    const struct tree_copy copy = copy_of(backup, from, to);
+    if (to < 0 || (tree_copy(&copy, fault) && outside_copy(backup, version, to, fault)))
+        return to;
+    part_remove(backup, beside, part);
+    disk_close(&to);
+    return -1;
+}
+
+static bool settle(int folder, const char *part, const char *name, struct fault *fault)
+{
+    return (marked_rename(folder, part, name) && fsync(folder) == 0) ||
+           fault_set(fault, "%s: cannot be renamed: %s", name, strerror(errno));
+}
+
+static bool where(const struct backup *backup, struct fault *fault)
+{
+    char text[FAULT_MAX];
+    snprintf(text, sizeof text, "%.120s to %.80s", backup->data, backup->folder);
+    return fault_within(fault, text);
+}
+
+/* Brings what was copied ahead up to date, and returns it as copy_into() does; -1 if there is nothing of that, or it cannot be used. */
+static int finish(const struct backup *backup, int data, int beside, const char *ahead,
+                  const char *part, const char *version)
+{
+    struct mark note;
+    if (!marked_read(beside, ahead, &note) || strcmp(note.label, version) != 0 ||
+        strcmp(note.data, backup->data) != 0)
+        return -1;
+    int to = backup_open_in_use(beside, ahead, NULL);
+    const struct tree_copy copy = copy_of(backup, data, to);
+    bool is_taken = to >= 0 && marked_rename(beside, ahead, part);
+    if (is_taken && places_check(backup->tree.home, backup->data, NULL) && tree_copy(&copy, NULL) &&
+        outside_copy(backup, version, to, NULL))
+        return to;
+    if (is_taken)
+        part_remove(backup, beside, part);
+    disk_close(&to);
+    return -1;
+}
+
+static bool version_of(const struct backup *backup, char version[RUNTIME_TARGET_MAX],
+                       struct fault *fault)
+{
+    *version = '\0';
+    return backup->plain || cosmovisor_current(&backup->tree, version, fault);
+}
+
+static bool make(const struct backup *backup, const char *name, struct fault *fault)
+{
+    char part[BACKUP_NAME_MAX + sizeof BACKUP_PART],
+        ahead[BACKUP_NAME_MAX + sizeof BACKUP_AHEAD_PART], version[RUNTIME_TARGET_MAX];
+    int OPENED data = disk_folder(backup->data, fault);
+    int OPENED beside = data < 0 ? -1 : backups_open(backup, data, fault);
+    if (beside < 0)
+        return false;
+    if (faccessat(beside, name, F_OK, 0) == 0)
+        return !backup_is_anothers(backup, beside, name) ||
+               fault_set(fault, "%s exists and belongs to a different node", name);
+    snprintf(part, sizeof part, "%s" BACKUP_PART, name);
+    snprintf(ahead, sizeof ahead, "%s" BACKUP_AHEAD_PART, name);
+    backup_remove_parts(backup, backup->folder, true);
+    backup_reserve_room(backup);
+    if (!version_of(backup, version, fault))
+        return false;
+    int OPENED to = finish(backup, data, beside, ahead, part, version);
+    if (to < 0) {
+        (void)!backup_remove_aheads(backup, NULL); /* its room is needed */
+        to = copy_into(backup, data, beside, part, version, fault);
+    }
+    if (to < 0)
+        return false;
+    if (outside_complete(backup, to, fault) && backup_is_still_down(backup, fault) &&
+        settle(beside, part, name, fault))
+        return true;
+    part_remove(backup, beside, part);
+    return false;
+}
+
+static bool is_little(void *owner, uint64_t done, uint64_t all)
+{
+    const struct backup *backup = owner;
+    return all <= AHEAD_MAX && done <= AHEAD_MAX && /* links may be refused one by one */
+           (!backup->progress || backup->progress(backup->owner, done, all));
+}
+
+/* It gets its name when it is whole. */
+bool backup_ahead(const struct backup *backup, const char *name, struct fault *fault)
+{
+    char part[BACKUP_NAME_MAX + sizeof BACKUP_PART],
+        ahead[BACKUP_NAME_MAX + sizeof BACKUP_AHEAD_PART], version[RUNTIME_TARGET_MAX];
+    struct backup busy = *backup;
+    int OPENED data = disk_folder(backup->data, fault);
+    int OPENED beside = data < 0 ? -1 : backups_open(backup, data, fault);
+    busy.progress = is_little;
+    busy.owner = (void *)(uintptr_t)backup;
+    snprintf(part, sizeof part, "%s" BACKUP_PART, name);
+    snprintf(ahead, sizeof ahead, "%s" BACKUP_AHEAD_PART, name);
+    if (beside < 0 || !backup_remove_aheads(backup, fault) || !version_of(backup, version, fault))
+        return false;
+    int OPENED to = copy_into(&busy, data, beside, part, version, fault);
+    if (to < 0)
+        return false;
+    if (settle(beside, part, ahead, fault))
+        return true;
+    part_remove(backup, beside, part);
+    return false;
+}
+
+static bool can_make_names(int folder)
+{
+    RIGHTS_OF(rights_find_namer(folder));
+    return faccessat(folder, ".", W_OK | X_OK, AT_EACCESS) == 0;
+}
+
+bool backup_look(const struct backup *backup, struct fault *fault)
+{
+    if (!*backup->data)
+        return true;
+    int OPENED data = disk_folder(backup->data, fault);
+    int OPENED beside = data < 0 ? -1 : backups_open(backup, data, fault);
+    const struct tree_copy copy = copy_of(backup, data, beside);
+    if (beside >= 0 && !can_make_names(beside))
+        return fault_set(fault, "%.250s cannot be written to: %s", backup->folder, strerror(errno));
+    return beside >= 0 && places_check(backup->tree.home, backup->data, fault) &&
+           ((tree_look(&copy, fault) && outside_look(backup, beside, fault)) ||
+            where(backup, fault));
+}
+
+bool backup_make(const struct backup *backup, const char *name, struct fault *fault)
+{
+    if (!backup_name_check(name, fault))
+        return false;
+    if (!*backup->data)
+        return fault_set(fault, "%.200s/data: there is no such folder", backup->tree.home);
+    if (!restore_settle(backup, false, fault))
+        return false;
+    int OPENED lock = backup_lock(backup, fault);
+    return lock >= 0 && (make(backup, name, fault) || where(backup, fault));
+}
+
+/* An earlier version had them beside a data/ that cannot be renamed. */
+bool backup_find(const struct backup *backup, const char *name, char path[PATH_MAX],
+                 struct fault *fault)
+{
+    struct backup earlier = *backup;
+    struct stat about;
+    earlier.apart = false;
+    backup_find_above(&earlier, earlier.folder);
+    snprintf(path, PATH_MAX, "%.4000s/%.63s", backup->folder, name);
+    if (backup->apart && access(path, F_OK) != 0)
+        snprintf(path, PATH_MAX, "%.4000s/%.63s", earlier.folder, name);
+    if (stat(path, &about) != 0)
+        return disk_fault(name, fault);
+    return S_ISDIR(about.st_mode) || fault_set(fault, "%s: %s", name, strerror(ENOTDIR));
+}
+
+/* --- all of them --- */
+
+static bool is_whole(const char *name)
+{
+    return backup_name_check(name, NULL);
+}
+
+bool backup_list(const struct backup *backup, char (**names)[BACKUP_NAME_MAX], size_t *count,
+                 struct fault *fault)
+{
+    struct backup earlier = *backup;
+    *names = NULL;
+    *count = 0;
+    if ((!backup->apart || access(backup->folder, F_OK) == 0) &&
+        !backup_names_find(backup, backup->folder, is_whole, names, count, fault))
+        return false;
+    if (!backup->apart || *count > 0)
+        return true;
+    free(*names);
+    earlier.apart = false;
+    backup_find_above(&earlier, earlier.folder);
+    return backup_names_find(backup, earlier.folder, is_whole, names, count, fault);
+}

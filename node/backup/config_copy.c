@@ -1,0 +1,302 @@
+#include "node/backup/config_copy.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "node/home/places.h"
+#include "node/home/signing_state.h"
+#include "proto/base/node_config.h"
+#include "node/base/rights.h"
+
+#define ENDING ".toml"
+#define FILE_BYTES_MAX ((off_t)4 << 20)
+#define SHOWN_LINES 2 /* of each text */
+#define SHOWN_BYTES 60
+
+#define BOM "\xEF\xBB\xBF"
+
+/* What becomes of a saved line if the present file has none for its key. */
+enum if_absent {
+    ABSENT_DROPS,
+    ABSENT_RETURNS, /* a node that waits for its signer in vain is safer than two that sign */
+    ABSENT_RETURNS_IF_FILE,  /* if the file that it names exists */
+    ABSENT_RETURNS_IF_STATE, /* if the signing state that it names is not lower than the usual one */
+};
+
+/* A line whose value stays as it is now. */
+struct staying_key {
+    const char *file, *key;
+    enum if_absent if_absent;
+};
+
+static const struct staying_key staying_keys[] = {
+    {"config.toml", "priv_validator_laddr", ABSENT_RETURNS},
+    {"config.toml", "priv_validator_key_file", ABSENT_RETURNS_IF_FILE},
+    {"config.toml", "priv_validator_state_file", ABSENT_RETURNS_IF_STATE},
+    {"config.toml", "priv-validator.laddr", ABSENT_RETURNS}, /* as Sei has them */
+    {"config.toml", "priv-validator.key-file", ABSENT_RETURNS_IF_FILE},
+    {"config.toml", "priv-validator.state-file", ABSENT_RETURNS_IF_STATE},
+    {"config.toml", "mempool.size", ABSENT_RETURNS},
+    {"app.toml", "halt-height", ABSENT_DROPS},
+    {"app.toml", "halt-time", ABSENT_DROPS},
+};
+
+bool config_is_settings_file(const char *name)
+{
+    const char *ending = strrchr(name, '.');
+    return *name != '.' && ending && strcmp(ending, ENDING) == 0;
+}
+
+char *config_read(const char *folder, const char *name)
+{
+    struct stat about;
+    int OPENED opened = disk_folder(folder, NULL);
+    int OPENED file = openat(opened, name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+    bool is_linked = file < 0 && errno == ELOOP;
+    if (is_linked)
+        file = openat(opened, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (file < 0 || !rights_may_copy(is_linked ? -1 : opened, file) || fstat(file, &about) != 0 ||
+        !S_ISREG(about.st_mode) || about.st_size > FILE_BYTES_MAX)
+        return NULL;
+    char *text = calloc(1, (size_t)about.st_size + 1);
+    assert(text);
+    if (read(file, text, (size_t)about.st_size) == about.st_size)
+        return text;
+    free(text);
+    return NULL;
+}
+
+bool config_is_unreadable(const char *folder, const char *name)
+{
+    int OPENED opened = disk_folder(folder, NULL);
+    char *text = config_read(folder, name);
+    bool is_unreadable = !text && faccessat(opened, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+    free(text);
+    return is_unreadable;
+}
+
+bool config_save(const char *home, int to, struct fault *fault)
+{
+    char folder[PATH_MAX];
+    bool good = true;
+    snprintf(folder, sizeof folder, "%s/config", home);
+    DIR *LISTED list = opendir(folder);
+    for (const char *name; good && (name = disk_next(list)) != NULL;) {
+        char *text = config_is_settings_file(name) ? config_read(folder, name) : NULL;
+        good = !text || file_put(to, name, text, strlen(text), true, fault) == FILE_PUT ||
+               fault_within(fault, name);
+        free(text);
+    }
+    return good;
+}
+
+/* --- lines that stay --- */
+
+/* A piece of one line of a text. */
+struct line {
+    const char *begin; /* NULL: there is none */
+    size_t length;
+};
+
+static const char *skip_bom(const char *text)
+{
+    return strncmp(text, BOM, strlen(BOM)) == 0 ? text + strlen(BOM) : text;
+}
+
+/* Finds the value of a key, with the comment after it. */
+static struct line find_value(const char *text, const char *key)
+{
+    const char *begin = node_config_find(skip_bom(text), key);
+    return (struct line){begin, begin ? strcspn(begin, "\r\n") : 0};
+}
+
+/* Writes a value without its quotation marks, or "" if there is none. */
+static void copy_string(struct line value, char out[PATH_MAX])
+{
+    *out = '\0';
+    if (value.begin && (*value.begin == '"' || *value.begin == '\'')) {
+        const char ends[] = {*value.begin, '\r', '\n', '\0'};
+        snprintf(out, PATH_MAX, "%.*s", (int)strcspn(value.begin + 1, ends), value.begin + 1);
+    }
+}
+
+bool config_is_value_different(const char *home, const char *saved_in, const char *key)
+{
+    char folder[PATH_MAX], saved_value[PATH_MAX], present_value[PATH_MAX];
+    snprintf(folder, sizeof folder, "%s/config", home);
+    char *saved = config_read(saved_in, "config.toml"),
+         *present = config_read(folder, "config.toml");
+    copy_string(find_value(saved ? saved : "", key), saved_value);
+    copy_string(find_value(present ? present : "", key), present_value);
+    bool differs = saved && strcmp(saved_value, present_value) != 0;
+    free(saved);
+    free(present);
+    return differs;
+}
+
+bool config_has_staying_lines(const char *name)
+{
+    for (size_t i = 0; i < sizeof staying_keys / sizeof *staying_keys; i++)
+        if (strcmp(name, staying_keys[i].file) == 0)
+            return true;
+    return false;
+}
+
+/* Returns whether the signing state at `path` is lower than the one in HOME/data. */
+static bool is_state_outdated(const char *home, const char *path)
+{
+    char usual[PLACE_MAX];
+    struct signing_state named, present;
+    snprintf(usual, sizeof usual, "%s/data/" PLACE_STATE, home);
+    (void)!signing_state_read(path, &named);
+    (void)!signing_state_read(usual, &present);
+    bool is_lower = signing_is_lower(named.point, present.point);
+    signing_state_clear(&named);
+    signing_state_clear(&present);
+    return is_lower;
+}
+
+/* Returns whether a saved line that the present file lacks is restored. It can be missing because a version has rewritten the file, or
+ * because the operator has gone back to the default. */
+static bool does_saved_line_return(const char *home, struct line saved, enum if_absent if_absent)
+{
+    char value[PATH_MAX], path[PLACE_MAX];
+    copy_string(saved, value);
+    snprintf(path, sizeof path, "%s/%s", *value == '/' ? "" : home, value);
+    if (if_absent == ABSENT_RETURNS_IF_FILE)
+        return access(path, F_OK) == 0 || errno != ENOENT;
+    if (if_absent == ABSENT_RETURNS_IF_STATE)
+        return !is_state_outdated(home, path);
+    return if_absent == ABSENT_RETURNS;
+}
+
+/* Returns the end of the line that begins the table `name`, or NULL. */
+static const char *find_heading_end(const char *text, const char *name, size_t length)
+{
+    for (const char *at = text; *at; at += strcspn(at, "\n"), at += *at == '\n') {
+        const char *word = at + strspn(at, " \t");
+        if (*word++ != '[')
+            continue;
+        word += strspn(word, " \t");
+        if (strncmp(word, name, length) == 0 && word[length + strspn(word + length, " \t")] == ']')
+            return at + strcspn(at, "\r\n");
+    }
+    return NULL;
+}
+
+/* Returns `text`, which it frees, with three pieces in place of `old`. */
+static char *replace_piece(char *text, struct line old, const char *before, struct line piece,
+                           const char *after)
+{
+    size_t room = strlen(text) + strlen(before) + piece.length + strlen(after) + 1;
+    char *merged = malloc(room);
+    assert(merged);
+    snprintf(merged, room, "%.*s%s%.*s%s%s", (int)(old.begin - text), text, before,
+             (int)piece.length, piece.begin, after, old.begin + old.length);
+    free(text);
+    return merged;
+}
+
+/* Adds a line after the heading of its table, or else with its full key at the top. */
+static char *add_line(char *text, const char *key, struct line value)
+{
+    char before[80];
+    const char *dot = strchr(key, '.'), *line_break = strstr(text, "\r\n") ? "\r\n" : "\n";
+    const char *heading_end =
+        dot ? find_heading_end(skip_bom(text), key, (size_t)(dot - key)) : NULL;
+    if (heading_end) {
+        snprintf(before, sizeof before, "%s%s = ", line_break, dot + 1);
+        return replace_piece(text, (struct line){heading_end, 0}, before, value, "");
+    }
+    snprintf(before, sizeof before, "%s = ", key);
+    return replace_piece(text, (struct line){skip_bom(text), 0}, before, value, line_break);
+}
+
+/* Returns `text`, which it frees, without the line that holds `value`. */
+static char *drop_line(char *text, struct line value)
+{
+    const char *begin = value.begin;
+    while (begin > skip_bom(text) && begin[-1] != '\n')
+        begin--;
+    const struct line whole = {begin, (size_t)(value.begin - begin) + value.length};
+    return replace_piece(text, whole, "", (struct line){"", 0}, "");
+}
+
+/* Returns `text`, which it frees, with the value of `present` for this key. The key keeps the spelling that the previous version knows. */
+static char *keep_value(const char *home, char *text, const char *present,
+                        const struct staying_key *staying)
+{
+    struct line old = find_value(text, staying->key), now = find_value(present, staying->key);
+    if (old.begin && now.begin)
+        return replace_piece(text, old, "", now, "");
+    if (now.begin)
+        return add_line(text, staying->key, now);
+    if (old.begin && !does_saved_line_return(home, old, staying->if_absent))
+        return drop_line(text, old);
+    return text;
+}
+
+char *config_merge(const char *home, const char *name, const char *saved, const char *present)
+{
+    char *text = strdup(saved);
+    assert(text);
+    for (size_t i = 0; i < sizeof staying_keys / sizeof *staying_keys; i++)
+        if (strcmp(name, staying_keys[i].file) == 0)
+            text = keep_value(home, text, present, &staying_keys[i]);
+    return text;
+}
+
+/* --- the difference --- */
+
+static bool has_line(const char *text, struct line line)
+{
+    for (const char *at = text; *at; at += strcspn(at, "\n"), at += *at == '\n')
+        if (strcspn(at, "\r\n") == line.length && memcmp(at, line.begin, line.length) == 0)
+            return true;
+    return false;
+}
+
+static bool might_hold_secret(struct line line)
+{
+    static const char *const words[] = {"pass", "secret", "token", "key",
+                                        "conn", "auth",   "@",     "://"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        for (size_t at = 0; at + strlen(words[i]) <= line.length; at++)
+            if (strncasecmp(line.begin + at, words[i], strlen(words[i])) == 0)
+                return true;
+    return false;
+}
+
+/* Appends the first lines of `text` that `other` lacks, each after `sign`. */
+static void describe_extra_lines(const char *text, const char *other, char sign, char *out,
+                                 size_t room)
+{
+    int shown = 0;
+    for (const char *at = text; *at && shown < SHOWN_LINES;
+         at += strcspn(at, "\n"), at += *at == '\n') {
+        const struct line line = {at, strcspn(at, "\r\n")};
+        if (strchr("#\r\n", at[strspn(at, " \t")]) || has_line(other, line))
+            continue;
+        size_t length = might_hold_secret(line) ? strcspn(at, "=\r\n") : line.length;
+        size_t used = strlen(out);
+        snprintf(out + used, room - used, " %c%.*s", sign,
+                 (int)(length < SHOWN_BYTES ? length : SHOWN_BYTES), at);
+        shown++;
+    }
+}
+
+void config_describe_change(const char *present, const char *restored, char *out, size_t room)
+{
+    describe_extra_lines(skip_bom(present), skip_bom(restored), '-', out, room);
+    describe_extra_lines(skip_bom(restored), skip_bom(present), '+', out, room);
+}

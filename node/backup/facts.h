@@ -1,0 +1,29 @@
+/* What a backup records of the node, next to the copies of what lies outside of the data:
+ *
+ *     data-backup-.../.stagger-outside/facts.json
+ *     {"version":1,"height":4711,"node":"signing","fingerprint":"9f0c...","places":{"wasm":"/var/lib/dcl/wasm"}}
+ *
+ * Backups of cosmovisor and of earlier releases have no such file, and nothing is known of them.
+ */
+#ifndef STAGGER_NODE_BACKUP_FACTS_H
+#define STAGGER_NODE_BACKUP_FACTS_H
+
+#include "node/backup/backup.h"
+#include "node/home/places.h"
+
+/* Writes the facts into the open folder BACKUP_OUTSIDE of a backup. */
+MUST_CHECK bool backup_facts_write(const struct backup *backup, int outside, struct fault *fault);
+
+/* Reads what the backup at `path` says of the node. */
+struct backup_node backup_facts_read(const char *path);
+
+/* Returns whether no file of the node's state has changed since the backup at `path` was made. */
+bool backup_facts_are_current(const struct backup *backup, const char *path);
+
+/* Fills in where a part of the state was when the backup was made. Returns false if that is not known. */
+bool backup_facts_find_place(const char *path, struct place_outside *place);
+
+/* Returns "signing", "in sync", "stuck", or "" if it is not known. */
+const char *backup_health_name(enum backup_health health);
+
+#endif

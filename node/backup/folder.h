@@ -1,0 +1,68 @@
+/* What a folder of backups holds: the names of backups and of replaced data, their order, and whose they are. */
+#ifndef STAGGER_NODE_BACKUP_FOLDER_H
+#define STAGGER_NODE_BACKUP_FOLDER_H
+
+#include <time.h>
+
+#include "node/backup/backup.h"
+#include "node/base/marked.h"
+
+#define BACKUP_BEGIN "data-backup-"
+#define BACKUP_REPLACED "data-replaced-"
+#define BACKUP_PART ".part"
+#define BACKUP_AHEAD_PART ".ahead" BACKUP_PART
+#define BACKUP_STAMP "2026-12-18T150402Z"
+/* The labels in the marks of replaced data: a rollback has replaced them, or a person. */
+#define BACKUP_GIVEN_UP "given up"
+#define BACKUP_BY_HAND "by hand"
+
+/* The names at the top of the data that are in no backup. */
+extern const char *const backup_left_out[];
+
+/* Writes the folder that data/ is in, or that stands in for it. */
+void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_MAX]);
+
+/* Calls visit() for each folder, other than data/, that can have a TREE_STORE: the parts of the state, disks that are mounted in the data,
+ * the settings and cosmovisor's tree. Returns whether all visits have succeeded. */
+bool backup_visit_places(const struct backup *backup,
+                         bool (*visit)(void *owner, const char *folder), void *owner);
+
+/* Opens a backup, or one that is being made, and keeps it from being removed until it is closed. Returns -1 with a fault. */
+int backup_open_in_use(int above, const char *name, struct fault *fault);
+
+/* Returns how this node's folders are recognised in the folder `path`. */
+struct mark_owner backup_owner(const struct backup *backup, const char *path);
+
+/* Returns whether a backup belongs to a different node that exists, or to a different user. */
+bool backup_is_anothers(const struct backup *backup, int folder, const char *name);
+
+/* Writes a name that consists of the prefix `begin` and the time in UTC. */
+void backup_stamp(const char *begin, time_t now, char name[BACKUP_NAME_MAX]);
+bool backup_is_ours(const char *name);     /* a backup that we have made */
+bool backup_is_replaced(const char *name); /* data that a restore has replaced */
+bool backup_is_copy(const char *name);     /* either of them */
+bool backup_is_ahead(const char *name);    /* copied ahead for an upgrade */
+/* Checks that a name which a user has given can be that of a complete backup. */
+MUST_CHECK bool backup_name_check(const char *name, struct fault *fault);
+
+/* Lists this node's entries in the folder `path` that wanted() accepts: those of unknown age, then the others from the oldest. The
+ * caller frees *names, even after a fault. */
+MUST_CHECK bool backup_names_find(const struct backup *backup, const char *path,
+                                  bool (*wanted)(const char *name), char (**names)[BACKUP_NAME_MAX],
+                                  size_t *count, struct fault *fault);
+
+/* Names the folder for the data that the backup `name` replaces. */
+void backup_name_replaced(const struct backup *backup, const char *name,
+                          char replaced[BACKUP_NAME_MAX]);
+
+/* Removes one of this node's copies from the folder `path`, unless it is in use. */
+MUST_CHECK bool backup_drop(const struct backup *backup, const char *path, const char *name,
+                            struct fault *fault);
+
+/* Removes what a killed process has left in the folder `path`. Without the node's lock, it removes nothing while a restore has a record. */
+void backup_remove_parts(const struct backup *backup, const char *path, bool has_lock);
+
+/* Removes what was copied ahead for a backup. */
+MUST_CHECK bool backup_remove_aheads(const struct backup *backup, struct fault *fault);
+
+#endif

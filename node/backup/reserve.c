@@ -1,0 +1,123 @@
+#include "node/backup/reserve.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "node/backup/folder.h"
+#include "node/home/places.h"
+#include "node/backup/tree.h"
+
+#define RESERVE ".stagger-reserve"
+#define LEAST_BYTES ((off_t)256 << 10)
+#define ENTRY_BYTES 96 /* for two steps in the record and a name in a folder, with room to grow */
+#define DISKS_MAX 16
+
+struct reserving {
+    off_t bytes;
+    dev_t disks[DISKS_MAX]; /* that have theirs */
+    size_t disk_count;
+};
+
+/* Enlarges the reserve by ENTRY_BYTES for each entry of the folder. */
+static bool add_room_for_entries(void *owner, const char *folder)
+{
+    struct reserving *reserving = owner;
+    DIR *LISTED list = opendir(folder);
+    while (disk_next(list))
+        reserving->bytes += ENTRY_BYTES;
+    return true;
+}
+
+/* Returns true for the first folder of each disk. */
+static bool note_disk(struct reserving *reserving, const char *folder)
+{
+    struct stat about;
+    if (stat(folder, &about) != 0 || reserving->disk_count == DISKS_MAX)
+        return false;
+    for (size_t i = 0; i < reserving->disk_count; i++)
+        if (reserving->disks[i] == about.st_dev)
+            return false;
+    reserving->disks[reserving->disk_count++] = about.st_dev;
+    return true;
+}
+
+/* Allocates the reserve file in a folder, unless the disk is nearly full: its last bytes are for the node. */
+static void fill_reserve(int folder, off_t bytes)
+{
+    struct statvfs disk;
+    if (fstatvfs(folder, &disk) != 0 ||
+        (uint64_t)disk.f_bavail * disk.f_frsize < 2 * (uint64_t)bytes)
+        return;
+    int OPENED file =
+        openat(folder, RESERVE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+    struct stat about;
+    if (file < 0 || fstat(file, &about) != 0 || about.st_nlink != 1 || about.st_size >= bytes)
+        return;
+    if (!file_give(file, folder) || posix_fallocate(file, 0, bytes) != 0)
+        (void)unlinkat(folder, RESERVE, 0);
+}
+
+/* Creates the reserve file in the folder's TREE_STORE, if its disk has none yet. */
+static bool reserve_in_store(void *owner, const char *folder)
+{
+    struct reserving *reserving = owner;
+    int OPENED above = note_disk(reserving, folder) ? disk_folder(folder, NULL) : -1;
+    int OPENED store = above < 0 ? -1 : tree_open_store(above, NULL);
+    fill_reserve(store, reserving->bytes);
+    return true;
+}
+
+/* The home gets its reserve last, since backup_has_reserve() takes that one for all. */
+void backup_reserve_room(const struct backup *backup)
+{
+    struct reserving reserving = {.bytes = LEAST_BYTES};
+    char above[COSMOVISOR_PATH_MAX];
+    backup_find_above(backup, above);
+    (void)backup_visit_places(backup, add_room_for_entries, &reserving);
+    (void)note_disk(&reserving, backup->tree.home);
+    if (backup->apart) {
+        (void)reserve_in_store(&reserving, backup->data);
+    } else if (note_disk(&reserving, above)) {
+        int OPENED folder = disk_folder(above, NULL);
+        fill_reserve(folder, reserving.bytes);
+    }
+    (void)backup_visit_places(backup, reserve_in_store, &reserving);
+    int OPENED home = disk_folder(backup->tree.home, NULL);
+    fill_reserve(home, reserving.bytes);
+}
+
+bool backup_has_reserve(const struct backup *backup)
+{
+    struct stat about;
+    int OPENED home = disk_folder(backup->tree.home, NULL);
+    return fstatat(home, RESERVE, &about, 0) == 0 && about.st_size >= LEAST_BYTES;
+}
+
+static void remove_reserve(const char *folder, const char *path)
+{
+    int OPENED opened = disk_folder(folder, NULL);
+    if (faccessat(opened, path, F_OK, 0) == 0)
+        (void)unlinkat(opened, path, 0);
+}
+
+/* Removes the reserve file from the folder's TREE_STORE. */
+static bool release_in_store(void *owner, const char *folder)
+{
+    (void)owner;
+    remove_reserve(folder, TREE_STORE "/" RESERVE);
+    return true;
+}
+
+void backup_release_room(const struct backup *backup)
+{
+    char above[COSMOVISOR_PATH_MAX];
+    backup_find_above(backup, above);
+    remove_reserve(backup->tree.home, RESERVE);
+    remove_reserve(above, RESERVE);
+    (void)backup_visit_places(backup, release_in_store, NULL);
+}

@@ -1,0 +1,50 @@
+/* Puts a version back as a whole: its data in every place, its settings, its folder, and the link `current`. This file builds the
+ * replacement next to each of them, and swap.h puts all of it in place as one change.
+ *
+ * How a folder gets its replacement depends on the room. The first of these ways that fits is taken:
+ *
+ *     copy from the backup              the backup stays, and so does what is replaced
+ *     move out of the backup            on the same disk; the backup is used up, and what is replaced stays
+ *     remove, then copy                 only in a rollback, and only if the room was counted; the backup stays
+ *
+ * The signing state and the validator's key never move, whatever their names, and a mounted disk stays where it is.
+ */
+#ifndef STAGGER_NODE_BACKUP_RESTORE_H
+#define STAGGER_NODE_BACKUP_RESTORE_H
+
+#include "node/backup/backup.h"
+
+struct restore_request {
+    const char *name;     /* of the backup; NULL: the data stay */
+    const char *version;  /* to be made current; NULL: the backup's, if it names one */
+    const char *settings; /* a folder with the settings that return; NULL: they stay */
+    bool takes_backup_settings;
+    bool is_rollback; /* the agent gives up a version, whose data can go when the disk is full */
+    bool may_discard; /* the present data can be removed first if there is no room for both */
+    bool is_forced; /* even a backup of a different node, or one without the databases in db_dir */
+    /* Is told where the present WAL will be, before anything is copied. The path can end with "*". Can be NULL. */
+    void (*announce_wal)(const char *path);
+};
+
+struct restore_result {
+    char version[RUNTIME_TARGET_MAX]; /* that is current now; "" if not known */
+    char replaced[BACKUP_NAME_MAX]; /* the folder with the replaced data; "" if they were removed */
+    char settings
+        [FAULT_MAX]; /* what has changed in them and where the replaced files are; "" for nothing */
+    char folder[FAULT_MAX]; /* likewise for the version's folder */
+    bool is_used_up;        /* the backup no longer exists */
+    bool
+        was_interrupted; /* and an earlier restore, which is finished now, has used it up; nothing else is known */
+};
+
+/* Takes the node's lock, and settles an earlier change first. After a fault nothing has changed, unless swap_is_pending(). */
+MUST_CHECK bool restore_run(const struct backup *backup, const struct restore_request *request,
+                            struct restore_result *result, struct fault *fault);
+
+/* Finishes or drops a restore that was interrupted (swap_settle()). Succeeds at once if there is none. */
+MUST_CHECK bool restore_settle(const struct backup *backup, bool is_urgent, struct fault *fault);
+
+/* Gives up an interrupted restore that cannot be finished. */
+MUST_CHECK bool restore_abandon(const struct backup *backup, struct fault *fault);
+
+#endif

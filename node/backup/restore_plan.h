@@ -1,0 +1,90 @@
+/* The plan of a restore while it is built. restore.c and restore_places.c say which folders are replaced, and
+ * restore_folder.c how each one is. */
+#ifndef STAGGER_NODE_BACKUP_RESTORE_PLAN_H
+#define STAGGER_NODE_BACKUP_RESTORE_PLAN_H
+
+#include <limits.h>
+#include <sys/types.h>
+
+#include "node/home/places.h"
+#include "node/backup/restore.h"
+#include "node/backup/swap.h"
+
+#define PLAN_KEPT_MAX (24 + PLACES_OUTSIDE)
+#define PLAN_DISKS_MAX 16
+
+/* What removing and copying will do to the free room of one disk. */
+struct plan_disk {
+    dev_t device;
+    uint64_t freed, needed;
+    char path[PATH_MAX];
+};
+
+struct plan {
+    const struct backup *backup;
+    const struct restore_request *request;
+    struct restore_result *result;
+    struct swap swap;
+    char source[PATH_MAX];      /* the backup */
+    bool is_marked, is_foreign; /* stagger has made it; for a different node */
+    char settings[PLACE_MAX];   /* the folder with the settings that return; "": they stay */
+    struct place_outside places[PLACES_OUTSIDE]; /* where its parts go */
+    size_t place_count;
+    char replaced[BACKUP_NAME_MAX];     /* how the names of the folders for replaced files begin */
+    unsigned sites;                     /* so far */
+    char kept[PLAN_KEPT_MAX][PATH_MAX]; /* files that never move */
+    size_t kept_count;
+    struct plan_disk disks[PLAN_DISKS_MAX];
+    size_t disk_count;
+};
+
+/* Two folders on the disk of what is replaced: one for the replacement, one for what it replaces. */
+struct plan_site {
+    char staged[PATH_MAX];
+    char aside[PATH_MAX];      /* its final name */
+    char aside_part[PATH_MAX]; /* its name until the change is committed */
+};
+
+/* A folder of the node whose entries are replaced by those of `source`. */
+struct plan_folder {
+    const char *live, *source;
+    const char *const *without, *const *only; /* tree_takes() */
+    const char *store; /* the folder for its site; NULL: TREE_STORE within `live` */
+    bool is_data;      /* HOME/data itself */
+    bool is_version;
+    bool has_contracts; /* as in struct place_outside */
+};
+
+/* Notes the files that never move: the signing state and the key, and the targets of links on the way to them. */
+void plan_find_kept(struct plan *plan);
+
+/* Notes that an entry stays where it is. */
+void plan_keep_entry(struct plan *plan, const char *path);
+
+/* Returns whether the entry `name` of the data was a link at the backup, and gets the files themselves now. Writes where the backup has them. */
+bool plan_unlinks_entry(const struct plan *plan, const char *name, char source[PATH_MAX]);
+
+/* Finds where the backup's parts outside of the data belong, and creates the folders that are missing. */
+MUST_CHECK bool plan_find_places(struct plan *plan, struct fault *fault);
+
+/* Builds the replacement of each of those places. */
+MUST_CHECK bool plan_replace_places(struct plan *plan, struct fault *fault);
+
+/* Writes where the present WAL will be after the restore. */
+void plan_find_replaced_wal(const struct plan *plan, char path[PLACE_MAX]);
+
+/* Creates a site in the folder `store`. `is_first` gives it the plain name, which people are told. */
+MUST_CHECK bool plan_open_site(struct plan *plan, const char *store, bool is_first,
+                               struct plan_site *site, struct fault *fault);
+
+/* Writes the path of stagger's folder within `folder`, and creates it if it is missing. */
+MUST_CHECK bool plan_open_store(const char *folder, char store[PATH_MAX], struct fault *fault);
+
+/* Builds the replacement of a folder and adds its steps. Writes where the replaced entries will be, if `aside` is not NULL. */
+MUST_CHECK bool plan_replace_folder(struct plan *plan, const struct plan_folder *folder,
+                                    char aside[PATH_MAX], struct fault *fault);
+
+/* Checks that everything which is copied after a removal will fit, now that all other copies are made. */
+MUST_CHECK bool plan_check_room(const struct plan *plan, struct fault *fault);
+
+#endif

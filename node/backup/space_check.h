@@ -1,0 +1,19 @@
+/* Checks long before an upgrade that there are disk space and rights for a backup, since everyone waits for it once the chain has
+ * halted. The check is repeated, as disks fill up, and runs on a thread (node/backup/backup_run.h). */
+#ifndef STAGGER_NODE_BACKUP_SPACE_CHECK_H
+#define STAGGER_NODE_BACKUP_SPACE_CHECK_H
+
+#include "node/backup/backup_run.h"
+
+struct room {
+    struct backup_run *run; /* the check in progress */
+    int64_t again_ms;       /* zclock_mono(), of the next */
+    char text[FAULT_MAX];   /* why the latest check failed, with the remedy; "" if it passed */
+};
+
+/* Starts the next check if it is due. Call it each second while a backup is expected. */
+void room_look(struct room *room, zloop_t *loop, const struct settings *settings);
+/* Cancels a check in progress, and waits for its thread. */
+void room_end(struct room *room);
+
+#endif

@@ -1,0 +1,35 @@
+/* The single steps of a change of the node's files, for swap.c. Each can be repeated after a kill. */
+#ifndef STAGGER_NODE_BACKUP_SWAP_STEP_H
+#define STAGGER_NODE_BACKUP_SWAP_STEP_H
+
+#include <time.h>
+
+#include "node/backup/swap.h"
+
+/* Returns whether the step changes a file that the node uses. */
+bool swap_step_is_live(const struct swap_step *step);
+
+/* Returns whether the step's files show that it was done. Steps that copy or discard never do: they are repeated as a whole. */
+bool swap_step_is_done(const struct swap_step *step);
+
+/* Returns whether anyone but this change has written to the node's side of the step since that moment. */
+bool swap_step_is_touched(const struct swap_step *step, struct timespec moment);
+
+/* Returns whether `next` does the same as `step` for a different entry of the same folders. */
+bool swap_step_is_like(const struct swap_step *step, const struct swap_step *next);
+
+/* Does `count` steps of the kind SWAP_COPY that are like each other. They are made durable together, which is much faster. */
+MUST_CHECK bool swap_steps_copy(const struct swap *swap, const struct swap_step *steps,
+                                size_t count, struct fault *fault);
+
+/* Does what is left of the step. */
+MUST_CHECK bool swap_step_do(const struct swap *swap, const struct swap_step *step,
+                             struct fault *fault);
+
+/* Takes back a step of the kinds up to SWAP_IN, if it was done. */
+MUST_CHECK bool swap_step_undo(const struct swap_step *step, struct fault *fault);
+
+/* Makes the names that the step has changed durable. */
+MUST_CHECK bool swap_step_sync(const struct swap_step *step, struct fault *fault);
+
+#endif

@@ -1,0 +1,226 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* statx */
+#endif
+
+#include "node/backup/tree_compare.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/backup/tree.h"
+
+#define DEPTH_MAX 32
+#define BUFFER_BYTES 32768
+#define BLOCK_BYTES 512
+#define FNV_BASIS UINT64_C(14695981039346656037)
+#define FNV_PRIME UINT64_C(1099511628211)
+
+/* A file or link that a walk has found. */
+struct entry {
+    int top;          /* the folder that is walked */
+    const char *path; /* from there */
+    struct statx about;
+};
+
+struct walk {
+    const struct tree_part *part;
+    bool (*visit)(void *owner, const struct entry *entry); /* false ends the walk */
+    void *owner;
+    int top;
+    char path[PATH_MAX];
+};
+
+static bool walk_folder(struct walk *walk, int folder, int depth);
+
+/* Visits a file or link, or descends into a folder. Returns false if a visit has ended the walk. */
+static bool walk_entry(struct walk *walk, int folder, const char *name, int depth)
+{
+    struct entry entry = {.top = walk->top, .path = walk->path};
+    size_t length = strlen(walk->path);
+    bool goes_on = true;
+    if (statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &entry.about))
+        return true;
+    snprintf(walk->path + length, sizeof walk->path - length, "%s%s", depth ? "/" : "", name);
+    if (S_ISDIR(entry.about.stx_mode) && depth < DEPTH_MAX) {
+        int OPENED inner = openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        goes_on = inner < 0 || walk_folder(walk, inner, depth + 1);
+    } else if (S_ISREG(entry.about.stx_mode) || S_ISLNK(entry.about.stx_mode)) {
+        goes_on = walk->visit(walk->owner, &entry);
+    }
+    walk->path[length] = '\0';
+    return goes_on;
+}
+
+static bool walk_folder(struct walk *walk, int folder, int depth)
+{
+    DIR *LISTED list = disk_list(folder);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        bool counts = !tree_is_foreign(name) &&
+                      (depth > 0 || tree_takes(walk->part->without, walk->part->only, name));
+        if (counts && !walk_entry(walk, folder, name, depth))
+            return false;
+    }
+    return true;
+}
+
+/* Visits every file and link. Returns false if a visit has ended the walk. */
+static bool walk_tree(const struct tree_part *part, bool (*visit)(void *, const struct entry *),
+                      void *owner)
+{
+    int OPENED top = disk_folder(part->path, NULL);
+    struct walk walk = {.part = part, .visit = visit, .owner = owner, .top = top};
+    return top < 0 || walk_folder(&walk, top, 0);
+}
+
+/* --- fingerprints --- */
+
+static uint64_t hash_text(uint64_t hash, const char *text)
+{
+    for (; *text; text++)
+        hash = (hash ^ (uint8_t)*text) * FNV_PRIME;
+    return hash;
+}
+
+/* Adds an entry's hash to the sum at `owner`. A sum does not depend on the order in which a folder lists its entries. */
+static bool add_to_fingerprint(void *owner, const struct entry *entry)
+{
+    char facts[PATH_MAX];
+    if (!S_ISLNK(entry->about.stx_mode) || !disk_link(entry->top, entry->path, facts, sizeof facts))
+        snprintf(facts, sizeof facts, "%llu %lld %u", entry->about.stx_size,
+                 entry->about.stx_mtime.tv_sec, entry->about.stx_mtime.tv_nsec);
+    *(uint64_t *)owner += hash_text(hash_text(hash_text(FNV_BASIS, entry->path), "\n"), facts);
+    return true;
+}
+
+uint64_t tree_fingerprint(const struct tree_part *part)
+{
+    uint64_t sum = 0;
+    (void)walk_tree(part, add_to_fingerprint, &sum);
+    return sum;
+}
+
+/* --- comparing --- */
+
+static bool have_same_bytes(int one, int other)
+{
+    char ours[BUFFER_BYTES], theirs[BUFFER_BYTES];
+    for (;;) {
+        ssize_t size = read(one, ours, sizeof ours);
+        if (size < 0 || read(other, theirs, sizeof theirs) != size ||
+            memcmp(ours, theirs, (size_t)size) != 0)
+            return false;
+        if (size == 0)
+            return true;
+    }
+}
+
+/* Returns whether the open folder at `owner` has the entry with the same bytes or link target. */
+static bool is_same_in_other(void *owner, const struct entry *entry)
+{
+    const int other = *(const int *)owner, flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+    char our_target[PATH_MAX], their_target[PATH_MAX];
+    if (disk_link(entry->top, entry->path, our_target, sizeof our_target))
+        return disk_link(other, entry->path, their_target, sizeof their_target) &&
+               strcmp(our_target, their_target) == 0;
+    int OPENED ours = openat(entry->top, entry->path, flags);
+    int OPENED theirs = openat(other, entry->path, flags);
+    return ours >= 0 && theirs >= 0 && have_same_bytes(ours, theirs);
+}
+
+static bool exists_in_other(void *owner, const struct entry *entry)
+{
+    return faccessat(*(const int *)owner, entry->path, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+bool tree_equals(const struct tree_part *part, const char *other)
+{
+    const struct tree_part second = {other, part->without, part->only};
+    int OPENED ours = disk_folder(part->path, NULL);
+    int OPENED theirs = disk_folder(other, NULL);
+    return ours >= 0 && theirs >= 0 && walk_tree(&second, exists_in_other, &ours) &&
+           walk_tree(part, is_same_in_other, &theirs);
+}
+
+static bool is_cached_or_same_in_other(void *owner, const struct entry *entry)
+{
+    return strncmp(entry->path, "cache/", strlen("cache/")) == 0 ||
+           strstr(entry->path, "/cache/") || is_same_in_other(owner, entry);
+}
+
+bool tree_is_contained(const struct tree_part *part, const char *other)
+{
+    int OPENED theirs = disk_folder(other, NULL);
+    return theirs >= 0 && walk_tree(part, is_cached_or_same_in_other, &theirs);
+}
+
+/* --- room --- */
+
+static bool add_freed_bytes(void *owner, const struct entry *entry)
+{
+    if (entry->about.stx_nlink == 1)
+        *(uint64_t *)owner += entry->about.stx_blocks * BLOCK_BYTES;
+    return true;
+}
+
+uint64_t tree_freed_bytes(const struct tree_part *part)
+{
+    uint64_t bytes = 0;
+    (void)walk_tree(part, add_freed_bytes, &bytes);
+    return bytes;
+}
+
+/* --- changes --- */
+
+struct change_search {
+    struct timespec moment;
+    int source;
+};
+
+static bool is_later(struct statx_timestamp time, struct timespec moment)
+{
+    return time.tv_sec > moment.tv_sec ||
+           (time.tv_sec == moment.tv_sec && time.tv_nsec > moment.tv_nsec);
+}
+
+/* Returns whether an entry was neither written nor created after the search's moment, or can be an unfinished copy from its source.
+ * Files out of an archive keep their old modification times, so the time of creation counts too. Where the file system has none, that of
+ * the last change stands in, except at the top, where stagger itself renames files. A modification time from the future proves nothing. */
+static bool is_unchanged(void *owner, const struct entry *entry)
+{
+    const struct change_search *search = owner;
+    const struct statx *about = &entry->about;
+    struct stat original;
+    bool changed = is_later(about->stx_mtime, search->moment) &&
+                   is_later(about->stx_ctime, search->moment) &&
+                   about->stx_mtime.tv_sec <= about->stx_ctime.tv_sec;
+    if (about->stx_mask & STATX_BTIME)
+        changed |= is_later(about->stx_btime, search->moment);
+    else if (strchr(entry->path, '/'))
+        changed |= is_later(about->stx_ctime, search->moment);
+    return !changed || (search->source >= 0 &&
+                        fstatat(search->source, entry->path, &original, AT_SYMLINK_NOFOLLOW) == 0 &&
+                        (uint64_t)original.st_size >= about->stx_size);
+}
+
+bool tree_has_changed_since(const struct tree_part *part, struct timespec moment,
+                            const char *source)
+{
+    int OPENED original = source ? disk_folder(source, NULL) : -1;
+    struct change_search search = {moment, original};
+    return !walk_tree(part, is_unchanged, &search);
+}
+
+bool tree_entry_has_changed_since(const char *folder, const char *name, struct timespec moment,
+                                  const char *source)
+{
+    int OPENED top = disk_folder(folder, NULL);
+    int OPENED original = source ? disk_folder(source, NULL) : -1;
+    struct change_search search = {moment, original};
+    struct walk walk = {.visit = is_unchanged, .owner = &search, .top = top};
+    return top >= 0 && !walk_entry(&walk, top, name, 0);
+}

@@ -1,0 +1,37 @@
+/* Reads whole folders: whether they have changed, whether two are the same, and how much room they take. No link is followed. */
+#ifndef STAGGER_NODE_BACKUP_TREE_COMPARE_H
+#define STAGGER_NODE_BACKUP_TREE_COMPARE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <time.h>
+
+/* A folder, and which names at its top count (tree_takes()). */
+struct tree_part {
+    const char *path;
+    const char *const *without, *const *only;
+};
+
+/* Returns a hash of the names, sizes and modification times of all files, and of where links point. It is 0 for a folder that is empty or
+ * missing. */
+uint64_t tree_fingerprint(const struct tree_part *part);
+
+/* Returns whether `other` holds the same files with the same bytes, and no others. */
+bool tree_equals(const struct tree_part *part, const char *other);
+
+/* Returns whether `other` holds each of its files with the same bytes, except for those in a folder named "cache". */
+bool tree_is_contained(const struct tree_part *part, const char *other);
+
+/* Returns how many bytes its removal would free. Files with further hard links free none. */
+uint64_t tree_freed_bytes(const struct tree_part *part);
+
+/* Returns whether a file was written or created after that moment; renaming does not count. */
+bool tree_has_changed_since(const struct tree_part *part, struct timespec moment,
+                            const char *source);
+
+/* Returns the same for one entry of a folder. In both, if `source` is not NULL, files that can be unfinished copies of those in that folder
+ * do not count either. */
+bool tree_entry_has_changed_since(const char *folder, const char *name, struct timespec moment,
+                                  const char *source);
+
+#endif

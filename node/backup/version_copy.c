@@ -1,0 +1,123 @@
+#include "node/backup/version_copy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/marked.h"
+#include "node/home/upgrade_info.h"
+#include "node/backup/tree.h"
+#include "node/backup/tree_compare.h"
+
+#define COPY "running"
+#define COPY_PART COPY ".part"
+#define COPY_OLD COPY ".old"
+#define FILES "folder"
+
+const char *const version_left_out[] = {ASKED_NAME, NULL};
+
+bool version_folder(const struct cosmovisor *tree, const char *version,
+                    char path[COSMOVISOR_PATH_MAX])
+{
+    char folder[COSMOVISOR_FOLDER_MAX];
+    if (!cosmovisor_folder_as_named(tree, version, folder))
+        return false;
+    snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/%s", tree->home, folder);
+    return true;
+}
+
+bool version_copy_find(const struct cosmovisor *tree, const char *version,
+                       char path[COSMOVISOR_PATH_MAX])
+{
+    struct mark mark;
+    snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/" TREE_STORE "/" COPY, tree->home);
+    bool found = marked_read(AT_FDCWD, path, &mark) && *version && strcmp(mark.label, version) == 0;
+    snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/" TREE_STORE "/" COPY "/" FILES, tree->home);
+    return found;
+}
+
+bool version_is_patched(const struct cosmovisor *tree, const char *version)
+{
+    char copy[COSMOVISOR_PATH_MAX], folder[COSMOVISOR_PATH_MAX];
+    return version_copy_find(tree, version, copy) && version_folder(tree, version, folder) &&
+           tree_fingerprint(&(struct tree_part){copy, version_left_out, NULL}) !=
+               tree_fingerprint(&(struct tree_part){folder, version_left_out, NULL});
+}
+
+/* The lock file is written at each start of the node. */
+bool version_has_run(const struct cosmovisor *tree, int64_t least_ms)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    struct stat lock;
+    snprintf(path, sizeof path, "%s/stagger.pid", tree->home);
+    if (stat(path, &lock) != 0 || (time(NULL) - lock.st_mtime) * 1000 < least_ms)
+        return false;
+    snprintf(path, sizeof path, "%s/cosmovisor/current", tree->home);
+    return !tree_has_changed_since(&(struct tree_part){path, version_left_out, NULL}, lock.st_mtim,
+                                   NULL);
+}
+
+/* Copies a version's folder into the subfolder FILES of the open folder `part`. */
+static bool copy_files(const struct backup *backup, const char *folder, int part,
+                       struct fault *fault)
+{
+    if (mkdirat(part, FILES, S_IRWXU) != 0)
+        return disk_fault(FILES, fault);
+    int OPENED from = disk_folder(folder, fault);
+    int OPENED to = from < 0 ? -1 : disk_folder_at(part, FILES, fault);
+    const struct tree_copy copy = {.from = from,
+                                   .to = to,
+                                   .without = version_left_out,
+                                   .progress = backup->progress,
+                                   .owner = backup->owner,
+                                   .is_exact = true};
+    return to >= 0 && tree_copy(&copy, fault) && (fsync(part) == 0 || disk_fault(FILES, fault));
+}
+
+/* Copies the current version's folder to COPY_PART in `store`. Fails if the folder changes in the meantime, since it is not the running
+ * version then. */
+static bool build_copy(const struct backup *backup, int store, const char *root,
+                       struct fault *fault)
+{
+    char version[RUNTIME_TARGET_MAX], folder[COSMOVISOR_PATH_MAX];
+    if (!cosmovisor_current(&backup->tree, version, fault) ||
+        !version_folder(&backup->tree, version, folder))
+        return false;
+    const struct tree_part source = {folder, version_left_out, NULL};
+    uint64_t before = tree_fingerprint(&source);
+    int OPENED part = marked_create(store, COPY_PART, version, root, fault);
+    return part >= 0 && copy_files(backup, folder, part, fault) &&
+           (tree_fingerprint(&source) == before ||
+            fault_set(fault, "%.250s has changed while it was copied", folder));
+}
+
+bool version_copy_make(const struct backup *backup, struct fault *fault)
+{
+    char root[COSMOVISOR_PATH_MAX];
+    snprintf(root, sizeof root, "%s/cosmovisor", backup->tree.home);
+
+    int OPENED tree = disk_folder(root, fault);
+    int OPENED store = tree < 0 ? -1 : tree_open_store(tree, fault);
+    if (store < 0 || !marked_remove(store, COPY_PART, NULL, &marked_duplicate, fault) ||
+        !marked_remove(store, COPY_OLD, NULL, &marked_duplicate, fault))
+        return false;
+    bool good = build_copy(backup, store, root, fault) &&
+                (((renameat(store, COPY, store, COPY_OLD) == 0 || errno == ENOENT) &&
+                  renameat(store, COPY_PART, store, COPY) == 0 && fsync(store) == 0) ||
+                 disk_fault(COPY, fault));
+    (void)!marked_remove(store, good ? COPY_OLD : COPY_PART, NULL, &marked_duplicate, NULL);
+    return good;
+}
+
+void version_copy_tidy(const struct cosmovisor *tree)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/cosmovisor/" TREE_STORE "/" COPY_OLD, tree->home);
+    if (access(path, F_OK) == 0)
+        (void)!marked_remove(AT_FDCWD, path, NULL, &marked_duplicate, NULL);
+}

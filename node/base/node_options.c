@@ -1,0 +1,307 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* environ, realpath */
+#endif
+
+#include "node/base/node_options.h"
+
+#include <ctype.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/launch.h"
+#include "proto/base/input.h"
+
+#define WORDS_ROOM 65536 /* of a command line or an environment */
+#define WORDS_MAX 1024
+#define LOOK_S 60 /* between two looks at what runs */
+#define VARIABLE_MAX 200
+#define UNSIGNED_MAX 10000
+
+/* Who asks names the key alone. The table is part of flags and variables; Sei and others of Tendermint 0.35 have their own. */
+static const struct {
+    const char *key, *whole, *other;
+    bool passes; /* it holds for a node that runs, and not for its next start */
+} names[] = {
+    {"db_dir", "db_dir", NULL, false},
+    {"wal_file", "consensus.wal_file", NULL, false},
+    {"double_sign_check_height", "consensus.double_sign_check_height", NULL, false},
+    {"priv_validator_state_file", "priv_validator_state_file", "priv_validator.state_file", false},
+    {"priv_validator_laddr", "priv_validator_laddr", "priv_validator.laddr", false},
+    {"halt-height", "halt-height", NULL, true},
+    {"halt-time", "halt-time", NULL, true},
+    {"unsafe-skip-upgrades", "unsafe-skip-upgrades", NULL, true},
+};
+#define NAMES (sizeof names / sizeof *names)
+
+/* "": it was not told by flag, variable or open file */
+typedef char values[NAMES][NODE_CONFIG_VALUE_MAX];
+
+static struct {
+    pthread_mutex_t lock; /* backups have threads */
+    char home[PATH_MAX];
+    time_t looked;
+    values value, written; /* of what runs; of its unit */
+} running = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+static char start_program[VARIABLE_MAX / 2], start_unit[VARIABLE_MAX];
+static char *const *start_args;
+static said_reader *unit_reader;
+
+void said_start(const char *program, char *const *args)
+{
+    snprintf(start_program, sizeof start_program, "%s", program ? program : "");
+    start_args = args;
+}
+
+void said_unit(const char *unit)
+{
+    snprintf(start_unit, sizeof start_unit, "%s", unit);
+}
+
+void said_units_by(said_reader *reader)
+{
+    unit_reader = reader;
+}
+
+/* --- flags and variables --- */
+
+static char normalise_key_char(char c)
+{
+    return c == '-' || c == '.' ? '_' : (char)tolower((unsigned char)c);
+}
+
+/* Returns what follows the prefix `key` in `text`, or NULL. Case is ignored, and '-', '.' and '_' are alike. */
+static const char *skip_key(const char *text, const char *key)
+{
+    for (; *key; key++, text++)
+        if (normalise_key_char(*text) != normalise_key_char(*key))
+            return NULL;
+    return text;
+}
+
+static const char *flag_value(char *const *args, const char *key)
+{
+    const char *found = NULL;
+    for (; args && *args; args++) {
+        const char *rest = strncmp(*args, "--", 2) == 0 ? skip_key(*args + 2, key) : NULL;
+        if (rest && (*rest == '=' || (!*rest && args[1])))
+            found = *rest ? rest + 1 : args[1];
+    }
+    return found;
+}
+
+static const char *variable_value(const char *program, char *const *environment, const char *key)
+{
+    char name[VARIABLE_MAX];
+    snprintf(name, sizeof name, "%s_%s", program, key);
+    for (; *environment; environment++) {
+        const char *rest = skip_key(*environment, name);
+        if (rest && *rest == '=' && rest[1])
+            return rest + 1;
+    }
+    return NULL;
+}
+
+bool said_by_words(const char *program, char *const *args, char *const *environment,
+                   const char *key, char value[NODE_CONFIG_VALUE_MAX])
+{
+    const char *found = flag_value(args, key);
+    if (!found && program && *program)
+        found = variable_value(program, environment ? environment : environ, key);
+    if (found)
+        snprintf(value, NODE_CONFIG_VALUE_MAX, "%s", found);
+    return found && *value;
+}
+
+/* --- what runs --- */
+
+struct words {
+    char text[WORDS_ROOM + 1];
+    char *list[WORDS_MAX + 1];
+};
+
+/* A file of /proc whose parts end with zero bytes. */
+static bool read_proc_words(const char *pid, const char *file, struct words *words)
+{
+    char path[PATH_MAX];
+    size_t count = 0;
+    snprintf(path, sizeof path, "/proc/%.20s/%s", pid, file);
+    FILE *STREAMED from = fopen(path, "re");
+    size_t size = from ? fread(words->text, 1, WORDS_ROOM, from) : 0;
+    words->text[size] = '\0';
+    for (char *at = words->text; at < words->text + size && count < WORDS_MAX; at += strlen(at) + 1)
+        words->list[count++] = at;
+    words->list[count] = NULL;
+    return count > 0;
+}
+
+static bool is_node(const struct words *args)
+{
+    char line[1024] = "";
+    size_t used = 0;
+    for (char *const *at = args->list; *at && used < sizeof line - 1; at++)
+        used += (size_t)snprintf(line + used, sizeof line - used, "%s%s", used ? " " : "", *at);
+    return launch_is_node(line);
+}
+
+static bool is_within(const char *path, const char *folder)
+{
+    size_t length = strlen(folder);
+    return length > 0 && strncmp(path, folder, length) == 0 && path[length] == '/';
+}
+
+/* Notes the folder of the databases or the WAL, if this open file of a process shows it. */
+static void note_open_file(const char *path, struct said_files *files)
+{
+    static const char lock[] = "/blockstore.db/LOCK";
+    const char *store = strstr(path, "/blockstore.db"), *slash = strrchr(path, '/');
+    if (store)
+        snprintf(files->databases, sizeof files->databases, "%.*s", (int)(store - path), path);
+    else if (slash && strcmp(slash, "/wal") == 0)
+        snprintf(files->wal, sizeof files->wal, "%s", path);
+    files->works = files->works || (store && strcmp(store, lock) == 0);
+}
+
+bool said_files(const char *process, const char *home, struct said_files *files)
+{
+    char path[PATH_MAX], data[PATH_MAX] = "", file[PATH_MAX];
+    *files = (struct said_files){.is_of = false};
+    snprintf(path, sizeof path, "%.2000s/data", home);
+    if (*home && !realpath(path, data))
+        *data = '\0';
+    snprintf(path, sizeof path, "%.2000s/fd", process);
+    DIR *LISTED list = opendir(path);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        (void)disk_link(dirfd(list), name, file, sizeof file);
+        files->is_of = files->is_of || is_within(file, home) || is_within(file, data);
+        note_open_file(file, files);
+    }
+    return files->works;
+}
+
+/* Whether it was told this home; a relative path begins where it was started. */
+static bool is_told_home(const char *process, const char *program, const struct words *args,
+                         const struct words *environment, const char *home)
+{
+    char value[NODE_CONFIG_VALUE_MAX], path[2 * PATH_MAX], real[PATH_MAX];
+    if (!said_by_words(program, args->list, environment->list, "home", value))
+        return false;
+    snprintf(path, sizeof path, "%s%s%s", *value == '/' ? "" : process,
+             *value == '/' ? "" : "/cwd/", value);
+    return realpath(path, real) && strcmp(real, home) == 0;
+}
+
+/* Records the options of a process if it is this home's node. Of a different user's process, only the command line can be read. */
+static void read_process_options(const char *pid, const char *home, struct words *args,
+                                 struct words *more)
+{
+    char process[64];
+    struct said_files files;
+    snprintf(process, sizeof process, "/proc/%.20s", pid);
+    if (!read_proc_words(pid, "cmdline", args) ||
+        (!said_files(process, home, &files) && !is_node(args)))
+        return;
+    const char *program = launch_name(args->list[0]);
+    more->list[0] = NULL;
+    (void)read_proc_words(pid, "environ", more);
+    if (!files.is_of && !is_told_home(process, program, args, more, home))
+        return;
+    for (size_t i = 0; i < NAMES; i++) {
+        const char *open = "";
+        if (i == 0)
+            open = files.databases;
+        else if (i == 1)
+            open = files.wal;
+        snprintf(running.value[i], sizeof running.value[i], "%s", open);
+        if (!*open)
+            (void)said_by_words(program, args->list, more->list, names[i].whole, running.value[i]);
+    }
+}
+
+static void on_unit_read(const char *program, char *const *args, char *const *environment)
+{
+    for (size_t i = 0; i < NAMES; i++)
+        if (!said_by_words(program, args, environment, names[i].whole, running.written[i]))
+            running.written[i][0] = '\0';
+}
+
+/* Reads the options of the node's unit and of its running process into the cache. */
+static void refresh_options(const char *home)
+{
+    for (size_t i = 0; i < NAMES; i++)
+        if (names[i].passes)
+            running.value[i][0] = '\0';
+    if (*start_unit && unit_reader)
+        unit_reader(start_unit, on_unit_read);
+    struct words *words = malloc(2 * sizeof *words);
+    DIR *LISTED list = words ? opendir("/proc") : NULL;
+    for (const char *name; (name = disk_next(list)) != NULL;)
+        if (isdigit((unsigned char)*name))
+            read_process_options(name, home, &words[0], &words[1]);
+    free(words);
+}
+
+/* Returns whether a cached value is set and, if it is a path, still exists. A missing one was a different node's. */
+static bool is_value_usable(const char *value, size_t index, const char *home)
+{
+    char path[2 * PATH_MAX];
+    snprintf(path, sizeof path, "%s%s%s", *value == '/' ? "" : home, *value == '/' ? "" : "/",
+             value);
+    return *value && (index > 1 || access(path, F_OK) == 0);
+}
+
+/* Finds the option names[index] of the running node, or of its unit if `written`. Refreshes a cache that is older than LOOK_S. */
+static bool find_cached_option(const char *home, size_t index, bool written,
+                               char value[NODE_CONFIG_VALUE_MAX])
+{
+    char real[PATH_MAX];
+    time_t now = time(NULL);
+    if (!realpath(home, real))
+        return false;
+    pthread_mutex_lock(&running.lock);
+    if (strcmp(running.home, real) != 0) {
+        memset(running.value, 0, sizeof running.value);
+        memset(running.written, 0, sizeof running.written);
+        running.looked = 0;
+    }
+    snprintf(running.home, sizeof running.home, "%s", real);
+    if (now < running.looked || now >= running.looked + LOOK_S) {
+        running.looked = now;
+        refresh_options(real);
+    }
+    const char *found = written ? running.written[index] : running.value[index];
+    bool known = written ? *found != '\0' : is_value_usable(found, index, real);
+    if (known)
+        snprintf(value, NODE_CONFIG_VALUE_MAX, "%s", found);
+    pthread_mutex_unlock(&running.lock);
+    return known;
+}
+
+/* --- all of them --- */
+
+bool said_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
+{
+    size_t i = 0;
+    while (i < NAMES && strcmp(names[i].key, key) != 0)
+        i++;
+    if (i < NAMES && (find_cached_option(home, i, false, value) ||
+                      said_by_words(start_program, start_args, NULL, names[i].whole, value) ||
+                      find_cached_option(home, i, true, value)))
+        return true;
+    return node_config_value(home, key, value) ||
+           (i < NAMES && names[i].other && node_config_value(home, names[i].other, value));
+}
+
+uint32_t said_unsigned_blocks(const char *home)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    uint64_t blocks;
+    bool known = said_value(home, "double_sign_check_height", value) && input_whole(value, &blocks);
+    return known && blocks <= UNSIGNED_MAX ? (uint32_t)blocks : 0;
+}

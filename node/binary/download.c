@@ -1,0 +1,279 @@
+/* Downloads files over http or https, or copies local ones, and verifies their checksums. All
+ * calls block. */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* memfd_create */
+#endif
+
+#include <curl/curl.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "node/base/secret.h"
+#include "node/binary/internal.h"
+#include "proto/base/trust.h"
+#include "proto/base/encoding.h"
+#include "node/base/named.h"
+
+#define TEXT_MAX ((size_t)1 << 20)
+#define TELL_S 10
+#define MB 1000000
+
+struct transfer {
+    const struct fetch *fetch;
+    int fd;
+    EVP_MD_CTX *hash; /* NULL: nothing to compare with */
+    int64_t size, max_bytes;
+    time_t told;
+    bool full;
+};
+
+/* --- checksums --- */
+
+/* Starts a hash of this kind for the transfer. With "" there is no checksum. */
+static bool begin_checksum(struct transfer *transfer, const char *kind, struct fault *fault)
+{
+    const EVP_MD *method = EVP_get_digestbyname(kind);
+    transfer->hash = *kind ? EVP_MD_CTX_new() : NULL;
+    return !*kind ||
+           (transfer->hash && method && EVP_DigestInit_ex(transfer->hash, method, NULL) == 1) ||
+           fault_set(fault, "%s is not supported here", kind);
+}
+
+static bool verify_checksum(struct transfer *transfer, const char *wanted, struct fault *fault)
+{
+    uint8_t bytes[EVP_MAX_MD_SIZE];
+    char text[2 * EVP_MAX_MD_SIZE + 1];
+    unsigned size = 0;
+    if (!transfer->hash)
+        return true;
+    if (EVP_DigestFinal_ex(transfer->hash, bytes, &size) != 1)
+        return fault_set(fault, "its checksum cannot be computed");
+    hex_encode(bytes, size, text);
+    return strcasecmp(text, wanted) == 0 ||
+           fault_set(fault, "its checksum is %.80s, and should be %.80s: nothing of it is used",
+                     text, wanted);
+}
+
+enum fits { FITS_NOT, FITS_LAST, FITS_WHOLE };
+
+/* Rates how well a name in a list of checksums matches the URL's path. A list can have equal
+ * names in several folders, so the whole name ranks above its last part. */
+static enum fits match_listed_name(const char *name, const char *path)
+{
+    name += strspn(name, "*?");
+    name += strncmp(name, "./", 2) == 0 ? 2 : 0;
+    size_t length = strlen(name), room = strlen(path);
+    const char *last = strrchr(name, '/');
+    if (length < room && strcmp(path + room - length, name) == 0 && path[room - length - 1] == '/')
+        return FITS_WHOLE;
+    return last && strcmp(last, strrchr(path, '/')) == 0 ? FITS_LAST : FITS_NOT;
+}
+
+/* Parses "HEX  NAME", "HEX *NAME", "HEX" or "SHA256 (NAME) = HEX". Stores the checksum in
+ * `source` if it matches `path` better than `before`, and returns the best match so far. */
+static enum fits parse_checksum_line(const char *line, const char *path, enum fits before,
+                                     struct info_source *source)
+{
+    char hex[INFO_CHECKSUM_MAX], name[INFO_URL_MAX] = "";
+    struct info_source found = *source;
+    if (sscanf(line, " %128[0-9a-fA-F] %2047s", hex, name) < 1 &&
+        sscanf(line, " %*[A-Z0-9] ( %2047[^)] ) = %128[0-9a-fA-F]", name, hex) != 2)
+        return before;
+    enum fits fits = *name ? match_listed_name(name, path) : FITS_WHOLE;
+    if (fits <= before || !info_checksum(hex, &found, NULL))
+        return before;
+    *source = found;
+    return fits;
+}
+
+/* Returns the decoded path, such as "/releases/noded+1" for
+ * "https://host/releases/noded%2B1?token=x". The caller frees it. */
+static char *extract_url_path(const char *address)
+{
+    CURLU *url = curl_url();
+    char *theirs = NULL;
+    if (url && curl_url_set(url, CURLUPART_URL, address, 0) == CURLUE_OK)
+        (void)curl_url_get(url, CURLUPART_PATH, &theirs, CURLU_URLDECODE);
+    char *path = strdup(theirs ? theirs : "/");
+    curl_free(theirs);
+    curl_url_cleanup(url);
+    return path;
+}
+
+/* Downloads the source's list of checksums, in the format of sha256sum, and takes the source's
+ * from it. The list has no checksum itself, so it must come over https. */
+static bool fetch_listed_checksum(const struct fetch *fetch, struct info_source *source,
+                                  struct fault *fault)
+{
+    enum fits fits = FITS_NOT;
+    struct fetch plain = *fetch;
+    struct info_source from;
+    char *rest = NULL;
+    plain.must_have_checksum = false;
+    char *text =
+        info_source(source->list, &from, fault) ? download_text(&plain, &from, fault) : NULL;
+    char *path = text ? extract_url_path(source->url) : NULL;
+    if (!path)
+        return free(text), false;
+    for (char *line = strtok_r(text, "\n", &rest); line && fits < FITS_WHOLE;
+         line = strtok_r(NULL, "\n", &rest))
+        fits = parse_checksum_line(line, path, fits, source);
+    if (fits == FITS_NOT)
+        (void)fault_set(fault, "%.150s: has no checksum of %.80s", info_show_url(from.url).text,
+                        strrchr(path, '/') + 1);
+    free(text);
+    free(path);
+    return fits != FITS_NOT;
+}
+
+/* --- one transfer --- */
+
+/* Writes and hashes received bytes, and reports progress. Returns 0 to abort the transfer. */
+static size_t on_bytes_received(char *bytes, size_t size, size_t count, void *owner)
+{
+    struct transfer *transfer = owner;
+    char line[80];
+    time_t now = time(NULL);
+    size *= count;
+    transfer->size += (int64_t)size;
+    if (transfer->size > transfer->max_bytes)
+        return 0;
+    errno = ENOSPC;
+    transfer->full =
+        !disk_has_room(transfer->fd, size, NULL) || !secret_show(transfer->fd, bytes, size);
+    if (transfer->full || (transfer->hash && EVP_DigestUpdate(transfer->hash, bytes, size) != 1))
+        return 0;
+    if (now >= transfer->told + TELL_S) {
+        transfer->told = now;
+        snprintf(line, sizeof line, "%" PRId64 " MB fetched", transfer->size / MB);
+        transfer->fetch->say(line);
+    }
+    return size;
+}
+
+/* Sets the fault to the size limit or the full disk if one of them was the cause, or else to
+ * `words`. Returns false. */
+static bool explain_transfer_failure(const struct transfer *transfer, const char *words,
+                                     struct fault *fault)
+{
+    if (transfer->size > transfer->max_bytes)
+        return fault_set(fault, "it is larger than %" PRId64 " MB", transfer->max_bytes / MB);
+    return transfer->full ? disk_fault("it cannot be stored", fault)
+                          : fault_set(fault, "%.200s", words);
+}
+
+/* Downloads `url` into the transfer's file. Plain http is accepted only with `allows_http`. */
+static bool download_url(struct transfer *transfer, const char *url, bool allows_http,
+                         struct fault *fault)
+{
+    static const struct {
+        CURLoption option;
+        long value;
+    } limits[] = {
+        {CURLOPT_FOLLOWLOCATION, 1},     {CURLOPT_MAXREDIRS, 10},
+        {CURLOPT_FAILONERROR, 1},        {CURLOPT_NOSIGNAL, 1},
+        {CURLOPT_CONNECTTIMEOUT, 30}, /* seconds, as are the others */
+        {CURLOPT_TIMEOUT, 21600},        {CURLOPT_LOW_SPEED_TIME, 60},
+        {CURLOPT_LOW_SPEED_LIMIT, 1024}, /* without as many bytes a second it is given up */
+    };
+    const char *protocols = allows_http ? "http,https" : "https";
+    const char *trusted = trust_file(named_find_readable(transfer->fetch->ca_file));
+    char words[CURL_ERROR_SIZE] = "";
+    CURL *easy = curl_easy_init();
+    if (!easy)
+        return fault_set(fault, "memory is short");
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
+        curl_easy_setopt(easy, limits[i].option, limits[i].value);
+    curl_easy_setopt(easy, CURLOPT_URL, url);
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, protocols);
+    curl_easy_setopt(easy, CURLOPT_REDIR_PROTOCOLS_STR, protocols);
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, "stagger");
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_bytes_received);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, words);
+    if (trusted)
+        curl_easy_setopt(easy, CURLOPT_CAINFO, trusted);
+    CURLcode code = curl_easy_perform(easy);
+    curl_easy_cleanup(easy);
+    return code == CURLE_OK ||
+           explain_transfer_failure(transfer, *words ? words : curl_easy_strerror(code), fault);
+}
+
+/* From this machine. */
+static bool copy_local_file(struct transfer *transfer, const char *path, struct fault *fault)
+{
+    static char piece[65536];
+    struct stat about;
+    int OPENED fd = named_open_file(path);
+    if (fd < 0 || fstat(fd, &about) != 0 || !S_ISREG(about.st_mode))
+        return fault_set(fault, "%s", fd < 0 ? strerror(errno) : "is not a file");
+    ssize_t size;
+    while ((size = read(fd, piece, sizeof piece)) > 0)
+        if (on_bytes_received(piece, 1, (size_t)size, transfer) == 0)
+            return explain_transfer_failure(transfer, "its checksum cannot be computed", fault);
+    return size == 0 || fault_set(fault, "%s", strerror(errno));
+}
+
+/* --- entry points --- */
+
+/* Checks that the source has a strong checksum or uses https, and has a checksum if the operator
+ * requires one. */
+static bool check_source_trusted(const struct fetch *fetch, const struct info_source *source,
+                                 struct fault *fault)
+{
+    if (!*source->kind && fetch->must_have_checksum)
+        return fault_set(
+            fault,
+            "the plan has no checksum for it, and DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM requires one");
+    if (info_is_checksum_strong(source) || strncasecmp(source->url, "https://", 8) == 0)
+        return true;
+    if (*source->kind)
+        return fault_set(fault,
+                         "with %s as its checksum only https:// is trusted; http:// needs sha256",
+                         source->kind);
+    return fault_set(fault, "without a checksum only https:// is trusted");
+}
+
+bool download_file(const struct fetch *fetch, const struct info_source *from, int64_t max_bytes,
+                   int fd, struct fault *fault)
+{
+    struct transfer transfer = {
+        .fetch = fetch, .fd = fd, .max_bytes = max_bytes, .told = time(NULL)};
+    struct info_source source = *from;
+    bool local = !strstr(source.url, "://");
+    if (*source.list && !fetch_listed_checksum(fetch, &source, fault))
+        return false;
+    bool good =
+        (local || check_source_trusted(fetch, &source, fault)) &&
+        begin_checksum(&transfer, source.kind, fault) &&
+        (local ? copy_local_file(&transfer, source.url, fault)
+               : download_url(&transfer, source.url, info_is_checksum_strong(&source), fault)) &&
+        verify_checksum(&transfer, source.checksum, fault) &&
+        (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
+    EVP_MD_CTX_free(transfer.hash);
+    return good || fault_within(fault, info_show_url(source.url).text);
+}
+
+char *download_text(const struct fetch *fetch, const struct info_source *source,
+                    struct fault *fault)
+{
+    int OPENED fd = memfd_create("text", MFD_CLOEXEC);
+    char *text = fd >= 0 ? calloc(1, TEXT_MAX + 1) : NULL;
+    bool good = text ? download_file(fetch, source, (int64_t)TEXT_MAX, fd, fault) &&
+                           pread(fd, text, TEXT_MAX, 0) >= 0
+                     : fault_set(fault, "memory is short");
+    if (good)
+        return text;
+    free(text);
+    return NULL;
+}

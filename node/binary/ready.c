@@ -1,0 +1,480 @@
+/* Downloads and tests the binary of an upgrade in child processes, and tracks its state
+ * (ready.h). */
+#include "node/binary/ready.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "node/base/argv.h"
+#include "node/driver/binary_command.h"
+#include "node/base/errand.h"
+#include "node/home/binary_check.h"
+#include "node/binary/plan_info.h"
+#include "proto/base/encoding.h"
+#include "proto/base/shown.h"
+#include "node/base/shell.h"
+#include "proto/base/stranger.h"
+
+#define VERSION_MS 20000
+#define DIGEST_MS 600000                    /* a disk may be slow */
+#define FETCH_MS (INT64_C(7) * 3600 * 1000) /* longer than a download may take */
+#define AGAIN_FIRST_MS 60000                /* after a download that failed */
+#define AGAIN_MAX_MS 3600000
+#define HURRY_MS 10000
+#define BESIDE_MS 60000 /* between two runs of what is no file */
+
+struct ready {
+    struct ready_config config;
+    char name[RUNTIME_TARGET_MAX];
+    enum ready_state state;
+    char text[READY_TEXT_MAX];
+    struct errand *errand;
+    char line[ERRAND_LINE_MAX]; /* its last one */
+    char version[100];          /* the version that the binary reports */
+    uint8_t digest[HASH_SIZE];
+    char path[COSMOVISOR_PATH_MAX];
+    struct stat looked; /* the file that the state is of */
+    bool plain;
+    bool is_confirmed, is_confined; /* the plan is confirmed; the latest test was sandboxed */
+    char doubt[ERRAND_LINE_MAX];    /* why that proves nothing, or "" */
+    bool wanted;                    /* an image or command did not run: download it */
+    int64_t fetch_at_ms, pause_ms;
+};
+
+typedef void ended(void *owner, bool ok, const char *text);
+
+/* Sets the state and its text, and tells the owner if they have changed. */
+__attribute__((format(printf, 3, 4))) static void set_state(struct ready *ready,
+                                                            enum ready_state state,
+                                                            const char *format, ...)
+{
+    char text[READY_TEXT_MAX];
+    va_list list;
+    va_start(list, format);
+    (void)vsnprintf(text, sizeof text, format, list);
+    va_end(list);
+    bool same = state == ready->state && strcmp(text, ready->text) == 0;
+    ready->state = state;
+    memcpy(ready->text, text, sizeof text);
+    if (!same && *text)
+        ready->config.changed(ready->config.owner, state == READY_FETCHING || state == READY_THERE,
+                              text);
+}
+
+/* Picks the version, doubts and the most useful last line out of the child's output. */
+static void on_output_line(void *owner, const char *text)
+{
+    struct ready *ready = owner;
+    ready->plain |= strcmp(text, READY_PLAIN) == 0;
+    if (ready->is_confined && strncmp(text, READY_RUNS ": ", sizeof READY_RUNS + 1) == 0)
+        snprintf(ready->version, sizeof ready->version, "%.99s", text + sizeof READY_RUNS + 1);
+    else if (strncmp(text, READY_NOT_TRIED, strlen(READY_NOT_TRIED)) == 0)
+        snprintf(ready->doubt, sizeof ready->doubt, "%s", text + strlen(READY_NOT_TRIED));
+    else if (strcmp(text, READY_PLAIN) != 0 &&
+             !strstr(ready->line, "Error")) /* behind it comes where to find help */
+        text_fit(ready->line, sizeof ready->line, "%s", text);
+}
+
+/* Starts a child process whose output goes to upgrade.log. `done` is called when it ends. */
+static bool start_child(struct ready *ready, char *const *argv, bool as_agent, int64_t timeout_ms,
+                        ended *done, struct fault *fault)
+{
+    const struct errand_config config = {
+        .loop = ready->config.loop,
+        .argv = argv,
+        .timeout_ms = timeout_ms,
+        .dir = settings_text(ready->config.settings, SETTING_AGENT_DIR),
+        .output = "upgrade.log",
+        .as_agent = as_agent,
+        .owner = ready,
+        .line = on_output_line,
+        .done = done};
+    ready->line[0] = ready->doubt[0] = '\0';
+    ready->errand = errand_run(&config, fault);
+    return ready->errand != NULL;
+}
+
+/* --- a binary that is in the tree --- */
+
+/* Starts `stagger upgrade prepare`, to fetch `source` or, with NULL, to check the binary that is
+ * there. It runs the agent's own executable, even if another has been installed in its place. */
+static bool start_prepare_command(struct ready *ready, const struct fetch_source *source,
+                                  ended *done, struct fault *fault)
+{
+    static const struct fetch_source none = {.info = "", .checksum = ""};
+    const struct fetch_source *from = source ? source : &none;
+    const struct settings *settings = ready->config.settings;
+    const char *build = settings_text(settings, SETTING_UPGRADE_BUILD);
+    bool image = runtime_driver(ready->config.settings)->takes_image && source;
+    const struct {
+        const char *name, *value;
+    } options[] = {
+        {"process-home", image ? NULL : ready->config.tree->home},
+        {"process-name", image ? NULL : ready->config.tree->name},
+        {"runtime", image ? runtime_driver(settings)->name : NULL},
+        {"docker-socket", image ? settings_text(settings, SETTING_DOCKER_SOCKET) : NULL},
+        {"docker-upgrades", image ? settings_text(settings, SETTING_DOCKER_UPGRADES) : NULL},
+        {"name", ready->name},
+        {from->url ? "url" : "info", from->url ? from->url : from->info},
+        {"checksum", *from->checksum ? from->checksum : NULL},
+        {"version", from->version},
+        {"upgrade-mode", ready->is_confirmed ? "auto" : "ask"},
+        {"upgrade-build", from->version ? build : NULL}};
+    struct argv words = {.count = 0};
+    argv_begin(&words, "upgrade", "prepare");
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+        if (options[i].value)
+            argv_add(&words, "--%s=%s", options[i].name, options[i].value);
+    return start_child(ready, words.list, true, source ? FETCH_MS : DIGEST_MS, done, fault);
+}
+
+static void report_ready(struct ready *ready)
+{
+    set_state(ready, READY_THERE, "%.200s is in place and runs here%s%s", ready->path,
+              *ready->version ? ": " : "", ready->version);
+}
+
+static void report_untried(struct ready *ready, const char *why)
+{
+    char line[SHELL_TEXT_MAX];
+    const struct shell_line accept = ready->config.asks
+                                         ? SHELL_LINE("stagger", "upgrade", "go")
+                                         : SHELL_LINE("stagger", "upgrade", "prepare", "--name",
+                                                      ready->name, "--file", ready->path);
+    set_state(ready, READY_UNTRIED,
+              "%.150s is in place, and is tried when you accept it with `%s`: %.250s", ready->path,
+              shell_write_line(&accept, line), why);
+}
+
+static void on_digest_computed(void *owner, bool ok, const char *text)
+{
+    struct ready *ready = owner;
+    const char *digits = ready->line + strlen("sha256 ");
+    ready->errand = NULL;
+    if (ok && *ready->doubt)
+        report_untried(ready, ready->doubt);
+    else if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
+             hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
+        report_ready(ready);
+    else if (strstr(ready->line, "does not run here"))
+        set_state(ready, READY_UNFIT, "%.150s %.300s", ready->path,
+                  strstr(ready->line, "does not run here"));
+    else
+        set_state(ready, READY_UNFIT, "%.150s cannot be read: %.150s", ready->path,
+                  *ready->line ? ready->line : text);
+}
+
+/* Judges from its command `version` whether the binary runs here, and then has its digest
+ * computed. */
+static void on_version_command_ended(void *owner, bool ok, const char *text)
+{
+    struct ready *ready = owner;
+    struct fault fault;
+    ready->errand = NULL;
+    /* The Engine's own status says that the image is missing; any other can come from the missing mounts. */
+    bool proves_nothing = !ok && ready->is_confined && strcmp(text, "ended with status 125") != 0;
+    ready->wanted = !ok && !proves_nothing;
+    snprintf(ready->version, sizeof ready->version, "%.99s", ready->line);
+    if (ready->is_confined)
+        stranger_disarm_text(ready->version);
+    (void)fault_set(&fault, "without the node's mounts, its command version %s%s%s", text,
+                    *ready->version ? "; it says: " : "", ready->version);
+    if (proves_nothing)
+        report_untried(ready, fault.text);
+    else if (!ok)
+        set_state(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s",
+                  ready->path, text, *ready->version ? "; it says: " : "", ready->version);
+    else if (ready->config.beside)
+        report_ready(ready);
+    else if (!start_prepare_command(ready, NULL, on_digest_computed, &fault))
+        set_state(ready, READY_UNFIT, "%s", fault.text);
+}
+
+static bool is_same_file(const struct stat *a, const struct stat *b)
+{
+    return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
+           a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
+}
+
+/* Tests the binary once for each state of its file. One from a plan that is not confirmed runs
+ * only in the sandbox. */
+static void test_binary_if_changed(struct ready *ready)
+{
+    struct stat now = {0};
+    struct fault fault;
+    char version[] = "version", name[SHELL_TEXT_MAX];
+    char *argv[] = {ready->path, version, NULL};
+    if (stat(ready->path, &now) != 0 || is_same_file(&now, &ready->looked))
+        return;
+    ready->looked = now;
+    ready->plain = false;
+    ready->version[0] = '\0';
+    ready->is_confined =
+        !ready->is_confirmed && fetch_is_from_plan(ready->config.tree, ready->name);
+    if (program_fits(ready->path, &fault) && cosmovisor_is_ours(ready->config.tree, &fault) &&
+        cosmovisor_executable(ready->config.tree, ready->name, ready->path, &fault) &&
+        (ready->is_confined
+             ? start_prepare_command(ready, NULL, on_digest_computed, &fault)
+             : start_child(ready, argv, false, VERSION_MS, on_version_command_ended, &fault)))
+        ready->state = READY_LOOKING;
+    else
+        set_state(ready, READY_UNFIT,
+                  "%.250s; `stagger upgrade prepare --name %.90s --file FILE` replaces it",
+                  fault.text, shell_quote_word(ready->name, name));
+}
+
+/* --- a binary that is missing --- */
+
+/* Reports a failure, and doubles the pause before the next download. */
+static void on_download_ended(void *owner, bool ok, const char *text)
+{
+    struct ready *ready = owner;
+    int64_t pause_ms = ready->pause_ms > 0 ? ready->pause_ms : AGAIN_FIRST_MS;
+    ready->errand = NULL;
+    ready->pause_ms = pause_ms * 2 < AGAIN_MAX_MS ? pause_ms * 2 : AGAIN_MAX_MS;
+    ready->fetch_at_ms = zclock_mono() + pause_ms;
+    if (!ok)
+        set_state(ready, READY_ABSENT,
+                  "the program of %.60s could not be fetched, and is tried again: %.250s",
+                  ready->name, *ready->line ? ready->line : text);
+}
+
+static void start_download(struct ready *ready, const struct fetch_source *source)
+{
+    struct fault fault;
+    ready->fetch_at_ms = INT64_MAX;
+    if (start_prepare_command(ready, source, on_download_ended, &fault))
+        set_state(ready, READY_FETCHING, "the program of %.60s is being fetched", ready->name);
+    else
+        set_state(ready, READY_ABSENT, "%s", fault.text);
+}
+
+/* Returns whether the binary was downloaded for a different plan of the same name. If so, it
+ * downloads the right one or reports it. */
+static bool handle_outdated_binary(struct ready *ready, const struct fetch_source *source)
+{
+    const struct fetch wanted = {
+        .tree = ready->config.tree, .name = ready->name, .source = *source};
+    if (*source->trouble || !fetch_outdated(&wanted))
+        return false;
+    if (!ready->config.download)
+        set_state(
+            ready, READY_UNFIT,
+            "%.150s was downloaded for a different plan of this name: `stagger upgrade prepare` "
+            "downloads the one that is scheduled",
+            ready->path);
+    else if (zclock_mono() >= ready->fetch_at_ms)
+        start_download(ready, source);
+    return true;
+}
+
+/* Downloads the binary if that is possible and due, or else reports how to get it. `missing`
+ * says what is not there. */
+static void handle_missing_binary(struct ready *ready, const struct fetch_source *from,
+                                  const char *missing)
+{
+    struct info_source source = {.url = ""};
+    struct fault why;
+    enum info_kind kind =
+        from->url ? INFO_PROGRAM : info_read(from->info, info_platform(), &source, &why);
+    bool named = !*from->trouble && (kind == INFO_PROGRAM || kind == INFO_ELSEWHERE);
+    const char *line = strstr(missing, ": `"); /* to type, which the plan's trouble has as well */
+    ready->looked = (struct stat){0};
+    if (named && ready->config.download && zclock_mono() >= ready->fetch_at_ms)
+        start_download(ready, from);
+    else if (named && ready->config.download && ready->state == READY_ABSENT)
+        return; /* what was said of the last try stays */
+    else if (named)
+        set_state(ready, READY_ABSENT,
+                  "%s; or let the agent fetch it (process.download = yes): %.150s", missing,
+                  info_show_url(from->url ? from->url : source.url).text);
+    else if (*from->trouble)
+        set_state(ready, READY_ABSENT, "%.*s; %s",
+                  (int)(line ? (size_t)(line - missing) : strlen(missing)), missing, from->trouble);
+    else
+        set_state(ready, READY_ABSENT, "%s%s%.150s", missing,
+                  kind == INFO_WRONG ? "; it cannot be fetched, the plan's info is wrong: " : "",
+                  kind == INFO_WRONG ? why.text : "");
+}
+
+/* --- an image or command, which is not a file in the tree --- */
+
+/* Has a fetched image tested at once. */
+static void on_image_fetched(void *owner, bool ok, const char *text)
+{
+    on_download_ended(owner, ok, text);
+    if (ok)
+        ((struct ready *)owner)->fetch_at_ms = 0;
+}
+
+/* Starts the command with which the driver runs the binary next to the node. */
+static bool run_driver_command(struct ready *ready, struct runtime_beside *beside,
+                               int64_t timeout_ms, ended *done, struct fault *fault)
+{
+    char **argv = settings_words(beside->command, fault);
+    bool good = argv && start_child(ready, argv, beside->needs_root, timeout_ms, done, fault);
+    snprintf(ready->path, sizeof ready->path, "%s", beside->name);
+    free(argv);
+    return good;
+}
+
+/* Builds or pulls the upgrade's image, if the driver uses images. */
+static void fetch_image(struct ready *ready, const struct fetch_source *source)
+{
+    const struct settings *settings = ready->config.settings;
+    struct runtime_beside beside;
+    struct fault ignored; /* then it is the operator's to bring, as was said */
+    if (!runtime_driver(settings)->takes_image)
+        return;
+    if (source->version && start_prepare_command(ready, source, on_image_fetched, &ignored))
+        set_state(ready, READY_FETCHING, "the image of %.60s is being built", ready->name);
+    else if (beside_pull(&beside, settings, ready->name, source->url, &ignored) &&
+             run_driver_command(ready, &beside, FETCH_MS, on_image_fetched, &ignored))
+        set_state(ready, READY_FETCHING, "%.200s is being fetched", beside.name);
+}
+
+/* Periodically runs `version` through the driver. If that has failed, it fetches the image from
+ * where the plan says. */
+static void test_driver_binary(struct ready *ready, const struct fetch_source *source)
+{
+    struct runtime_beside beside;
+    struct fault fault;
+    bool wanted = ready->wanted && source->url && ready->config.download;
+    if (!wanted && zclock_mono() < ready->fetch_at_ms)
+        return;
+    ready->wanted = false;
+    ready->fetch_at_ms = zclock_mono() + BESIDE_MS;
+    if (wanted) {
+        fetch_image(ready, source);
+        return;
+    }
+    bool good = ready->config.beside(ready->config.owner, ready->name, &beside, &fault);
+    bool is_image = runtime_driver(ready->config.settings)->takes_image;
+    ready->is_confined =
+        !ready->is_confirmed &&
+        (is_image || (ready->config.tree && fetch_is_from_plan(ready->config.tree, ready->name)));
+    if (good && ready->is_confined && !*beside.confined) {
+        snprintf(ready->path, sizeof ready->path, "%s", beside.name);
+        report_untried(ready, "it was downloaded, and your command would run it next to the keys");
+        return;
+    }
+    if (good && ready->is_confined)
+        memcpy(beside.command, beside.confined, sizeof beside.command);
+    if (good) {
+        beside_text(&beside, "version");
+        good = run_driver_command(ready, &beside, BESIDE_MS, on_version_command_ended, &fault);
+    }
+    if (!good)
+        set_state(ready, READY_ABSENT, "%s", fault.text);
+}
+
+/* A try in the sandbox gets SIGTERM, so that it ends whatever the binary has started. */
+static void stop_child(struct ready *ready)
+{
+    if (ready->errand && ready->is_confined) {
+        errand_end(ready->errand);
+        errand_leave(&ready->errand);
+    }
+    errand_cancel(&ready->errand);
+}
+
+void ready_look(struct ready *ready, const char *name, const struct fetch_source *source,
+                bool is_confirmed)
+{
+    struct fault missing;
+    bool tries_again =
+        is_confirmed && ready->is_confined && !ready->errand && ready->state != READY_THERE;
+    ready->is_confirmed = is_confirmed;
+    if (strcmp(name, ready->name) != 0 || tries_again) {
+        stop_child(ready);
+        ready->is_confined = false;
+        snprintf(ready->name, sizeof ready->name, "%s", name);
+        ready->state = READY_NOTHING;
+        ready->text[0] = '\0';
+        ready->looked = (struct stat){0};
+        ready->fetch_at_ms = ready->pause_ms = 0;
+    }
+    if (!*name || ready->errand)
+        return;
+    if (ready->config.beside)
+        test_driver_binary(ready, source);
+    else if (!cosmovisor_binary(ready->config.tree, name, ready->path, &missing))
+        handle_missing_binary(ready, source, missing.text);
+    else if (!handle_outdated_binary(ready, source))
+        test_binary_if_changed(ready);
+}
+
+void ready_hurry(struct ready *ready)
+{
+    int64_t soon_ms = zclock_mono() + HURRY_MS;
+    if (ready->state == READY_ABSENT && ready->fetch_at_ms > soon_ms)
+        ready->fetch_at_ms = soon_ms;
+}
+
+/* --- creation, destruction and accessors --- */
+
+bool ready_may_fetch(const struct settings *settings, bool *download, struct fault *fault)
+{
+    const char *variable = "DAEMON_ALLOW_DOWNLOAD_BINARIES", *text = getenv(variable);
+    if (!settings_is_default(settings, SETTING_PROCESS_DOWNLOAD))
+        *download = settings_bool(settings, SETTING_PROCESS_DOWNLOAD);
+    else if (text && *text)
+        return cosmovisor_flag(variable, download, fault);
+    return true;
+}
+
+struct ready *ready_create(const struct ready_config *config, struct fault *fault)
+{
+    struct ready *ready = calloc(1, sizeof *ready);
+    assert(ready);
+    ready->config = *config;
+    if (!ready_may_fetch(config->settings, &ready->config.download, fault))
+        ready_destroy(&ready);
+    return ready;
+}
+
+void ready_destroy(struct ready **ready)
+{
+    if (!*ready)
+        return;
+    stop_child(*ready);
+    free(*ready);
+    *ready = NULL;
+}
+
+enum ready_state ready_state(const struct ready *ready)
+{
+    return ready ? ready->state : READY_NOTHING;
+}
+
+const char *ready_state_name(enum ready_state state)
+{
+    static const char *const names[] = {
+        [READY_NOTHING] = "unknown", [READY_ABSENT] = "absent", [READY_FETCHING] = "fetching",
+        [READY_LOOKING] = "looking", [READY_UNFIT] = "unfit",   [READY_UNTRIED] = "untried",
+        [READY_THERE] = "ready"};
+    return names[state];
+}
+
+const char *ready_text(const struct ready *ready)
+{
+    return ready ? ready->text : "";
+}
+
+const uint8_t *ready_digest(const struct ready *ready)
+{
+    return ready_state(ready) == READY_THERE && !ready->config.beside ? ready->digest : NULL;
+}
+
+bool ready_is_plain(const struct ready *ready)
+{
+    return ready->state == READY_THERE && ready->plain;
+}
+
+bool ready_to_switch(const struct cosmovisor *tree, const char *name)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    return cosmovisor_binary(tree, name, path, NULL) && program_fits(path, NULL);
+}

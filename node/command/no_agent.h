@@ -1,0 +1,27 @@
+/* Explains why no agent answers, and which command fixes that.
+ *
+ *     the configuration is        and the service stagger
+ *     still the example           has nothing else to read      `stagger setup`
+ *     the installed one, or none  is stopped, or exited         `systemctl start stagger`, its log
+ *                                 runs with another file        `--config` with that one
+ *                                 runs, but not in this folder  `systemctl restart stagger`
+ *                                 is not known                  `stagger run`, as the user whose folder it is
+ *     another one                 is not asked about            `stagger run --config FILE`
+ */
+#ifndef STAGGER_NODE_COMMAND_NO_AGENT_H
+#define STAGGER_NODE_COMMAND_NO_AGENT_H
+
+#include "node/settings/settings.h"
+
+/* Adds the likely cause and advice to `fault`, which holds the error of control_ask(). `why` is the
+ * errno of that call. */
+void absent_explain(const struct settings *settings, const char *command, int why,
+                    struct fault *fault);
+
+/* Returns whether this process is allowed to run the agent of these settings. Root is refused if
+ * the configuration was not specified and agent.dir belongs to a different user, because the
+ * service could not read the files that root leaves there. */
+MUST_CHECK bool absent_may_run(const struct settings *settings, const char *command,
+                               struct fault *fault);
+
+#endif

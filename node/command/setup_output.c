@@ -1,0 +1,279 @@
+/* The output of `stagger setup`: what it has found, what it writes, and what to run next. */
+#include <assert.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/base/shell.h"
+#include "node/command/commands.h"
+#include "node/command/setup.h"
+#include "node/setup/old_unit.h"
+#include "node/setup/environment.h"
+#include "node/setup/shell_words.h"
+#include "node/control/control.h"
+#include "proto/base/shown.h"
+
+#define LINE_MAX_SHOWN 4096
+
+void setup_add_line(json_t *list, const char *format, ...)
+{
+    char text[LINE_MAX_SHOWN];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    words_add(list, text_shown(text, text, sizeof text));
+}
+
+/* Prints a title and the array's strings, indented; nothing if the array is empty. */
+static void print_titled_list(const char *title, const json_t *list, const char *indent)
+{
+    char shown[LINE_MAX_SHOWN];
+    if (json_array_size(list) > 0)
+        printf("\n%s\n", title);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        printf("%s%s\n", indent, text_shown(in_list(list, i), shown, sizeof shown));
+}
+
+/* --- what was found --- */
+
+void setup_print_node(const struct host_node *node, FILE *out)
+{
+    const char *middle = node->cosmovisor ? ", run by cosmovisor" : "";
+    fputs(*node->name ? node->name : "a node", out);
+    if (node->keeper == KEEPER_CONTAINER)
+        fprintf(out, " in the container %s", node->container);
+    if (*node->service)
+        fprintf(out, " of Docker Compose");
+    if (node->keeper == KEEPER_UNIT)
+        fprintf(out, " of the unit %s%s", node->unit, middle);
+    if (node->keeper == KEEPER_PROCESS && *node->stop)
+        fprintf(out, ", a process (%ld) that `%s` stops", (long)node->pid, node->stop);
+    else if (node->keeper == KEEPER_PROCESS)
+        fprintf(out, ", a process (%ld) that was not started by a unit%s", (long)node->pid,
+                node->cosmovisor ? ", but cosmovisor" : "");
+    if (node->keeper == KEEPER_NOBODY)
+        fputs(" that is not running", out);
+    if (*node->home)
+        fprintf(out, "; home %s", node->home);
+    if (*node->chain_id)
+        fprintf(out, "; chain %s", node->chain_id);
+    fputc('\n', out);
+}
+
+void setup_print_found(const struct setup *setup)
+{
+    const struct network *network = &setup->network;
+    if (*setup->nodes.docker)
+        stderr_say(SETUP, "note: containers were not checked: %s", setup->nodes.docker);
+    if (setup->json)
+        return;
+    if (setup->node) {
+        fputs("Found: ", stdout);
+        setup_print_node(setup->node, stdout);
+    }
+    if (network->answers)
+        printf("Its RPC answers: %s (%s)%s%s\n", network->chain_id, network->kind,
+               network->in_set ? ", a validator in the set" : ", not in the validator set",
+               network->catching_up ? ", still catching up" : "");
+    else
+        printf("Its RPC does not answer for the chain: %s\n", network->why);
+}
+
+void setup_print_search_notes(const struct setup *setup)
+{
+    if (setup->nodes.count > 0) {
+        for (uint32_t i = 0; setup->yes && i < setup->nodes.count; i++) {
+            fputs("stagger setup: note: ", stderr);
+            setup_print_node(&setup->nodes.list[i], stderr);
+        }
+        return;
+    }
+    stderr_say(SETUP, "note: looked for units that start a node or cosmovisor (in /etc, /run and "
+                      "/lib/systemd/system), for such processes, and for homes with "
+                      "config/config.toml in /root, /home, /var/lib, /opt, /srv and /data");
+    stderr_say(SETUP, "note: containers: %s",
+               *setup->nodes.docker ? setup->nodes.docker
+                                    : "none has a node, or there is no Docker Engine at "
+                                      "docker.socket");
+}
+
+/* --- what is to be written --- */
+
+void setup_print_config(const struct setup *setup)
+{
+    if (setup->json)
+        return;
+    if (setup->before && json_array_size(setup->differences) == 0) {
+        printf("\n%s needs no change.\n", setup->config);
+        return;
+    }
+    printf("\n%s:\n", setup->config);
+    settings_save(setup->after, false, stdout);
+    if (!setup->missing)
+        print_titled_list("What changes:", setup->differences, "  ");
+}
+
+/* --- what comes next --- */
+
+/* Returns whether the agent will start a node that something else has run so far, and which that
+ * has to release. */
+static bool agent_takes_over(const struct setup *setup)
+{
+    return runtime_driver(setup->after)->is_parent && setup->node && !setup->node->by_agent;
+}
+
+/* Writes the node's own variables as a prefix for a shell command: "env SIMD_DB_DIR='/fast' ".
+ * Every user can read a command line, so a secret is only named in a note. */
+static void format_env_prefix(const struct setup *setup, char out[LINE_MAX_SHOWN / 2])
+{
+    char word[SHELL_TEXT_MAX];
+    const char *name;
+    size_t used = 0;
+    json_t *value;
+    *out = '\0';
+    if (!setup->node || !agent_takes_over(setup))
+        return;
+    json_object_foreach(setup->node->environment, name, value)
+    {
+        const char *text = json_string_value(value);
+        const struct shell_line line = SHELL_LINE(text);
+        if (!environment_is_of_binary(setup->node, name) ||
+            strcmp(name + strlen(setup->node->name), "_HOME") == 0)
+            continue;
+        if (environment_is_public(name, text) && *shell_write_line(&line, word) &&
+            used + strlen(name) + strlen(word) + 8 < LINE_MAX_SHOWN / 2)
+            used += (size_t)snprintf(out + used, LINE_MAX_SHOWN / 2 - used, "%s%s=%s ",
+                                     used ? "" : "env ", name, word);
+        else
+            setup_add_line(
+                setup->notes,
+                "the node has the variable %s: export it before you start the agent by hand", name);
+    }
+}
+
+/* Adds the command that starts the agent, through systemd or by hand, to the next steps. */
+static void add_start_commands(struct setup *setup)
+{
+    const char *other = setup->service ? "    # instead, if systemd is not running" : "";
+    char user[SHELL_TEXT_MAX + 20] = "", variables[LINE_MAX_SHOWN / 2], word[SHELL_TEXT_MAX];
+    if (setup->service && setup->before)
+        setup_add_line(setup->next, "systemctl enable %s && systemctl restart %s",
+                       setup->service_name, setup->service_name);
+    else if (setup->service)
+        setup_add_line(setup->next, "systemctl enable --now %s", setup->service_name);
+    if (setup->service && (setup->host.root_fd >= 0 || host_has_systemd(&setup->host)))
+        return;
+    if (setup->user.uid != geteuid())
+        snprintf(user, sizeof user, "runuser -u %s -- ", shell_quote_word(setup->user.name, word));
+    format_env_prefix(setup, variables);
+    setup_add_line(setup->next, "%s%sstagger run --config %s%s", user, variables,
+                   shell_quote_word(setup->config, word), other);
+}
+
+/* Returns whether an agent accepts a request on the new configuration's control socket. */
+static bool is_agent_running(const struct setup *setup)
+{
+    char path[CONTROL_PATH_MAX];
+    struct fault fault;
+    int agent =
+        control_path(setup->after, path, &fault)
+            ? control_ask_agent(setup->after, path, json_pack("{s:s}", "command", "status"), &fault)
+            : -1;
+    return agent >= 0 && close(agent) == 0;
+}
+
+/* Fills `setup->next` with the commands that the operator still has to run. */
+static void list_next_steps(struct setup *setup)
+{
+    const struct host_node *node = setup->node;
+    char config[SHELL_TEXT_MAX], unit[SHELL_TEXT_MAX];
+    bool installed = setup->service && !strchr(setup->service_name, '@');
+    const char *flag = installed ? "" : " --config ",
+               *file = installed ? "" : shell_quote_word(setup->config, config);
+    if (json_array_size(setup->differences) > 0 && json_array_size(setup->changes) == 0)
+        setup_add_line(setup->next, "stagger setup%s%s    # writes the configuration first", flag,
+                       file);
+    if (setup->key_missing)
+        setup_add_line(setup->next,
+                       "stagger setup --import FILE%s%s    # the mnemonic or private key of "
+                       "the validator's account",
+                       flag, file);
+    if (setup->faults > 0)
+        setup_add_line(setup->next,
+                       "stagger run --check-config%s%s    # prints ok once the problems are fixed",
+                       flag, file);
+    if (setup->before && json_array_size(setup->changes) == 0 && is_agent_running(setup))
+        return;
+    if (agent_takes_over(setup) && *node->unit)
+        setup_add_line(setup->next,
+                       "systemctl disable --now %s    # the agent starts the node from now on",
+                       shell_quote_word(node->unit, unit));
+    else if (agent_takes_over(setup) && node->pid) {
+        pid_t script = host_script_of(&setup->host, node->pid);
+        char first[24] = "";
+        if (script)
+            snprintf(first, sizeof first, "%ld ", (long)script);
+        setup_add_line(
+            setup->next,
+            "kill %s%ld    # the agent starts the node from now on, and nothing else must%s", first,
+            (long)node->pid, script ? ", such as the script that did" : "");
+    }
+    add_start_commands(setup);
+}
+
+/* Returns the node as a new JSON object, or JSON null without a node. */
+static json_t *describe_node(const struct host_node *node)
+{
+    static const char *const keepers[] = {[KEEPER_NOBODY] = "none",
+                                          [KEEPER_PROCESS] = "process",
+                                          [KEEPER_UNIT] = "unit",
+                                          [KEEPER_CONTAINER] = "container"};
+    return node ? json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:b}", "kind", keepers[node->keeper], "name",
+                            node->name, "home", node->home, "unit", node->unit, "container",
+                            node->container, "user", node->user, "cosmovisor", node->cosmovisor)
+                : json_null();
+}
+
+/* Returns the word for the value of a setting that is one of several choices. */
+static const char *get_choice_name(const struct settings *settings, enum setting setting)
+{
+    return setting_row(setting)->choices[settings_choice(settings, setting)];
+}
+
+static void print_json_result(const struct setup *setup)
+{
+    const struct settings *after = setup->after;
+    const char *id = settings_text(after, SETTING_CHAIN_ID);
+    json_t *object = json_pack(
+        "{s:b,s:b,s:s,s:s,s:s?,s:s,s:o,s:O,s:O,s:O,s:O}", "changed",
+        json_array_size(setup->changes) > 0, "ready", setup->faults == 0 && !setup->key_missing,
+        "config", setup->config, "chain", get_choice_name(after, SETTING_CHAIN_KIND), "chain_id",
+        id, "runtime", get_choice_name(after, SETTING_RUNTIME_DRIVER), "node",
+        describe_node(setup->node), "differences", setup->differences, "changes", setup->changes,
+        "notes", setup->notes, "next", setup->next);
+    json_line(object, stdout);
+}
+
+void setup_print_result(struct setup *setup)
+{
+    list_next_steps(setup);
+    if (setup->json) {
+        print_json_result(setup);
+        return;
+    }
+    print_titled_list("Done:", setup->changes, "  ");
+    print_titled_list("Please note:", setup->notes, "  ");
+    bool news = setup->dry_run || json_array_size(setup->changes) > 0;
+    const struct service_plan plan = setup_plan_service(setup);
+    if (news && agent_takes_over(setup) && *setup->node->unit)
+        old_unit_explain_switch(&plan, stdout);
+    if (setup->dry_run)
+        puts("\nNothing was written.");
+    else if (json_array_size(setup->changes) == 0)
+        puts("\nNothing has changed.");
+    else if (setup->faults == 0 && !setup->key_missing)
+        puts("\nThe configuration is good.");
+    print_titled_list("Next:", setup->next, "    ");
+}

@@ -1,0 +1,34 @@
+/* Finds out why a container's node exited. It reads the latest lines of GET /containers/ID/logs and
+ * picks the one with the reason (node/base/reason.h), for node/driver/docker.c. Recreating the
+ * container removes this log. */
+#ifndef STAGGER_NODE_DOCKER_EXIT_REASON_H
+#define STAGGER_NODE_DOCKER_EXIT_REASON_H
+
+#include "node/docker/docker.h"
+
+#define DOCKER_WORDS_MAX 300
+
+struct docker_words {
+    /* The caller sets these. */
+    struct docker *docker;
+    void *owner;
+    /* `ok` is always false. `text` is that of docker_words(), plus the reason if the log has
+     * one. */
+    void (*done)(void *owner, bool ok, const char *text);
+    void (*line_read)(void *owner, const char *line); /* may be NULL */
+    int64_t since_s;                                  /* Unix time of the first line; 0: any */
+
+    struct docker_call *call;
+    struct fault text;
+    uint32_t head; /* bytes of the frame's header that have been read */
+    uint32_t left; /* bytes of its payload that are still to come */
+    bool plain;    /* the log of a terminal, which has no frames */
+    size_t size;
+    char line[DOCKER_WORDS_MAX], reason[DOCKER_WORDS_MAX];
+};
+
+/* Reads the log of the container `id`, then calls done() with the failure `text` and the reason
+ * found. If `id` is "", the node was never started, and done() is called from within this call. */
+void docker_words(struct docker_words *words, const char *id, const char *text);
+
+#endif

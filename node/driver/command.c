@@ -1,0 +1,412 @@
+/* The driver "command": whatever the operator's commands do. What they reboot may be the host that we run on. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/identity.h"
+#include "node/base/packages.h"
+#include "node/base/wake.h"
+#include "node/driver/binary_command.h"
+#include "proto/base/input.h"
+
+#define HEALTH_MS 30000      /* between two looks */
+#define HEALTH_START_MS 1000 /* while a start is waited for */
+#define PACKAGES_MS 1000
+#define BOOT_PREFIX "boot:"
+
+enum doing {
+    DOING_NOTHING,
+    DOING_LOOK, /* whether there is anything to start */
+    DOING_COMMAND,
+    DOING_HEALTH,
+    DOING_PACKAGES, /* the reboot waits for them */
+    DOING_REBOOT,
+};
+
+struct command {
+    struct runtime *runtime;
+    const struct settings *settings;
+    const struct runtime_job *job;
+    enum doing doing;
+    int64_t packages_ms; /* for how long the reboot has waited for them */
+    bool asking;         /* command.health is being run, */
+    bool stale;          /* and what it will say is of the time before the step */
+    enum runtime_health health;
+    int64_t deadline_ms;
+    bool hurried; /* nobody waits for this step's end */
+    bool stopped; /* by the step before: there is nothing left to stop */
+    struct wake *wake;
+};
+
+static void end(struct command *command, bool ok, const char *text)
+{
+    command->job = NULL;
+    command->doing = DOING_NOTHING;
+    if (settings_given(command->settings, SETTING_COMMAND_HEALTH))
+        wake_set(command->wake, HEALTH_MS);
+    else
+        wake_stop(command->wake);
+    runtime_ended(command->runtime, ok, "%s", text);
+}
+
+static int64_t timeout_ms(const struct command *command)
+{
+    return settings_ms(command->settings, SETTING_HOOKS_TIMEOUT);
+}
+
+static void health_set(struct command *command, enum runtime_health health, const char *text)
+{
+    command->health = health;
+    runtime_changed(command->runtime, "%s", text);
+}
+
+/* --- health --- */
+
+static void health_ask(struct command *command);
+
+static void on_health_start(struct command *command, bool ok, const char *text)
+{
+    if (ok) {
+        health_set(command, RUNTIME_UP, "the node runs");
+        end(command, true, "started, and command.health reports that it is running");
+    } else if (command->hurried || zclock_mono() >= command->deadline_ms) {
+        health_set(command, RUNTIME_DOWN, text);
+        end(command, false, text);
+    } else {
+        wake_set(command->wake, HEALTH_START_MS);
+    }
+}
+
+static void start(struct command *command);
+
+static void on_health(void *driver, bool ok, const char *text)
+{
+    struct command *command = driver;
+    bool stale = command->stale;
+    command->asking = command->stale = false;
+    if ((command->doing == DOING_HEALTH || command->doing == DOING_LOOK) && stale) {
+        health_ask(command);
+    } else if (command->doing == DOING_LOOK && ok) {
+        end(command, true, "command.health reports that it is already running");
+    } else if (command->doing == DOING_LOOK) {
+        start(command);
+    } else if (command->doing == DOING_HEALTH) {
+        on_health_start(command, ok, text);
+    } else if (command->doing == DOING_NOTHING) {
+        bool fell = !ok && command->health == RUNTIME_UP;
+        command->health = ok ? RUNTIME_UP : RUNTIME_DOWN;
+        (fell ? runtime_fell : runtime_changed)(command->runtime, "%s",
+                                                ok ? "the node runs" : text);
+        wake_set(command->wake, HEALTH_MS);
+    }
+}
+
+static void health_ask(struct command *command)
+{
+    if (command->asking)
+        return;
+    command->asking = true;
+    runtime_run(command->runtime, SETTING_COMMAND_HEALTH, NULL, on_health, command);
+}
+
+/* --- steps --- */
+
+static void run(struct command *command, enum setting setting, runtime_run_done *done)
+{
+    command->doing = DOING_COMMAND;
+    runtime_run(command->runtime, setting, command->job, done, command);
+}
+
+static void on_started(void *driver, bool ok, const char *text)
+{
+    struct command *command = driver;
+    if (!ok) {
+        end(command, false, text);
+        return;
+    }
+    if (!settings_given(command->settings, SETTING_COMMAND_HEALTH)) {
+        health_set(command, RUNTIME_UNKNOWN, "the node was started");
+        end(command, true, text);
+        return;
+    }
+    command->doing = DOING_HEALTH;
+    command->deadline_ms = zclock_mono() + timeout_ms(command);
+    health_set(command, RUNTIME_STARTING, "the node was started; waiting for command.health");
+    health_ask(command);
+}
+
+static void start(struct command *command)
+{
+    run(command, SETTING_COMMAND_START, on_started);
+}
+
+/* A node that is started beside itself ends, and the operator's script may then take it for the one that runs. */
+static void look(struct command *command)
+{
+    command->doing = DOING_LOOK;
+    health_ask(command);
+}
+
+static void on_restored(void *driver, bool ok, const char *text);
+
+/* What was given up may still run, or have exited by itself: then many a script fails that would stop it. */
+static void on_given_up(void *driver, bool ok, const char *text)
+{
+    struct command *command = driver;
+    if (ok || runtime_starts_anyway(command->runtime, text))
+        run(command, SETTING_COMMAND_RESTORE, on_restored);
+    else
+        end(command, false, text);
+}
+
+static void on_restored(void *driver, bool ok, const char *text)
+{
+    struct command *command = driver;
+    if (ok || runtime_starts_anyway(command->runtime, text))
+        start(command);
+    else
+        end(command, false, text);
+}
+
+static void on_stopped(void *driver, bool ok, const char *text)
+{
+    struct command *command = driver;
+    command->stopped = ok;
+    if (ok)
+        health_set(command, RUNTIME_DOWN, "the node was stopped");
+    end(command, ok, text);
+}
+
+/* The command is through, and the host goes down at any moment. */
+static void on_reinstalled(void *driver, bool ok, const char *text)
+{
+    struct command *command = driver;
+    if (!ok || !settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST)) {
+        end(command, ok, text);
+        return;
+    }
+    command->doing = DOING_REBOOT;
+    runtime_progress(command->runtime, -1, "waiting for the reboot of this host");
+    wake_set(command->wake, timeout_ms(command));
+}
+
+/* True when the step is over or cannot be begun: it was ended. */
+static bool rebooted(struct command *command)
+{
+    char boot[BOOT_ID_MAX], word[BOOT_ID_MAX + sizeof BOOT_PREFIX];
+    const char *kept = runtime_kept(command->runtime);
+    boot_id_read(boot);
+    snprintf(word, sizeof word, BOOT_PREFIX "%s", boot);
+    if (!*boot)
+        end(command, false,
+            "command.reboots_host: /proc/sys/kernel/random/boot_id cannot be read, so a "
+            "reboot could not be noticed");
+    else if (strncmp(kept, BOOT_PREFIX, strlen(BOOT_PREFIX)) == 0 && strcmp(kept, word) != 0)
+        end(command, true, "this host has been rebooted");
+    else if (!runtime_keep(command->runtime, word))
+        end(command, false,
+            "nothing was done: the boot cannot be noted, because the journal cannot be "
+            "written");
+    else
+        return false;
+    return true;
+}
+
+/* A host that is rebooted while its packages are being installed may not start again. */
+static void reinit(struct command *command)
+{
+    bool boots = settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST);
+    if (boots && packages_locked() && command->packages_ms < timeout_ms(command)) {
+        command->doing = DOING_PACKAGES;
+        command->packages_ms += PACKAGES_MS;
+        runtime_progress(command->runtime, -1, "packages are being installed: the reboot waits");
+        wake_set(command->wake, PACKAGES_MS);
+    } else if (boots && packages_locked())
+        end(command, false, "packages are still being installed: this host is not rebooted");
+    else
+        run(command, SETTING_COMMAND_REINIT, on_reinstalled);
+}
+
+static void step(void *driver, const struct runtime_job *job)
+{
+    struct command *command = driver;
+    bool stopped = command->stopped;
+    assert(!command->job && job->step != STEP_NONE);
+    command->job = job;
+    command->stopped = false;
+    command->stale = command->asking;
+    command->hurried = false;
+    command->packages_ms = 0;
+    wake_stop(command->wake);
+    if (job->step == STEP_STOP)
+        run(command, SETTING_COMMAND_STOP, on_stopped);
+    else if (job->step == STEP_START && command->health == RUNTIME_UP)
+        look(command);
+    else if (job->step == STEP_START)
+        start(command);
+    else if (job->step == STEP_RESTORE && !stopped)
+        run(command, SETTING_COMMAND_STOP, on_given_up);
+    else if (job->step == STEP_RESTORE)
+        run(command, SETTING_COMMAND_RESTORE, on_restored);
+    else if (job->back)
+        run(command, SETTING_COMMAND_RESTORE, on_reinstalled);
+    else if (!settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST) || !rebooted(command))
+        reinit(command);
+}
+
+static void on_wake(void *owner)
+{
+    struct command *command = owner;
+    char text[RUNTIME_TEXT_MAX], time[INPUT_DURATION_MAX];
+    if (command->doing == DOING_PACKAGES) {
+        reinit(command);
+        return;
+    }
+    if (command->doing != DOING_REBOOT) {
+        health_ask(command);
+        return;
+    }
+    input_duration_text(timeout_ms(command), time);
+    snprintf(text, sizeof text,
+             "command.reinit has succeeded, but this host was not rebooted within %s; without a "
+             "reboot set command.reboots_host = no",
+             time);
+    end(command, false, text);
+}
+
+static void hurry(void *driver)
+{
+    ((struct command *)driver)->hurried = true;
+}
+
+/* Nothing starts a node but a step. */
+static void supervise(void *driver)
+{
+    struct command *command = driver;
+    if (!command->job && command->health == RUNTIME_UNKNOWN &&
+        settings_given(command->settings, SETTING_COMMAND_HEALTH))
+        health_ask(command);
+}
+
+/* What keeps the node alive may have started it again before command.health is asked. */
+static void closed(void *driver, const char *why)
+{
+    struct command *command = driver;
+    if (command->job || command->health == RUNTIME_DOWN)
+        return;
+    if (settings_given(command->settings, SETTING_COMMAND_HEALTH)) {
+        command->health = RUNTIME_DOWN;
+        wake_set(command->wake, HEALTH_START_MS);
+    }
+    runtime_fell(command->runtime, "the node has exited: %s", why);
+}
+
+/* What a target means is known to the commands only. */
+static void check(void *driver, const char *target)
+{
+    runtime_checked(((struct command *)driver)->runtime, true,
+                    *target ? "what it means is for command.reinit to know" : "a plain reboot");
+}
+
+static enum runtime_health health(void *driver)
+{
+    return ((const struct command *)driver)->health;
+}
+
+/* --- upgrades --- */
+
+/* Which program is meant the operator's commands are told; "" is the one of before. */
+static bool beside(void *driver, const char *version, struct runtime_beside *beside,
+                   struct fault *fault)
+{
+    static const enum setting needed[] = {SETTING_COMMAND_PROGRAM, SETTING_COMMAND_REINIT,
+                                          SETTING_COMMAND_RESTORE};
+    const struct settings *settings = ((const struct command *)driver)->settings;
+    for (size_t i = 0; i < sizeof needed / sizeof needed[0]; i++)
+        if (!settings_given(settings, needed[i]))
+            return fault_set(fault, "command.%s is not set: an upgrade needs what %s",
+                             setting_row(needed[i])->key, setting_row(needed[i])->help);
+    if (settings_bool(settings, SETTING_COMMAND_REBOOTS_HOST))
+        return fault_set(fault, "command.reboots_host is yes: an upgrade cannot reboot the host; "
+                                "do it by hand (upgrade.mode = off)");
+    beside->needs_root = true;
+    beside_word(beside, "env");
+    beside_word(beside, "STAGGER_TURN_TARGET=%s", version);
+    beside_text(beside, settings_text(settings, SETTING_COMMAND_PROGRAM));
+    snprintf(beside->name, sizeof beside->name, "the program of command.program");
+    return beside_good(beside, fault);
+}
+
+/* --- life --- */
+
+static bool settings_good(const struct settings *settings, struct fault *fault)
+{
+    static const enum setting needed[] = {SETTING_COMMAND_STOP, SETTING_COMMAND_START};
+    for (size_t i = 0; i < sizeof needed / sizeof needed[0]; i++)
+        if (!settings_given(settings, needed[i]))
+            return fault_set(fault,
+                             "command.%s: not set, but runtime.driver is command; expected the "
+                             "command that %s",
+                             setting_row(needed[i])->key, setting_row(needed[i])->help);
+    if (settings_bool(settings, SETTING_COMMAND_REBOOTS_HOST) &&
+        !settings_given(settings, SETTING_COMMAND_REINIT))
+        return fault_set(fault,
+                         "command.reinit: not set, but command.reboots_host is yes; expected "
+                         "the command that reboots this host");
+    for (enum setting i = SETTING_COMMAND_STOP; i <= SETTING_COMMAND_HEALTH; i++)
+        if (!runtime_run_check(settings, i, fault))
+            return false;
+    return true;
+}
+
+static void destroy(void *driver, bool stop_node)
+{
+    struct command *command = driver;
+    (void)stop_node;
+    wake_destroy(&command->wake);
+    free(command);
+}
+
+static void *create(struct runtime *runtime, const struct runtime_config *config,
+                    struct fault *fault)
+{
+    if (!settings_good(config->settings, fault))
+        return NULL;
+    struct command *command = calloc(1, sizeof *command);
+    assert(command);
+    command->runtime = runtime;
+    command->settings = config->settings;
+    command->wake = wake_create(config->loop, on_wake, command);
+    if (command->wake)
+        return command;
+    (void)fault_set(fault, "the commands cannot be watched: no more descriptors");
+    free(command);
+    return NULL;
+}
+
+const struct runtime_driver runtime_command = {
+    .name = "command",
+    .starts = true,
+    .runs_commands = true,
+    .keeper = KEEPER_COMMANDS,
+    .settings = {{FOUND_STOP, SETTING_COMMAND_STOP, "the command that stops the node", NULL},
+                 {FOUND_START, SETTING_COMMAND_START, "the command that starts the node", NULL},
+                 {FOUND_HEALTH, SETTING_COMMAND_HEALTH, NULL, NULL},
+                 {FOUND_HOME, SETTING_PROCESS_HOME, NULL, NULL},
+                 {FOUND_NAME, SETTING_PROCESS_NAME, NULL, NULL},
+                 {FOUND_LOG, SETTING_PROCESS_LOG, NULL, NULL}},
+    .commands = {SETTING_COMMAND_STOP, SETTING_COMMAND_HEALTH},
+    .to_start = {true, {NULL}, SETTING_COMMAND_START, NULL},
+    .to_stop = {true, {NULL}, SETTING_COMMAND_STOP, NULL},
+    .settings_good = settings_good,
+    .create = create,
+    .destroy = destroy,
+    .supervise = supervise,
+    .hurry = hurry,
+    .closed = closed,
+    .check = check,
+    .step = step,
+    .health = health,
+    .beside = beside,
+};

@@ -1,0 +1,103 @@
+#include "node/driver/container.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/docker/look.h"
+
+bool container_named(const struct settings *settings, struct fault *fault)
+{
+    const char *name = settings_text(settings, SETTING_DOCKER_CONTAINER);
+    if (name == NULL)
+        return fault_set(fault,
+                         "docker.container is not set: expected the name of the node's container");
+    return docker_name_is_valid(name) ||
+           fault_set(fault,
+                     "docker.container: \"%.60s\" is not the name of a container; expected 2 to "
+                     "%d letters, digits, '_', '.' and '-'",
+                     name, DOCKER_NAME_MAX - (int)sizeof DOCKER_PREVIOUS);
+}
+
+/* Records the container's image as NAME@ID; by its name alone if that has a digest, or by its id if the text is not a valid target. */
+static void record_installed_image(struct container *container, const struct docker_container *seen)
+{
+    char text[DOCKER_IMAGE_MAX + DOCKER_ID_MAX];
+    bool has_digest = strchr(seen->image_name, '@') != NULL ||
+                      strncmp(seen->image_name, "sha256:", strlen("sha256:")) == 0;
+    (void)snprintf(text, sizeof text, "%s%s%s", seen->image_name, has_digest ? "" : "@",
+                   has_digest ? "" : seen->image);
+    if (!runtime_target_is_valid(text))
+        (void)snprintf(text, sizeof text, "%s", seen->image);
+    (void)snprintf(container->installed, sizeof container->installed, "%.*s",
+                   RUNTIME_TARGET_MAX - 1, text);
+}
+
+/* Writes one sentence about the container's state to container->text. */
+static void describe_state(struct container *container, const char *name,
+                           const struct docker_container *seen)
+{
+    static const char *const checks[] = {
+        [DOCKER_NO_CHECK] = "runs",
+        [DOCKER_CHECKING] = "runs, and its health is being checked",
+        [DOCKER_HEALTHY] = "runs and is healthy",
+        [DOCKER_UNHEALTHY] = "is running, and its health check reports unhealthy",
+    };
+    char *text = container->text;
+    size_t room = sizeof container->text;
+    if (seen->restarting)
+        (void)snprintf(text, room,
+                       "the container %s ended with status %" PRId32
+                       " and is about to be restarted%s",
+                       name, seen->exit_code, seen->said);
+    else if (seen->paused)
+        (void)snprintf(text, room, "the container %s is paused", name);
+    else if (seen->running)
+        (void)snprintf(text, room, "the container %s %s", name, checks[seen->health]);
+    else
+        (void)snprintf(text, room, "the container %s is stopped; its exit status is %" PRId32 "%s",
+                       name, seen->exit_code, seen->said);
+}
+
+/* Returns whether the container has exited without being told to stop. Status 0 counts too, because it can hide a failure, as in `sekaid
+ * start | tee log`. */
+static bool has_exited(const struct docker_container *seen)
+{
+    bool ran = strncmp(seen->started_at, "0001-", strlen("0001-")) != 0;
+    bool was_stopped =
+        seen->stopped || seen->exit_code == 128 + SIGINT || seen->exit_code == 128 + SIGTERM;
+    return ran && !seen->running && !was_stopped;
+}
+
+bool container_take(struct container *container, const char *name,
+                    const struct docker_container *seen, bool ignores_check,
+                    char fall[RUNTIME_TEXT_MAX])
+{
+    if (!seen->exists) {
+        container->health = RUNTIME_DOWN;
+        container->falls = (struct falls){.known = false};
+        (void)snprintf(container->text, sizeof container->text, "there is no container %s", name);
+        return false;
+    }
+    if (container->seen.exists && strcmp(container->seen.id, seen->id) != 0)
+        container->falls = (struct falls){.known = false};
+    record_installed_image(container, seen);
+    container->seen = *seen;
+    bool checked = seen->health != DOCKER_CHECKING || ignores_check;
+    bool up = seen->running && !seen->restarting;
+    if (seen->restarting || (seen->running && !checked))
+        container->health = RUNTIME_STARTING;
+    else if (seen->running && !seen->paused)
+        container->health = RUNTIME_UP;
+    else
+        container->health = RUNTIME_DOWN;
+    describe_state(container, name, seen);
+    if (up)
+        (void)snprintf(fall, RUNTIME_TEXT_MAX,
+                       "the container %s has exited, and was restarted: %" PRId32 " times so far",
+                       name, seen->restarts);
+    else
+        memcpy(fall, container->text, sizeof container->text);
+    return falls_see(&container->falls, seen->restarts, has_exited(seen), seen->restarting);
+}

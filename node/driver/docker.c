@@ -1,0 +1,680 @@
+/* The docker driver: the node is a container, taken through a turn over the Docker Engine's API.
+ *
+ * A step is a circle: look (docker/look.h), decide (docker/pair.h), do one thing, look again. A second, slower circle
+ * watches the container for health() (docker/watch.h).
+ *
+ * The Engine keeps the node running between turns, by the container's restart policy. A container that the operator
+ * stopped stays stopped: nothing is started outside of a step.
+ */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/wake.h"
+#include "node/docker/body.h"
+#include "node/docker/inside.h"
+#include "node/docker/look.h"
+#include "node/docker/pull.h"
+#include "node/docker/ready.h"
+#include "node/docker/watch.h"
+#include "node/docker/exit_reason.h"
+#include "node/driver/binary_command.h"
+#include "node/driver/container.h"
+#include "node/home/places.h"
+#include "node/docker/recreate.h"
+#include "node/runtime/runtime.h"
+
+#define ROUNDS_MAX 60 /* things to do in a step, waiting not counted */
+#define CONFLICTS_MAX 30
+#define AGAIN_MS 500        /* after a conflict: somebody else is at it */
+#define WAIT_MS 1000        /* between looks at a container that starts */
+#define SETTLE_MS 2000      /* a node without a health check is up when it has run this long */
+#define STOP_SPARE_MS 30000 /* what the Engine may take beyond the grace */
+#define CREATE_MS 180000    /* also to remove, to start */
+#define EVENT_MS 50         /* from an event to a look: they come in groups */
+
+struct driver {
+    struct runtime *runtime;
+    struct docker *docker;
+    char name[DOCKER_NAME_MAX]; /* docker.container, or what Compose has made of it */
+    int64_t grace_ms, settle_ms;
+
+    /* the step */
+    const struct runtime_job *job; /* NULL: none */
+    struct docker_look look;
+    struct docker_call *call;
+    struct wake *wake;
+    struct docker_next next;
+    uint32_t rounds, conflicts;
+    bool pulled;
+    struct docker_pull pull;
+    struct recreate recreate;
+    struct docker_words words;
+    char running_since[64]; /* the Engine's time of the run that is being waited for, */
+    int64_t running_ms;     /* and ours when it was first seen */
+
+    struct docker_inside inside; /* the node, when it is started in its container */
+    struct docker_ready ready;
+
+    struct docker_watch watch;
+    struct container node;
+    int64_t pid; /* of the node that was started inside, when last seen; 0: none */
+
+    /* upgrades */
+    const struct settings *settings;
+    bool upgrade;                  /* the latest step was a part of one */
+    char wanted[DOCKER_IMAGE_MAX]; /* its image */
+};
+
+static void look(void *driver);
+
+/* --- what the node is --- */
+
+/* What a step sees itself is the step's to tell. */
+static void note_node(struct driver *d, const struct docker_container *node)
+{
+    char text[RUNTIME_TEXT_MAX];
+    bool fell = container_take(&d->node, d->name, node, d->upgrade, text) && d->job == NULL;
+    if (fell)
+        runtime_fell(d->runtime, "%s", text);
+    if (!fell || d->node.health == RUNTIME_UP)
+        runtime_changed(d->runtime, "%s", d->node.text);
+}
+
+/* --- the end of a step --- */
+
+static void end_step(struct driver *d, bool ok, const char *text)
+{
+    docker_cancel(&d->call);
+    docker_cancel(&d->inside.call);
+    docker_look_end(&d->look);
+    docker_pull_end(&d->pull);
+    recreate_end(&d->recreate);
+    wake_stop(d->wake);
+    d->job = NULL;
+    docker_watch_now(&d->watch);
+    runtime_ended(d->runtime, ok, "%s", text);
+}
+
+/* --- doing one thing --- */
+
+static const struct docker_container *which(const struct driver *d)
+{
+    return d->next.previous ? &d->look.seen.previous : &d->look.seen.node;
+}
+
+/* Somebody else is at the container, or it went away meanwhile: the next look tells. */
+static bool is_passing(const struct driver *d, const struct docker_reply *reply)
+{
+    return reply->status == 409 || (reply->status == 404 && d->next.action != PAIR_CREATE &&
+                                    d->next.action != PAIR_RESTART);
+}
+
+/* podman before 5.1 has no such call; and the way back must not end at what only tidies up. */
+static bool can_do_without(struct driver *d, const struct docker_reply *reply)
+{
+    bool removes = d->next.action == PAIR_REMOVE && !d->look.seen.stuck;
+    bool sets = d->next.action == PAIR_RESTART &&
+                (reply->status == 404 || reply->status == 405 || d->job->step == STEP_RESTORE);
+    d->look.seen.stuck |= removes;
+    d->look.seen.fixed |= sets;
+    return removes || sets;
+}
+
+static void on_done(void *owner, const struct docker_reply *reply)
+{
+    struct driver *d = owner;
+    if (reply->ok) {
+        look(d);
+    } else if (is_passing(d, reply) && d->conflicts < CONFLICTS_MAX) {
+        d->conflicts++;
+        wake_set(d->wake, AGAIN_MS);
+    } else if (can_do_without(d, reply)) {
+        runtime_progress(d->runtime, -1, "%s", reply->text);
+        look(d);
+    } else {
+        end_step(d, false, reply->text);
+    }
+}
+
+/* Takes the body. */
+__attribute__((format(printf, 5, 6))) static void act(struct driver *d, const char *method,
+                                                      json_t *body, int64_t timeout_ms,
+                                                      const char *format, ...)
+{
+    const struct docker_request request = {
+        .method = method, .body = body, .timeout_ms = timeout_ms, .owner = d, .done = on_done};
+    char path[DOCKER_PATH_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(path, sizeof path, format, arguments);
+    va_end(arguments);
+    docker_send(d->docker, &d->call, &request, "%s", path);
+}
+
+static void stop(struct driver *d)
+{
+    bool waits = d->look.seen.inside && !d->next.previous;
+    int64_t grace_s = waits ? 1 : (d->grace_ms + 999) / 1000;
+    runtime_progress(d->runtime, -1,
+                     "stopping the container %s%s; it is killed after %" PRId64 " s", d->name,
+                     d->next.previous ? DOCKER_PREVIOUS : "", grace_s);
+    act(d, "POST", NULL, d->grace_ms + STOP_SPARE_MS, "/containers/%s/stop?t=%" PRId64,
+        which(d)->id, grace_s);
+}
+
+static void remove_one(struct driver *d)
+{
+    runtime_progress(d->runtime, -1, "removing the container %s%s; its volumes stay", d->name,
+                     d->next.previous ? DOCKER_PREVIOUS : "");
+    act(d, "DELETE", NULL, CREATE_MS, "/containers/%s", which(d)->id);
+}
+
+static void rename_one(struct driver *d, bool back)
+{
+    const struct docker_container *from = back ? &d->look.seen.previous : &d->look.seen.node;
+    runtime_progress(d->runtime, -1, back ? "renaming %s" DOCKER_PREVIOUS " back" : "renaming %s",
+                     d->name);
+    act(d, "POST", NULL, 0, "/containers/%s/rename?name=%s%s", from->id, d->name,
+        back ? "" : DOCKER_PREVIOUS);
+}
+
+static void put_aside(struct driver *d)
+{
+    runtime_progress(d->runtime, -1, "renaming the container %s", which(d)->id);
+    act(d, "POST", NULL, 0, "/containers/%s/rename?name=%s.stagger-left-%.12s", which(d)->id,
+        d->name, which(d)->id);
+}
+
+static void on_recreate_say(void *owner, const char *text)
+{
+    runtime_progress(((struct driver *)owner)->runtime, -1, "%s", text);
+}
+
+static void create_one(struct driver *d)
+{
+    const struct docker_container *old = &d->look.seen.previous;
+    runtime_progress(d->runtime, -1, "creating the container %s from %s", d->name,
+                     docker_look_image(&d->look));
+    if (!old->has_data)
+        runtime_progress(
+            d->runtime, -1,
+            "the container %s has neither a volume nor a directory of the host: what it "
+            "wrote stays in %s" DOCKER_PREVIOUS,
+            d->name, d->name);
+    recreate(&d->recreate, &d->look);
+}
+
+static void connect_one(struct driver *d)
+{
+    char escaped[DOCKER_PATH_MAX - 64];
+    const char *network = docker_body_network(d->look.previous, d->look.node);
+    assert(network != NULL);
+    if (!docker_escape(network, escaped, sizeof escaped)) {
+        end_step(d, false, "the name of one of the container's networks is too long");
+        return;
+    }
+    act(d, "POST", docker_body_connect(d->look.previous, network, d->look.seen.node.id), 0,
+        "/networks/%s/connect", escaped);
+}
+
+static void on_pull_say(void *owner, int percent, const char *text)
+{
+    struct driver *d = owner;
+    runtime_progress(d->runtime, percent, "%s", text);
+}
+
+static void on_told(void *owner, bool ok, const char *text)
+{
+    struct driver *d = owner;
+    if (ok)
+        look(d);
+    else
+        end_step(d, false, text);
+}
+
+static void pull_one(struct driver *d)
+{
+    char text[RUNTIME_TEXT_MAX];
+    if (d->job->upgrade) {
+        (void)snprintf(text, sizeof text, "the image %.200s is not on this host", d->wanted);
+        end_step(d, false, text);
+        return;
+    }
+    if (d->pulled) {
+        end_step(d, false, "the image was fetched, and is not there");
+        return;
+    }
+    d->pulled = true;
+    runtime_progress(d->runtime, -1, "the image %s is not on this host: pulling it",
+                     d->job->target);
+    d->pull = (struct docker_pull){.docker = d->docker,
+                                   .image = d->job->target,
+                                   .owner = d,
+                                   .say = on_pull_say,
+                                   .done = on_told};
+    docker_pull(&d->pull);
+}
+
+/* --- the circle --- */
+
+static void note(struct driver *d)
+{
+    if (runtime_keep(d->runtime, which(d)->id))
+        look(d);
+    else
+        end_step(d, false,
+                 "which container is replaced cannot be noted: the journal cannot be "
+                 "written; nothing was changed");
+}
+
+static void start(struct driver *d)
+{
+    runtime_progress(d->runtime, -1, "starting the container %s", d->name);
+    d->look.seen.started = true;
+    act(d, "POST", NULL, CREATE_MS, "/containers/%s/start", which(d)->id);
+}
+
+static void tell_inside(struct driver *d)
+{
+    bool begins = d->next.action == PAIR_BEGIN;
+    runtime_progress(d->runtime, -1, "%s the node in the container %s",
+                     begins ? "starting" : "ending", d->name);
+    d->inside.done = on_told;
+    if (begins)
+        docker_inside_begin(&d->inside);
+    else
+        docker_inside_end(&d->inside);
+}
+
+static void carry_out(struct driver *d, const struct fault *fault)
+{
+    switch (d->next.action) {
+    case PAIR_DONE:
+        end_step(d, true, fault->text);
+        return;
+    case PAIR_FAILED:
+        docker_words(&d->words, d->look.seen.started ? d->look.seen.node.id : "", fault->text);
+        return;
+    case PAIR_WAIT:
+        wake_set(d->wake, d->settle_ms < WAIT_MS ? d->settle_ms : WAIT_MS);
+        return;
+    case PAIR_STOP:
+        stop(d);
+        return;
+    case PAIR_UNPAUSE:
+        act(d, "POST", NULL, 0, "/containers/%s/unpause", which(d)->id);
+        return;
+    case PAIR_PULL:
+        pull_one(d);
+        return;
+    case PAIR_NOTE:
+        note(d);
+        return;
+    case PAIR_RENAME:
+    case PAIR_RENAME_BACK:
+        rename_one(d, d->next.action == PAIR_RENAME_BACK);
+        return;
+    case PAIR_REMOVE:
+        remove_one(d);
+        return;
+    case PAIR_ASIDE:
+        put_aside(d);
+        return;
+    case PAIR_CREATE:
+        create_one(d);
+        return;
+    case PAIR_CONNECT:
+        connect_one(d);
+        return;
+    case PAIR_RESTART:
+        act(d, "POST", docker_body_restart(d->next.restart), 0, "/containers/%s/update",
+            which(d)->id);
+        return;
+    case PAIR_START:
+        start(d);
+        return;
+    case PAIR_END:
+    case PAIR_BEGIN:
+        tell_inside(d);
+        return;
+    }
+}
+
+/* The run that counts is that of the node: of its container, or of its process inside. */
+static bool has_settled(struct driver *d)
+{
+    const struct docker_container *node = &d->look.seen.node;
+    char since[sizeof d->running_since];
+    (void)snprintf(since, sizeof since, "%.39s %" PRId64, node->started_at,
+                   d->look.seen.inside ? d->inside.pid : 0);
+    if (!node->running || strcmp(d->running_since, since) != 0) {
+        memcpy(d->running_since, since, sizeof d->running_since);
+        d->running_ms = zclock_mono();
+        return false;
+    }
+    return zclock_mono() - d->running_ms >= d->settle_ms;
+}
+
+static void decide(struct driver *d)
+{
+    struct fault fault = {""};
+    d->look.seen.replaced = runtime_kept(d->runtime);
+    if (d->job->upgrade) /* a node without blocks may be called unhealthy: they tell, not this */
+        d->look.seen.node.health = DOCKER_NO_CHECK;
+    d->look.seen.settled = has_settled(d);
+    d->next = docker_next(d->job->step, &d->look.seen, &fault);
+    if (d->next.action != PAIR_WAIT && d->rounds++ > ROUNDS_MAX)
+        end_step(d, false, "the containers keep changing: is someone else working on them?");
+    else
+        carry_out(d, &fault);
+}
+
+static void on_inside(void *owner, bool ok, const char *text)
+{
+    struct driver *d = owner;
+    docker_inside_tell(&d->inside, &d->look.seen);
+    d->pid = docker_inside_pid(&d->inside);
+    if (ok)
+        decide(d);
+    else
+        end_step(d, false, text);
+}
+
+static void on_look(void *owner, bool ok, const char *text)
+{
+    struct driver *d = owner;
+    assert(d->job != NULL);
+    if (!ok) {
+        end_step(d, false, text);
+        return;
+    }
+    note_node(d, &d->look.seen.node);
+    docker_cancel(&d->inside.call); /* of sees_node(), which is not this step's */
+    d->inside.done = on_inside;
+    if (d->look.seen.node.running)
+        docker_inside_look(&d->inside, d->look.node);
+    else
+        decide(d);
+}
+
+static void look(void *driver)
+{
+    docker_look(&((struct driver *)driver)->look);
+}
+
+/* --- upgrades --- */
+
+/* Of a version: the plan's name as a tag, or the id that version() has told. */
+static void image_of(const struct driver *d, const char *version, char image[DOCKER_IMAGE_MAX])
+{
+    if (strncmp(version, "sha256:", strlen("sha256:")) == 0)
+        (void)snprintf(image, DOCKER_IMAGE_MAX, "%s", version);
+    else
+        beside_upgrade(d->settings, version, image, DOCKER_IMAGE_MAX);
+}
+
+static const char *version(void *driver)
+{
+    return ((const struct driver *)driver)->node.seen.image;
+}
+
+static bool beside(void *driver, const char *name, struct runtime_beside *beside,
+                   struct fault *fault)
+{
+    const struct driver *d = driver;
+    const char *given = settings_text(d->settings, SETTING_DOCKER_PROGRAM);
+    const char *program = given != NULL           ? given
+                          : *d->node.seen.program ? d->node.seen.program
+                                                  : d->inside.program;
+    char image[DOCKER_IMAGE_MAX];
+    image_of(d, name, image);
+    return beside_image(beside,
+                        &(struct beside_image){settings_text(d->settings, SETTING_DOCKER_SOCKET),
+                                               place_home(d->settings), d->name, image, program,
+                                               d->node.seen.user},
+                        fault);
+}
+
+/* --- steps --- */
+
+static void step(void *driver, const struct runtime_job *job)
+{
+    struct driver *d = driver;
+    assert(d->job == NULL && d->call == NULL);
+    d->upgrade = job->upgrade;
+    if (job->upgrade)
+        image_of(d, job->target, d->wanted);
+    d->job = job;
+    d->rounds = d->conflicts = 0;
+    d->pulled = false;
+    d->running_since[0] = '\0';
+    docker_inside_reset(&d->inside);
+    bool recalls = job->step == STEP_RESTORE && *job->previous != '\0';
+    d->look = (struct docker_look){
+        .docker = d->docker,
+        .name = d->name,
+        .with_image = job->step == STEP_REINIT || recalls,
+        .target = job->upgrade ? d->wanted
+                  : recalls    ? job->previous
+                               : job->target,
+        .recalls = recalls,
+        .owner = d,
+        .done = on_look,
+    };
+    look(d);
+}
+
+/* --- the check --- */
+
+static void on_ready(void *owner, bool ok, const char *text)
+{
+    runtime_checked(((struct driver *)owner)->runtime, ok, "%s", text);
+}
+
+static void check(void *driver, const char *target)
+{
+    struct driver *d = driver;
+    if (!d->ready.inside.given)
+        docker_inside_recall(&d->ready.inside, NULL);
+    docker_ready(&d->ready, target);
+}
+
+/* --- the watch --- */
+
+static void on_event(void *owner)
+{
+    struct driver *d = owner;
+    if (d->job != NULL && d->next.action == PAIR_WAIT && d->look.call == NULL && d->call == NULL &&
+        d->inside.call == NULL)
+        wake_set(d->wake, EVENT_MS);
+}
+
+/* The container may go on without the node that was started in it. */
+static void on_sight(void *owner, bool ok, const char *text)
+{
+    struct driver *d = owner;
+    int64_t pid = docker_inside_pid(&d->inside), before = d->pid;
+    (void)text;
+    if (!ok || d->job != NULL)
+        return;
+    d->pid = pid;
+    if (before != 0 && pid != before)
+        runtime_fell(d->runtime, "the node in the container %s has exited%s", d->name,
+                     pid != 0 ? ", and was started again" : "");
+}
+
+static void on_seen(void *owner, const struct docker_container *node)
+{
+    struct driver *d = owner;
+    if (d->job != NULL) /* a step sees more */
+        return;
+    uint64_t falls = runtime_falls(d->runtime);
+    note_node(d, node);
+    if (!node->running || runtime_falls(d->runtime) != falls)
+        d->pid = 0; /* it went with its container */
+    if (node->running && d->inside.how != NULL)
+        (void)docker_inside_runs(&d->inside);
+}
+
+/* A step goes on with the name that it has begun with. */
+static void on_renamed(void *owner, const char *name)
+{
+    struct driver *d = owner;
+    if (d->job == NULL)
+        (void)snprintf(d->name, sizeof d->name, "%s", name);
+}
+
+static void on_lost(void *owner, const char *text)
+{
+    struct driver *d = owner;
+    d->node.health = RUNTIME_UNKNOWN;
+    runtime_changed(d->runtime, "%s", text);
+}
+
+static void supervise(void *driver)
+{
+    struct driver *d = driver;
+    docker_watch_now(&d->watch);
+}
+
+static enum runtime_health health(void *driver)
+{
+    return ((const struct driver *)driver)->node.health;
+}
+
+static bool sees_node(void *driver)
+{
+    return docker_inside_runs(&((struct driver *)driver)->inside);
+}
+
+static int pid(void *driver)
+{
+    const struct driver *d = driver;
+    int64_t inside = docker_inside_pid(&d->inside);
+    return (int)(inside > 0 ? inside : d->node.seen.pid);
+}
+
+static const char *installed(void *driver)
+{
+    return ((const struct driver *)driver)->node.installed;
+}
+
+/* --- life --- */
+
+static void destroy(void *driver, bool stop_node)
+{
+    struct driver *d = driver;
+    (void)stop_node;
+    docker_look_end(&d->look);
+    docker_inside_leave(&d->inside);
+    docker_ready_end(&d->ready);
+    docker_inside_leave(&d->ready.inside);
+    docker_pull_end(&d->pull);
+    recreate_end(&d->recreate);
+    docker_watch_end(&d->watch);
+    docker_destroy(&d->docker);
+    wake_destroy(&d->wake);
+    free(d);
+}
+
+static bool settings_good(const struct settings *settings, struct fault *fault)
+{
+    return container_named(settings, fault) &&
+           runtime_run_check(settings, SETTING_DOCKER_START, fault) &&
+           docker_socket_check(settings_text(settings, SETTING_DOCKER_SOCKET), fault);
+}
+
+static void create_inside(struct driver *d, const char *folder)
+{
+    struct fault unused; /* settings_good() has told */
+    const char *text = settings_text(d->settings, SETTING_DOCKER_START);
+    char **words = text == NULL ? NULL : settings_words(text, &unused);
+    d->inside = (struct docker_inside){.docker = d->docker,
+                                       .name = d->name,
+                                       .folder = folder,
+                                       .grace_ms = d->grace_ms,
+                                       .owner = d,
+                                       .sight = on_sight};
+    d->ready = (struct docker_ready){
+        .docker = d->docker, .name = d->name, .inside = d->inside, .owner = d, .done = on_ready};
+    docker_inside_recall(&d->inside, words);
+    docker_inside_recall(&d->ready.inside, words);
+    free(words);
+}
+
+static void *create(struct runtime *runtime, const struct runtime_config *config,
+                    struct fault *fault)
+{
+    const struct settings *settings = config->settings;
+    struct docker *docker =
+        settings_good(settings, fault)
+            ? docker_create(config->loop, settings_text(settings, SETTING_DOCKER_SOCKET),
+                            config->answer_ms, fault)
+            : NULL;
+    if (docker == NULL)
+        return NULL;
+    struct driver *d = calloc(1, sizeof *d);
+    assert(d != NULL);
+    d->runtime = runtime;
+    d->docker = docker;
+    (void)snprintf(d->name, sizeof d->name, "%s",
+                   settings_text(settings, SETTING_DOCKER_CONTAINER));
+    d->settings = settings;
+    d->node.falls = falls_begin(config->facts);
+    d->grace_ms = settings_ms(settings, SETTING_DOCKER_GRACE);
+    d->settle_ms = config->stay_ms > 0 ? config->stay_ms : SETTLE_MS;
+    d->wake = wake_create(config->loop, look, d);
+    assert(d->wake != NULL);
+    d->watch = (struct docker_watch){.docker = docker,
+                                     .name = d->name,
+                                     .owner = d,
+                                     .given = settings_text(settings, SETTING_DOCKER_CONTAINER),
+                                     .event = on_event,
+                                     .renamed = on_renamed,
+                                     .seen = on_seen,
+                                     .lost = on_lost};
+    d->recreate = (struct recreate){.loop = config->loop,
+                                    .docker = docker,
+                                    .socket = settings_text(settings, SETTING_DOCKER_SOCKET),
+                                    .folder = config->dir,
+                                    .owner = d,
+                                    .say = on_recreate_say,
+                                    .done = on_done};
+    d->words = (struct docker_words){.docker = docker, .owner = d, .done = on_told};
+    create_inside(d, config->dir);
+    docker_watch_begin(&d->watch, config->loop);
+    return d;
+}
+
+const struct runtime_driver runtime_docker = {
+    .name = "docker",
+    .starts = true,
+    .takes_image = true,
+    .keeper = KEEPER_CONTAINER,
+    .names_node = true,
+    .settings = {{FOUND_CONTAINER, SETTING_DOCKER_CONTAINER, "the name of the node's container",
+                  NULL},
+                 {FOUND_ENGINE, SETTING_DOCKER_SOCKET, NULL, NULL},
+                 {FOUND_HOME, SETTING_PROCESS_HOME, NULL, NULL},
+                 {FOUND_LOG, SETTING_PROCESS_LOG, NULL, NULL}},
+    .to_start = {true,
+                 {"docker", "restart"},
+                 SETTING_DOCKER_CONTAINER,
+                 ", and start the node if the container only waits"},
+    .to_log = {true, {"docker", "logs", "--tail", "50"}, SETTING_DOCKER_CONTAINER, NULL},
+    .to_stop = {true, {"docker", "stop"}, SETTING_DOCKER_CONTAINER, NULL},
+    .settings_good = settings_good,
+    .create = create,
+    .destroy = destroy,
+    .supervise = supervise,
+    .check = check,
+    .step = step,
+    .health = health,
+    .sees_node = sees_node,
+    .pid = pid,
+    .installed = installed,
+    .version = version,
+    .beside = beside,
+};

@@ -1,0 +1,31 @@
+/* Detects whether a node that a supervisor restarts (the Docker Engine, systemd) has exited since the last check.
+ *
+ * Both count their restarts, and begin again at 0 when someone starts the node by hand. The number of exits is the number of restarts,
+ * plus one if the node is down now:
+ *
+ *     runs, 0 restarts: 0    has exited: 1    runs, 1 restart: 1    has exited: 2    started by hand: 0
+ *
+ * `docker stop` and `systemctl stop` do not count as exits.
+ *
+ * For a version on trial all restarts count, even those while no agent ran, because the count began with our START. */
+#ifndef STAGGER_NODE_DRIVER_EXIT_COUNT_H
+#define STAGGER_NODE_DRIVER_EXIT_COUNT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "node/runtime/runtime.h"
+
+struct falls {
+    bool known; /* `exits` is from an earlier look */
+    int64_t exits;
+};
+
+/* Returns the state for a new driver. If it is all zero, the first check only sets the baseline. */
+struct falls falls_begin(const struct runtime_facts *facts);
+
+/* Returns whether the node has exited since the last call. `restarts` is the supervisor's count. `down` means that it has exited by
+ * itself, and `restarts` does not include that yet. `looping` means that an exit is certain even on the first call. */
+bool falls_see(struct falls *falls, int64_t restarts, bool down, bool looping);
+
+#endif

@@ -1,0 +1,154 @@
+#include "node/driver/node_log.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/docker/exit_reason.h"
+#include "node/base/errand.h"
+#include "node/runtime/runtime.h"
+#include "node/base/rights.h"
+
+#define TAIL_BYTES ((int64_t)256 << 10)
+#define TAIL_LINES "1000"
+#define PATIENCE_MS 5000
+#define JOURNAL_OUTPUT "journalctl.log"
+
+/* Writes the path of the node's log. Returns false if its output goes to no file. */
+static bool find_log_file(const struct node_log *log, char path[PATH_MAX])
+{
+    const char *given = settings_text(log->settings, SETTING_PROCESS_LOG);
+    if (runtime_driver(log->settings)->is_parent)
+        snprintf(path, PATH_MAX, "%s/node.log", log->dir);
+    else
+        snprintf(path, PATH_MAX, "%s", given ? given : "");
+    return *path != '\0';
+}
+
+struct log_position node_log_end(const struct node_log *log)
+{
+    char path[PATH_MAX];
+    struct stat about;
+    bool is_file = find_log_file(log, path);
+    RIGHTS_FOR(path);
+    bool exists = is_file && stat(path, &about) == 0;
+    return (struct log_position){exists ? about.st_size : 0, zclock_time()};
+}
+
+static int open_log(const char *path)
+{
+    RIGHTS_FOR(path);
+    return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+}
+
+/* Looks for failures in the log's tail after offset `since`, and calls done() if there was anything to read. A file that has become
+ * shorter was cut or replaced, so all of its tail is new. */
+static void scan_log_file(struct node_log *log, const char *path, int64_t since)
+{
+    int OPENED file = open_log(path);
+    int64_t size = file < 0 ? -1 : lseek(file, 0, SEEK_END);
+    int64_t from = since <= size ? since : 0;
+    if (size - from > TAIL_BYTES)
+        from = size - TAIL_BYTES;
+    if (size <= from)
+        return;
+    char *text = calloc(1, (size_t)(size - from) + 1), *rest = NULL;
+    assert(text);
+    if (pread(file, text, (size_t)(size - from), from) > 0)
+        for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
+            failure_follow(&log->found, line);
+    free(text);
+    log->done(log->owner, &log->found);
+}
+
+/* Checks one line of the node's output for a known failure. */
+static void on_line(void *owner, const char *line)
+{
+    failure_follow(&((struct node_log *)owner)->found, line);
+}
+
+static void on_journal_read(void *owner, bool ok, const char *text)
+{
+    struct node_log *log = owner;
+    (void)ok, (void)text; /* a user who is not allowed to read the journal gets no lines */
+    log->errand = NULL;
+    log->done(log->owner, &log->found);
+}
+
+/* Starts `journalctl` for the unit's lines since that Unix time. */
+static void start_journal_scan(struct node_log *log, int64_t since_ms)
+{
+    char unit[300], since[40];
+    snprintf(unit, sizeof unit, "--unit=%s", settings_text(log->settings, SETTING_SYSTEMD_UNIT));
+    snprintf(since, sizeof since, "--since=@%" PRId64, since_ms / 1000);
+    const char *argv[] = {
+        "journalctl", unit,         since, "--lines=" TAIL_LINES, "--output=cat", "--all",
+        "--quiet",    "--no-pager", NULL};
+    const struct errand_config config = {.loop = log->loop,
+                                         .argv = (char *const *)argv,
+                                         .timeout_ms = PATIENCE_MS,
+                                         .dir = log->dir,
+                                         .output = JOURNAL_OUTPUT,
+                                         .tied = true,
+                                         .as_agent = true,
+                                         .owner = log,
+                                         .line = on_line,
+                                         .done = on_journal_read};
+    struct fault unused;
+    log->errand = errand_run(&config, &unused);
+}
+
+static void on_container_read(void *owner, bool ok, const char *text)
+{
+    struct node_log *log = owner;
+    (void)ok, (void)text;
+    log->done(log->owner, &log->found);
+}
+
+/* Requests the container's log since that Unix time from the Docker Engine. */
+static void start_container_scan(struct node_log *log, int64_t since_ms)
+{
+    struct fault unused;
+    if (!log->docker)
+        log->docker = docker_create(log->loop, settings_text(log->settings, SETTING_DOCKER_SOCKET),
+                                    PATIENCE_MS, &unused);
+    if (!log->docker)
+        return;
+    if (!log->words)
+        log->words = calloc(1, sizeof *log->words);
+    assert(log->words);
+    *log->words = (struct docker_words){.docker = log->docker,
+                                        .owner = log,
+                                        .line_read = on_line,
+                                        .since_s = since_ms / 1000,
+                                        .done = on_container_read};
+    docker_words(log->words, settings_text(log->settings, SETTING_DOCKER_CONTAINER), "");
+}
+
+void node_log_read(struct node_log *log, struct log_position since)
+{
+    enum runtime_keeper keeper = runtime_driver(log->settings)->keeper;
+    char path[PATH_MAX];
+    if (log->errand || (log->words && log->words->call))
+        return;
+    log->found = (struct failure_line){.kind = FAILURE_NONE};
+    if (find_log_file(log, path))
+        scan_log_file(log, path, since.offset);
+    else if (keeper == KEEPER_UNIT)
+        start_journal_scan(log, since.unix_ms);
+    else if (keeper == KEEPER_CONTAINER)
+        start_container_scan(log, since.unix_ms);
+}
+
+void node_log_close(struct node_log *log)
+{
+    errand_cancel(&log->errand);
+    docker_destroy(&log->docker);
+    free(log->words);
+    log->words = NULL;
+}

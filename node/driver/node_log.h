@@ -1,0 +1,46 @@
+/* Finds out from the node's own output why it does not work, wherever that output goes:
+ *
+ *     driver process      node.log in agent.dir
+ *     process.log         that file, with any other driver
+ *     systemd, docker     what `journalctl` or the Engine has
+ *
+ * Only lines since the node last made progress count. A healthy node logs a wrong app hash too, when someone else proposes a bad block.
+ */
+#ifndef STAGGER_NODE_DRIVER_NODE_LOG_H
+#define STAGGER_NODE_DRIVER_NODE_LOG_H
+
+#include <czmq.h>
+
+#include "node/base/reason.h"
+#include "node/settings/settings.h"
+
+/* A place in the output. */
+struct log_position {
+    int64_t offset;  /* in a file */
+    int64_t unix_ms; /* elsewhere */
+};
+
+struct node_log {
+    /* the caller's */
+    zloop_t *loop;
+    const struct settings *settings;
+    const char *dir; /* the agent's */
+    void *owner;
+    void (*done)(void *owner, const struct failure_line *found);
+    /* while it reads */
+    struct errand *errand;
+    struct docker *docker;
+    struct docker_words *words;
+    struct failure_line found;
+};
+
+/* Returns where the output ends now. */
+struct log_position node_log_end(const struct node_log *log);
+
+/* Looks for a failure in the lines after `since`. Calls done() at most once, possibly before it returns. Does nothing while it reads. */
+void node_log_read(struct node_log *log, struct log_position since);
+
+/* Stops reading; done() is not called. */
+void node_log_close(struct node_log *log);
+
+#endif

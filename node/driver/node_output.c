@@ -1,0 +1,223 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* fallocate, memrchr */
+#endif
+
+#include "node/driver/node_output.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/reason.h"
+#include "node/base/secret.h"
+#include "node/base/spawn.h"
+#include "node/base/stderr.h"
+#include "node/base/wake.h"
+#include "node/base/rights.h"
+
+#define MIB ((int64_t)1 << 20)
+#define START_MAX (16 * MIB) /* a longer file is moved to node.log.1 when the node starts */
+#define LONGEST (80 * MIB)   /* leaves room for what is written until the next check */
+#define KEPT (48 * MIB)
+#define KEPT_BY_COPY (4 * MIB)
+#define CHECK_MS 1000
+#define AFTER_WRITE_MS 5 /* so that many lines share one check */
+#define BACKLOG_MS 20
+#define PIECE_BYTES 65536
+#define PIECES_AT_ONCE 8
+#define BACKLOG_MAX (16 * MIB) /* older lines are only in the file */
+
+struct node_output {
+    char path[PATH_MAX];
+    zloop_t *loop;
+    struct wake *check;
+    int writes;               /* inotify; -1 without, and then only the timer checks */
+    struct rights_owner user; /* of the agent's folder */
+    bool forwards;
+    int64_t sent;  /* the offset up to which lines are forwarded */
+    int64_t begun; /* where the output of the latest start begins */
+};
+
+/* --- forwarding lines to the journal --- */
+
+/* Opens node.log.sent, which records how much of the log is forwarded to the journal. */
+static int open_offset_file(const struct node_output *output, int flags)
+{
+    RIGHTS_OF(output->user);
+    char path[PATH_MAX + 8];
+    snprintf(path, sizeof path, "%s.sent", output->path);
+    return open(path, flags | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
+}
+
+/* Records how much of the log is forwarded. This need not be durable: at worst some lines are in the journal twice. */
+static void save_sent_offset(struct node_output *output, int64_t sent)
+{
+    int OPENED file = output->forwards ? open_offset_file(output, O_WRONLY | O_CREAT) : -1;
+    output->sent = sent > 0 ? sent : 0;
+    if (file >= 0)
+        (void)dprintf(file, "%20" PRId64 "\n", output->sent);
+}
+
+/* Reads how much of the log is forwarded. Without a record, the log is from a time without forwarding, and is skipped. */
+static void load_sent_offset(struct node_output *output)
+{
+    RIGHTS_OF(output->user);
+    char text[24] = "";
+    struct stat about;
+    int OPENED file = open_offset_file(output, O_RDONLY);
+    if (file >= 0 && read(file, text, sizeof text - 1) > 0)
+        output->sent = strtoll(text, NULL, 10);
+    else
+        save_sent_offset(output, stat(output->path, &about) == 0 ? about.st_size : 0);
+}
+
+/* Passes on whole lines, a limited amount at a time. Returns whether more are waiting. */
+static bool forward_lines(struct node_output *output, int file, int64_t size)
+{
+    char piece[PIECE_BYTES];
+    int64_t at = output->sent <= size ? output->sent : 0;
+    int pieces = 0;
+    if (size - at > BACKLOG_MAX)
+        at = size - BACKLOG_MAX;
+    for (; at < size && pieces < PIECES_AT_ONCE; pieces++) {
+        ssize_t got = pread(file, piece, sizeof piece, at);
+        const char *last = got > 0 ? memrchr(piece, '\n', (size_t)got) : NULL;
+        if (!last && got != sizeof piece)
+            break;
+        size_t length = last ? (size_t)(last + 1 - piece) : sizeof piece;
+        (void)!secret_show(STDERR_FILENO, piece, length);
+        at += (int64_t)length;
+    }
+    if (at != output->sent)
+        save_sent_offset(output, at);
+    return pieces == PIECES_AT_ONCE;
+}
+
+/* --- limiting the file's size --- */
+
+/* Moves the end of the file to node.log.1 and empties it, where the file system cannot cut off a beginning. */
+static bool copy_and_empty(const struct node_output *output, int file, int64_t size)
+{
+    char path[PATH_MAX + 8], piece[PIECE_BYTES];
+    snprintf(path, sizeof path, "%s.1", output->path);
+    int OPENED older = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+    for (int64_t at = size - KEPT_BY_COPY; older >= 0 && at < size + KEPT_BY_COPY;) {
+        ssize_t got = pread(file, piece, sizeof piece, at);
+        if (got <= 0 || !secret_show(older, piece, (size_t)got))
+            break;
+        at += got;
+    }
+    return ftruncate(file, 0) == 0;
+}
+
+/* Drops the beginning of the log, and adjusts the offsets into it. */
+static void trim_log(struct node_output *output, int file, int64_t size)
+{
+    int64_t dropped = (size - KEPT) / MIB * MIB;
+    if (fallocate(file, FALLOC_FL_COLLAPSE_RANGE, 0, dropped) != 0)
+        dropped = copy_and_empty(output, file, size) ? size : 0;
+    output->begun = output->begun > dropped ? output->begun - dropped : 0;
+    save_sent_offset(output, output->sent - dropped);
+}
+
+/* Forwards new lines to the journal, trims a log that is too long, and schedules the next check. */
+static void forward_and_trim_log(void *owner)
+{
+    struct node_output *output = owner;
+    RIGHTS_OF(output->user);
+    struct stat about;
+    /* Before the size is read, so that no write goes unnoticed. */
+    (void)inotify_add_watch(output->writes, output->path, IN_MODIFY | IN_ONESHOT | IN_DONT_FOLLOW);
+    int OPENED file = open(output->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    bool is_there = file >= 0 && fstat(file, &about) == 0 && S_ISREG(about.st_mode);
+    bool has_backlog = is_there && output->forwards && forward_lines(output, file, about.st_size);
+    if (is_there && about.st_size > LONGEST)
+        trim_log(output, file, about.st_size);
+    wake_set(output->check, has_backlog ? BACKLOG_MS : CHECK_MS);
+}
+
+/* Schedules a check of the log after inotify has reported a write. */
+static int on_write(zloop_t *loop, zmq_pollitem_t *item, void *argument)
+{
+    const struct node_output *output = argument;
+    char events[1024];
+    (void)loop;
+    if (read(item->fd, events, sizeof events) > 0)
+        wake_set(output->check, AFTER_WRITE_MS);
+    return 0;
+}
+
+static void watch_writes(struct node_output *output)
+{
+    output->writes = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    zmq_pollitem_t item = {.fd = output->writes, .events = ZMQ_POLLIN};
+    if (output->writes >= 0 && zloop_poller(output->loop, &item, on_write, output) != 0)
+        loop_close(output->loop, &output->writes);
+}
+
+/* --- for the driver --- */
+
+int node_output_open(struct node_output *output, struct fault *fault)
+{
+    RIGHTS_OF(output->user);
+    forward_and_trim_log(output);
+    int file = spawn_output(output->path, START_MAX, fault);
+    output->begun = file < 0 ? 0 : lseek(file, 0, SEEK_END);
+    if (file >= 0 && output->begun < output->sent)
+        save_sent_offset(output, 0);
+    wake_set(output->check, 0); /* it can be a new file, which is not watched yet */
+    return file;
+}
+
+void node_output_find_reason(struct node_output *output, char *line, size_t room)
+{
+    RIGHTS_OF(output->user);
+    char *text = calloc(1, PIECE_BYTES + 1);
+    assert(text);
+    forward_and_trim_log(output); /* the node's last lines come before the agent's about its exit */
+    int OPENED file = open(output->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int64_t from = file < 0 ? 0 : lseek(file, 0, SEEK_END) - PIECE_BYTES;
+    if (file >= 0 &&
+        pread(file, text, PIECE_BYTES, from > output->begun ? from : output->begun) < 0)
+        *text = '\0';
+    reason_find(line, room, text);
+    free(text);
+}
+
+struct node_output *node_output_create(zloop_t *loop, const char *dir)
+{
+    struct node_output *output = calloc(1, sizeof *output);
+    assert(output);
+    snprintf(output->path, sizeof output->path, "%s/node.log", dir);
+    output->user = rights_find_agent(dir);
+    output->forwards = stderr_is_journal();
+    output->check = wake_create(loop, forward_and_trim_log, output);
+    if (!output->check) {
+        free(output);
+        return NULL;
+    }
+    output->loop = loop;
+    watch_writes(output);
+    if (output->forwards)
+        load_sent_offset(output);
+    wake_set(output->check, 0);
+    return output;
+}
+
+void node_output_destroy(struct node_output **output)
+{
+    if (!*output)
+        return;
+    forward_and_trim_log(*output);
+    loop_close((*output)->loop, &(*output)->writes);
+    wake_destroy(&(*output)->check);
+    free(*output);
+    *output = NULL;
+}

@@ -1,0 +1,58 @@
+/* Runs the operator's script and the new binary's `pre-upgrade` before a planned upgrade, as cosmovisor does:
+ *
+ *     backup --> HOME/cosmovisor/$COSMOVISOR_CUSTOM_PREUPGRADE NAME HEIGHT      in HOME, when it is set
+ *            --> NEW_PROGRAM pre-upgrade                                        --> `current` leads to the new program
+ *
+ * Any status of the script other than 0 fails the upgrade. For `pre-upgrade`, 30 fails it, and 31 asks for a retry, up to
+ * $DAEMON_PREUPGRADE_MAX_RETRIES times; 1 means that there is no such command, and any other status is success.
+ *
+ * A binary that starts a node whatever its arguments are would never exit here. So if `pre-upgrade` is slow, the binary is also run with
+ * `version`. If that fails, it has no commands: it is stopped, and the upgrade continues. If the agent dies first, the binary ends with
+ * it, and the next agent starts the node itself.
+ *
+ * DCL's script notes in HOME/cosmovisor/upgrade.info that an upgrade is running, and refuses the next one while that note exists. DCL's
+ * wrapper around cosmovisor clears the note after the upgrade, and undoes the upgrade if it finds the note at its own start. The agent
+ * replaces that wrapper and undoes nothing. So it clears the note as soon as the script has ended, and when it takes over a home:
+ * neither the next upgrade nor a later cosmovisor can then act on it.
+ *
+ * cosmovisor changes `current` before `pre-upgrade`. Here that is the last step, so that after a crash in between both run again instead
+ * of neither. A script that a dead agent has left running is waited for first, as with hooks. */
+#ifndef STAGGER_NODE_DRIVER_PREUPGRADE_H
+#define STAGGER_NODE_DRIVER_PREUPGRADE_H
+
+#include <czmq.h>
+
+#include "node/home/cosmovisor.h"
+
+struct preupgrade_config {
+    zloop_t *loop; /* borrowed, as are settings and tree */
+    const struct settings *settings;
+    const struct cosmovisor *tree;
+    const char *version;
+    bool plain;      /* it is known to have no command `pre-upgrade` */
+    const char *dir; /* the agent's, for what they print */
+    /* how long `pre-upgrade` can take before the binary is probed with `version` */
+    int64_t doubt_ms;
+    void *owner;
+    void (*line)(void *owner, const char *text);
+    /* Is called after the run has been freed. `text` says what went wrong. */
+    void (*done)(void *owner, bool ok, const char *text);
+};
+
+/* Returns whether there is anything to run: data/upgrade-info.json names this version (turns that install other versions run nothing),
+ * and the operator has a script or the binary is not `plain`. */
+bool preupgrade_is_due(const struct cosmovisor *tree, const char *version, bool plain);
+
+/* Checks that the script in the environment, if any, can be run, that the retries are a whole number, and that DCL's note of an earlier
+ * upgrade can be cleared, since the script would refuse this one otherwise. */
+MUST_CHECK bool preupgrade_check(const struct cosmovisor *tree, struct fault *fault);
+
+/* Clears DCL's note that an upgrade is running. */
+void preupgrade_settle(const struct cosmovisor *tree);
+
+struct preupgrade;
+/* Starts the script or `pre-upgrade`. Returns NULL with a fault. done() is never called from within this call. */
+struct preupgrade *preupgrade_run(const struct preupgrade_config *config, struct fault *fault);
+void preupgrade_stop(struct preupgrade **run); /* done() is not called */
+
+#endif

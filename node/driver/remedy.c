@@ -1,0 +1,100 @@
+#include "node/driver/remedy.h"
+
+#include <stdlib.h>
+
+#include "node/base/stderr.h"
+#include "node/driver/daemon.h"
+#include "node/home/places.h"
+#include "node/runtime/runtime.h"
+
+struct advice remedy_advise(struct shell_line remedy, const char *effect)
+{
+    struct advice advice = {.remedy = remedy};
+    char line[SHELL_TEXT_MAX];
+    snprintf(advice.text, sizeof advice.text, "`%s`%.250s", shell_write_line(&remedy, line),
+             effect);
+    return advice;
+}
+
+/* Adds the words of a setting that holds a command. */
+static void add_command(struct shell_line *words, const char *command)
+{
+    char **list = command ? settings_words(command, NULL) : NULL;
+    words->is_spoiled |= !list;
+    for (size_t i = 0; list && list[i]; i++)
+        shell_add_word(words, list[i]);
+    free(list);
+}
+
+/* Returns advice to run one of a driver's command lines, or the text `otherwise` if its setting is missing. With podman's socket it
+ * names `podman`, since the host might have no `docker`. */
+static struct advice advise_line(const struct settings *settings, const struct runtime_line *line,
+                                 const char *otherwise)
+{
+    const char *socket = settings_text(settings, SETTING_DOCKER_SOCKET);
+    const char *value = line->exists ? settings_text(settings, line->setting) : NULL;
+    struct advice plain = {.text = ""};
+    struct shell_line words = {.count = 0};
+    for (size_t i = 0; line->words[i]; i++) {
+        bool is_podman =
+            i == 0 && strcmp(line->words[i], "docker") == 0 && socket && strstr(socket, "podman");
+        shell_add_word(&words, is_podman ? "podman" : line->words[i]);
+    }
+    if (!line->words[0])
+        add_command(&words, value);
+    else if (value)
+        shell_add_word(&words, value);
+    snprintf(plain.text, sizeof plain.text, "%s", otherwise);
+    if (value && shell_has_command(&words))
+        return remedy_advise(words, line->effect ? line->effect : "");
+    return plain;
+}
+
+struct advice remedy_log(const struct settings *settings)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    const char *file = settings_text(settings, SETTING_PROCESS_LOG);
+    char unit[STDERR_UNIT_MAX], path[PLACE_MAX];
+    if (!driver->is_parent)
+        return file ? remedy_advise(SHELL_LINE("tail", "-n", "50", file), "")
+                    : advise_line(settings, &driver->to_log, "see its log");
+    if (stderr_is_journal()) {
+        stderr_unit(unit);
+        return remedy_advise(SHELL_LINE("journalctl", "-n", "50", "-u", unit), "");
+    }
+    snprintf(path, sizeof path, "%s/node.log", settings_text(settings, SETTING_AGENT_DIR));
+    return remedy_advise(SHELL_LINE("tail", path), "");
+}
+
+struct advice remedy_start(const struct settings *settings)
+{
+    if (runtime_driver(settings)->is_parent)
+        return remedy_advise(remedy_log(settings).remedy,
+                             " shows why, and the agent starts it again");
+    return advise_line(settings, &runtime_driver(settings)->to_start, "start it");
+}
+
+struct shell_line remedy_boot(const struct settings *settings)
+{
+    struct shell_line words =
+        SHELL_LINE("stagger", "pause", "--until-boot", "--reason", "upgrade", "--wait");
+    shell_add_joint(&words);
+    add_command(&words, settings_text(settings, SETTING_AGENT_REBOOT_COMMAND));
+    return words;
+}
+
+struct advice remedy_left(const struct settings *settings)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    int pid = driver->is_parent ? daemon_find(place_home(settings)) : 0;
+    char number[16];
+    snprintf(number, sizeof number, "%d", pid);
+    const struct advice stop = pid > 0 ? remedy_advise(SHELL_LINE("kill", number), "")
+                                       : advise_line(settings, &driver->to_stop, "");
+    struct advice left = {.remedy = stop.remedy};
+    if (*stop.text)
+        snprintf(left.text, sizeof left.text,
+                 "the node %s: before its key is used on a different host, %.610s",
+                 pid > 0 ? "still runs, and signs" : "does not stop with its agent", stop.text);
+    return left;
+}

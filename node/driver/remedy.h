@@ -1,0 +1,32 @@
+/* Builds the commands that the operator is advised to type when no driver can bring the node back. */
+#ifndef STAGGER_NODE_DRIVER_REMEDY_H
+#define STAGGER_NODE_DRIVER_REMEDY_H
+
+#include "node/base/shell.h"
+#include "node/settings/settings.h"
+
+#define ADVICE_MAX 900
+
+/* A sentence or a part of one, and apart from it the command that it names. */
+struct advice {
+    char text[ADVICE_MAX];
+    struct shell_line remedy;
+};
+
+/* Returns the command between backquotes, followed by `effect`. */
+struct advice remedy_advise(struct shell_line remedy, const char *effect);
+
+/* Returns the command that reboots the host in a turn. */
+struct shell_line remedy_boot(const struct settings *settings);
+
+/* Returns advice on how to start the node, or to see why it does not start. */
+struct advice remedy_start(const struct settings *settings);
+
+/* Returns advice on how to see the node's own log. */
+struct advice remedy_log(const struct settings *settings);
+
+/* Returns a warning that the node outlives its agent, with the command that stops it: anyone who moves a validator to a different host
+ * must know. The text is "" if no node is known to be left. */
+struct advice remedy_left(const struct settings *settings);
+
+#endif

@@ -1,0 +1,133 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* memmem */
+#endif
+
+#include "node/home/binary_check.h"
+
+#include <assert.h>
+#include <elf.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/filter.h"
+#include "node/base/node_options.h"
+#include "node/settings/settings.h"
+
+#define HELP_MS 10000
+#define HELP_MAX ((size_t)1 << 18)
+#define ARGS_MAX 100
+#define DOES_NOT_RUN "it does not run"
+#define HEAD 20 /* up to the machine in an ELF header */
+
+/* Reads the first bytes of a file, and fills the rest of `head` with zeros. */
+static bool read_file_header(const char *path, unsigned char head[HEAD], struct fault *fault)
+{
+    memset(head, 0, HEAD);
+    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t size = fd < 0 ? -1 : read(fd, head, HEAD);
+    return size > 0 || fault_set(fault, "%s", size == 0 ? "it is empty" : strerror(errno));
+}
+
+/* Returns whether an ELF header has the class, byte order and machine of our own binary, which is known to run here. */
+static bool has_our_architecture(const unsigned char head[HEAD])
+{
+    unsigned char ours[HEAD];
+    return !read_file_header("/proc/self/exe", ours, NULL) ||
+           (head[EI_CLASS] == ours[EI_CLASS] && head[EI_DATA] == ours[EI_DATA] &&
+            memcmp(head + EI_NIDENT + 2, ours + EI_NIDENT + 2, 2) == 0);
+}
+
+bool program_fits(const char *path, struct fault *fault)
+{
+    unsigned char head[HEAD];
+    if (!read_file_header(path, head, fault))
+        return fault_within(fault, path);
+    if (memcmp(head, "#!", 2) == 0)
+        return true;
+    if (memcmp(head, ELFMAG, SELFMAG) != 0)
+        return fault_set(fault, "%.250s: %s", path,
+                         *head == '<' ? "is a web page, no program" : "is no program");
+    return has_our_architecture(head) ||
+           fault_set(fault, "%.250s: is a program for a different processor", path);
+}
+
+bool program_lacks(const char *path, const char *command)
+{
+    static const char cobra[] = "unknown command %q for %q";
+    struct stat about;
+    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
+    size_t size = fd >= 0 && fstat(fd, &about) == 0 ? (size_t)about.st_size : 0;
+    const void *text = size > 0 ? mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
+    bool lacks = text != MAP_FAILED && memmem(text, size, cobra, strlen(cobra)) &&
+                 !memmem(text, size, command, strlen(command));
+    if (text != MAP_FAILED)
+        (void)munmap((void *)(uintptr_t)text, size);
+    return lacks;
+}
+
+/* Checks that the binary accepts the flags in `words`. `text` holds its help, and is overwritten. A flag that the help omits might be
+ * hidden, so the binary is then run with the flags and --help. */
+static bool check_flags_known(const char *path, char *const *words, char *text, struct fault *fault)
+{
+    static const char script[] = "\"$0\" \"$@\" --help 2>&1; :", unknown[] = "unknown flag: ";
+    const char *argv[ARGS_MAX + 5] = {"/bin/sh", "-c", script, path};
+    struct filter filter = {
+        .argv = (char *const *)argv, .timeout_ms = HELP_MS, .output = text, .room = HELP_MAX};
+    bool listed = true;
+    size_t count = 0;
+    for (; words[count] && count < ARGS_MAX; count++) {
+        char flag[64];
+        size_t length = strcspn(words[count], "=");
+        snprintf(flag, sizeof flag, "%.*s ", (int)length, words[count]);
+        listed = listed && (strncmp(flag, "--", 2) != 0 || strstr(text, flag));
+        argv[4 + count] = words[count];
+    }
+    if (listed || words[count] || !strstr(text, "\nFlags:"))
+        return true;
+    memset(text, 0, HELP_MAX);
+    const char *found = filter_run(&filter, NULL) ? strstr(text, unknown) : NULL;
+    found = found ? found + strlen(unknown) : NULL;
+    return !found || fault_set(fault, "%.200s does not know `%.*s`", path,
+                               (int)strcspn(found, " \"\n"), found);
+}
+
+/* Checks that a --home in `words` is the folder `home`, to which backups and upgrades apply. */
+static bool check_home_flag(const char *home, char *const *words, struct fault *fault)
+{
+    char told[NODE_CONFIG_VALUE_MAX];
+    return !said_by_words(NULL, words, NULL, "home", told) || *told != '/' ||
+           access(home, F_OK) != 0 || disk_same(told, home) ||
+           fault_set(fault, "the node would use %.200s, and process.home is %.200s", told, home);
+}
+
+bool program_starts(const char *path, const char *home, const char *args, struct fault *fault)
+{
+    static const char script[] = "\"$0\" help \"$1\" --home \"$2\" 2>&1; [ $? -lt 126 ] || "
+                                 "printf '\\n" DOES_NOT_RUN "'";
+    char **words = settings_words(args, NULL), *text = calloc(1, HELP_MAX + 1);
+    const char *argv[] = {"/bin/sh", "-c", script, path, words ? *words : NULL, home, NULL};
+    struct filter filter = {
+        .argv = (char *const *)argv, .timeout_ms = HELP_MS, .output = text, .room = HELP_MAX};
+    bool good = !words || check_home_flag(home, words, fault);
+    assert(text);
+    if (good && words && *words && **words != '-' && filter_run(&filter, NULL)) {
+        if (strstr(text, "\n" DOES_NOT_RUN))
+            good = fault_set(fault, "%.200s does not run here: %.*s", path,
+                             (int)strcspn(text, "\n"), text);
+        else if (strstr(text, "Unknown help topic"))
+            good = fault_set(fault, "%.200s has no command `%.50s`", path, *words);
+        else
+            good = check_flags_known(path, words, text, fault);
+    }
+    free(text);
+    free(words);
+    return good;
+}

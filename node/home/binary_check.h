@@ -1,0 +1,19 @@
+/* Checks a node's binary days before it is needed, to catch a saved web page, a partial download or a build for a different processor. */
+#ifndef STAGGER_NODE_HOME_BINARY_CHECK_H
+#define STAGGER_NODE_HOME_BINARY_CHECK_H
+
+#include "proto/base/fault.h"
+
+/* Checks by its first bytes that a file is a script, or an ELF binary for this machine. */
+MUST_CHECK bool program_fits(const char *path, struct fault *fault);
+
+/* Returns true only if the binary certainly lacks a command: its strings are readable, as one shows that cobra puts into every binary of
+ * the Cosmos SDK, and the command's name is not among them. Reads the whole file. */
+bool program_lacks(const char *path, const char *command);
+
+/* Checks that the binary runs here, knows the command and flags in `args`, and would use this home. It asks only for help, which starts
+ * nothing. A binary that does not answer within ten seconds passes. */
+MUST_CHECK bool program_starts(const char *path, const char *home, const char *args,
+                               struct fault *fault);
+
+#endif

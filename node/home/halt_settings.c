@@ -1,0 +1,170 @@
+#include "node/home/halt_settings.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/node_options.h"
+#include "node/home/places.h"
+#include "node/runtime/runtime.h"
+#include "proto/base/input.h"
+#include "node/home/cosmovisor.h"
+#include "node/home/upgrade_info.h"
+
+#define SKIP "--unsafe-skip-upgrades"
+
+#define PATH_ROOM 4096
+
+/* Returns the node's numeric setting `name` from its flags, variables or app.toml; 0 if it is not set. `args` is NULL if the agent does
+ * not start the node itself. */
+static uint64_t read_number_setting(const char *home, const char *program, char *const *args,
+                                    const char *name)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    uint64_t number = 0;
+    bool given =
+        (args ? said_by_words(program, args, NULL, name, value) : said_value(home, name, value)) ||
+        node_config_app_value(home, name, value);
+    return given && input_whole(value, &number) ? number : 0;
+}
+
+/* Returns when a version's binary was put in its place, in seconds; 0 if it has none. */
+static time_t find_install_time(const struct cosmovisor *tree, const char *version)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    struct stat about;
+    return cosmovisor_binary(tree, version, path, NULL) && stat(path, &about) == 0 ? about.st_ctime
+                                                                                   : 0;
+}
+
+void halted_list_unused(const struct settings *settings, uint64_t height,
+                        void (*take)(void *owner, const char *name), void *owner)
+{
+    struct cosmovisor tree;
+    char path[PATH_ROOM];
+    if (!cosmovisor_find(&tree, settings, NULL) ||
+        (asked_installed(&tree).height > 0 && asked_installed(&tree).height + 1 >= height))
+        return;
+    time_t current = find_install_time(&tree, NULL);
+    snprintf(path, sizeof path, "%s/cosmovisor/upgrades", tree.home);
+    DIR *LISTED list = opendir(path);
+    for (const char *one; (one = disk_next(list)) != NULL;) {
+        snprintf(path, sizeof path, "%s/cosmovisor/upgrades/%s/upgrade-info.json", tree.home, one);
+        if (*one != '.' && !strchr(one, '%') && access(path, F_OK) != 0 &&
+            !cosmovisor_is_current(&tree, one) &&
+            find_install_time(&tree, one) >= (current > 0 ? current : 1))
+            take(owner, one);
+    }
+}
+
+/* Returns whether block `last` has reached halt-height, or the clock halt-time. If so, writes advice to `text`. */
+static bool describe_reached_halt(const char *home, const char *program, char *const *args,
+                                  uint64_t last, char *text, size_t size)
+{
+    uint64_t height = read_number_setting(home, program, args, "halt-height"),
+             now = (uint64_t)time(NULL);
+    uint64_t moment = read_number_setting(home, program, args, "halt-time");
+    bool is_at_height = height > 0 && last >= height, is_at_time = moment > 0 && now >= moment;
+    if (!is_at_height && !is_at_time)
+        return false;
+    snprintf(text, size,
+             "%s %" PRIu64
+             " has stopped the node, as it was told to. Install the new version first, if "
+             "there is one; then take that out of %.100s/config/app.toml (or process.args), and "
+             "whatever is installed starts at once",
+             is_at_height ? "halt-height" : "halt-time", is_at_height ? height : moment, home);
+    return true;
+}
+
+/* Returns the higher of the last signed height and `shown`. The former is not enough: a validator out of the set signs nothing, and a
+ * remote signer has its file elsewhere. */
+static uint64_t find_latest_height(const char *home, uint64_t shown)
+{
+    uint64_t signed_to = place_signed_height(home);
+    return signed_to > shown ? signed_to : shown;
+}
+
+/* Returns the words of process.args, to be freed; NULL if the driver does not start the node with them. */
+static char **split_node_args(const struct settings *settings)
+{
+    return runtime_driver(settings)->is_parent
+               ? settings_words(settings_text(settings, SETTING_PROCESS_ARGS), NULL)
+               : NULL;
+}
+
+static const char *get_binary_name(const struct settings *settings)
+{
+    const char *name = settings_text(settings, SETTING_PROCESS_NAME);
+    if (!name)
+        name = getenv("DAEMON_NAME");
+    return name ? name : "";
+}
+
+/* Returns whether the node, `ahead` blocks after its latest one, is at its configured halt. If so, writes advice to `text`. */
+static bool is_halt_reached(const struct settings *settings, uint64_t shown, uint64_t ahead,
+                            char *text, size_t size)
+{
+    const char *home = place_home(settings);
+    char **words = split_node_args(settings);
+    bool halted =
+        home && describe_reached_halt(home, get_binary_name(settings), words,
+                                      find_latest_height(home, shown) + ahead, text, size);
+    free(words);
+    return halted;
+}
+
+uint64_t halted_height(const struct settings *settings)
+{
+    const char *home = place_home(settings);
+    char **words = split_node_args(settings);
+    uint64_t height =
+        home ? read_number_setting(home, get_binary_name(settings), words, "halt-height") : 0;
+    free(words);
+    return height;
+}
+
+bool halted_at_start(const struct settings *settings, uint64_t shown, struct fault *why)
+{
+    return is_halt_reached(settings, shown, 0, why->text, sizeof why->text);
+}
+
+/* A running node refuses the block at its halt height, so it stays one block short of it. */
+bool halted_now(const struct settings *settings, uint64_t shown, char *text, size_t size)
+{
+    return is_halt_reached(settings, shown, 1, text, size);
+}
+
+/* Returns whether a list such as "100,200" contains the height. */
+static bool list_has_height(const char *list, uint64_t height)
+{
+    bool has = false;
+    for (; *list && !has; list += strcspn(list, ","), list += *list == ',')
+        has = strtoull(list, NULL, 10) == height;
+    return has;
+}
+
+bool halted_is_skipped(const struct settings *settings, uint64_t height)
+{
+    const char *home = place_home(settings);
+    char **words = split_node_args(settings), value[NODE_CONFIG_VALUE_MAX];
+    bool is_after_flag = false;
+    bool skipped =
+        !words && home && said_value(home, &SKIP[2], value) && list_has_height(value, height);
+    for (size_t i = 0; words && words[i] && !skipped; i++) {
+        const char *at = words[i];
+        if (strncmp(at, SKIP, strlen(SKIP)) == 0 && strchr("=", at[strlen(SKIP)])) {
+            at += strlen(SKIP) + (at[strlen(SKIP)] == '=');
+            is_after_flag = true;
+        } else if (*at == '-') {
+            is_after_flag = false;
+        }
+        skipped = is_after_flag && list_has_height(at, height);
+    }
+    free(words);
+    return skipped;
+}

@@ -1,0 +1,18 @@
+/* Decides as which user root works in a node's home (node/base/rights.h). */
+#ifndef STAGGER_NODE_HOME_OWNER_H
+#define STAGGER_NODE_HOME_OWNER_H
+
+#include "node/base/rights.h"
+
+/* Returns the user who can replace the home's binaries, or write to the home. NULL is no home, and root's. */
+struct rights_owner home_find_owner(const char *home);
+
+/* Returns whether the node writes its data as root, as in many containers. Only root can then read and replace them. */
+bool home_has_root_node(const char *home);
+
+/* Gives the user the folders below `folder` that root has made there, with their contents: versions installed with `sudo mkdir`, or
+ * what a container has written. It follows no link and enters no mount. A file of root's in one of the user's own folders stays root's,
+ * since the user can have moved it there. */
+void home_reclaim_folders(const char *folder, struct rights_owner owner);
+
+#endif

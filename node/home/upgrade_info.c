@@ -1,0 +1,188 @@
+#include "node/home/upgrade_info.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "proto/base/input.h"
+#include "proto/base/stranger.h"
+
+#define INFO_MAX ((size_t)1 << 20)
+#define ZERO_TIME "0001-01-01T00:00:00Z" /* Go's zero time */
+#define DATA "data"
+#define CURRENT "cosmovisor/current"
+
+static void join_home_path(const struct cosmovisor *tree, const char *place,
+                           char path[COSMOVISOR_PATH_MAX])
+{
+    snprintf(path, COSMOVISOR_PATH_MAX, "%s/%s", tree->home, place);
+}
+
+/* Returns the JSON in the file `place`, relative to the home; NULL if it cannot be read. */
+static json_t *load_json(const struct cosmovisor *tree, const char *place)
+{
+    char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], *text;
+    size_t size;
+    join_home_path(tree, place, path);
+    if (!input_text(path, INFO_MAX, true, &text, &size, error))
+        return NULL;
+    json_t *info = json_loadb(text, size, 0, NULL);
+    free(text);
+    return info;
+}
+
+/* Reads the name and height from the upgrade-info.json at `place`. The height is 0 if there is no valid plan. */
+static struct height_plan read_plan(const struct cosmovisor *tree, const char *place)
+{
+    struct height_plan plan = {.height = 0};
+    json_t *info = load_json(tree, place);
+    const char *name = json_string_value(json_object_get(info, "name"));
+    json_int_t height = json_integer_value(json_object_get(info, "height"));
+    if (name && *name && strlen(name) < sizeof plan.name && height > 0) {
+        snprintf(plan.name, sizeof plan.name, "%s", name);
+        stranger_disarm_text(plan.name); /* as the chain's plan of that name is */
+        plan.height = (uint64_t)height;
+    }
+    json_decref(info);
+    return plan;
+}
+
+void asked_watch(const struct cosmovisor *tree, struct watch *watch)
+{
+    char folder[COSMOVISOR_PATH_MAX];
+    join_home_path(tree, DATA, folder);
+    watch_renew(watch, folder);
+}
+
+bool asked_elsewhere(const struct cosmovisor *tree)
+{
+    char config[COSMOVISOR_PATH_MAX], state[COSMOVISOR_PATH_MAX];
+    join_home_path(tree, "config", config);
+    join_home_path(tree, DATA "/application.db", state);
+    return access(config, F_OK) != 0 && access(state, F_OK) != 0;
+}
+
+struct height_plan asked_last(const struct cosmovisor *tree)
+{
+    return read_plan(tree, DATA "/" ASKED_NAME);
+}
+
+struct height_plan asked_read(const struct cosmovisor *tree)
+{
+    static const struct height_plan nothing = {.height = 0};
+    struct height_plan plan = asked_last(tree);
+    if (plan.height == 0 || cosmovisor_is_current(tree, plan.name))
+        return nothing;
+    struct height_plan known = read_plan(tree, CURRENT "/" ASKED_NAME);
+    return known.height == plan.height && strcasecmp(known.name, plan.name) == 0 ? nothing : plan;
+}
+
+struct height_plan asked_installed(const struct cosmovisor *tree)
+{
+    static const struct height_plan nothing = {.height = 0};
+    struct height_plan plan = read_plan(tree, CURRENT "/" ASKED_NAME);
+    return plan.height > 0 && cosmovisor_is_current(tree, plan.name) ? plan : nothing;
+}
+
+/* Returns the plan for which a version was installed. A version that has replaced it in a turn has the same plan. */
+static struct height_plan read_version_plan(const struct cosmovisor *tree, const char *version)
+{
+    char folder[COSMOVISOR_FOLDER_MAX], path[COSMOVISOR_PATH_MAX];
+    if (!cosmovisor_binary(tree, version, path, NULL) || !cosmovisor_folder(tree, version, folder))
+        return (struct height_plan){.height = 0};
+    snprintf(path, sizeof path, "cosmovisor/%s/" ASKED_NAME, folder);
+    return read_plan(tree, path);
+}
+
+bool asked_is_past(const struct cosmovisor *tree, const char *version, struct height_plan *since)
+{
+    *since = read_plan(tree, CURRENT "/" ASKED_NAME);
+    bool done = since->height > 0 &&
+                strcasecmp(read_version_plan(tree, since->name).name, since->name) == 0;
+    if (!done || strcasecmp(version, since->name) == 0 || cosmovisor_is_current(tree, version))
+        return false;
+    uint64_t height = read_version_plan(tree, version).height;
+    return height > 0 ? height < since->height : strcmp(version, COSMOVISOR_GENESIS) == 0;
+}
+
+void asked_info(const struct cosmovisor *tree, char *info, size_t room)
+{
+    json_t *object = load_json(tree, DATA "/" ASKED_NAME);
+    const char *found = json_string_value(json_object_get(object, "info"));
+    snprintf(info, room, "%s", found && strlen(found) < room ? found : "");
+    json_decref(object);
+}
+
+/* Writes `info` to the file `name` in the folder `place` of the home. Takes the reference to `info`. */
+static bool write_json(const struct cosmovisor *tree, const char *place, const char *name,
+                       json_t *info, struct fault *fault)
+{
+    char folder[COSMOVISOR_PATH_MAX];
+    join_home_path(tree, place, folder);
+    char *text = json_dumps(info, JSON_COMPACT);
+    int OPENED fd = disk_folder(folder, fault);
+    bool good = text
+                    ? fd >= 0 && (file_put(fd, name, text, strlen(text), true, fault) == FILE_PUT ||
+                                  fault_within(fault, name) || fault_within(fault, folder))
+                    : fault_set(fault, "the plan's name is not text");
+    json_decref(info);
+    free(text);
+    return good;
+}
+
+/* The present file must stay until its block is stored, because the new binary takes its store upgrades from it. The batch file keeps
+ * only plans that are still to come, as cosmovisor does: there a past plan would block those after it. */
+void asked_next(const struct cosmovisor *tree, uint64_t stored)
+{
+    json_t *list = load_json(tree, DATA "/" ASKED_BATCH), *next = NULL, *left = json_array(), *at;
+    json_int_t first = 0, noted = (json_int_t)asked_last(tree).height;
+    struct fault unused; /* it is tried again */
+    size_t i;
+    json_array_foreach(list, i, at)
+    {
+        json_int_t height = json_integer_value(json_object_get(at, "height"));
+        if (height > 0 && (uint64_t)height > stored && (!next || height < first)) {
+            next = at;
+            first = height;
+        }
+    }
+    if (next && asked_read(tree).height == 0 && (uint64_t)noted < stored &&
+        write_json(tree, DATA, ASKED_NAME, json_incref(next), &unused))
+        noted = first;
+    json_array_foreach(list, i, at)
+    {
+        json_int_t height = json_integer_value(json_object_get(at, "height"));
+        if (height != noted && (height <= 0 || (uint64_t)height > stored))
+            (void)json_array_append(left, at);
+    }
+    if (json_array_size(left) < json_array_size(list))
+        (void)!write_json(tree, DATA, ASKED_BATCH, json_incref(left), &unused);
+    json_decref(left);
+    json_decref(list);
+}
+
+bool asked_pass(const struct cosmovisor *tree, struct fault *fault)
+{
+    json_t *info = load_json(tree, DATA "/" ASKED_NAME);
+    return !info || write_json(tree, CURRENT, ASKED_NAME, info, fault);
+}
+
+bool asked_write(const struct cosmovisor *tree, const struct height_plan *plan, const char *info,
+                 struct fault *fault)
+{
+    char folder[COSMOVISOR_PATH_MAX];
+    join_home_path(tree, DATA, folder);
+    (void)mkdir(folder, 0700); /* a failure shows when the file is written */
+    return write_json(tree, DATA, ASKED_NAME,
+                      json_pack("{s:s, s:s, s:I, s:o*}", "name", plan->name, "time", ZERO_TIME,
+                                "height", (json_int_t)plan->height, "info",
+                                *info ? json_string(info) : NULL),
+                      fault);
+}

@@ -1,0 +1,57 @@
+/* Reads and writes data/upgrade-info.json, by which a node asks for an upgrade: x/upgrade of the Cosmos SDK writes it when the node
+ * reaches the height of a plan that it cannot execute.
+ *
+ *     HOME/data/upgrade-info.json                  {"name":"v1.6.0","time":"0001-01-01T00:00:00Z","height":51}
+ *     HOME/cosmovisor/current/upgrade-info.json    the one that the current version was installed for, or has passed by
+ *     HOME/data/upgrade-info.json.batch            a list of such plans, which `cosmovisor add-batch-upgrade` writes
+ *
+ * As in cosmovisor, no upgrade is pending if the first two files name the same plan. The node writes its file in place, so one that
+ * cannot be parsed is incomplete, and will be whole a moment later. */
+#ifndef STAGGER_NODE_HOME_UPGRADE_INFO_H
+#define STAGGER_NODE_HOME_UPGRADE_INFO_H
+
+#include "node/base/watch.h"
+#include "node/home/cosmovisor.h"
+
+#define ASKED_NAME "upgrade-info.json"
+#define ASKED_BATCH "upgrade-info.json.batch" /* of cosmovisor 1.7 */
+#define HEIGHT_NAME_MAX 200                   /* of an upgrade, with its terminator */
+
+struct height_plan {
+    char name[HEIGHT_NAME_MAX];
+    uint64_t height; /* 0: there is none */
+};
+
+/* Returns the plan in data/upgrade-info.json. Its height is 0 if there is none. */
+struct height_plan asked_last(const struct cosmovisor *tree);
+/* Returns that plan only if it is still pending: the current version was not installed for it and has not skipped it. */
+struct height_plan asked_read(const struct cosmovisor *tree);
+/* Returns the plan for which the current version was installed. Its height is 0 if there is none, or if a turn has installed a later
+ * version. */
+struct height_plan asked_installed(const struct cosmovisor *tree);
+
+/* If no plan is pending, moves the next plan of the batch file to data/upgrade-info.json, as cosmovisor does. `stored` is the node's
+ * latest block. */
+void asked_next(const struct cosmovisor *tree, uint64_t stored);
+
+/* Watches the folder in which the node will write the file. Call it periodically, since data/ can be replaced. */
+void asked_watch(const struct cosmovisor *tree, struct watch *watch);
+
+/* Returns whether the home holds only cosmovisor's tree, so that the node has its data, and that file, elsewhere. */
+bool asked_elsewhere(const struct cosmovisor *tree);
+
+/* Returns whether `version` predates an upgrade that this tree has carried out, so that the chain cannot run with it. Writes that
+ * upgrade to `since`. */
+bool asked_is_past(const struct cosmovisor *tree, const char *version, struct height_plan *since);
+
+/* Copies the `info` of the plan in data/; "" if it has none or it does not fit. */
+void asked_info(const struct cosmovisor *tree, char *info, size_t room);
+
+/* Marks the plan as handled by the current version, so that it is no longer pending, even for cosmovisor. */
+MUST_CHECK bool asked_pass(const struct cosmovisor *tree, struct fault *fault);
+
+/* Writes data/upgrade-info.json on the node's behalf, for the next binary to read. `info` can be "". */
+MUST_CHECK bool asked_write(const struct cosmovisor *tree, const struct height_plan *plan,
+                            const char *info, struct fault *fault);
+
+#endif

@@ -1,0 +1,246 @@
+/* The names and headlines of notifications, and their request bodies for each service. */
+#include "node/notify/message.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/base/shown.h"
+#include "proto/base/utc.h"
+
+#define LINE_MAX_BYTES (MESSAGE_TEXT_MAX + 2 * MESSAGE_WHO_MAX + 100)
+#define SUMMARY_MAX 1000 /* of PagerDuty's 1024 characters */
+
+static const struct {
+    const char *name, *begins, *over;
+} kinds[MESSAGE_KIND_COUNT] = {
+    [MESSAGE_VOTE] = {"vote", "its vote is missing", "its vote is not needed any more"},
+    [MESSAGE_UNREADY] = {"unready", "its node is not ready for the upgrade",
+                         "nothing is missing for the upgrade any more"},
+    [MESSAGE_FEW_READY] = {"few-ready", "too few are ready for the upgrade",
+                           "enough are ready for the upgrade, or it is over"},
+    [MESSAGE_FAILED] = {"failed", "its turn has failed", "the failed turn is over"},
+    [MESSAGE_AWAY] = {"away", "it is not signing", "it signs again"},
+    [MESSAGE_FROZEN] = {"frozen", "turns are frozen", "turns are no longer frozen"},
+    [MESSAGE_HALTED] = {"halted", "the chain has stopped", "the chain makes blocks again"},
+    [MESSAGE_DIGEST] = {"digest", "others have a different genesis",
+                        "the genesis is no longer in doubt"},
+    [MESSAGE_TRIAL] = {"trial", "the new chain can still be rolled back",
+                       "the new chain is final, or was rolled back"},
+    [MESSAGE_VERDICT] = {"verdict", "how the upgrade ended", "the upgrade is over"},
+    [MESSAGE_NODE] = {"node", "its node or its agent does not work",
+                      "its node and its agent work again"},
+    [MESSAGE_SIGNING] = {"signing", "it misses blocks", "it signs again"},
+    [MESSAGE_NETWORK] = {"network", "the network is short of validators",
+                         "the network has its validators again"},
+    [MESSAGE_CARE] = {"care", "not urgent, look at it during the day", "that is fixed"},
+    [MESSAGE_TEST] = {"test", "a test", "a test is over"},
+};
+
+/* These headlines replace the usual ones at the level info, where the condition is no alarm. */
+static const char *const info_headlines[MESSAGE_KIND_COUNT] = {
+    [MESSAGE_HALTED] = "the chain has halted for an upgrade",
+    [MESSAGE_NETWORK] = "a different validator is overdue",
+};
+
+static const char *const levels[] = {[MESSAGE_INFO] = "info",
+                                     [MESSAGE_WARNING] = "warning",
+                                     [MESSAGE_ERROR] = "error",
+                                     [MESSAGE_CRITICAL] = "critical"};
+
+const char *const message_shapes[SHAPE_COUNT + 1] = {
+    [SHAPE_WEBHOOK] = "webhook", [SHAPE_SLACK] = "slack",       [SHAPE_DISCORD] = "discord",
+    [SHAPE_MATRIX] = "matrix",   [SHAPE_TELEGRAM] = "telegram", [SHAPE_PAGERDUTY] = "pagerduty",
+    [SHAPE_COMMAND] = "command",
+};
+
+const char *message_kind_name(enum message_kind kind)
+{
+    assert(kind < MESSAGE_KIND_COUNT);
+    return kinds[kind].name;
+}
+
+enum message_kind message_kind_of(const char *name)
+{
+    enum message_kind kind = 0;
+    while (kind < MESSAGE_KIND_COUNT && strcmp(kinds[kind].name, name) != 0)
+        kind++;
+    return kind;
+}
+
+const char *message_level_name(enum message_level level)
+{
+    return levels[level];
+}
+
+enum message_level message_level_of(const char *name)
+{
+    enum message_level level = MESSAGE_INFO;
+    while (*name && level < MESSAGE_CRITICAL && strcmp(name, levels[level]) != 0)
+        level++;
+    return level;
+}
+
+/* Returns the length of an `about` key without its trailing '!'. */
+static size_t length_without_urgency(const char *about)
+{
+    size_t length = strlen(about);
+    while (length > 0 && about[length - 1] == '!')
+        length--;
+    return length;
+}
+
+bool message_case_same(const char *about, const char *other)
+{
+    size_t length = length_without_urgency(about);
+    return length == length_without_urgency(other) && memcmp(about, other, length) == 0;
+}
+
+const char *message_headline(const struct message *message)
+{
+    const char *info = message->level == MESSAGE_INFO ? info_headlines[message->kind] : NULL;
+    if (message->over)
+        return kinds[message->kind].over;
+    return info ? info : kinds[message->kind].begins;
+}
+
+/* --- cleaning and escaping text --- */
+
+/* Terminates a buffer of `size` bytes, and replaces the characters in it that are unsafe to
+ * show. */
+static void sanitize_in_place(char *text, size_t size)
+{
+    char shown[MESSAGE_TEXT_MAX];
+    assert(size <= sizeof shown);
+    text[size - 1] = '\0';
+    text_shown(text, shown, size);
+    memcpy(text, shown, strlen(shown) + 1);
+}
+
+void message_clean(struct message *message)
+{
+    sanitize_in_place(message->id, sizeof message->id);
+    sanitize_in_place(message->began, sizeof message->began);
+    sanitize_in_place(message->who, sizeof message->who);
+    sanitize_in_place(message->chain_id, sizeof message->chain_id);
+    sanitize_in_place(message->text, sizeof message->text);
+}
+
+const char *message_line(const struct message *message, char *out, size_t size)
+{
+    char line[LINE_MAX_BYTES];
+    const char *who = *message->who ? message->who : "a validator";
+    snprintf(line, sizeof line, "%s%s%s%s: %s%s%s", who, *message->chain_id ? " (" : "",
+             message->chain_id, *message->chain_id ? ")" : "", message_headline(message),
+             *message->text ? ": " : "", message->text);
+    return text_shown(line, out, size);
+}
+
+/* Returns the line as a JSON string with &, < and > escaped. Slack reads them as links, mentions or
+ * entities even with formatting off. */
+static json_t *escape_for_slack(const char *line)
+{
+    char text[5 * LINE_MAX_BYTES], *end = text;
+    for (; *line; line++)
+        if (*line == '&')
+            end = stpcpy(end, "&amp;");
+        else if (*line == '<')
+            end = stpcpy(end, "&lt;");
+        else if (*line == '>')
+            end = stpcpy(end, "&gt;");
+        else
+            *end++ = *line;
+    *end = '\0';
+    return json_string(text);
+}
+
+/* Returns the line as a JSON string in a code block, with backticks replaced. Nothing else is
+ * markup there. */
+static json_t *escape_for_discord(const char *line)
+{
+    char text[LINE_MAX_BYTES + 8];
+    snprintf(text, sizeof text, "```\n%s\n```", line);
+    for (char *c = text + 4; *c != '\0' && *c != '\n'; c++)
+        *c = *c == '`' ? '\'' : *c;
+    return json_string(text);
+}
+
+/* Returns the line as a JSON string with an invisible word joiner after each '@' that could start a
+ * mention. Telegram finds @name in any text, unless a letter precedes it. */
+static json_t *escape_for_telegram(const char *line)
+{
+    char text[4 * LINE_MAX_BYTES], *end = text;
+    for (const char *at = line; *at; at++) {
+        *end++ = *at;
+        if (*at == '@' && (at == line || !isalnum((unsigned char)at[-1])))
+            end = stpcpy(end, "\xe2\x81\xa0");
+    }
+    *end = '\0';
+    return json_string(text);
+}
+
+/* --- request bodies --- */
+
+static json_t *make_webhook_body(const struct message *message)
+{
+    char time[UTC_TEXT_MAX], line[LINE_MAX_BYTES];
+    return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "version", 1,
+                     "id", message->id, "began", message->began, "kind", kinds[message->kind].name,
+                     "state", message->over ? "over" : "begins", "level", levels[message->level],
+                     "time", utc_text(message->time_ms, time), "moniker", message->who, "chain_id",
+                     message->chain_id, "headline", message_headline(message), "text",
+                     message->text, "line", message_line(message, line, sizeof line));
+}
+
+/* Returns an event for PagerDuty's Events API v2 that triggers an incident, or resolves it if the
+ * message is an end. */
+static json_t *make_pagerduty_event(const struct message *message, const char *key)
+{
+    char time[UTC_TEXT_MAX], line[SUMMARY_MAX];
+    const char *source = *message->who ? message->who : "stagger";
+    return json_pack("{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:{s:s}}}",
+                     "routing_key", key, "event_action", message->over ? "resolve" : "trigger",
+                     "dedup_key", message->began, "client", "stagger", "payload", "summary",
+                     message_line(message, line, sizeof line), "source", source, "severity",
+                     levels[message->level], "timestamp", utc_text(message->time_ms, time),
+                     "component", "validator", "group", message->chain_id, "class",
+                     kinds[message->kind].name, "custom_details", "text", message->text);
+}
+
+/* Returns the JSON body for the service `shape`, or NULL for the command. */
+static json_t *make_request_body(const struct message *message, enum message_shape shape,
+                                 const char *to)
+{
+    char line[LINE_MAX_BYTES];
+    message_line(message, line, sizeof line);
+    switch (shape) {
+    case SHAPE_WEBHOOK:
+        return make_webhook_body(message);
+    case SHAPE_SLACK:
+        return json_pack("{s:o, s:b, s:b}", "text", escape_for_slack(line), "mrkdwn", 0,
+                         "unfurl_links", 0);
+    case SHAPE_DISCORD:
+        return json_pack("{s:o, s:{s:[]}}", "content", escape_for_discord(line), "allowed_mentions",
+                         "parse");
+    case SHAPE_MATRIX:
+        return json_pack("{s:s, s:s, s:{}}", "msgtype", "m.text", "body", line, "m.mentions");
+    case SHAPE_TELEGRAM:
+        return json_pack("{s:s, s:o, s:{s:b}}", "chat_id", to, "text", escape_for_telegram(line),
+                         "link_preview_options", "is_disabled", 1);
+    case SHAPE_PAGERDUTY:
+        return make_pagerduty_event(message, to);
+    default:
+        return NULL;
+    }
+}
+
+char *message_body(const struct message *message, enum message_shape shape, const char *to)
+{
+    json_t *object = make_request_body(message, shape, to);
+    char *text = object ? json_dumps(object, JSON_COMPACT) : NULL;
+    json_decref(object);
+    assert(text);
+    return text;
+}

@@ -1,0 +1,35 @@
+#include "node/notify/notify.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <systemd/sd-daemon.h>
+#include <time.h>
+
+void notify_tell(const char *state)
+{
+    struct timespec now;
+    if (strcmp(state, "RELOADING=1") != 0) {
+        (void)sd_notify(0, state);
+        return;
+    }
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    (void)sd_notifyf(0, "%s\nMONOTONIC_USEC=%" PRId64, state,
+                     (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000);
+}
+
+static int on_watchdog(zloop_t *loop, int timer, void *owner)
+{
+    (void)loop, (void)timer, (void)owner;
+    notify_tell("WATCHDOG=1");
+    return 0;
+}
+
+void notify_watch(zloop_t *loop)
+{
+    uint64_t limit_us;
+    if (sd_watchdog_enabled(0, &limit_us) <= 0)
+        return;
+    size_t half_ms = (size_t)(limit_us / 2000);
+    zloop_timer(loop, half_ms ? half_ms : 1, 0, on_watchdog, NULL);
+    notify_tell("WATCHDOG=1");
+}

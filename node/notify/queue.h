@@ -1,0 +1,66 @@
+/* Decides which notifications the operator gets, and queues them durably until they are delivered.
+ *
+ *     agent: its concerns, at every change --> what differs from what was reported -----> queue --> sender.h
+ *                                                            |                                  |
+ *                                                            +------ DIR/messages, durable -----+
+ *
+ * The agent lists its current concerns. One message goes out when a concern has lasted a while, and
+ * one when it is over. Anything shorter than MESSAGES_SETTLE_MS is not reported. A concern that the
+ * agent cannot judge now, such as just after its start, stays as it was reported.
+ *
+ *   N1 A restart repeats no message: the file marks a request as begun before it leaves. If no
+ *      answer was seen, it is sent again only to PagerDuty and Matrix, which know it by its id.
+ *   N2 A receiver that fails gets its messages later, in order. The pauses grow from
+ *      MESSAGES_RETRY_MS to MESSAGES_RETRY_MAX_MS, or are as long as it asks for. The queue holds
+ *      MESSAGES_MAX, and the oldest makes room. A refused message is dropped only if the next one
+ *      is accepted at once: until then the key or the URL might be wrong.
+ *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
+ *      less urgent is not.
+ *   N4 Nothing here blocks, and nothing here decides anything for the agent.
+ */
+#ifndef STAGGER_NODE_NOTIFY_QUEUE_H
+#define STAGGER_NODE_NOTIFY_QUEUE_H
+
+#include <czmq.h>
+
+#include "coord/coord.h"
+#include "node/notify/receiver.h"
+
+#define MESSAGES_MAX 64
+#define MESSAGES_SETTLE_MS 5000
+#define MESSAGES_RETRY_MS 5000
+#define MESSAGES_RETRY_MAX_MS 600000
+
+struct messages_config {
+    zloop_t *loop; /* borrowed, as are the settings */
+    const struct settings *settings;
+    void *owner;
+    void (*say)(void *owner, enum coord_level level, const char *text); /* a line of the log */
+    /* Writes how a concern has ended into `text`, or "" if that is not known. Returns `text`. */
+    const char *(*ended)(void *owner, enum message_kind kind, const char *about,
+                         char text[MESSAGE_TEXT_MAX]);
+};
+
+struct messages;
+
+/* Creates the notifier and loads its queue. Returns NULL if no receiver is configured. Mistakes in
+ * [notify] are logged and are not fatal. */
+struct messages *messages_create(const struct messages_config *config);
+/* Waits up to two seconds for the answers to requests in flight, then frees the notifier. Must not
+ * be called while the loop runs. */
+void messages_destroy(struct messages **messages);
+
+/* Compares the current concerns with those already reported, and sends a message for each that has
+ * begun or ended. `moniker` and `chain_id` name the sender. */
+void messages_look(struct messages *messages, const char *moniker, const char *chain_id,
+                   const struct concerns *all);
+
+/* Returns the delay before a retry: the doubled backoff, or the receiver's `asked_ms` if that is
+ * longer. *pause_ms holds the backoff, and is 0 at first. */
+int64_t messages_wait_ms(int64_t *pause_ms, int64_t asked_ms);
+
+/* Writes into `text` which receiver is misconfigured or has been failing, and why. Returns false if
+ * none is. */
+MUST_CHECK bool messages_trouble(const struct messages *messages, char *text, size_t size);
+
+#endif

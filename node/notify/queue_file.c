@@ -1,0 +1,182 @@
+/* Reads and writes the notification state as JSON. */
+#include "node/notify/queue_file.h"
+
+#include <assert.h>
+#include <jansson.h>
+#include <openssl/rand.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/file.h"
+#include "node/base/json_value.h"
+#include "proto/base/encoding.h"
+
+#define FILE_NAME "messages"
+#define VERSION 1
+#define SIZE_MAX_BYTES ((size_t)1 << 20)
+
+void messages_file_clear(struct messages_file *file)
+{
+    for (uint32_t i = 0; i < file->count; i++)
+        free(file->queue[i]);
+    file->count = 0;
+}
+
+void messages_file_remove(struct messages_file *file, uint32_t place)
+{
+    free(file->queue[place]);
+    file->count--;
+    memmove(&file->queue[place], &file->queue[place + 1],
+            (file->count - place) * sizeof file->queue[0]);
+}
+
+/* --- reading, which ignores what a later release might add --- */
+
+static void copy_string_member(const json_t *object, const char *key, char *out, size_t size)
+{
+    snprintf(out, size, "%s", in_text(object, key));
+}
+
+/* Converts a JSON list of receiver names to a bit for each shape. Unknown names are ignored. */
+static uint32_t parse_shape_list(const json_t *list)
+{
+    uint32_t bits = 0;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
+            const char *name = json_string_value(json_array_get(list, i));
+            if (name && strcmp(name, message_shapes[shape]) == 0)
+                bits |= 1u << shape;
+        }
+    return bits;
+}
+
+/* Adds one stored entry to the reported concerns, unless its kind is unknown or the list is
+ * full. */
+static void load_reported_concern(struct messages_file *file, const json_t *object)
+{
+    enum message_kind kind = message_kind_of(in_text(object, "kind"));
+    if (kind >= MESSAGE_TEST || file->reported_count == REPORTED_MAX)
+        return;
+    struct reported_concern *reported = &file->reported[file->reported_count++];
+    reported->kind = kind;
+    reported->once = in_bool(object, "once");
+    copy_string_member(object, "id", reported->id, sizeof reported->id);
+    copy_string_member(object, "about", reported->about, sizeof reported->about);
+}
+
+/* Adds one stored message to the queue, unless its kind is unknown, no receiver is due, or the
+ * queue is full. */
+static void load_queued_message(struct messages_file *file, const json_t *object)
+{
+    enum message_kind kind = message_kind_of(in_text(object, "kind"));
+    uint32_t due = parse_shape_list(json_object_get(object, "due"));
+    if (kind >= MESSAGE_TEST || due == 0 || file->count == MESSAGES_MAX)
+        return;
+    struct queued_message *queued = file->queue[file->count++] = calloc(1, sizeof *queued);
+    assert(queued);
+    queued->due = due;
+    queued->begun = parse_shape_list(json_object_get(object, "begun")) & due;
+    struct message *message = &queued->message;
+    message->kind = kind;
+    message->level = message_level_of(in_text(object, "level"));
+    message->over = in_bool(object, "over");
+    message->time_ms = in_number(object, "time_ms");
+    copy_string_member(object, "id", message->id, sizeof message->id);
+    copy_string_member(object, "began", message->began, sizeof message->began);
+    copy_string_member(object, "who", message->who, sizeof message->who);
+    copy_string_member(object, "chain_id", message->chain_id, sizeof message->chain_id);
+    copy_string_member(object, "text", message->text, sizeof message->text);
+    message_clean(message);
+}
+
+/* Fills `file` from the stored JSON. Returns false if its version or structure is wrong. */
+static bool load_file_content(struct messages_file *file, const json_t *object)
+{
+    json_int_t next = in_number(object, "next");
+    const json_t *reported = json_object_get(object, "told"),
+                 *queue = json_object_get(object, "queue");
+    copy_string_member(object, "name", file->name, sizeof file->name);
+    if (in_number(object, "version") != VERSION || !*file->name || next < 1 ||
+        !json_is_array(reported) || !json_is_array(queue))
+        return false;
+    file->next = (uint64_t)next;
+    for (size_t i = 0; i < json_array_size(reported); i++)
+        load_reported_concern(file, json_array_get(reported, i));
+    for (size_t i = 0; i < json_array_size(queue); i++)
+        load_queued_message(file, json_array_get(queue, i));
+    return true;
+}
+
+/* Resets `file` to empty, with a new random name so that message ids do not repeat. */
+static void init_empty_file(struct messages_file *file)
+{
+    uint8_t random_bytes[6];
+    *file = (struct messages_file){.next = 1};
+    int ok = RAND_bytes(random_bytes, sizeof random_bytes);
+    assert(ok == 1);
+    hex_encode(random_bytes, sizeof random_bytes, file->name);
+}
+
+bool messages_file_read(struct messages_file *file, const char *dir, struct fault *fault)
+{
+    bool missing = false;
+    size_t size = 0;
+    init_empty_file(file);
+    char *text = malloc(SIZE_MAX_BYTES);
+    assert(text);
+    bool got = file_load(dir, FILE_NAME, text, SIZE_MAX_BYTES, &size, &missing, fault);
+    json_t *object = got ? json_loadb(text, size, 0, NULL) : NULL;
+    free(text);
+    if (!got)
+        return missing;
+    bool ok = load_file_content(file, object);
+    json_decref(object);
+    if (ok)
+        return true;
+    messages_file_clear(file);
+    init_empty_file(file);
+    return fault_set(fault, "%.200s/" FILE_NAME " is damaged: alerts may be sent again", dir);
+}
+
+/* --- writing --- */
+
+/* Converts a bit for each shape to a JSON list of receiver names. */
+static json_t *make_shape_list(uint32_t bits)
+{
+    json_t *list = json_array();
+    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
+        if (bits >> shape & 1)
+            json_array_append_new(list, json_string(message_shapes[shape]));
+    return list;
+}
+
+static json_t *make_queued_message_json(const struct queued_message *queued)
+{
+    const struct message *m = &queued->message;
+    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:o, s:o}", "kind",
+                     message_kind_name(m->kind), "id", m->id, "began", m->began, "level",
+                     message_level_name(m->level), "over", m->over, "time_ms",
+                     (json_int_t)m->time_ms, "who", m->who, "chain_id", m->chain_id, "text",
+                     m->text, "due", make_shape_list(queued->due), "begun",
+                     make_shape_list(queued->begun));
+}
+
+static json_t *make_file_json(const struct messages_file *file)
+{
+    json_t *reported = json_array(), *queue = json_array();
+    for (uint32_t i = 0; i < file->reported_count; i++) {
+        const struct reported_concern *one = &file->reported[i];
+        json_array_append_new(reported, json_pack("{s:s, s:s, s:s, s:b}", "kind",
+                                                  message_kind_name(one->kind), "id", one->id,
+                                                  "about", one->about, "once", one->once));
+    }
+    for (uint32_t i = 0; i < file->count; i++)
+        json_array_append_new(queue, make_queued_message_json(file->queue[i]));
+    return json_pack("{s:i, s:s, s:I, s:o, s:o}", "version", VERSION, "name", file->name, "next",
+                     (json_int_t)file->next, "told", reported, "queue", queue);
+}
+
+bool messages_file_write(const struct messages_file *file, const char *dir, struct fault *fault)
+{
+    return json_save(dir, FILE_NAME, make_file_json(file), fault);
+}

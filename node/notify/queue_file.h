@@ -1,0 +1,46 @@
+/* The file DIR/messages, which stores what has been reported and what waits for delivery
+ * (node/journal/code.h has its format). Only queue.c uses it. */
+#ifndef STAGGER_NODE_NOTIFY_QUEUE_FILE_H
+#define STAGGER_NODE_NOTIFY_QUEUE_FILE_H
+
+#include "node/notify/queue.h"
+
+#define REPORTED_MAX 32
+
+/* A concern that has been reported and is not over. */
+struct reported_concern {
+    enum message_kind kind;
+    bool once;
+    int64_t gone_ms; /* since when it is absent; 0: it is present; not stored */
+    char id[MESSAGE_NAME_MAX];
+    char about[MESSAGE_ABOUT_MAX];
+};
+
+struct queued_message {
+    struct message message;
+    uint32_t due;     /* a bit for each receiver that has yet to get it */
+    uint32_t begun;   /* those of them that might have it, with no answer yet */
+    uint32_t refused; /* those that refused it, and get the next one first; not stored */
+};
+
+struct messages_file {
+    char name[20]; /* random, chosen when the file is created; ids are NAME-NUMBER */
+    uint64_t next;
+    struct reported_concern reported[REPORTED_MAX];
+    uint32_t reported_count;
+    struct queued_message *queue[MESSAGES_MAX]; /* owned, the oldest first */
+    uint32_t count;
+};
+
+/* Loads the file, or starts an empty one if it is missing. If it cannot be read, it also starts an
+ * empty one, but returns false with a fault. */
+MUST_CHECK bool messages_file_read(struct messages_file *file, const char *dir,
+                                   struct fault *fault);
+MUST_CHECK bool messages_file_write(const struct messages_file *file, const char *dir,
+                                    struct fault *fault);
+/* Frees all queued messages. */
+void messages_file_clear(struct messages_file *file);
+/* Removes and frees the queued message at the index `place`. */
+void messages_file_remove(struct messages_file *file, uint32_t place);
+
+#endif

@@ -1,0 +1,122 @@
+/* Runs the hooks and commands that the settings hold (runtime_run()). */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/wake.h"
+#include "node/runtime/internal.h"
+#include "node/runtime/hook_variables.h"
+#include "proto/base/shown.h"
+
+const struct hooks runtime_step_hooks[] = {
+    [STEP_NONE] = {"health", SETTING_COUNT, SETTING_COUNT},
+    [STEP_STOP] = {"stop", SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_STOP},
+    [STEP_REINIT] = {"reinit", SETTING_HOOKS_PRE_REINIT, SETTING_HOOKS_POST_REINIT},
+    [STEP_START] = {"start", SETTING_HOOKS_PRE_START, SETTING_HOOKS_POST_START},
+    [STEP_RESTORE] = {"restore", SETTING_COUNT, SETTING_COUNT},
+};
+const struct hooks runtime_export_hooks = {"export", SETTING_HOOKS_PRE_EXPORT,
+                                           SETTING_HOOKS_POST_EXPORT};
+
+/* Reports a line of the command's output as progress, and remembers it as the likely reason for a failure. */
+static void on_run_line(void *owner, const char *text)
+{
+    struct run *run = owner;
+    const struct setting_row *row = setting_row(run->setting);
+    if (*text)
+        text_fit(run->line, sizeof run->line, "%s", text);
+    runtime_progress(run->runtime, -1, "%s.%s: %s", row->section, row->key, text);
+}
+
+static void record_run_result(struct run *run, bool ok, const char *text)
+{
+    const struct setting_row *row = setting_row(run->setting);
+    run->errand = NULL;
+    run->ok = ok;
+    bool why = !ok && run->line[0];
+    snprintf(run->text, sizeof run->text, "%s.%s: %s%s%s", row->section, row->key, text,
+             why ? ": " : "", why ? run->line : "");
+}
+
+/* The result is copied first, because done() can start the next command in the same struct. */
+void runtime_tell_run(struct run *run)
+{
+    char text[RUNTIME_TEXT_MAX];
+    runtime_run_done *done = run->done;
+    memcpy(text, run->text, sizeof text);
+    run->due = false;
+    run->done = NULL;
+    done(run->driver, run->ok, text);
+}
+
+static void on_run_done(void *owner, bool ok, const char *text)
+{
+    record_run_result(owner, ok, text);
+    runtime_tell_run(owner);
+}
+
+/* Adds the STAGGER_TURN_ variables for a hook or command. `job` is NULL for a health check. */
+static void build_run_environment(const struct runtime *runtime, const struct run *run,
+                                  const struct runtime_job *job, struct variables *variables)
+{
+    bool exports =
+        run->setting == runtime_export_hooks.pre || run->setting == runtime_export_hooks.post;
+    const struct hooks *step = &runtime_export_hooks;
+    if (!exports)
+        step = &runtime_step_hooks[job ? job->step : STEP_NONE];
+    const char *hook = "";
+    if (run->setting == step->pre)
+        hook = "pre";
+    else if (run->setting == step->post)
+        hook = "post";
+    bool back = job && job->back && job->step == STEP_REINIT && !*hook;
+    variables_turn(variables, runtime->config.facts,
+                   back ? runtime_step_hooks[STEP_RESTORE].name : step->name, hook,
+                   job ? job->target : runtime->target, runtime->previous);
+    if (job && job->upgrade) /* a plan with a height keeps its name, which is its folder's */
+        variables_escape(variables, "STAGGER_TURN_TARGET");
+    if (runtime_traits(runtime)->keeps_tree)
+        variables_escape(variables, "STAGGER_TURN_PREVIOUS");
+}
+
+/* Starts a hook or command as a child process. Returns NULL with a fault. */
+static struct errand *start_run(struct run *run, char **words, const struct runtime_job *job,
+                                struct fault *fault)
+{
+    const struct runtime *runtime = run->runtime;
+    struct variables variables = {.count = 0};
+    build_run_environment(runtime, run, job, &variables);
+    const struct errand_config config = {
+        .loop = runtime->config.loop,
+        .argv = words,
+        .environment = variables.list,
+        .timeout_ms = settings_ms(runtime->config.settings, SETTING_HOOKS_TIMEOUT),
+        .dir = runtime->dir,
+        .output = "commands.log",
+        .mark = job ? "command.pid" : NULL,
+        .as_agent = true,
+        .owner = run,
+        .line = job ? on_run_line : NULL,
+        .done = on_run_done,
+    };
+    return errand_run(&config, fault);
+}
+
+void runtime_run(struct runtime *runtime, enum setting setting, const struct runtime_job *job,
+                 runtime_run_done *done, void *driver)
+{
+    struct run *run = &runtime->runs[job ? 0 : 1];
+    struct fault fault = {""};
+    const char *text = settings_text(runtime->config.settings, setting);
+    assert(!run->done);
+    *run = (struct run){.runtime = runtime, .setting = setting, .done = done, .driver = driver};
+    char **words = text ? settings_words(text, &fault) : NULL;
+    run->errand = words ? start_run(run, words, job, &fault) : NULL;
+    free(words);
+    if (run->errand)
+        return;
+    record_run_result(run, !text, text ? fault.text : "nothing to do");
+    run->due = true;
+    wake_set(runtime->wake, 0);
+}

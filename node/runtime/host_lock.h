@@ -1,0 +1,38 @@
+/* The lock that lets only one stagger on a host work on a node at a time. Commands that people run by hand can share it.
+ *
+ *     this agent's turn -- hold_take() --> the node's home, locked --> its steps --> hold_end(): the node is up again
+ *     another agent ----------------------------+ --> "another stagger works on this node (pid 4711)": it waits
+ *     `stagger backup` -- hold_share() ---------+ --> the same: it refuses. In a maintenance, which the agent shares, it works
+ *
+ * The lock is on the home (node/base/lock.h). So it does not depend on the agent's folder or driver, is visible through a container's
+ * mounts, needs no write access, and ends with its holder. An agent also checks it before it restarts a node, which might be down for
+ * someone's work. If the home is unknown or unreadable, no holder is seen; `stagger run --check-config` reports that. */
+#ifndef STAGGER_NODE_RUNTIME_HOST_LOCK_H
+#define STAGGER_NODE_RUNTIME_HOST_LOCK_H
+
+#include "node/base/lock.h"
+
+#define HOLD_AGAIN_MS 500 /* between two checks whether it is still held */
+
+struct hold {
+    const char *home; /* borrowed; NULL: none is known */
+    uid_t agent_user; /* who might not be able to write to the home; 0: not known */
+    struct folder_lock lock;
+    char text[100]; /* who has it, when that is another */
+};
+
+/* Returns a lock that is not taken yet. Both arguments can be NULL. */
+struct hold hold_prepare(const char *home, const char *agent_dir);
+
+/* Takes the lock exclusively; it can be ours already. Returns false if another process holds or shares it. */
+bool hold_take(struct hold *hold);
+/* Takes the lock shared, for work by hand. Returns false if another process holds it exclusively. */
+bool hold_share(struct hold *hold);
+/* Releases the lock. */
+void hold_end(struct hold *hold);
+/* Releases the lock, and returns false if another process has it now. */
+bool hold_pass(struct hold *hold);
+/* Returns whether the lock is free or ours. */
+bool hold_is_free(const struct hold *hold);
+
+#endif

@@ -1,0 +1,123 @@
+#include "node/runtime/node_progress.h"
+
+#include <ctype.h>
+#include <czmq.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/lock.h"
+#include "proto/base/process.h"
+
+#define LOOK_MS 5000
+#define SHARE 20 /* a node that merely waits uses less than this part of a processor */
+#define PATH_ROOM 4096
+
+/* Returns the CPU ticks of all processes in the session of `pid`, since the node can be a child of a script or of cosmovisor. */
+static uint64_t sum_session_ticks(int pid)
+{
+    long session = pid > 0 ? getsid(pid) : -1;
+    DIR *LISTED processes = session > 0 ? opendir("/proc") : NULL;
+    char path[300];
+    uint64_t all = 0;
+    for (const char *name; (name = disk_next(processes)) != NULL;) {
+        struct process_stat about;
+        snprintf(path, sizeof path, "/proc/%s/stat", name);
+        if (isdigit((unsigned char)*name) && process_stat(path, &about) && about.session == session)
+            all += about.ticks;
+    }
+    return all;
+}
+
+static int64_t read_mtime_ns(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0
+               ? (int64_t)about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec
+               : 0;
+}
+
+/* Returns the latest time that changed() gives for the folder's entries with this extension; 0 if there are none. */
+static int64_t find_latest_change(const char *folder, const char *ending,
+                                  int64_t (*changed)(const char *))
+{
+    char path[PATH_ROOM];
+    int64_t latest = 0, at;
+    DIR *LISTED all = opendir(folder);
+    for (const char *name; (name = disk_next(all)) != NULL;) {
+        const char *end = strrchr(name, '.');
+        if (!end || strcmp(end, ending) != 0 ||
+            snprintf(path, sizeof path, "%s/%s", folder, name) >= (int)sizeof path)
+            continue;
+        at = changed(path);
+        latest = at > latest ? at : latest;
+    }
+    return latest;
+}
+
+/* Returns when a database last got a new file or wrote to its log, in nanoseconds. */
+static int64_t find_database_mtime(const char *path)
+{
+    int64_t folder = read_mtime_ns(path), log = find_latest_change(path, ".log", read_mtime_ns);
+    return folder > log ? folder : log;
+}
+
+/* Returns when any database in HOME/data last changed, in nanoseconds; 0 if that is unknown. */
+static int64_t find_data_mtime(const char *home)
+{
+    char data[PATH_ROOM];
+    return home && snprintf(data, sizeof data, "%s/data", home) < (int)sizeof data
+               ? find_latest_change(data, ".db", find_database_mtime)
+               : 0;
+}
+
+/* Finds the node by the lock of one of its databases, which /proc/locks shows to every user. Returns 0 if none is held. */
+static int find_pid_by_lock(const char *home)
+{
+    char path[PATH_ROOM];
+    struct stat about;
+    int pid = 0;
+    snprintf(path, sizeof path, "%s/data", home);
+    DIR *LISTED all = opendir(path);
+    for (const char *name; pid <= 0 && (name = disk_next(all)) != NULL;) {
+        snprintf(path, sizeof path, "%s/LOCK", name);
+        if (fstatat(dirfd(all), path, &about, 0) == 0)
+            pid = lock_find_holder(&about, false);
+    }
+    return pid;
+}
+
+bool works_holds_databases(const char *home)
+{
+    return find_pid_by_lock(home) > 0;
+}
+
+/* Returns the CPU ticks of the process that has locked the databases. It counts alone, since it might share its session with anything. */
+static uint64_t read_lock_holder_ticks(const char *home)
+{
+    char path[64];
+    struct process_stat about;
+    snprintf(path, sizeof path, "/proc/%d/stat", home ? find_pid_by_lock(home) : 0);
+    return process_stat(path, &about) ? about.ticks : 0;
+}
+
+bool works_look(struct works *works, int pid, const char *home)
+{
+    int64_t now_ms = zclock_mono(), passed_ms = now_ms - works->looked_ms;
+    bool first = works->looked_ms == 0;
+    if (!first && passed_ms < LOOK_MS)
+        return works->works;
+    uint64_t ticks = pid > 0 ? sum_session_ticks(pid) : read_lock_holder_ticks(home);
+    int64_t written = find_data_mtime(home);
+    int64_t used_ms = (int64_t)(ticks - works->ticks) * 1000 / sysconf(_SC_CLK_TCK);
+    works->works =
+        first || written != works->written || (ticks > works->ticks && used_ms * SHARE > passed_ms);
+    works->looked_ms = now_ms;
+    works->ticks = ticks;
+    works->written = written;
+    return works->works;
+}

@@ -1,0 +1,238 @@
+/* Detects automatic jobs that reboot the host or restart the node. */
+#include "node/setup/auto_updates.h"
+
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "node/base/launch.h"
+#include "node/setup/unit.h"
+#include "node/setup/shell_words.h"
+
+#define DNF "/etc/dnf/automatic.conf"
+
+/* Copies the value of the last uncommented assignment to `name`, up to ';'. Leaves `out` as it is
+ * if there is none. */
+static void find_last_assignment(const char *text, const char *name, char out[HOST_WORD_MAX])
+{
+    for (const char *line = text; line; line = strchr(line, '\n')) {
+        line += strspn(line, " \t\r\n");
+        const char *end = line + strcspn(line, "\n"), *at = strstr(line, name);
+        const char *value = at ? at + strlen(name) : NULL;
+        if (*line == '#' || strncmp(line, "//", 2) == 0 || !at || at >= end ||
+            !strchr(" \t\"='}", *value))
+            continue;
+        value += strspn(value, " \t\"='}");
+        snprintf(out, HOST_WORD_MAX, "%.*s", (int)strcspn(value, "\"'; \t\n"), value);
+    }
+}
+
+static bool is_yes(const char *value)
+{
+    static const char *const words[] = {"true", "1", "yes", "on", "enable", "with"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcasecmp(value, words[i]) == 0)
+            return true;
+    return false;
+}
+
+/* Copies the last value of `name` in the files that match the pattern, if there is one. */
+static void read_setting_from_files(const struct host *host, const char *pattern, const char *name,
+                                    char value[HOST_WORD_MAX])
+{
+    json_t *files = host_texts(host, pattern), *text;
+    const char *path;
+    json_object_foreach(files, path, text)
+        find_last_assignment(json_string_value(text), name, value);
+    json_decref(files);
+}
+
+static bool apt_reboots(const struct host *host)
+{
+    char value[HOST_WORD_MAX] = "";
+    read_setting_from_files(host, "/etc/apt/apt.conf.d/*", "Automatic-Reboot", value);
+    return is_yes(value);
+}
+
+static bool dnf_reboots(const struct host *host)
+{
+    char value[HOST_WORD_MAX] = "";
+    read_setting_from_files(host, DNF, "reboot", value);
+    return strncmp(value, "when-", 5) == 0;
+}
+
+static bool coreos_reboots(const struct host *host)
+{
+    char value[HOST_WORD_MAX] = "";
+    read_setting_from_files(host, "/etc/zincati/config.d/*.toml", "strategy", value);
+    return strcmp(value, "fleet_lock") != 0 &&
+           host_has(host, "/usr/lib/systemd/system/zincati.service");
+}
+
+static bool podman_updates(const struct host *host)
+{
+    return host_has(host, "/etc/systemd/system/timers.target.wants/podman-auto-update.timer");
+}
+
+const struct upkeep upkeep_list[] = {
+    {"unattended-upgrades reboots this host", apt_reboots, false,
+     "echo 'Unattended-Upgrade::Automatic-Reboot \"false\";' | sudo tee /etc/apt/apt.conf.d/zz-stagger",
+     "; `sudo stagger setup --reboot-required /run/reboot-required` has the agent do it in its turn"},
+    {"dnf-automatic reboots this host", dnf_reboots, false,
+     "sudo sed -i 's/^reboot *=.*/reboot = never/' " DNF, ""},
+    {"zincati reboots this host for updates", coreos_reboots, false,
+     "sudo mkdir -p /etc/zincati/config.d && printf '%s\\n' '[updates]' 'strategy = \"fleet_lock\"' '[updates.fleet_lock]' 'base_url = \"http://127.0.0.1:26680/\"' | "
+     "sudo tee /etc/zincati/config.d/95-stagger.toml && sudo systemctl restart zincati",
+     "; `sudo stagger setup --web-listen 127.0.0.1:26680 --web-fleet-lock local` has the agent answer it in its turn"},
+    {"podman-auto-update restarts containers for new images", podman_updates, true,
+     "sudo systemctl disable --now podman-auto-update.timer", ""},
+    {0}};
+
+/* Whether a rule is about it: $nrconf{override_rc}{qr(^gaiad)} = 0; */
+static bool has_needrestart_override(const char *text, const char *stem)
+{
+    char rule[HOST_WORD_MAX + 8];
+    snprintf(rule, sizeof rule, "qr(^%s", stem);
+    return strstr(text, rule) != NULL;
+}
+
+bool upkeep_restarts(const struct host *host, const char *unit, char stem[HOST_WORD_MAX])
+{
+    static const char *const places[] = {"/etc/needrestart/needrestart.conf",
+                                         "/etc/needrestart/conf.d/*.conf"};
+    char mode[HOST_WORD_MAX] = "";
+    bool spared = false;
+    snprintf(stem, HOST_WORD_MAX, "%.*s", (int)strcspn(unit, "@."), unit);
+    for (size_t p = 0; p < sizeof places / sizeof *places; p++) {
+        json_t *files = host_texts(host, places[p]), *text;
+        const char *path;
+        json_object_foreach(files, path, text)
+        {
+            find_last_assignment(json_string_value(text), "$nrconf{restart", mode);
+            spared = spared || has_needrestart_override(json_string_value(text), stem);
+        }
+        json_decref(files);
+    }
+    return *stem && !spared && strcmp(mode, "l") != 0 && host_has(host, "/usr/sbin/needrestart");
+}
+
+/* --- cron --- */
+
+/* Returns whether a command line reboots the host or restarts the node. "@reboot" is a time, and
+ * `stagger reboot` waits for its turn. Modifies `line`. */
+static bool does_line_restart_node(char *line, const struct host_node *node)
+{
+    bool reboots = false, shuts = false, again = false, restarts = false, named = false;
+    char *rest = NULL;
+    if (line[strspn(line, " \t")] == '#')
+        return false;
+    for (char *word = strtok_r(line, " \t\r\"'`;&|()", &rest); word;
+         word = strtok_r(NULL, " \t\r\"'`;&|()", &rest)) {
+        const char *name = launch_name(word);
+        if (strcmp(name, "stagger") == 0)
+            return false;
+        reboots = reboots || strcmp(name, "reboot") == 0;
+        shuts = shuts || strcmp(name, "shutdown") == 0;
+        again = again || strcmp(name, "-r") == 0;
+        restarts = restarts || strcmp(name, "restart") == 0;
+        named =
+            named || (node && (strcmp(name, node->container) == 0 || unit_is(name, node->unit)));
+    }
+    return reboots || (shuts && again) || (restarts && named);
+}
+
+uint32_t upkeep_cron(const struct host *host, const struct host_node *node,
+                     char file[HOST_PATH_MAX])
+{
+    static const char *const places[] = {"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/*",
+                                         "/var/spool/cron/crontabs/*"};
+    uint32_t number = 0;
+    for (size_t p = 0; !number && p < sizeof places / sizeof *places; p++) {
+        json_t *files = host_texts(host, places[p]), *text;
+        const char *path;
+        json_object_foreach(files, path, text)
+        {
+            char *lines = strdup(json_string_value(text)), *next;
+            uint32_t count = 1;
+            for (char *line = lines; !number && line; line = next, count++) {
+                next = strchr(line, '\n');
+                if (next)
+                    *next++ = '\0';
+                number = does_line_restart_node(line, node) ? count : 0;
+            }
+            free(lines);
+            if (number) {
+                snprintf(file, HOST_PATH_MAX, "%s", path + strlen(host->root));
+                break;
+            }
+        }
+        json_decref(files);
+    }
+    return number;
+}
+
+/* --- systemd --- */
+
+static bool does_service_restart_node(const struct host *host, const char *name,
+                                      const struct host_node *node)
+{
+    static const char key[] = "ExecStart";
+    struct unit unit;
+    bool restarts = false;
+    if (!unit_read(host, name, &unit))
+        return false;
+    for (size_t i = 0; !restarts && i < json_array_size(unit.lines); i++) {
+        char *line = strdup(in_list(unit.lines, i));
+        restarts =
+            line && strncmp(line, key, strlen(key)) == 0 && does_line_restart_node(line, node);
+        free(line);
+    }
+    unit_clear(&unit);
+    return restarts;
+}
+
+/* What a timer starts: Unit=, or the service of its name. */
+static void find_timer_service(const struct host *host, const char *timer,
+                               char service[HOST_WORD_MAX])
+{
+    static const char *const folders[] = {UNIT_FOLDERS};
+    char path[HOST_PATH_MAX], *text = NULL;
+    for (size_t i = 0; !text && i < sizeof folders / sizeof *folders; i++) {
+        snprintf(path, sizeof path, "%s/%s", folders[i], timer);
+        text = host_text(host, path);
+    }
+    snprintf(service, HOST_WORD_MAX, "%.*s.service", (int)(strlen(timer) - strlen(".timer")),
+             timer);
+    if (text)
+        find_last_assignment(text, "Unit", service);
+    free(text);
+}
+
+bool upkeep_timer(const struct host *host, const struct host_node *node, char timer[HOST_WORD_MAX])
+{
+    char path[HOST_PATH_MAX];
+    glob_t found;
+    bool restarts = false;
+    host_path(host, "/etc/systemd/system/timers.target.wants/*.timer", path);
+    size_t count = glob(path, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
+    for (size_t i = 0; !restarts && i < count; i++) {
+        char service[HOST_WORD_MAX];
+        snprintf(timer, HOST_WORD_MAX, "%s", strrchr(found.gl_pathv[i], '/') + 1);
+        find_timer_service(host, timer, service);
+        restarts = does_service_restart_node(host, service, node);
+    }
+    globfree(&found);
+    return restarts;
+}
+
+bool upkeep_ends(const struct host *host, const char *name, char after[HOST_WORD_MAX])
+{
+    struct unit unit;
+    after[0] = '\0';
+    if (!*name || !unit_read(host, name, &unit))
+        return false;
+    snprintf(after, HOST_WORD_MAX, "%s", unit_value(&unit, "RuntimeMaxSec"));
+    unit_clear(&unit);
+    return *after && strcmp(after, "infinity") != 0;
+}

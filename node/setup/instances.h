@@ -1,0 +1,25 @@
+/* Several validators on one host: which configuration is whose.
+ *
+ *     /etc/stagger/agent.conf    unit = gaiad.service     the first agent's
+ *     /etc/stagger/juno-1.conf   home = /var/lib/juno/.juno  another one's, with a service of its own (service.h)
+ */
+#ifndef STAGGER_NODE_SETUP_INSTANCES_H
+#define STAGGER_NODE_SETUP_INSTANCES_H
+
+#include "node/setup/host.h"
+#include "node/settings/settings.h"
+
+/* Returns whether the configuration is for this node and no other. */
+bool several_is_of(const struct settings *settings, const struct host_node *node);
+
+/* Finds this node's configuration in the folder of `installed`, and writes its path. Returns false
+ * if it has none. */
+bool several_find(const struct host *host, const char *installed, const struct host_node *node,
+                  char config[HOST_PATH_MAX]);
+
+/* Writes an unused path for the node's configuration, named after its chain, unit, container or
+ * binary. */
+void several_name(const struct host *host, const char *installed, const struct host_node *node,
+                  char config[HOST_PATH_MAX]);
+
+#endif

@@ -1,0 +1,27 @@
+/* What an agent gets from the program that runs it: the service (`stagger run`), or a command for a
+ * single upgrade. */
+#ifndef STAGGER_NODE_STATE_CONFIG_H
+#define STAGGER_NODE_STATE_CONFIG_H
+
+#include <czmq.h>
+
+#include "coord/coord.h"
+#include "node/settings/settings.h"
+
+struct agent_config {
+    zloop_t *loop;                   /* borrowed */
+    const struct settings *settings; /* borrowed */
+    /* Sends a state to the service manager: "READY=1", "STATUS=...". It can be NULL. */
+    void (*notify)(void *owner, const char *state);
+    /* Logs a line of at least the level that agent.log asks for. It can be NULL. */
+    void (*say)(void *owner, enum coord_level level, const char *text);
+    /* Asks for the agent to be destroyed and created again once its handlers have returned, as
+     * after an upgrade. */
+    void (*anew)(void *owner);
+    /* If too few others can compare this node's genesis, it is started only after the operator
+     * confirms it with "trust". */
+    bool vouches;
+    void *owner;
+};
+
+#endif

@@ -1,0 +1,125 @@
+/* What the guard (node/guard/guard.h) knows about the agent's own node. All of it starts as zero,
+ * and times that end in _ms are from zclock_mono(). */
+#ifndef STAGGER_NODE_STATE_GUARD_STATE_H
+#define STAGGER_NODE_STATE_GUARD_STATE_H
+
+#include <jansson.h>
+
+#include "coord/start.h"
+#include "coord/verdict.h"
+#include "node/driver/node_log.h"
+#include "node/runtime/runtime.h"
+#include "node/home/signing_state.h"
+#include "node/runtime/node_progress.h"
+
+#define GUARD_FAILED_MAX 8
+#define GUARD_HASH_MAX 64
+
+/* The height that someone else reports. */
+struct height_report {
+    uint64_t height;
+    int64_t heard_ms; /* 0: never */
+    int64_t since_ms; /* when it reached this height */
+    bool has_risen;   /* it got there by rising */
+};
+
+/* Whether the node's height rises, compared with the heights that others report. */
+struct guarded_progress {
+    bool answers, catches_up;
+    uint64_t height;   /* the latest that the node has shown */
+    int64_t height_ms; /* when it first showed that height */
+    int64_t rose_ms;   /* when it last rose; 0: it has not since the node's start */
+    struct height_report peers, others; /* the node's peers; the nodes of chain.others */
+    uint64_t peers_ticket, others_ticket;
+    int64_t asked_ms;
+    int64_t idle_ms;   /* how long its config.toml lets the chain wait for transactions */
+    int64_t config_ms; /* when that was read */
+};
+
+/* Why the node does not work. The cause stays until the node's height rises, or a different version
+ * is installed. */
+struct guarded_cause {
+    struct failure_line line;
+    uint64_t height; /* of the node then */
+    uint32_t exits;  /* since its height last rose */
+    char last_exit[RUNTIME_TEXT_MAX];
+    /* These serve the search for the cause. */
+    struct node_log log;
+    struct log_position since, next_since;
+    uint64_t seen_height, falls;
+    int64_t read_ms;
+    uint64_t ticket;
+    uint64_t app_height;
+    uint8_t app_hash[GUARD_HASH_MAX];
+    size_t app_hash_size;
+};
+
+/* The highest signing state that the agent has seen (coord/start.h). */
+struct guarded_signing {
+    struct signing_state copy; /* without content: there is none */
+    struct signing_owner owner;
+    bool is_final, has_chain_halted;
+    struct height seen_block; /* the chain's latest one when the copy was read, */
+    struct instant seen_time; /* and its time */
+    bool is_put_back;         /* the copy was restored, and the node has signed nothing since */
+    json_t *replaced;         /* the file before that; NULL: it was missing */
+    bool needs_restart;       /* the node runs on a state that no longer counts */
+    /* These serve the reading of the node's file. */
+    char *path; /* NULL: it is not guarded */
+    int64_t found_ms, read_ms;
+    bool was_down, was_stopped;
+    bool is_file_lower;      /* than the copy, at the latest reading */
+    uint64_t down_height;    /* of the chain when the node was first seen down */
+    uint64_t made_up_height; /* in the state file of a version on trial; 0: none was seen */
+};
+
+enum trial_stage {
+    TRIAL_NONE,
+    TRIAL_BEGUN,     /* the node is stopped for a change */
+    TRIAL_INSTALLED, /* the new version is there, or a part of it */
+    TRIAL_RETURNING, /* it is given up, and the previous one is not back yet */
+};
+
+/* The stored state of a version's trial. It outlasts turns, maintenances and restarts of the
+ * agent. */
+struct trial_record {
+    enum trial_stage stage;
+    char version[RUNTIME_TARGET_MAX]; /* "" for a plain restart */
+    struct verdict_account account;
+    struct instant
+        jailed_until; /* as the chain had it when the budget was fixed; each jail changes it */
+    bool has_signed_last;
+    struct height counted;      /* the latest block in the account */
+    struct instant counted_at;  /* blocks are estimated from here on */
+    struct instant counts_from; /* earlier blocks are not counted */
+    struct instant rests_since; /* a maintenance has begun; 0: there is none */
+    enum backup_health health;  /* of the node before the change */
+    bool is_waived;             /* the operator wants no budget for the next change */
+    bool wants_return;          /* the operator has asked for the previous version */
+    uint64_t last_height; /* of an upgrade, after which no version returns; 0: none is known */
+    char failed[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX]; /* versions, the latest first */
+};
+
+struct guarded_trial {
+    struct trial_record record;
+    bool is_loaded, is_unsaved;
+    int64_t saved_ms;
+    struct verdict_evidence evidence;
+    enum verdict verdict;
+    uint64_t unseen;
+    struct works works;
+    uint64_t falls;
+    struct instant
+        signs_since; /* in blocks of a time when no agent ran; 0: it did not sign the latest */
+    bool is_proven;  /* by those */
+};
+
+struct guarded {
+    struct guarded_progress progress;
+    struct guarded_cause cause;
+    struct guarded_signing signing;
+    struct guarded_trial trial;
+    enum start_answer answer; /* to the latest question whether the node can start */
+};
+
+#endif

@@ -1,0 +1,207 @@
+/* Answers the questions about the agent's state that several of its parts have. */
+#include "node/state/state.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define IDLE_CHAIN_MS 660000 /* a chain without empty blocks makes one every ten minutes */
+#define TX_BLOCK_MS 30000    /* a transaction causes a block within this time on any chain */
+#define STILL_BLOCKS 5
+
+/* Without a chain, the slashing rules count as known, and as having no limit. */
+const struct chain_facts *agent_facts(const struct agent *agent)
+{
+    static const struct chain_facts none = {.patience = {.known = true}};
+    return agent->chain ? chain_facts(agent->chain) : &none;
+}
+
+const struct feed_own *agent_own(const struct agent *agent)
+{
+    static const struct feed_own none = {.answers = false};
+    return agent->feed ? feed_own(agent->feed) : &none;
+}
+
+bool agent_is_ready(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    return agent->turn.started && agent->follow.ready && view &&
+           view_pulse(view, view_head(view)) != NULL;
+}
+
+const struct draw *agent_draw(const struct agent *agent)
+{
+    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
+    return view ? view_draw(view, charter_boundary(view_charter(view), view_head(view))) : NULL;
+}
+
+bool agent_in_set(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    return view_in_set(view, agent->core.self, height_after(view_head(view), 1));
+}
+
+bool agent_is_away(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool stops = settings_watches_only(agent->settings) && m->step == STEP_STOP && agent->runtime &&
+                 runtime_traits(agent->runtime)->starts;
+    return m->state == COORD_OFFLINE && !stops;
+}
+
+bool agent_is_ours(const struct agent *agent, const uint8_t address[ADDRESS_SIZE])
+{
+    static const uint8_t untold[ADDRESS_SIZE];
+    return memcmp(address, agent->self.validator, ADDRESS_SIZE) == 0 ||
+           memcmp(address, untold, ADDRESS_SIZE) == 0;
+}
+
+bool agent_follows(const struct agent *agent)
+{
+    return agent_is_ready(agent) && !agent->follow.blind && !agent->voice.waiting_for[0];
+}
+
+/* Returns the core's stored state of turns, or the journal's before the core has started. Returns
+ * NULL if there is neither. */
+static const struct coord_memory *find_turn_memory(const struct agent *agent)
+{
+    if (agent->turn.started)
+        return &agent->core.memory;
+    return agent->journal && agent->found.kind == JOURNAL_KEPT ? &agent->found.memory : NULL;
+}
+
+bool agent_node_is_wanted(const struct agent *agent)
+{
+    const struct coord_memory *memory = find_turn_memory(agent);
+    return !memory || memory->state != COORD_OFFLINE;
+}
+
+bool agent_is_in_maintenance(const struct agent *agent)
+{
+    const struct coord_memory *memory = find_turn_memory(agent);
+    return memory && coord_in_maintenance(memory);
+}
+
+bool agent_turn_cannot_start(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return agent->turn.started && (m->step == STEP_START || m->step == STEP_RESTORE) &&
+           m->attempts > 0;
+}
+
+bool agent_node_is_free(const struct agent *agent)
+{
+    return agent->runtime && agent->node.step == STEP_NONE && agent->node.waits == STEP_NONE &&
+           !agent->life.rests && !agent_is_in_maintenance(agent) &&
+           (!agent->turn.started || agent_node_is_wanted(agent) || agent_turn_cannot_start(agent));
+}
+
+int64_t agent_misses_left(const struct agent *agent)
+{
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    if (!patience->known)
+        return -1;
+    if (patience->limit.window == 0)
+        return INT64_MAX;
+    uint64_t used = patience->limit.must + patience->own.missed;
+    return patience->limit.window > used ? (int64_t)(patience->limit.window - used) : 0;
+}
+
+/* --- the chain's time and block interval --- */
+
+void agent_wake_at(const struct agent *agent, struct wake *wake, struct instant at)
+{
+    int64_t delay_ms = instant_since(at, agent_clock(agent));
+    if (at.ms == INSTANT_NEVER.ms)
+        wake_stop(wake);
+    else
+        wake_set(wake, delay_ms > 0 ? delay_ms : 0);
+}
+
+struct instant agent_chain_time(const struct agent *agent)
+{
+    int64_t since_ms = instant_since(agent_clock(agent), agent->core.head_seen);
+    return instant_after(agent->core.head_time, since_ms > 0 ? since_ms : 0);
+}
+
+static int compare_gaps(const void *a, const void *b)
+{
+    const int64_t *x = a, *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+/* The median is used so that an outage among the gaps changes nothing. */
+int64_t agent_block_ms(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    int64_t gaps[VIEW_BLOCKS_KEPT];
+    size_t count = 0;
+    if (!view) /* the blocks are about to be read again */
+        return 0;
+    struct height h = view_head(view);
+    const struct view_pulse *pulse = view_pulse(view, h), *before;
+    for (; pulse && h.n > 1 && (before = view_pulse(view, height_before(h, 1))); pulse = before) {
+        gaps[count++] = instant_since(pulse->time, before->time);
+        h = before->height;
+    }
+    if (count == 0)
+        return 0;
+    qsort(gaps, count, sizeof *gaps, compare_gaps);
+    return gaps[count / 2] > 0 ? gaps[count / 2] : 0;
+}
+
+int64_t agent_pace_ms(const struct agent *agent)
+{
+    int64_t ms = agent_block_ms(agent);
+    return ms > 0 ? ms : settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
+}
+
+/* Returns whether the view's blocks have all come without a long gap. Most applications change
+ * their state in every block, which forces the next one whatever config.toml says. */
+static bool has_regular_blocks(const struct agent *agent, const struct view *view)
+{
+    struct height at = view_head(view);
+    int64_t most_ms = STILL_BLOCKS * agent_block_ms(agent);
+    for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT; i++, at.n--) {
+        const struct view_pulse *pulse = view_pulse(view, at),
+                                *before = view_pulse(view, height_before(at, 1));
+        if (!pulse || !before || instant_since(pulse->time, before->time) > most_ms)
+            return false;
+    }
+    return true;
+}
+
+bool agent_may_idle(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    int64_t idle_ms = agent->guard.progress.idle_ms;
+    if (!view)
+        return false;
+    return !view_empty_blocks(view) ||
+           (idle_ms > 0 && (idle_ms < INT64_MAX || !has_regular_blocks(agent, view)));
+}
+
+/* Returns the longest time without a block that is normal on a chain that waits for
+ * transactions. */
+static int64_t longest_normal_gap_ms(const struct agent *agent)
+{
+    int64_t idle_ms = agent->guard.progress.idle_ms;
+    if (agent->send.ticket != 0 && zclock_mono() - agent->send.sent_ms > TX_BLOCK_MS)
+        return TX_BLOCK_MS; /* the agent's pending transaction should cause a block */
+    return idle_ms > 0 && idle_ms < INT64_MAX && view_empty_blocks(agent_view(agent))
+               ? idle_ms + TX_BLOCK_MS
+               : IDLE_CHAIN_MS;
+}
+
+int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms)
+{
+    const struct view *view = agent_view(agent);
+    const struct view_pulse *pulse = view ? view_pulse(view, view_head(view)) : NULL;
+    if (!pulse)
+        return 0;
+    int64_t silent_ms = agent->follow.block_seen_ms > 0
+                            ? zclock_mono() - agent->follow.block_seen_ms
+                            : instant_since(agent_now(), pulse->time);
+    int64_t usual_ms =
+        agent_may_idle(agent) ? longest_normal_gap_ms(agent) : STILL_BLOCKS * agent_block_ms(agent);
+    return silent_ms > usual_ms && silent_ms > least_ms ? silent_ms : 0;
+}

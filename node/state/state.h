@@ -1,0 +1,397 @@
+/* The agent's state: one struct that holds the state of each of its parts, and nothing else.
+ *
+ *     self      this validator's identity               state/self.c
+ *     follow    blocks into the view and the journal    agent/blocks.c, agent/blind.c
+ *     turn      the core, and its transactions          agent/step.c, agent/send.c
+ *     node      the node, and who controls it           agent/runtime.c
+ *     guard     what keeps the validator safe           guard/guard.h
+ *     asks      periodic queries of the chain           agent/chain.c
+ *     peers     gossip                                  agent/peers.c
+ *     upgrade   the work for an upgrade plan            upgrade/upgrade.h
+ *     voice     the log, the clock                      state/log.c
+ *
+ * Each part writes only its own state. The exception is the upgrade, which sets follow.halted and
+ * node.holder so that the other parts need not know the reason. Any part can read any state.
+ * state/queries.c answers the questions that several parts have, and the functions that all can call
+ * are at the end of this file. Calls go downward from agent.c, which runs each part. A part calls
+ * upward only through `ways`. */
+#ifndef STAGGER_NODE_STATE_STATE_H
+#define STAGGER_NODE_STATE_STATE_H
+
+#include "coord/change.h"
+#include "node/base/identity.h"
+#include "node/base/wake.h"
+#include "node/chain/chain.h"
+#include "coord/boundary.h"
+#include "node/feed/feed.h"
+#include "node/journal/journal.h"
+#include "node/state/config.h"
+#include "node/base/errand.h"
+#include "node/runtime/runtime.h"
+#include "node/runtime/node_progress.h"
+#include "proto/gossip/gossip.h"
+#include "proto/base/shown.h"
+#include "node/state/guard_state.h"
+#include "node/base/shell.h"
+
+#define AGENT_SAID_MAX 256 /* log lines kept for `explain` */
+#define AGENT_TX_MAX 4096  /* bytes; the agent's own take a few hundred */
+#define AGENT_WARNED_MAX 16
+
+struct agent;
+
+/* --- this validator's identity --- */
+
+struct agent_self {
+    bool known; /* false until the chain or agent.json has given it */
+    char chain_id[CHAIN_ID_MAX];
+    char before[CHAIN_ID_MAX];     /* the chain id before the last upgrade; "": none */
+    char configured[CHAIN_ID_MAX]; /* chain.id at that time, which can be older still */
+    uint8_t account[ACCOUNT_ADDRESS_SIZE];
+    uint8_t validator[ADDRESS_SIZE];
+    char moniker[80];
+    struct signer *signer;
+};
+
+/* --- blocks --- */
+
+/* How far the agent has come since its start. */
+enum agent_stage {
+    AGENT_CONNECTING, /* the chain has not answered yet, or not with all that is needed */
+    AGENT_READING,    /* blocks are read */
+    AGENT_RUNNING,    /* the core runs */
+};
+
+struct agent_follow {
+    enum agent_stage stage;
+    struct wake *again;            /* the timer for retrying what failed */
+    bool ready;                    /* the feed's range has been read */
+    bool has_history;              /* the journal can give back the blocks */
+    struct view *blind;            /* an empty view for the core while no blocks can be read */
+    struct boundaries *boundaries; /* the feed's; NULL where validators can be paused */
+    int64_t unheard_ms;            /* zclock_mono() since when the core has had no blocks */
+    int64_t read_ms;               /* when the latest block of the range was read; 0: none */
+    int64_t ready_ms;              /* since when it follows the chain, after that */
+    int64_t block_seen_ms;         /* when the latest block came while following; 0: none */
+    int64_t clock_off_ms;          /* this host's clock minus the chain's, beyond block times */
+    bool clock_odd;                /* the latest block suggests that a clock is wrong */
+    /* The chain has halted as planned, so neither this node nor its peers are at fault. */
+    bool halted;
+    struct height own_tx;  /* the latest block, if it has an own transaction without a result */
+    uint64_t blind_ticket; /* of a chain_compare() in progress */
+    int64_t blind_asked_ms;
+    uint64_t records_ticket;
+    int64_t records_asked_ms;
+};
+
+/* --- turns --- */
+
+struct agent_turn {
+    bool started; /* EVENT_START has been given */
+
+    bool stepping; /* within coord_step() and its effects */
+    bool hasty;    /* the next block might need an immediate reaction */
+    struct coord_policy policy;
+    struct wake *wake;            /* at coord_deadline()'s instant */
+    struct coord_effect unsent;   /* a SEND that waits for the journal; PERSIST: none */
+    char reason[200];             /* the operator's reason for the current pause */
+    int64_t asked_ms;             /* zclock_mono() of the operator's latest request for work */
+    char until_boot[BOOT_ID_MAX]; /* the boot id whose end finishes the pause; "": none */
+};
+
+/* The transaction that is in flight. */
+struct agent_send {
+    uint64_t ticket; /* of a chain_submit() in progress */
+    int64_t sent_ms; /* zclock_mono() of its beginning */
+    enum tx_kind kind;
+    struct height timeout; /* as the core knows it */
+    struct tx_request request;
+    uint8_t consensus_key[ED25519_KEY_SIZE]; /* which DCL's join repeats */
+    struct chain_sent flight;                /* as last stored; size 0: nothing. Its bytes follow */
+    uint8_t flight_bytes[AGENT_TX_MAX];
+    char trouble[FAULT_MAX]; /* why the latest one failed; "" if it succeeded */
+    struct height opens;     /* the node accepts none before this block; HEIGHT_NONE: no limit */
+};
+
+/* --- periodic queries of the chain --- */
+
+struct agent_asks {
+    uint64_t self_ticket, plan_ticket;
+    bool self_again;
+    bool self_wanted; /* the core waits for it; otherwise it gets only changes */
+    int64_t self_wanted_ms, self_asked_ms; /* zclock_mono(), as all of these */
+    struct height node_since; /* the node's first height after its start; HEIGHT_NONE: not yet */
+    int64_t node_started_ms;  /* of that start; 0: before the agent's */
+    int64_t node_asked_ms;    /* of a query that is not answered yet; 0: none */
+    int64_t plan_asked_ms;
+};
+
+/* --- the node --- */
+
+/* Which part controls the node. Only that part starts, stops or changes it. */
+enum node_holder {
+    HELD_BY_TURN,     /* the core, or the operator in a pause; it runs between turns */
+    HELD_FOR_UPGRADE, /* an upgrade's binary has failed here, and is retried soon */
+    HELD_BY_UPGRADE,  /* an upgrade's steps are in progress */
+};
+
+struct agent_node {
+    enum node_holder holder;
+    struct runtime_facts facts;
+    char kept[RUNTIME_KEPT_MAX], text[RUNTIME_TEXT_MAX];
+    char failure[RUNTIME_TEXT_MAX]; /* of the latest failed step, for the gossip record */
+    char cause[RUNTIME_TEXT_MAX];   /* the failure that made the agent roll back */
+    char trouble[RUNTIME_TEXT_MAX]; /* why it is down, "" when it is not */
+    int percent;
+    enum coord_step_kind step;         /* the step in progress */
+    int64_t step_ms;                   /* zclock_mono() since when */
+    enum coord_step_kind waits;        /* a turn's step that waits for an upgrade to end */
+    uint64_t falls;                    /* runtime_falls() as last reported to the core */
+    bool answered;                     /* at the latest check */
+    enum coord_step_kind carried_step; /* what the runtime does for `step`: guard_begin_step() */
+    bool halted;                       /* its own settings have stopped it */
+    bool fails;                        /* a binary that it needs fails, and is being retried */
+    /* The version of an upgrade that this node has missed; "": none. */
+    char missed[RUNTIME_TARGET_MAX];
+    int64_t gone_ms; /* since when it should answer and does not; 0: it answers */
+    /* zclock_mono() of a successful STOP, while it is checked that the node is down; 0: none. */
+    int64_t stopped_ms;
+    struct services *services; /* the other services that a plan lists: runtime/services.h */
+    /* Set while a STOP waits for the next permit because its hook took too long; otherwise 0. */
+    int64_t lapsed_ms;
+    /* A STOP waits for the block with this validator's last signature, or for `wake`. */
+    bool held;
+    struct wake *wake;
+    uint64_t early_blocks; /* blocks for which its start is delayed; 0: no delay */
+    int64_t early_end_ms;  /* zclock_mono() at which the delay ends if no block comes */
+};
+
+/* --- the log and the status --- */
+
+/* One line of the log. */
+struct agent_said {
+    struct instant at;
+    uint64_t height;
+    enum coord_level level;
+    char text[RUNTIME_TEXT_MAX];
+};
+
+struct agent_voice {
+    struct agent_said said[AGENT_SAID_MAX]; /* a ring */
+    uint64_t said_count;
+    char waiting_for[FAULT_MAX];  /* a sentence with a remedy; "" when it runs and all is well */
+    bool progresses;              /* `waiting_for` reports normal progress, not a problem */
+    int64_t waits_ms;             /* zclock_mono() of its latest change */
+    char unheard[FAULT_MAX];      /* which receiver accepts no messages, and why; "": none */
+    char host_trouble[FAULT_MAX]; /* why this host is not rebooted; "": no reason */
+    uint32_t urgent;              /* is incremented when something must be reported at once */
+    uint32_t told;                /* `urgent` at the latest check for notifications */
+    int64_t told_ms;              /* zclock_mono() of that check */
+    uint32_t warned[AGENT_WARNED_MAX]; /* text_gist() of the warnings in the log, a ring */
+    uint32_t warned_count;
+    int64_t warned_ms;     /* zclock_mono() of the latest check for warnings */
+    int64_t clock_base_ms; /* agent_clock() minus zclock_mono() */
+    bool unwritten;        /* journal_sync() has failed, and is retried each second */
+    uint64_t die_at;       /* for tests: agent_point() calls left until the kill; 0: never */
+};
+
+/* --- the agent's lifecycle --- */
+
+struct agent_life {
+    struct wake *beat;
+    bool anew;    /* a new agent replaces this one at once, in this process */
+    bool forgets; /* the new one starts without this journal and agent.json */
+    bool rests;   /* no turn starts and no block is read until it is replaced */
+    bool told_ready;
+    char notified[200]; /* the latest STATUS= */
+};
+
+/* A step that an upgrade requests for the node. */
+struct node_step {
+    enum coord_step_kind kind;
+    const char *version; /* to install, or to run after the step */
+    bool plain;          /* it is known to have no command `pre-upgrade` */
+    bool back;           /* it is the previous version */
+};
+
+/* The callbacks into the upper layer, set by agent.c. One that returns false with a fault could not
+ * start its work. */
+struct agent_ways {
+    void (*step)(struct agent *agent, struct coord_event *event); /* agent_event() */
+    void (*changed)(struct agent *agent);                         /* agent_changed() */
+    void (*block)(struct agent *agent);                           /* the feed's view has one more */
+
+    /* Returns whether this stagger command would be accepted if it were run now. */
+    bool (*accepts)(const struct agent *agent, const struct shell_line *command);
+
+    /* Starts a step of an upgrade on the node. upgrade_ended() reports its result. */
+    bool (*node)(struct agent *agent, const struct node_step *step, struct fault *fault);
+    /* Requests a turn that installs this version. NULL withdraws the request. */
+    bool (*turn)(struct agent *agent, const char *version, struct fault *fault);
+    bool (*talk)(struct agent *agent,
+                 struct fault *fault);     /* starts gossip, even if no chain answers */
+    void (*announce)(struct agent *agent); /* the gossip record has changed */
+    void (*rest)(struct agent *agent);     /* stops turns and blocks until the agent is replaced */
+};
+
+struct agent {
+    const struct settings *settings;
+    zloop_t *loop;
+    struct agent_config config;
+    struct agent_ways ways;
+    struct agent_life life;
+    struct agent_voice voice;
+    struct agent_self self;
+
+    struct rpc *rpc; /* endpoint 0 is this validator's node */
+    struct chain *chain;
+    struct agent_asks asks;
+    struct journal *journal;    /* NULL before it could be opened */
+    struct journal_found found; /* its pointers are no longer valid */
+    struct feed *feed;
+    struct agent_follow follow;
+
+    struct charter charter;
+    struct coord core;
+    struct agent_turn turn;
+    struct agent_send send;
+    struct alerts *alerts; /* notify/alerts.h; NULL: none are watched */
+
+    struct runtime *runtime;
+    struct agent_node node;
+    struct guarded guard;    /* guard/guard.h */
+    struct upgrade *upgrade; /* upgrade/upgrade.h */
+    struct gossip *gossip;   /* NULL: off, or not yet */
+    struct agent_peers *peers;
+
+    struct agent_desk *desk; /* agent/desk.h: the operators' pending requests */
+    struct agent_host *host; /* agent/host.h: requests to reboot this host */
+    struct web *web;         /* NULL: no listener is configured */
+    struct agent_page *page;
+    struct messages *messages;       /* notify/queue.h; NULL: no receiver is configured */
+    struct concern_memory *concerns; /* status/concern.h */
+};
+
+/* Returns the folder of the agent's files. */
+static inline const char *agent_dir(const struct agent *agent)
+{
+    return settings_text(agent->settings, SETTING_AGENT_DIR);
+}
+
+/* --- log.c: the log, the clock, and syncing the journal --- */
+
+struct instant agent_now(void); /* Unix time */
+/* Returns the core's clock: the Unix time of the agent's start plus the monotonic time since, so
+ * that it does not jump when the system clock is set. */
+struct instant agent_clock(const struct agent *agent);
+/* Returns the core's view of the chain, which is empty while no blocks can be read, or NULL if
+ * there is none yet. */
+const struct view *agent_view(const struct agent *agent);
+
+/* Passes one event to the core and carries out its effects. It does nothing before EVENT_START. */
+void agent_event(struct agent *agent, struct coord_event *event);
+/* Tells the upper layer that something visible to others has changed. */
+void agent_changed(struct agent *agent);
+/* Asks for this agent to be replaced by a new one at once, in this process. */
+void agent_anew(struct agent *agent);
+
+/* Logs a sentence for the operator, and keeps it for `explain`. */
+__attribute__((format(printf, 3, 4))) void agent_say(struct agent *agent, enum coord_level level,
+                                                     const char *format, ...);
+/* Sets what keeps the agent from working, or "" for nothing. It is logged when it changes. */
+__attribute__((format(printf, 2, 3))) void agent_wait_for(struct agent *agent, const char *format,
+                                                          ...);
+
+/* Does what agent_wait_for() does, for the normal progress of a start. */
+__attribute__((format(printf, 2, 3))) void agent_progress(struct agent *agent, const char *format,
+                                                          ...);
+
+/* Starts a child process on the agent's loop, with the agent's rights. Its output goes to the file
+ * `output` in agent.dir, where its mark is kept too. */
+MUST_CHECK struct errand *agent_errand(struct agent *agent, struct errand_config config,
+                                       const char *output, struct fault *fault);
+/* Makes the journal durable. A failure is logged once, and agent_sync_beat() retries it each
+ * second. */
+MUST_CHECK bool agent_sync(struct agent *agent);
+/* Marks a crash point for tests: with $STAGGER_TEST_DIE_AT=N, the N-th call kills the process with
+ * SIGKILL. */
+void agent_point(struct agent *agent);
+
+/* --- queries.c: questions that several parts have --- */
+
+/* Returns what is known from queries of the chain. It is empty before there is a connection. */
+const struct chain_facts *agent_facts(const struct agent *agent);
+/* Returns the state of the agent's own node as the feed sees it. It is all zero before there is a
+ * feed. */
+const struct feed_own *agent_own(const struct agent *agent);
+/* Returns whether the core runs and the view has the latest block. */
+bool agent_is_ready(const struct agent *agent);
+/* Returns whether the agent follows the chain's blocks and waits for nothing. */
+bool agent_follows(const struct agent *agent);
+/* Returns the draw of permits for the current epoch, or NULL if there is none. */
+const struct draw *agent_draw(const struct agent *agent);
+/* Returns whether this validator is in the set of the next block. It needs agent_is_ready(). */
+bool agent_in_set(const struct agent *agent);
+/* Returns whether the validator is in a turn in which its node can be worked on. On a chain without
+ * a pause, the node is then already stopped, or is for its operator to stop. */
+bool agent_is_away(const struct agent *agent);
+/* Returns whether a node that reports this consensus address signs for this validator. An all-zero
+ * address, from a node that reports no status, counts too. */
+bool agent_is_ours(const struct agent *agent, const uint8_t address[ADDRESS_SIZE]);
+/* Returns whether the node should be running, which it should unless a turn has taken it down. */
+bool agent_node_is_wanted(const struct agent *agent);
+/* Returns whether the node is stopped for manual work, according to the core, or to the journal if
+ * the core has not started. */
+bool agent_is_in_maintenance(const struct agent *agent);
+/* Returns whether a turn has failed to start the node, and will try again. */
+bool agent_turn_cannot_start(const struct agent *agent);
+/* Returns whether the node should be running and no step or maintenance is in progress on it. */
+bool agent_node_is_free(const struct agent *agent);
+
+/* Returns how many more blocks the validator can miss before the chain jails it: INT64_MAX for no
+ * limit, or -1 if that is not known yet. */
+int64_t agent_misses_left(const struct agent *agent);
+
+/* --- queries.c: the chain's time and block interval --- */
+
+/* Sets the timer to fire at an instant of agent_clock(), or stops it for INSTANT_NEVER. */
+void agent_wake_at(const struct agent *agent, struct wake *wake, struct instant at);
+/* Returns the chain's current time: that of the latest block plus the time since it was seen. */
+struct instant agent_chain_time(const struct agent *agent);
+/* Returns the median time between the latest blocks, or 0 if it is not known. */
+int64_t agent_block_ms(const struct agent *agent);
+/* Returns agent_block_ms(), or the charter's block time before two blocks are known. */
+int64_t agent_pace_ms(const struct agent *agent);
+/* Returns how long no block has come, if that is longer than `least_ms` and than is normal for this
+ * chain. Otherwise it returns 0. */
+int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms);
+/* The chain counts as stopped after this long without a block. A validator that does not sign does
+ * not propose either, so even a fast chain waits whenever that one should propose. */
+#define HALTED_MS 30000
+/* Returns whether the chain produces blocks only when there are transactions. */
+bool agent_may_idle(const struct agent *agent);
+
+/* --- self.c --- */
+
+/* agent.json stores the validator's identity, so that a later start can open the journal before the
+ * chain answers.
+ *
+ *     {"version":1,"chain_id":"localnet-1","account":"<40 hex digits>","validator":"<40 hex digits>"}
+ *
+ * After an upgrade to a new chain id it also has "before", the old id, and "configured", the id in
+ * the settings, which can be older still. */
+MUST_CHECK bool agent_file_read(struct agent *agent, struct fault *fault); /* fills self.known */
+MUST_CHECK bool agent_file_write(struct agent *agent, struct fault *fault);
+MUST_CHECK bool agent_file_remove(struct agent *agent, struct fault *fault);
+/* Writes the owner name of this validator's journal on the given chain into `owner`, and returns
+ * it. */
+const char *agent_owner(const struct agent *agent, const char *chain_id,
+                        char owner[JOURNAL_OWNER_MAX]);
+/* Moves this validator's journal for the given chain aside, if there is one. */
+MUST_CHECK bool agent_journal_leave(const struct agent *agent, const char *chain_id,
+                                    struct fault *fault);
+/* Records in agent.json that the agent belongs to this chain from its next start, and no longer
+ * uses the previous journal. */
+MUST_CHECK bool agent_file_renew(struct agent *agent, const char *chain_id, struct fault *fault);
+
+#endif

@@ -1,0 +1,84 @@
+/* Advises on what the validator's account lacks: coins for a turn, or a vote for an upgrade. */
+#include <inttypes.h>
+
+#include "node/feed/turns.h"
+#include "node/status/status.h"
+#include "proto/base/bech32.h"
+
+/* Advises sending coins from another wallet if the balance is below `fees`, the cost of `what`.
+ * Returns whether it has given advice. */
+static bool advise_funding(const struct agent *agent, uint64_t fees, const char *what,
+                           struct advice *advice)
+{
+    const struct chain_facts *facts = chain_facts(agent->chain);
+    const char *denom = chain_denom(agent->chain);
+    char account[BECH32_TEXT_MAX], amount[128], line[SHELL_TEXT_MAX];
+    if (fees <= facts->balance || !denom ||
+        !bech32_encode(chain_prefix(agent->chain), agent->self.account, ACCOUNT_ADDRESS_SIZE,
+                       account))
+        return false;
+    snprintf(amount, sizeof amount, "%" PRIu64 "%.100s", facts->turn_fees - facts->balance, denom);
+    advice->remedy = SHELL_LINE("sekaid", "tx", "bank", "send", "WALLET", account, amount,
+                                "--chain-id", agent->self.chain_id);
+    text_fit(advice->text, sizeof advice->text,
+             "account %s holds %" PRIu64 "%s, and %s costs %" PRIu64
+             "%s: send it coins: `%s` sends what is missing",
+             account, facts->balance, denom, what, fees, denom,
+             shell_write_line(&advice->remedy, line));
+    return true;
+}
+
+bool agent_funds_sentence(const struct agent *agent, struct advice *advice)
+{
+    return agent->chain && advise_funding(agent, chain_facts(agent->chain)->turn_fees,
+                                          "a turn (join, pause, unpause, activate)", advice);
+}
+
+bool agent_stranded_sentence(const struct agent *agent, struct advice *advice)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    struct fault unknown;
+    uint64_t fee;
+    return facts->self_at.known && facts->properties_at.known &&
+           chain_fee(chain_driver_of(agent->chain),
+                     agent->core.own.status == COORD_INACTIVE ? TX_DO_ACTIVATE : TX_DO_UNPAUSE,
+                     &facts->properties, &facts->fees, &fee, &unknown) &&
+           advise_funding(agent, fee, "the return to the set", advice);
+}
+
+struct shell_line agent_vote_remedy(const struct query_plan *plan)
+{
+    char proposal[24];
+    snprintf(proposal, sizeof proposal, "%" PRIu64, plan->proposal);
+    return SHELL_LINE("stagger", "tx", "vote", "--proposal", proposal, "--option", "yes");
+}
+
+bool agent_vote_sentence(const struct agent *agent, struct advice *advice)
+{
+    const struct chain_ballot *ballot =
+        agent->chain ? chain_unvoted(agent->chain, agent->self.account) : NULL;
+    char time[TURNS_TIME_MAX], *text = advice->text;
+    size_t size = sizeof advice->text;
+    if (!ballot)
+        return false;
+    const struct query_plan *plan = &ballot->plan;
+    turns_time(chain_upgrade_time(plan), time);
+    bool is_over = ballot->scheduled || plan->vote_over;
+    advice->remedy = is_over ? (struct shell_line){.count = 0} : agent_vote_remedy(plan);
+    if (is_over)
+        snprintf(text, size,
+                 "upgrade %.60s comes at %s, and voting has ended without this validator's YES: %s",
+                 plan->name, time,
+                 agent->core.own.status == COORD_IS_PAUSED
+                     ? "it is paused, and the agent has to return it before: start its node"
+                     : "it takes no turn before the upgrade, and the chain pauses it then until "
+                       "the upgrade is installed");
+    else
+        snprintf(
+            text, size,
+            "upgrade %.60s comes at %s, and this validator has not voted YES: `stagger tx vote "
+            "--proposal %" PRIu64 " --option yes`; otherwise it takes no turn before the upgrade, "
+            "and the chain pauses it then",
+            plan->name, time, plan->proposal);
+    return true;
+}

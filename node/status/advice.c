@@ -1,0 +1,125 @@
+/* The remedies that several concerns have in common, and the check that each passes before it is shown (invariant `safe-advice`). */
+#include <string.h>
+
+#include "node/guard/guard.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "node/backup/swap.h"
+
+bool advice_is_safe(const struct agent *agent, const struct shell_line *remedy)
+{
+    if (!shell_has_command(remedy))
+        return false;
+    if (strcmp(shell_word_at(remedy, 0), "stagger") != 0)
+        return true;
+    for (uint32_t i = 1; i < remedy->count; i++)
+        if (strcmp(shell_word_at(remedy, i), "--to") == 0 &&
+            guard_has_failed(agent, shell_word_at(remedy, i + 1)))
+            return false;
+    return agent->ways.accepts(agent, remedy);
+}
+
+struct concern *concern_advise(const struct agent *agent, struct concern *concern,
+                               struct shell_line remedy)
+{
+    if (concern && !shell_has_command(&concern->remedy) && advice_is_safe(agent, &remedy))
+        concern->remedy = remedy;
+    return concern;
+}
+
+/* Returns the remedy with its effect as advice, or empty advice if it is not safe. */
+static struct advice advise_if_safe(const struct agent *agent, struct shell_line remedy,
+                                    const char *effect)
+{
+    return advice_is_safe(agent, &remedy) ? remedy_advise(remedy, effect)
+                                          : (struct advice){.text = ""};
+}
+
+struct advice advise_restart(const struct agent *agent)
+{
+    struct advice advice = advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), " restarts it");
+    if (!*advice.text)
+        snprintf(advice.text, sizeof advice.text, "%s",
+                 runtime_driver(agent->settings)->starts
+                     ? "wait for the agent to finish its work on it"
+                     : "restart it");
+    return advice;
+}
+
+bool agent_version_signs(const struct agent *agent)
+{
+    struct instant since;
+    return agent_node_answers(agent) && !guard_is_left_behind(agent) &&
+           !agent_signs_nothing(agent, 0, &since);
+}
+
+/* A node that was only restarted has nothing to return to, but a step that hangs can be ended. */
+struct advice advise_undo(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool installs =
+        m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT && !agent->node.facts.at_height;
+    bool is_queued = coord_between_turns(m->state) && m->errand != ERRAND_NONE;
+    const char *effect =
+        guard_judge_chain(agent) == VERDICT_CHAIN_HALTED && agent->runtime &&
+                runtime_has_backup(agent->runtime)
+            ? " restores the previous version, but also its WAL: the validator could not sign the rounds of this halt again"
+            : " restores the previous version";
+    if (m->step == STEP_RESTORE || agent->guard.trial.record.wants_return ||
+        !(installs || guard_can_return(agent)))
+        return (struct advice){.text = ""};
+    const struct advice cancel = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), effect);
+    return *cancel.text && !is_queued
+               ? cancel
+               : advise_if_safe(agent, SHELL_LINE("stagger", "cancel", "--restore"), effect);
+}
+
+struct advice advise_undo_or_restart(const struct agent *agent)
+{
+    const struct advice undo = advise_undo(agent);
+    return *undo.text ? undo : advise_restart(agent);
+}
+
+/* Only the agent looks at the signing state and at an unfinished restore before it starts the node. */
+struct advice advise_start(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    bool needs_check = agent->guard.signing.is_file_lower || (home && swap_is_pending(home)) ||
+                       agent->guard.trial.record.stage == TRIAL_RETURNING ||
+                       agent->node.step != STEP_NONE;
+    if (!needs_check || runtime_driver(agent->settings)->is_parent)
+        return remedy_start(agent->settings);
+    const struct advice reboot =
+        advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), " starts it safely");
+    return *reboot.text && agent->node.step == STEP_NONE ? reboot : remedy_log(agent->settings);
+}
+
+struct candidates {
+    const struct agent *agent;
+    uint32_t count;
+    char name[RUNTIME_TARGET_MAX];
+};
+
+/* Counts the version as a candidate, unless it has failed before. */
+static void on_unused_version_found(void *owner, const char *name)
+{
+    struct candidates *all = owner;
+    if (guard_has_failed(all->agent, name))
+        return;
+    all->count++;
+    snprintf(all->name, sizeof all->name, "%s", name);
+}
+
+struct advice advise_release(const struct agent *agent)
+{
+    struct candidates all = {.agent = agent};
+    if (runtime_driver(agent->settings)->keeps_tree)
+        halted_list_unused(agent->settings, agent->guard.progress.height, on_unused_version_found,
+                           &all);
+    if (all.count != 1)
+        return (struct advice){.text = ""};
+    return advise_if_safe(agent, SHELL_LINE("stagger", "reboot", "--to", all.name),
+                          " installs the only new version in cosmovisor/upgrades");
+}

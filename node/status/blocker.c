@@ -1,0 +1,352 @@
+/* Finds the one reason why the agent makes no progress, and whether new blocks alone will lift
+ * it. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/feed/turns.h"
+#include "node/status/status.h"
+#include "node/notify/alerts.h"
+#include "node/upgrade/upgrade.h"
+#include "node/guard/guard.h"
+
+#define SET(reason) (UINT64_C(1) << (reason))
+
+/* What the next blocks settle by themselves. */
+static const uint64_t passing = SET(REASON_STAND_BACK) | SET(REASON_SPACING) | SET(REASON_RECHECK) |
+                                SET(REASON_RECOVERING) | SET(REASON_WOULD_WITHHOLD);
+/* What stands against a turn whatever the draw says. */
+static const uint64_t standing =
+    SET(REASON_HOLD) | SET(REASON_FROZEN) | SET(REASON_STORE) | SET(REASON_CATCHING_UP) |
+    SET(REASON_NOT_MEMBER) | SET(REASON_NO_YES_VOTE) | SET(REASON_WINDOW) |
+    SET(REASON_PEERS_AHEAD) | SET(REASON_PEERS_CONFLICT) | SET(REASON_PEERS_FAILED) |
+    SET(REASON_DOMAIN) | SET(REASON_HOURS) | SET(REASON_ALERT);
+/* Of what the core has last refused, what tells why this validator is out of the set. */
+static const uint64_t outside = SET(REASON_JAILED) | SET(REASON_TRUSTEES) | SET(REASON_BY_HAND) |
+                                SET(REASON_BY_UPGRADE) | SET(REASON_CATCHING_UP) |
+                                SET(REASON_FUNDS);
+/* The present draw says so, and the next ones will as long as nothing else changes. */
+static const uint64_t drawn_alike =
+    SET(VIEW_NOT_MEMBER) | SET(VIEW_TOO_MANY_JOINS) | SET(VIEW_SILENT) | SET(VIEW_TOO_HEAVY);
+/* The draw knows nothing yet of our join. */
+static const uint64_t undrawn =
+    SET(VIEW_NO_JOIN) | SET(VIEW_PAUSED_SINCE) | SET(VIEW_OLD_ROUND) | SET(VIEW_USED_UP);
+
+static const struct agent_reason nothing = {.code = NULL};
+
+/* --- in the core's words --- */
+
+/* Says what is wrong with the node, where the core says only that it is not in sync. */
+static struct agent_reason explain_node_state(const struct agent *agent, const char *code)
+{
+    static const uint8_t untold[ADDRESS_SIZE];
+    const struct coord_node *node = &agent->core.node;
+    if (!node->known || !node->reachable)
+        return agent_because(code, true,
+                             "this node does not answer: start it, or correct chain.node");
+    if (!node->key_matches && agent->feed &&
+        memcmp(feed_own(agent->feed)->address, untold, sizeof untold) == 0)
+        return agent_because(code, false,
+                             "this node shows blocks, but not yet which key it signs with");
+    if (!node->key_matches)
+        return agent_because(
+            code, true, "this node signs with a different key: check [account] and chain.node");
+    uint64_t lag =
+        height_before(height_at(guard_chain_height(agent)), agent_own(agent)->latest.n).n;
+    if (node->lag == 0 || (agent->feed && lag == 0))
+        return agent_because(code, true,
+                             "this node is catching up; the agent continues once it is in sync");
+    return agent_because(
+        code, true, "this node is %" PRIu64 " blocks behind%s; the agent waits for it",
+        agent->feed ? lag : node->lag, node->catching_up ? " and catching up" : "");
+}
+
+/* Writes what remains before a validator that an upgrade has paused returns by itself. Returns
+ * false if the core's own sentence is better. */
+static bool explain_pause_by_upgrade(const struct agent *agent, char *text, size_t size)
+{
+    const struct settings *settings = agent->settings;
+    bool installed = agent->core.own.upgraded;
+    bool by_hand = settings_choice(settings, SETTING_UPGRADE_MODE) == UPGRADE_OFF ||
+                   !runtime_driver(settings)->starts;
+    snprintf(
+        text, size,
+        "the chain paused this validator at an upgrade because it had not voted YES; it returns by "
+        "itself once its node %s",
+        installed ? "is in sync" : "runs that version: install it by hand");
+    return installed || by_hand;
+}
+
+/* Only the trustees can enable the validator again; stagger's own command cannot overrule them. */
+static struct advice advise_trustees(const struct agent *agent)
+{
+    struct advice advice = {.remedy = SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
+                                                 "KEY", "--chain-id", agent->self.chain_id)};
+    char line[SHELL_TEXT_MAX];
+    snprintf(advice.text, sizeof advice.text,
+             "the trustees have disabled this validator, and only they can enable it: when they "
+             "agree, `%s`",
+             shell_write_line(&advice.remedy, line));
+    return advice;
+}
+
+/* The command that the core's own sentence names. */
+static struct shell_line find_core_remedy(enum coord_reason reason)
+{
+    switch (reason) {
+    case REASON_HOLD:
+        return SHELL_LINE("stagger", "unhold");
+    case REASON_FROZEN:
+        return SHELL_LINE("stagger", "unfreeze");
+    case REASON_BY_HAND:
+    case REASON_AT_WORK:
+        return SHELL_LINE("stagger", "unpause");
+    case REASON_BY_UPGRADE:
+        return SHELL_LINE("stagger", "upgrade", "go");
+    default:
+        return (struct shell_line){.count = 0};
+    }
+}
+
+/* The agent knows more about some reasons than the core does. */
+static struct advice explain_reason(const struct agent *agent, enum coord_reason reason)
+{
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    bool is_open = settings_watches_only(agent->settings);
+    struct advice advice = {.text = ""};
+    if (reason == REASON_TRUSTEES)
+        return advise_trustees(agent);
+    if (reason == REASON_JAILED && is_open)
+        return agent_jail_sentence(agent);
+    if (reason == REASON_NOT_MEMBER && is_open &&
+        (patience->who.found || patience->staked_elsewhere))
+        return agent_outside_sentence(agent);
+    if ((reason == REASON_ALERT && alerts_sentence(agent->alerts, advice.text, FAULT_MAX)) ||
+        (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, advice.text, FAULT_MAX)) ||
+        (reason == REASON_FUNDS && agent_funds_sentence(agent, &advice)) ||
+        (reason == REASON_NO_YES_VOTE && agent_vote_sentence(agent, &advice)))
+        return advice;
+    snprintf(advice.text, sizeof advice.text, "%s", coord_reason_sentence(reason));
+    advice.remedy = find_core_remedy(reason);
+    return advice;
+}
+
+static struct agent_reason make_reason_from_advice(const char *code, bool lasts,
+                                                   const struct advice *advice)
+{
+    struct agent_reason why = agent_because(code, lasts, "%s", advice->text);
+    why.remedy = advice->remedy;
+    return why;
+}
+
+/* Converts the core's reason into one with a sentence and a remedy. Its code is NULL for
+ * REASON_NONE. */
+static struct agent_reason explain_core_refusal(const struct agent *agent, enum coord_reason reason)
+{
+    const char *code = coord_reason_code(reason);
+    bool lasts = !(passing >> reason & 1);
+    if (reason == REASON_NONE)
+        return nothing;
+    if (reason == REASON_CATCHING_UP && agent->core.node.known)
+        return explain_node_state(agent, code);
+    if (reason == REASON_RECOVERING && agent_own(agent)->why[0])
+        return agent_because(code, lasts, "%.300s; start the node, or correct chain.node",
+                             agent_own(agent)->why);
+    const struct advice advice = explain_reason(agent, reason);
+    return make_reason_from_advice(code, lasts, &advice);
+}
+
+static struct agent_reason explain_no_blocks(const struct agent *agent)
+{
+    bool ours = agent->node.holder == HELD_FOR_UPGRADE || agent->node.holder == HELD_BY_UPGRADE;
+    if (ours && agent->core.node.catching_up) /* the others may have gone on */
+        return agent_because("upgrade", true, "this node has not finished its upgrade yet");
+    if (agent->follow.halted)
+        return agent_because(
+            "upgrade", true,
+            "the chain has halted for an upgrade; it continues when enough nodes run the new "
+            "version");
+    return agent_because("still", true, "the chain makes no new blocks; the agent waits for one");
+}
+
+/* Returns whether the chain has refused the last transaction, and its error is known. */
+static bool was_transaction_refused(const struct agent *agent)
+{
+    return agent->core.memory.flight.refused && agent->send.trouble[0];
+}
+
+/* --- in the queue --- */
+
+struct agent_reason agent_no_place(const struct draw *d, enum view_reason reason, uint32_t rank)
+{
+    const char *code = view_reason_code(reason);
+    bool lasts = drawn_alike >> reason & 1;
+    if (reason == VIEW_BEYOND_BUDGET)
+        return agent_because(code, lasts,
+                             "epoch %" PRIu64 ": number %u of %u in the queue, budget %" PRId64,
+                             d->epoch.n, rank + 1, d->candidates, d->budget);
+    return agent_because(code, lasts, "epoch %" PRIu64 ": %s", d->epoch.n,
+                         view_reason_sentence(reason));
+}
+
+/* Returns why the node may not stop yet, on a chain without a pause. */
+static struct agent_reason explain_wait_in_open_draw(const struct agent *agent)
+{
+    enum coord_reason against = coord_may_stop(&agent->core, agent_view(agent));
+    return against != REASON_NONE ? explain_core_refusal(agent, against)
+                                  : agent_permit(agent, agent->core.memory.expected_ms).why;
+}
+
+/* Returns what the present draw says or, with a permit, what keeps the validator from using it. */
+static struct agent_reason explain_wait_in_queue(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    const struct draw *d = agent_draw(agent);
+    enum coord_reason against = coord_may_join(&agent->core, view);
+    uint32_t rank;
+    if (standing >> against & 1)
+        return explain_core_refusal(agent, against);
+    if (!d)
+        return agent_because("no-draw", false, "the chain is too young for a first draw");
+    enum view_reason reason = view_reason(view, d, agent->core.self, &rank);
+    if (reason == VIEW_PERMIT && !view_empty_blocks(view) && !d->rechecked)
+        return agent_because("recheck", false,
+                             "this validator has a permit, and uses it with the next block");
+    if (reason == VIEW_PERMIT)
+        return explain_core_refusal(agent, coord_may_pause(&agent->core, view, d, rank));
+    if (undrawn >> reason & 1)
+        return agent_because("next-draw", false,
+                             "the next draw is the first that counts this join");
+    return agent_no_place(d, reason, rank);
+}
+
+/* --- out of the set, and returning --- */
+
+#define AGAIN_MAX (TURNS_TIME_MAX + 20)
+
+/* Writes "; tried again at 2026-12-22T07:00:30Z", or "". It is a fixed time, because watchers
+ * are shown each new sentence. */
+static const char *format_retry_time(struct instant at, char text[AGAIN_MAX])
+{
+    char time[TURNS_TIME_MAX];
+    bool known = at.ms != INSTANT_NEVER.ms;
+    snprintf(text, AGAIN_MAX, "%s%s", known ? "; tried again at " : "",
+             known ? turns_time(at, time) : "");
+    return text;
+}
+
+/* Returns why the node's step does not end. One that goes well needs no reason; one without its
+ * own time limit is reported once it has taken as long as a hook may. */
+static struct agent_reason explain_step_delay(const struct agent *agent)
+{
+    static const char *const steps[] = {"", "stopping", "reinitialising", "starting", "restoring"};
+    const struct agent_node *node = &agent->node;
+    enum coord_step_kind step = agent->core.memory.step;
+    int64_t since_ms = zclock_mono() - node->step_ms;
+    char again[AGAIN_MAX];
+    if (step == STEP_NONE)
+        return nothing;
+    if (agent->core.again.ms != INSTANT_NEVER.ms)
+        return agent_because("step", true, "%s the node has failed%s%.200s%s", steps[step],
+                             *node->failure ? ": " : "", node->failure,
+                             format_retry_time(agent->core.again, again));
+    if (node->waits != STEP_NONE && node->holder == HELD_BY_UPGRADE)
+        return agent_because("upgrade", true,
+                             "an upgrade is using the node; the turn continues after the upgrade");
+    if (node->early_blocks > 0)
+        return agent_because("early", false,
+                             "the node starts %" PRIu64 " blocks from now, since it would exit "
+                             "before (double_sign_check_height)",
+                             node->early_blocks);
+    if (since_ms < settings_ms(agent->settings, SETTING_HOOKS_TIMEOUT))
+        return nothing;
+    return agent_because("step", true, "%s the node has taken %" PRId64 " min so far: %.250s",
+                         steps[step], since_ms / 60000,
+                         *node->text ? node->text : "its log may show why");
+}
+
+/* Returns why the validator has not returned to the set yet. */
+static struct agent_reason explain_return_delay(const struct agent *agent,
+                                                const struct agent_stand *stand)
+{
+    const struct coord_node *node = &agent->core.node;
+    enum coord_reason told = agent->core.told;
+    char time[TURNS_TIME_MAX], again[AGAIN_MAX];
+    if (told == REASON_JAILED || told == REASON_TRUSTEES)
+        return explain_core_refusal(agent, told);
+    if (stand->still)
+        return explain_no_blocks(agent);
+    if (agent_inactive_ms(agent) > 0)
+        return agent_because(
+            "inactive", false,
+            "the chain made this validator INACTIVE because it missed blocks, and allows its "
+            "return from %s; the agent does that by itself: keep the node running",
+            turns_time(agent->core.own.inactive_until, time));
+    if (was_transaction_refused(agent))
+        return agent_because("send", true, "%.250s%s", agent->send.trouble,
+                             format_retry_time(agent->core.retry, again));
+    if (!node->known || !node->reachable)
+        return agent_because("node", true, "this node does not answer yet%s",
+                             format_retry_time(agent->core.again, again));
+    if (!agent->core.own.known)
+        return agent_because("self", false,
+                             "no node has reported its status yet; asking again every second");
+    if (agent->core.memory.state != COORD_SYNCING)
+        return nothing;
+    if (node->reachable && node->key_matches && !node->catching_up && !node->lag)
+        return agent_because("node", false, "this node has shown no new block yet");
+    return explain_node_state(agent, "node");
+}
+
+/* --- between turns --- */
+
+/* Returns why the validator is out of the set between turns, or why it does not join the queue. */
+static struct agent_reason explain_wait_between_turns(const struct agent *agent,
+                                                      const struct agent_stand *stand)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    enum coord_reason told = agent->core.told;
+    if (stand->set == SET_OUT)
+        return explain_core_refusal(agent, outside >> told & 1 ? told : REASON_NOT_MEMBER);
+    if (!stand->wanted) {
+        if (m->held)
+            return explain_core_refusal(agent, REASON_HOLD);
+        return explain_core_refusal(agent, m->frozen ? REASON_FROZEN : REASON_NONE);
+    }
+    if (m->flight.kind != TX_OTHER && !m->flight.refused)
+        return nothing;
+    enum coord_reason reason = coord_may_join(&agent->core, agent_view(agent));
+    return reason == REASON_NONE && was_transaction_refused(agent)
+               ? agent_because("send", true, "%s", agent->send.trouble)
+               : explain_core_refusal(agent, reason);
+}
+
+/* --- the entry point --- */
+
+struct agent_reason agent_why(const struct agent *agent, const struct agent_stand *stand)
+{
+    enum coord_state state = agent->core.memory.state;
+    struct advice down;
+    if (agent->voice.waiting_for[0])
+        return agent_because("agent", true, "%s", agent->voice.waiting_for);
+    if (!agent->turn.started)
+        return agent_because("agent", false, "%s", stand->sentence);
+    if (agent->core.store_broken)
+        return explain_core_refusal(agent, REASON_STORE);
+    if (agent_down_sentence(agent, true, &down))
+        return make_reason_from_advice("node", true, &down);
+    if (state == COORD_SYNCING || state == COORD_UNPAUSING)
+        return explain_return_delay(agent, stand);
+    if (state == COORD_OFFLINE)
+        return explain_step_delay(agent);
+    if (!agent_is_ready(agent))
+        return explain_core_refusal(agent, REASON_CATCHING_UP);
+    bool resting = (state == COORD_IDLE || state == COORD_DONE) && !stand->wanted;
+    if (stand->still && !resting)
+        return explain_no_blocks(agent);
+    if (state == COORD_WAITING)
+        return settings_watches_only(agent->settings) ? explain_wait_in_open_draw(agent)
+                                                      : explain_wait_in_queue(agent);
+    if (resting || state == COORD_IDLE || state == COORD_DONE || state == COORD_JOINING)
+        return explain_wait_between_turns(agent, stand);
+    return nothing;
+}

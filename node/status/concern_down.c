@@ -1,0 +1,187 @@
+/* Detects that the node is down although it should run. That is an emergency, whoever was
+ * working on it, until the node answers again. */
+#include "node/feed/turns.h"
+#include "node/driver/remedy.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "node/guard/guard.h"
+
+/* A node in the set counts as down after this time, so that people hear of it within a minute. */
+#define GONE_MS 15000
+/* In multiples of limits.retry: the same for a node that is out of the set and has just been
+ * started, and for one that replays blocks. */
+#define GONE_RETRIES 4
+#define SILENT_RETRIES 120
+#define UNHEARD_BLOCKS 2
+#define AROUND_MS 3000
+#define LEAST_BLOCKS 3 /* the first blocks of a chain, and of a return, lack signatures of many */
+
+/* Returns whether the node should be running. A turn or a maintenance may have it down, but not
+ * if it cannot be started again. */
+static bool is_meant_to_run(const struct agent *agent)
+{
+    if (agent->life.rests || agent->follow.halted)
+        return false;
+    return agent_node_is_wanted(agent) || agent_turn_cannot_start(agent);
+}
+
+bool agent_node_answers(const struct agent *agent)
+{
+    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
+    return agent->follow.blind || !agent->feed ? all && all->count > 0 && all->witnesses[0].answered
+                                               : feed_own(agent->feed)->answers;
+}
+
+/* Returns how long the validator's signatures have been missing, or the blocks themselves if
+ * none come. Returns 0 if neither is. */
+static int64_t measure_unsigned_ms(const struct agent *agent)
+{
+    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
+    if (!view || agent_silent_ms(agent, HALTED_MS) > 0)
+        return view ? agent_silent_ms(agent, HALTED_MS) : 0;
+    if (!agent_in_set(agent) || view_live(view, agent->core.self))
+        return 0;
+    struct instant since = {0};
+    if (agent->feed && !agent->follow.blind)
+        since = feed_validator(agent->feed, agent->core.self).silence.time;
+    return since.ms > 0 && since.ms < agent_now().ms ? agent_now().ms - since.ms : GONE_MS;
+}
+
+/* A node that answers between two crashes and signs nothing does not count as back. */
+void agent_down_beat(struct agent *agent)
+{
+    int64_t *gone_ms = &agent->node.gone_ms;
+    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
+    bool asked = agent->turn.started || (all && all->count > 0);
+    if (!asked || !is_meant_to_run(agent) ||
+        (agent_node_answers(agent) && measure_unsigned_ms(agent) == 0))
+        *gone_ms = 0;
+    else if (*gone_ms == 0 && !agent_node_answers(agent))
+        *gone_ms = zclock_mono();
+}
+
+/* Returns how long the node has not answered, or 0 if it answers. */
+static int64_t measure_unanswered_ms(const struct agent *agent)
+{
+    return agent->node.gone_ms > 0 && !agent_node_answers(agent)
+               ? zclock_mono() - agent->node.gone_ms
+               : 0;
+}
+
+static bool is_silent_for_long(const struct agent *agent)
+{
+    return measure_unanswered_ms(agent) >= SILENT_RETRIES * agent->turn.policy.retry_ms;
+}
+
+static bool can_runtime_see_node(const struct agent *agent)
+{
+    return agent->runtime && runtime_sees_node(agent->runtime);
+}
+
+bool agent_signs_unheard(const struct agent *agent)
+{
+    return !agent_node_answers(agent) && agent->feed && agent_is_ready(agent) &&
+           agent_in_set(agent) && measure_unanswered_ms(agent) >= GONE_MS &&
+           measure_unsigned_ms(agent) == 0 &&
+           zclock_mono() - agent->follow.block_seen_ms <
+               UNHEARD_BLOCKS * agent_pace_ms(agent) + AROUND_MS;
+}
+
+/* Returns whether the node has not answered for long enough to count as down. It gets more time
+ * if it is seen running and misses no blocks, because it might be replaying. */
+static bool is_node_down(const struct agent *agent)
+{
+    int64_t retries_ms = GONE_RETRIES * agent->turn.policy.retry_ms,
+            missed = measure_unsigned_ms(agent);
+    /* an agent that has just been started does not know, and must not wait to find out */
+    bool awaited = !agent->turn.started || (agent_is_ready(agent) && agent_in_set(agent));
+    if (agent_node_answers(agent) || agent->node.gone_ms == 0)
+        return false;
+    if (missed == 0 && (can_runtime_see_node(agent) || agent_signs_unheard(agent)))
+        return is_silent_for_long(agent);
+    return missed >= GONE_MS ||
+           measure_unanswered_ms(agent) >= (awaited && GONE_MS < retries_ms ? GONE_MS : retries_ms);
+}
+
+/* The node need not be down for that. */
+bool agent_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since)
+{
+    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
+    uint32_t self = agent->core.self, blocks = 0;
+    if (!view || !agent_in_set(agent) || view_live(view, self))
+        return false;
+    struct height entered = agent->core.memory.entered, h = view_head(view);
+    for (; blocks + 2 < VIEW_BLOCKS_KEPT && h.n > entered.n && view_pulse(view, h); h.n--) {
+        if (turns_sign(view, self, h) != '0')
+            break;
+        *since = view_pulse(view, h)->time;
+        blocks++;
+    }
+    return blocks >= LEAST_BLOCKS &&
+           (agent_now().ms - since->ms >= least_ms || blocks + 2 == VIEW_BLOCKS_KEPT);
+}
+
+/* A node that fails to start again and again still has the old version. */
+bool agent_is_worked_on(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return m->errand != ERRAND_NONE || (m->step != STEP_NONE && m->attempts == 0);
+}
+
+static struct advice advise_on_hanging_node(const struct agent *agent)
+{
+    const struct advice mend = advise_undo_or_restart(agent), log = remedy_log(agent->settings);
+    struct advice advice = {.remedy = shell_has_command(&mend.remedy) ? mend.remedy : log.remedy};
+    text_fit(advice.text, sizeof advice.text,
+             "its node is running, but neither answers nor signs: if it hangs, %s; it may still be "
+             "loading its data: %s",
+             mend.text, log.text);
+    return advice;
+}
+
+/* Explains that the node is down because of `trouble`, and how to start it. If its own settings
+ * have halted it, `trouble` already says what to do. */
+static struct advice advise_on_exited_node(const struct agent *agent, const char *trouble)
+{
+    const struct advice next = agent->node.halted ? advise_release(agent) : advise_start(agent);
+    struct advice advice = {.remedy = next.remedy};
+    text_fit(advice.text, sizeof advice.text, "its node is down: %.*s%s%s",
+             agent->node.halted ? FAULT_MAX : 250, trouble, *next.text ? "; " : "", next.text);
+    return advice;
+}
+
+/* Advises on a node that does not answer for no known reason. `out` means that a turn has the
+ * validator out of the set. */
+static struct advice advise_on_unreachable_node(const struct agent *agent, bool out)
+{
+    const struct advice start = advise_start(agent), restart = advise_restart(agent);
+    struct advice advice = {.remedy =
+                                shell_has_command(&start.remedy) ? start.remedy : restart.remedy};
+    bool can_leave_it = out && is_silent_for_long(agent) &&
+                        !settings_watches_only(agent->settings) &&
+                        agent->core.own.status == COORD_IS_PAUSED;
+    text_fit(
+        advice.text, sizeof advice.text, "its node does not answer: %s; if it runs, %s%s",
+        start.text, runtime_driver(agent->settings)->starts ? restart.text : "correct chain.node",
+        can_leave_it ? ", or `stagger tx unpause --force` to return to the set without it" : "");
+    return advice;
+}
+
+/* Why it has exited stays the cause while it is started again and again. */
+bool agent_down_sentence(const struct agent *agent, bool lasts, struct advice *advice)
+{
+    enum coord_state state = agent->core.memory.state;
+    const char *trouble = agent->runtime ? agent->node.trouble : "";
+    bool out = agent->turn.started && state >= COORD_PAUSED && state <= COORD_UNPAUSING;
+    if (!*trouble && guard_is_crashing(agent))
+        trouble = agent->guard.cause.last_exit;
+    if (!is_meant_to_run(agent) || ((lasts || !*trouble) && !is_node_down(agent)))
+        return false;
+    if (*trouble)
+        *advice = advise_on_exited_node(agent, trouble);
+    else if (can_runtime_see_node(agent) && !out && !is_silent_for_long(agent))
+        *advice = advise_on_hanging_node(agent);
+    else
+        *advice = advise_on_unreachable_node(agent, out);
+    return true;
+}

@@ -1,0 +1,90 @@
+/* Provides the helpers that finding, remembering and showing concerns have in common. */
+#include <stdarg.h>
+#include <string.h>
+
+#include "node/base/table.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "proto/base/shown.h"
+
+struct concern *concern_add(struct concerns *all, enum message_kind kind, enum message_level level,
+                            const char *about, int64_t since_ms, const char *format, ...)
+{
+    static const enum concern_whose whose[MESSAGE_KIND_COUNT] = {
+        [MESSAGE_VOTE] = CONCERN_UPGRADE,      [MESSAGE_UNREADY] = CONCERN_UPGRADE,
+        [MESSAGE_FEW_READY] = CONCERN_UPGRADE, [MESSAGE_DIGEST] = CONCERN_UPGRADE,
+        [MESSAGE_TRIAL] = CONCERN_UPGRADE,     [MESSAGE_VERDICT] = CONCERN_UPGRADE,
+        [MESSAGE_HALTED] = CONCERN_NETWORK,    [MESSAGE_FROZEN] = CONCERN_NETWORK,
+        [MESSAGE_NETWORK] = CONCERN_NETWORK,
+    };
+    va_list list;
+    if (all->count == CONCERNS_MAX)
+        return NULL;
+    struct concern *concern = &all->list[all->count++];
+    *concern =
+        (struct concern){.kind = kind, .whose = whose[kind], .level = level, .since_ms = since_ms};
+    text_utf8(about, concern->about, sizeof concern->about); /* as a file gives it back */
+    va_start(list, format);
+    vsnprintf(concern->text, sizeof concern->text, format, list);
+    va_end(list);
+    (void)text_shown(concern->text, concern->text, sizeof concern->text);
+    return concern;
+}
+
+void concern_known(struct concerns *all, enum message_kind kind, bool known)
+{
+    all->known |= (uint32_t)known << kind;
+}
+
+bool concern_has(const struct concerns *all, enum message_kind kind)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == kind && all->list[i].level >= MESSAGE_ERROR)
+            return true;
+    return false;
+}
+
+/* A full disk of the agent's says nothing of the node. */
+bool concern_node_fails(const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == MESSAGE_NODE && all->list[i].level >= MESSAGE_ERROR &&
+            strcmp(all->list[i].about, "journal") != 0)
+            return true;
+    return false;
+}
+
+size_t concern_gist(const char *text)
+{
+    size_t length = 0;
+    for (; text[length]; length++)
+        if (strchr(":;.", text[length]) && text[length + 1] == ' ' && memchr(text, ' ', length))
+            break; /* one word alone is the name of a setting */
+    return length;
+}
+
+const char *concern_duration(int64_t ms, char text[INPUT_DURATION_MAX])
+{
+    static const int64_t units[] = {86400000, 3600000, 60000};
+    int64_t unit_ms = 1000;
+    for (size_t i = sizeof units / sizeof *units; i-- > 0;)
+        if (ms >= (i == 2 ? 1 : 2) * units[i])
+            unit_ms = units[i];
+    input_duration_text((ms + unit_ms / 2) / unit_ms * unit_ms, text);
+    return text;
+}
+
+void concerns_stand(const struct agent *agent, char *text, size_t size)
+{
+    static const char *const sets[] = {[SET_UNKNOWN] = "",
+                                       [SET_OUT] = "out of the set",
+                                       [SET_SILENT] = "in the set, but not signing",
+                                       [SET_SIGNING] = "in the set and signing"};
+    const struct agent_stand stand = agent_stand(agent);
+    bool said = stand.set == SET_UNKNOWN || strstr(stand.sentence, "the set");
+    if (stand.still && !said) /* who signed the last block signs none now */
+        snprintf(text, size, "the chain makes no new blocks");
+    else
+        snprintf(text, size, "%s%s%s", said ? "" : sets[stand.set], said ? "" : "; ",
+                 stand.sentence);
+}

@@ -1,0 +1,315 @@
+/* Remembers since when each concern has lasted and how the latest ones ended, in DIR/concerns
+ * (`now`, `past`). Otherwise a restarted agent would report everything as new. Nothing else
+ * depends on that file. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/file.h"
+#include "node/base/json_value.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+
+#define NAME "concerns"
+#define VERSION 1
+#define SIZE_MAX_BYTES ((size_t)1 << 16)
+#define PAST_MS 900000  /* how long an ended concern is still shown */
+#define RETURN_MS 60000 /* a validator that can sign again does so in that time */
+#define BLINK_MS 10000  /* a shorter concern is not kept as past */
+#define GIST_MAX 120
+
+struct known_concern {
+    enum message_kind kind;
+    enum message_level level;
+    bool is_earlier; /* it is from before the agent's start, and this one has not seen it */
+    bool once;
+    bool cancelled; /* the upgrade that it was about */
+    int64_t since_ms;
+    int64_t listed_ms;  /* since when it is in the list */
+    int64_t returns_ms; /* since when it is mended, 0: it is not */
+    int64_t due_ms;     /* of the upgrade that it is about, 0: none is known */
+    int64_t ended_ms;   /* 0 while it is active */
+    char about[MESSAGE_ABOUT_MAX];
+    char gist[GIST_MAX];
+};
+
+struct concern_memory {
+    struct known_concern now[CONCERNS_MAX];
+    uint32_t count;
+    struct known_concern past[CONCERNS_PAST]; /* the latest first */
+};
+
+static bool is_same_concern(const struct known_concern *known, const struct concern *concern)
+{
+    return known->kind == concern->kind && message_case_same(known->about, concern->about);
+}
+
+static const struct known_concern *find_remembered_concern(const struct concern_memory *memory,
+                                                           const struct concern *concern)
+{
+    for (uint32_t i = 0; memory && i < memory->count; i++)
+        if (is_same_concern(&memory->now[i], concern))
+            return &memory->now[i];
+    return NULL;
+}
+
+const char *concern_lingers(const struct agent *agent, enum message_kind kind)
+{
+    const struct concern_memory *memory = agent->concerns;
+    for (uint32_t i = 0; memory && i < memory->count; i++) {
+        const struct known_concern *known = &memory->now[i];
+        if (known->kind == kind &&
+            (known->returns_ms == 0 || agent_now().ms - known->returns_ms < RETURN_MS))
+            return known->about;
+    }
+    return NULL;
+}
+
+void concern_recall(const struct agent *agent, struct concern *concern)
+{
+    const struct known_concern *known = find_remembered_concern(agent->concerns, concern);
+    if (concern->since_ms <= 0)
+        concern->since_ms = agent_now().ms;
+    if (known && known->since_ms < concern->since_ms)
+        concern->since_ms = known->since_ms;
+    concern->listed_ms = known ? agent_now().ms - known->listed_ms : 0;
+}
+
+void concerns_of_earlier_run(const struct agent *agent, struct concerns *all)
+{
+    const struct concern_memory *memory = agent->concerns;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].whose != CONCERN_NETWORK && all->list[i].level >= MESSAGE_CRITICAL)
+            return;
+    for (uint32_t i = 0; memory && i < memory->count && !agent->life.rests; i++) {
+        const struct known_concern *known = &memory->now[i];
+        bool is_ours = known->kind == MESSAGE_NODE || known->kind == MESSAGE_AWAY ||
+                       known->kind == MESSAGE_SIGNING;
+        if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL ||
+            (all->known >> known->kind & 1) || concern_has(all, known->kind) ||
+            agent_is_in_maintenance(agent))
+            continue;
+        struct concern *concern = concern_add(
+            all, known->kind, known->level, known->about, known->since_ms,
+            "%s; that was before the agent restarted, and it has seen no sign yet that this is over",
+            known->gist);
+        if (concern)
+            concern->is_earlier = true;
+    }
+}
+
+/* Returns whether the chain has dropped, before its time, the plan that the concern was about. */
+static bool is_upgrade_cancelled(const struct agent *agent, const struct known_concern *known)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    return known->due_ms > agent_now().ms && facts->plan_at.known &&
+           !(facts->next.present && message_case_same(known->about, facts->next.name));
+}
+
+/* Puts the concern first in the list of ended ones, and drops the oldest. */
+static void record_concern_end(const struct agent *agent, const struct known_concern *known,
+                               struct known_concern past[CONCERNS_PAST])
+{
+    memmove(&past[1], &past[0], (CONCERNS_PAST - 1) * sizeof past[0]);
+    past[0] = *known;
+    past[0].cancelled = is_upgrade_cancelled(agent, known);
+    past[0].ended_ms = agent_now().ms;
+}
+
+/* Converts a present concern into its entry in the memory, keeping the times of an earlier
+ * entry. */
+static struct known_concern make_memory_entry(const struct concern_memory *memory,
+                                              const struct concern *concern)
+{
+    const struct known_concern *before = find_remembered_concern(memory, concern);
+    struct known_concern known = {.kind = concern->kind,
+                                  .level = concern->level,
+                                  .is_earlier = concern->is_earlier,
+                                  .once = concern->once,
+                                  .since_ms = concern->since_ms,
+                                  .due_ms = concern->due_ms,
+                                  .listed_ms = before ? before->listed_ms : agent_now().ms};
+    if (concern->returns)
+        known.returns_ms = before && before->returns_ms > 0 ? before->returns_ms : agent_now().ms;
+    memcpy(known.about, concern->about, sizeof known.about);
+    if ((concern->returns || concern->is_earlier) && before)
+        memcpy(known.gist, before->gist, sizeof known.gist);
+    else
+        snprintf(known.gist, sizeof known.gist, "%.*s", (int)concern_gist(concern->text),
+                 concern->text);
+    return known;
+}
+
+/* --- the file; keys that a later release adds are ignored --- */
+
+static json_t *build_entry_json(const struct known_concern *known)
+{
+    json_t *object = json_pack("{s:s, s:s, s:o}", "kind", message_kind_name(known->kind), "about",
+                               known->about, "gist", json_text(known->gist));
+    json_t *more = known->ended_ms == 0
+                       ? json_pack("{s:s, s:b, s:I}", "level", message_level_name(known->level),
+                                   "once", known->once, "since_ms", (json_int_t)known->since_ms)
+                       : json_pack("{s:I, s:I, s:b}", "ended_ms", (json_int_t)known->ended_ms,
+                                   "took_ms", (json_int_t)(known->ended_ms - known->since_ms),
+                                   "cancelled", known->cancelled);
+    json_object_update_new(object, more);
+    return object;
+}
+
+static json_t *build_memory_json(const struct concern_memory *memory)
+{
+    json_t *now = json_array(), *past = json_array();
+    for (uint32_t i = 0; i < memory->count; i++)
+        json_array_append_new(now, build_entry_json(&memory->now[i]));
+    for (uint32_t i = 0; i < CONCERNS_PAST && memory->past[i].ended_ms > 0; i++)
+        json_array_append_new(past, build_entry_json(&memory->past[i]));
+    return json_pack("{s:i, s:o, s:o}", "version", VERSION, "now", now, "past", past);
+}
+
+static void save_memory(struct agent *agent)
+{
+    struct fault fault;
+    if (!json_save(agent_dir(agent), NAME, build_memory_json(agent->concerns), &fault))
+        agent_say(agent, LEVEL_DEBUG, "the agent cannot save since when its alerts have lasted: %s",
+                  fault.text);
+}
+
+/* Reads element `place` of the file's list of active or `ended` concerns. Returns false if it is
+ * not valid. */
+static bool parse_memory_entry(struct known_concern *known, const json_t *list, size_t place,
+                               bool ended)
+{
+    json_t *object = json_array_get(list, place);
+    const char *kind, *about, *gist;
+    json_int_t at_ms, took_ms = 0;
+    int once = false;
+    if (json_unpack(object, "{s:s, s:s, s:s}", "kind", &kind, "about", &about, "gist", &gist) !=
+            0 ||
+        message_kind_of(kind) >= MESSAGE_TEST ||
+        (ended ? json_unpack(object, "{s:I, s:I}", "ended_ms", &at_ms, "took_ms", &took_ms)
+               : json_unpack(object, "{s:I, s:b}", "since_ms", &at_ms, "once", &once)) != 0)
+        return false;
+    *known = (struct known_concern){.kind = message_kind_of(kind),
+                                    .level = message_level_of(in_text(object, "level")),
+                                    .is_earlier = true,
+                                    .once = once,
+                                    .cancelled = in_bool(object, "cancelled"),
+                                    .since_ms = at_ms - took_ms,
+                                    .listed_ms = at_ms,
+                                    .ended_ms = ended ? at_ms : 0};
+    snprintf(known->about, sizeof known->about, "%s", about);
+    snprintf(known->gist, sizeof known->gist, "%s", gist);
+    return true;
+}
+
+/* A file that cannot be read counts as empty. */
+void concerns_begin(struct agent *agent)
+{
+    struct concern_memory *memory = agent->concerns = calloc(1, sizeof *memory);
+    char *text = malloc(SIZE_MAX_BYTES);
+    bool missing;
+    size_t size = 0;
+    struct fault fault;
+    assert(memory && text);
+    json_t *object =
+        file_load(agent_dir(agent), NAME, text, SIZE_MAX_BYTES, &size, &missing, &fault)
+            ? json_loadb(text, size, 0, NULL)
+            : NULL;
+    const json_t *now = json_object_get(object, "now"), *past = json_object_get(object, "past");
+    for (size_t i = 0; i < json_array_size(now) && memory->count < CONCERNS_MAX; i++)
+        memory->count += parse_memory_entry(&memory->now[memory->count], now, i, false);
+    for (size_t i = 0, kept = 0; i < json_array_size(past) && kept < CONCERNS_PAST; i++)
+        kept += parse_memory_entry(&memory->past[kept], past, i, true);
+    json_decref(object);
+    free(text);
+}
+
+void concerns_destroy(struct agent *agent)
+{
+    free(agent->concerns);
+    agent->concerns = NULL;
+}
+
+/* --- what has changed --- */
+
+/* A concern whose state is not known at the moment stays as it was. */
+void concerns_remember(struct agent *agent, const struct concerns *all)
+{
+    struct concern_memory *memory = agent->concerns;
+    struct known_concern now[CONCERNS_MAX];
+    uint32_t kept = 0;
+    bool changed = false;
+    for (uint32_t k = 0; k < all->count; k++) {
+        now[k] = make_memory_entry(memory, &all->list[k]);
+        const struct known_concern *before = find_remembered_concern(memory, &all->list[k]);
+        changed |= !before || before->level != now[k].level;
+    }
+    for (uint32_t i = 0; i < memory->count; i++) {
+        struct known_concern *known = &memory->now[i];
+        bool listed = false;
+        for (uint32_t k = 0; k < all->count && !listed; k++)
+            listed = is_same_concern(known, &all->list[k]);
+        if (listed)
+            continue;
+        if (!(all->known >> known->kind & 1)) {
+            memory->now[kept++] = *known;
+            continue;
+        }
+        changed = true;
+        if (!known->once && agent_now().ms - known->listed_ms >= BLINK_MS)
+            record_concern_end(agent, known, memory->past);
+    }
+    for (uint32_t k = 0; k < all->count && kept < CONCERNS_MAX; k++)
+        memory->now[kept++] = now[k];
+    memory->count = kept;
+    if (changed)
+        save_memory(agent);
+}
+
+/* --- how it ended --- */
+
+static const char *describe_concern_end(const struct known_concern *past,
+                                        char text[MESSAGE_TEXT_MAX])
+{
+    char took[INPUT_DURATION_MAX];
+    snprintf(text, MESSAGE_TEXT_MAX, "%safter %s of \"%s\"",
+             past->cancelled ? "the upgrade was cancelled, " : "",
+             concern_duration(past->ended_ms - past->since_ms, took), past->gist);
+    return text;
+}
+
+const char *concerns_end_of(void *owner, enum message_kind kind, const char *about,
+                            char text[MESSAGE_TEXT_MAX])
+{
+    const struct agent *agent = owner;
+    char stands[300];
+    for (uint32_t i = 0; agent->concerns && i < CONCERNS_PAST; i++) {
+        const struct known_concern *past = &agent->concerns->past[i];
+        if (past->kind == kind && message_case_same(past->about, about) &&
+            agent_now().ms - past->ended_ms < PAST_MS) {
+            (void)describe_concern_end(past, text);
+            concerns_stand(agent, stands, sizeof stands);
+            snprintf(text + strlen(text), MESSAGE_TEXT_MAX - strlen(text), "; now %s", stands);
+            return text;
+        }
+    }
+    *text = '\0';
+    return text;
+}
+
+json_t *concerns_past_json(const struct agent *agent)
+{
+    json_t *past = json_array();
+    char text[MESSAGE_TEXT_MAX];
+    for (uint32_t i = 0; agent->concerns && i < CONCERNS_PAST; i++) {
+        const struct known_concern *ended = &agent->concerns->past[i];
+        const struct message over = {.kind = ended->kind, .over = true};
+        if (ended->ended_ms > 0 && agent_now().ms - ended->ended_ms < PAST_MS)
+            json_array_append_new(
+                past, json_pack("{s:s, s:o, s:s, s:o}", "kind", message_kind_name(ended->kind),
+                                "ended", agent_time_json((struct instant){ended->ended_ms}),
+                                "headline", message_headline(&over), "text",
+                                json_text(describe_concern_end(ended, text))));
+    }
+    return past;
+}

@@ -1,0 +1,207 @@
+/* Finds the concerns about the chain and the other validators, for which this validator might
+ * have to wait. */
+#include <inttypes.h>
+
+#include "node/feed/observer.h"
+#include "node/driver/remedy.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "node/guard/guard.h"
+
+#define ALONE_MS 60000
+#define CALLED_MAX 5
+#define DOWN_MAX 300
+
+/* --- no new blocks, on the chain or on this node --- */
+
+/* Returns the others' height if it is more than one block ahead of `ours`, or else 0. */
+static uint64_t find_height_ahead(const struct agent *agent, uint64_t ours)
+{
+    const struct coord_peers *peers = &agent->core.peers;
+    uint64_t seen = guard_chain_height(agent);
+    if (peers->known && peers->head.n > seen)
+        seen = peers->head.n;
+    return seen > ours + 1 ? seen : 0;
+}
+
+/* Returns whether anyone else can confirm the chain's state: an agent, a node of chain.others,
+ * or the node's peers. */
+static bool can_hear_others(const struct agent *agent)
+{
+    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
+    for (uint32_t i = 1; all && i < all->count; i++)
+        if (all->witnesses[i].answered)
+            return true;
+    return guard_judge_chain(agent) == VERDICT_CHAIN_HALTED ||
+           (agent->core.peers.known && agent->gossip && gossip_stats(agent->gossip).bound > 0);
+}
+
+/* Returns the validator's moniker, or else the start of its address, written to `text`. */
+static const char *get_validator_name(const struct agent *agent, uint32_t validator, char text[80])
+{
+    const struct query_record *record = agent_seen(agent, validator).record;
+    const uint8_t *address = view_validator(agent_view(agent), validator)->address;
+    snprintf(text, 80, "%02X%02X%02X%02X", address[0], address[1], address[2], address[3]);
+    return record && *record->moniker ? record->moniker : text;
+}
+
+/* Writes whom to call, as in "; down: anna, 7A3F0122 and 12 more", or "" if no other validator
+ * is down. */
+static const char *list_down_validators(const struct agent *agent, char text[DOWN_MAX])
+{
+    const struct view *view = agent_view(agent);
+    const struct height next = height_after(view_head(view), 1);
+    char name[80];
+    size_t used = 0, count = 0;
+    text[0] = '\0';
+    for (uint32_t v = 0; v < view_count(view); v++) {
+        if (v == agent->core.self || !view_in_set(view, v, next) || view_live(view, v) ||
+            count++ >= CALLED_MAX)
+            continue;
+        used += (size_t)snprintf(text + used, DOWN_MAX - used, "%s%.40s",
+                                 used ? ", " : "; down: ", get_validator_name(agent, v, name));
+    }
+    if (count > CALLED_MAX)
+        snprintf(text + used, DOWN_MAX - used, " and %zu more", count - CALLED_MAX);
+    return text;
+}
+
+/* Reports that no blocks come, and whether this node or the whole chain has stopped, if that can
+ * be told. */
+static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct concerns *all)
+{
+    const struct view *view = agent_view(agent);
+    uint64_t head = view_head(view).n, theirs = find_height_ahead(agent, head);
+    const struct advice log = remedy_log(agent->settings), mend = advise_undo_or_restart(agent),
+                        restart = advise_restart(agent);
+    char down[DOWN_MAX];
+    if (theirs > 0)
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
+                                   "only this node has stopped, at block %" PRIu64
+                                   ", and the others are at "
+                                   "%" PRIu64 ": %s; if that does "
+                                   "not help, check its peers and its disk; %s",
+                                   head, theirs, mend.text, log.text),
+                       shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
+    else if (can_hear_others(agent))
+        concern_add(all, MESSAGE_HALTED, MESSAGE_CRITICAL, "", since_ms,
+                    "the chain has stopped for everyone, after block %" PRIu64 ": keep this node "
+                    "running, and contact the other operators%s",
+                    head, list_down_validators(agent, down));
+    else
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
+                "no new blocks after block %" PRIu64
+                ", and no other node answers: the agent cannot tell whether this node is stuck or the chain has halted; check this "
+                "host's network, and its node: %s, which costs nothing now; if that does not "
+                "help, the chain has stopped: keep this node running, and "
+                "contact the other operators. Nodes in chain.others would show which it is",
+                head, restart.text),
+            restart.remedy);
+}
+
+static void check_block_production(const struct agent *agent, struct concerns *all)
+{
+    int64_t silent_ms = agent->follow.ready ? agent_silent_ms(agent, HALTED_MS) : 0;
+    bool tells = !agent->follow.halted && agent_node_answers(agent);
+    concern_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
+    if (silent_ms > 0 && tells && !concern_node_fails(all))
+        report_no_blocks(agent, agent_now().ms - silent_ms, all);
+}
+
+/* --- too few validators --- */
+
+/* Reports the validator that has been out for a turn the longest. Only its own operator can fix
+ * that. */
+static void report_overdue_validator(const struct agent *agent, const struct draw *draw,
+                                     struct concerns *all)
+{
+    const struct view *view = agent_view(agent);
+    char name[80];
+    for (uint32_t v = 0; v < view_count(view); v++) {
+        const struct view_validator *one = view_validator(view, v);
+        if (v == agent->core.self || !one->paused_after_join ||
+            one->pause.n != draw->overdue_since.n)
+            continue;
+        const struct instant since = agent_seen(agent, v).pause_ms;
+        concern_add(
+            all, MESSAGE_NETWORK, MESSAGE_INFO, "overdue", since.ms,
+            "%.60s is overdue from its turn%s: its operator has to fix that, and turns continue",
+            get_validator_name(agent, v, name), draw->overdue > 1 ? ", and others are too" : "");
+        return;
+    }
+}
+
+/* Reports too few validators or too few live ones, frozen turns, or an overdue validator. */
+static void check_validator_count(const struct agent *agent, const struct draw *draw,
+                                  struct concerns *all)
+{
+    const struct view *view = agent_view(agent);
+    int64_t live = onlooker_live(view);
+    char down[DOWN_MAX];
+    if (draw->reference_count < agent->charter.min_validators)
+        concern_add(all, MESSAGE_NETWORK, MESSAGE_WARNING, "low", 0,
+                    "the network has %u validators and needs %" PRIu64 " (min_validators), "
+                    "KIP_54's low-validator state: none can pause until others join",
+                    draw->reference_count, agent->charter.min_validators);
+    else if (live < draw->floor && !concern_has(all, MESSAGE_HALTED)) /* which is what it came to */
+        concern_add(all, MESSAGE_NETWORK, MESSAGE_CRITICAL, "floor", 0,
+                    "only %" PRId64 " of %" PRId64 " %s live, and %" PRId64 " must be: keep this "
+                    "node running; no turn starts%s",
+                    live, onlooker_members(view),
+                    view_by_power(view) ? "voting power is" : "validators are", draw->floor,
+                    list_down_validators(agent, down));
+    else if (agent->core.memory.frozen)
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_FROZEN, MESSAGE_WARNING, "", 0, "%s",
+                                   coord_reason_sentence(REASON_FROZEN)),
+                       SHELL_LINE("stagger", "unfreeze"));
+    else if (draw->overdue > 0)
+        report_overdue_validator(agent, draw, all);
+}
+
+/* --- gossip --- */
+
+/* Reports agents with a different charter, and that no other agent answers. */
+static void check_gossip(const struct agent *agent, struct concerns *all)
+{
+    const char *seeds[SETTINGS_LIST_MAX];
+    const struct gossip_stats stats = gossip_stats(agent->gossip);
+    struct record record;
+    uint32_t count = 0, theirs = 0;
+    for (uint32_t m = 0; m < gossip_count(agent->gossip); m++)
+        if (gossip_record(agent->gossip, m, &record) && record.charter != agent->charter.id &&
+            count++ == 0)
+            theirs = record.charter;
+    if (count > 0)
+        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "charter", 0,
+                    "charter %08" PRIx32 " of %u other validators is not this agent's, which is "
+                    "%08" PRIx32 ": they ignore each other's joins; agree on "
+                    "the settings in [charter]",
+                    theirs, count, agent->charter.id);
+    if (stats.bound == 0 && stats.silent_ms > ALONE_MS && agent_node_answers(agent) &&
+        !concern_node_fails(all) && settings_list(agent->settings, SETTING_GOSSIP_SEEDS, seeds) > 0)
+        concern_add(
+            all, MESSAGE_CARE, MESSAGE_WARNING, "gossip", 0,
+            "no other agent has answered for a while: check keys and addresses in "
+            "gossip.seeds, and whether gossip.listen can be reached; turns still work, from the chain alone");
+}
+
+/* --- the entry point --- */
+
+void concerns_of_network(const struct agent *agent, struct concerns *all)
+{
+    const struct draw *draw = agent_draw(agent);
+    bool ready = agent_is_ready(agent);
+    concern_known(all, MESSAGE_FROZEN, agent->turn.started);
+    if (agent->turn.started)
+        check_block_production(agent, all);
+    concern_known(all, MESSAGE_NETWORK, ready && !concern_has(all, MESSAGE_HALTED));
+    if (draw)
+        check_validator_count(agent, draw, all);
+    if (agent->turn.started && agent->gossip)
+        check_gossip(agent, all);
+}

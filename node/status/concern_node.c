@@ -1,0 +1,281 @@
+/* Finds the concerns about the node and the agent: whether they run, and whether the node
+ * follows the chain. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/guard/guard.h"
+#include "node/backup/backup.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "proto/base/encoding.h"
+#include "proto/base/input.h"
+#include "node/upgrade/upgrade.h"
+
+#define GONE_MS 30000  /* a restart is no news */
+#define HANGS_BLOCKS 2 /* where it signs nothing */
+
+static void report_wrong_key(const struct agent *agent, const struct feed_own *own,
+                             struct concerns *all)
+{
+    static const char never[] =
+        "nothing new is started until then. Never copy a node's "
+        "priv_validator_key.json: two nodes that sign with it lose their stake";
+    const char *url = rpc_endpoint_url(agent->rpc, 0);
+    char theirs[2 * ADDRESS_SIZE + 1], ours[2 * ADDRESS_SIZE + 1];
+    hex_encode_upper(own->address, ADDRESS_SIZE, theirs);
+    hex_encode_upper(agent->self.validator, ADDRESS_SIZE, ours);
+    if (settings_watches_only(agent->settings))
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_NODE, MESSAGE_ERROR, "key", 0,
+                "its node signs with a different key from the one that agent.dir remembers: %s "
+                "with %s, and not %s; if the validator has a new key, run `stagger forget`; "
+                "otherwise set chain.node to its own node; %s",
+                url, theirs, ours, never),
+            SHELL_LINE("stagger", "forget"));
+    else
+        concern_add(
+            all, MESSAGE_NODE, MESSAGE_ERROR, "key", 0,
+            "its node signs for a different validator: %s for %s, and the account's is %s; set "
+            "chain.node to this validator's own node, or [account] to that node's account; %s",
+            url, theirs, ours, never);
+}
+
+/* Reports that the others have continued after an upgrade without this node. Normally the agent
+ * itself requests a turn or a confirmation, so this is only for upgrades by hand, and for a node
+ * that is down, whose log does not help. */
+static void report_missed_upgrade(const struct agent *agent, const char *name, bool down,
+                                  struct concerns *all)
+{
+    bool by_hand = settings_choice(agent->settings, SETTING_UPGRADE_MODE) == UPGRADE_OFF;
+    const struct advice install =
+        remedy_advise(by_hand ? SHELL_LINE("stagger", "reboot", "--to", name)
+                              : SHELL_LINE("stagger", "upgrade", "go"),
+                      " installs it, once its binary is in place");
+    if (by_hand || down)
+        concern_advise(
+            agent,
+            concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
+                        "its node has halted for upgrade %.60s, and the others have continued: %s",
+                        name, install.text),
+            install.remedy);
+}
+
+/* Reports that the node is at block `own` and does not catch up with `head`. It is critical if
+ * it also signs nothing (`silent`). */
+static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
+                            struct concerns *all)
+{
+    const struct advice log = remedy_log(agent->settings);
+    const struct advice mend = silent ? advise_undo_or_restart(agent) : (struct advice){.text = ""};
+    struct concern *concern = concern_add(
+        all, MESSAGE_NODE, silent ? MESSAGE_CRITICAL : MESSAGE_WARNING, "down", 0,
+        "its node %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching "
+        "up: %s%scheck its peers and its disk; %s",
+        silent ? "hangs and signs nothing, at" : "shows", own, head - own, mend.text,
+        silent ? "; if that does not help, " : "", log.text);
+    concern_advise(agent, concern, mend.remedy);
+    concern_advise(agent, concern, log.remedy);
+}
+
+/* Reports a node that is behind and not catching up. One that signs nothing and shows no new
+ * block hangs; one that signs might only be slow to report. A rising height means catching up,
+ * whatever the node says. */
+static void check_node_lag(const struct agent *agent, const struct feed_own *own,
+                           struct concerns *all)
+{
+    uint64_t head = guard_chain_height(agent);
+    bool is_unseen = head > feed_head(agent->feed).n; /* only its peers know these blocks */
+    bool silent = agent_is_ready(agent) && agent_in_set(agent) &&
+                  (is_unseen || !view_live(agent_view(agent), agent->core.self));
+    uint64_t most = silent ? HANGS_BLOCKS : CONCERN_BEHIND_BLOCKS;
+    bool fresh = zclock_mono() - own->seen_ms < HALTED_MS; /* what it told before is outdated */
+    bool rests = is_unseen ? guard_is_node_still(agent) : !guard_is_node_rising(agent);
+    bool lags = fresh && !own->catching_up && rests && own->latest.n + most < head;
+    const char *missed = agent->node.missed;
+    char halted[FAULT_MAX];
+    if (agent->node.halted && halted_now(agent->settings, own->latest.n, halted, sizeof halted)) {
+        const struct advice release = advise_release(agent);
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0, "%s%s%s", halted,
+                                   *release.text ? "; " : "", release.text),
+                       release.remedy);
+    } else if (lags && *missed) {
+        report_missed_upgrade(agent, missed, false, all);
+    } else if (lags) {
+        report_node_lag(agent, own->latest.n, head, silent, all);
+    }
+}
+
+/* Checks that a node that answers has the right key, is not on a fork, and does not lag. */
+static void check_node_blocks(const struct agent *agent, struct concerns *all)
+{
+    const struct feed_own *own = feed_own(agent->feed);
+    if (!own->answers || !own->ours)
+        return;
+    if (!agent_is_ours(agent, own->address))
+        report_wrong_key(agent, own, all);
+    if (own->conflict)
+        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "fork", 0,
+                    "its node is on a fork, or its data is damaged: %s has a different block "
+                    "%" PRIu64 " from the verified chain of the others; restore the node from a "
+                    "snapshot",
+                    rpc_endpoint_url(agent->rpc, 0), own->latest.n);
+    else if (!agent->follow.halted && !concern_node_fails(all))
+        check_node_lag(agent, own, all);
+}
+
+/* --- why it does not work --- */
+
+/* Returns the wall time since which the node has not answered, or 0. */
+static int64_t get_down_since_ms(const struct agent *agent)
+{
+    int64_t gone_ms = agent->node.gone_ms;
+    return gone_ms > 0 ? agent_now().ms - (zclock_mono() - gone_ms) : 0;
+}
+
+/* Reports that the operator must restore or reset the signing state. The remedy is the choice
+ * that cannot lead to a second signature. */
+static void report_lowered_signing_state(const struct agent *agent, struct concerns *all)
+{
+    const struct guarded_signing *signing = &agent->guard.signing;
+    bool has_halted = agent->guard.answer == START_NOT_BELOW_HALT;
+    concern_advise(
+        agent,
+        concern_add(
+            all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
+            "its node is not started, since its signing state is lower than before and it could sign a height twice: "
+            "`stagger signing-state restore` puts back the highest that the agent has seen, of height %" PRIu64
+            "%s; "
+            "`stagger signing-state reset` keeps the present file, if the network has restarted or all "
+            "validators have agreed to reset it",
+            signing->copy.point.height,
+            has_halted ? ", at which the chain halted"
+                       : " (if you have saved a later one, put that in its place instead)"),
+        SHELL_LINE("stagger", "signing-state", "restore"));
+}
+
+static struct advice advise_against_cause(const struct agent *agent, enum failure_kind kind)
+{
+    const char *home = place_home(agent->settings);
+    const struct advice undo = advise_undo(agent);
+    char data[PLACE_MAX];
+    snprintf(data, sizeof data, "%s/data", home ? home : "");
+    if (kind == FAILURE_DISK_FULL)
+        return remedy_advise(home ? SHELL_LINE("df", "-h", data) : SHELL_LINE("df", "-h"),
+                             " shows where to make room");
+    if (*undo.text)
+        return undo;
+    if (kind != FAILURE_WRONG_HASH)
+        return advise_restart(agent);
+    struct advice advice = {
+        .text = "no restart mends that: it needs the right binary, and its data from a snapshot"};
+    if (home)
+        advice = remedy_advise(
+            SHELL_LINE("stagger", "backup", "list"),
+            " shows data from before; no restart mends it, only the right binary on such data or on a snapshot");
+    return advice;
+}
+
+/* Reports the failure that the node's log shows, with its remedy. */
+static void report_logged_failure(const struct agent *agent, struct concerns *all)
+{
+    static const char *const meanings[] = {
+        [FAILURE_CONSENSUS] = "its node has stopped taking blocks",
+        [FAILURE_NEEDS_UPGRADE] = "",
+        [FAILURE_WRONG_HASH] = "its node's state differs from the chain's",
+        [FAILURE_DISK_FULL] = "its node's disk is full"};
+    const struct failure_line *cause = &agent->guard.cause.line;
+    const struct advice advice = advise_against_cause(agent, cause->kind),
+                        log = remedy_log(agent->settings);
+    struct concern *concern =
+        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
+                    "%s: \"%s\"; %s", meanings[cause->kind], cause->text, advice.text);
+    concern_advise(agent, concern, advice.remedy);
+    concern_advise(agent, concern, log.remedy);
+}
+
+/* Returns whether the node's log shows a failure to report. A planned halt also logs one, which
+ * is left to the upgrade's concerns. */
+static bool has_logged_failure(const struct agent *agent)
+{
+    enum failure_kind kind = agent->guard.cause.line.kind;
+    bool is_planned = agent->node.halted || *agent->node.missed || agent->follow.halted;
+    return !agent->life.rests && !agent_is_in_maintenance(agent) &&
+           (kind >= FAILURE_WRONG_HASH || (kind == FAILURE_CONSENSUS && !is_planned));
+}
+
+/* Returns whether the agent waits without progress. While it reads blocks it gets some time,
+ * because more might follow. */
+static bool is_agent_blocked(const struct agent *agent)
+{
+    return !agent->voice.progresses && (agent->follow.stage != AGENT_READING ||
+                                        zclock_mono() - agent->voice.waits_ms > GONE_MS);
+}
+
+/* Reports a journal that cannot be written, or a full disk below agent.dir. */
+static void check_agent_disk(const struct agent *agent, struct concerns *all)
+{
+    const char *store = agent->journal ? journal_trouble(agent->journal) : NULL;
+    const struct advice room = remedy_advise(SHELL_LINE("df", "-h", agent_dir(agent)), "");
+    if (store)
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "journal", 0, "%s", store),
+                       room.remedy);
+    else if (backup_is_full(agent_dir(agent)))
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_NODE, MESSAGE_ERROR, "journal", 0,
+                                   "the disk with the agent's files is full: make room: %s; until "
+                                   "then no turn can start, and a node on the same disk crashes",
+                                   room.text),
+                       room.remedy);
+}
+
+/* A node that answers might still be stuck: it works when it has shown a new block, or when the chain has none either. */
+static bool is_known_to_work(const struct agent *agent)
+{
+    enum verdict_chain chain = guard_judge_chain(agent);
+    return agent_node_answers(agent) &&
+           (guard_is_node_rising(agent) || agent->follow.halted || agent->life.rests ||
+            chain == VERDICT_CHAIN_HALTED || chain == VERDICT_CHAIN_IDLES);
+}
+
+void concerns_of_node(const struct agent *agent, struct concerns *all)
+{
+    bool ours = !agent->life.rests && !agent->follow.halted;
+    bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
+    const char *waits = agent->voice.waiting_for;
+    struct advice advice;
+    concern_known(all, MESSAGE_NODE, is_known_to_work(agent));
+    check_agent_disk(agent, all);
+    bool down = ours && agent_down_sentence(agent, false, &advice);
+    if (guard_awaits_choice(agent))
+        report_lowered_signing_state(agent, all);
+    else if (has_logged_failure(agent))
+        report_logged_failure(agent, all);
+    else if (down && *agent->node.missed && !agent_is_worked_on(agent))
+        report_missed_upgrade(agent, agent->node.missed, true, all);
+    else if (down)
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down",
+                                   get_down_since_ms(agent), "%s", advice.text),
+                       advice.remedy);
+    else if (ours && agent_signs_unheard(agent))
+        concern_add(all, MESSAGE_NODE, MESSAGE_WARNING, "rpc", 0,
+                    "its node signs, but does not answer the agent, which starts no turns until it "
+                    "does: check chain.node, and the node's RPC: %.250s",
+                    feed_own(agent->feed)->why);
+    else if (ours && *waits && is_agent_blocked(agent) && !agent_is_outside(agent))
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_NODE, is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR,
+                                   "agent", 0, "%s", waits),
+                       agent_is_in_maintenance(agent) ? SHELL_LINE("stagger", "unpause")
+                                                      : SHELL_LINE("stagger", "forget"));
+    if (agent->turn.started && agent->feed && agent->follow.ready)
+        check_node_blocks(agent, all);
+    for (uint32_t i = 0; i < all->count; i++)
+        all->list[i].settle_ms = GONE_MS;
+}

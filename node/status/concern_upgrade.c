@@ -1,0 +1,445 @@
+/* Finds the concerns about the next upgrade: its vote, what is missing for it, how the halt
+ * goes, and how it ended. */
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+#include "node/base/json_value.h"
+#include "node/driver/remedy.h"
+#include "node/runtime/services.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "node/upgrade/halt.h"
+#include "node/upgrade/upgrade.h"
+#include "proto/base/encoding.h"
+
+#define FEW_READY_MS 21600000 /* before an upgrade: time enough to reach people */
+#define SOON_MS 3600000       /* whatever is missing then cannot wait for the morning */
+#define LONG_MS 1800000       /* no halt that goes well takes so long */
+#define GOES_MS 60000         /* whoever goes over a halt has begun by then, */
+#define FEW_MS 300000         /* and whoever changes his node by hand is done */
+#define CALLED_MAX 5
+
+static const char *skip_to_after_colon(const char *text)
+{
+    const char *colon = strstr(text, ": ");
+    return colon ? colon + 2 : text;
+}
+
+/* --- the vote --- */
+
+/* Adds `text`, followed by the proposal's title, description and memo. */
+static struct concern *add_vote_concern(struct concerns *all, const char *about,
+                                        const struct query_plan *plan, const char *text)
+{
+    const char *title = strcmp(plan->title, plan->name) == 0 ? "" : plan->title;
+    return concern_add(all, MESSAGE_VOTE, MESSAGE_WARNING, about, 0, "%s%s%.130s%s%.250s%s%.250s",
+                       text, *title ? "; title: " : "", title,
+                       *plan->description ? "; description: " : "", plan->description,
+                       *plan->memo ? "; memo: " : "", plan->memo);
+}
+
+/* Reports a proposal for an upgrade, or for its cancellation, that lacks this validator's vote. */
+static void check_upgrade_votes(const struct agent *agent, struct concerns *all)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct chain_ballot *cancel;
+    struct advice vote;
+    char text[FAULT_MAX], about[MESSAGE_ABOUT_MAX];
+    if (!agent->chain || !agent->turn.started)
+        return;
+    concern_known(all, MESSAGE_VOTE, facts->plan_at.known);
+    if (agent_vote_sentence(agent, &vote)) {
+        const struct query_plan *plan = &chain_unvoted(agent->chain, agent->self.account)->plan;
+        concern_advise(agent, add_vote_concern(all, plan->name, plan, vote.text), vote.remedy);
+    } else if ((cancel = chain_undecided(agent->chain, agent->self.account))) {
+        snprintf(about, sizeof about, "proposal %" PRIu64, cancel->plan.proposal);
+        snprintf(text, sizeof text,
+                 "%s would cancel the upgrade %.60s, and this validator has not voted on it: "
+                 "`stagger tx vote --proposal %" PRIu64 " --option yes`, or no",
+                 about, cancel->plan.name, cancel->plan.proposal);
+        concern_advise(agent, add_vote_concern(all, about, &cancel->plan, text),
+                       agent_vote_remedy(&cancel->plan));
+    }
+}
+
+/* --- what is missing --- */
+
+/* Returns whether the node lacks something for the upgrade. Here and below, `plan` is the result
+ * of upgrade_json(). */
+static bool is_something_missing(const json_t *plan)
+{
+    return json_object_get(plan, "needs") ? *in_text(plan, "needs") != '\0'
+                                          : strcmp(in_text(plan, "program"), "ready") != 0;
+}
+
+/* Returns whether the upgrade lacks something or a confirmation. A binary that is being
+ * downloaded or tested does not count, nor does a plan that is being voted on. */
+static bool is_node_unready(const json_t *plan)
+{
+    const char *program = in_text(plan, "program");
+    if (strcmp(in_text(plan, "kind"), "proposed") == 0 || strcmp(program, "fetching") == 0 ||
+        strcmp(program, "looking") == 0)
+        return false;
+    return is_something_missing(plan) || in_bool(plan, "asks");
+}
+
+/* Returns the rough time until the plan's time or height, or FEW_READY_MS if that is not known. */
+static int64_t estimate_time_left_ms(const struct agent *agent, const json_t *plan)
+{
+    int64_t blocks = agent_is_ready(agent)
+                         ? in_number(plan, "height") - (int64_t)view_head(agent_view(agent)).n
+                         : 0;
+    if (json_object_get(plan, "left_ms"))
+        return in_number(plan, "left_ms");
+    return blocks > 0 ? blocks * agent_block_ms(agent) : FEW_READY_MS;
+}
+
+/* Returns the upgrade's own text about what is missing. */
+static const char *get_needs_text(const json_t *plan)
+{
+    const char *needs = in_text(plan, "needs");
+    return *needs ? needs : skip_to_after_colon(in_text(plan, "text"));
+}
+
+/* Something else can be missing than the binary: room, rights, or the operator's confirmation. */
+static struct shell_line find_plan_remedy(const struct agent *agent, const json_t *plan)
+{
+    const struct runtime_driver *driver = runtime_driver(agent->settings);
+    bool is_untried = strcmp(in_text(plan, "program"), "untried") == 0;
+    if (is_untried && in_bool(plan, "asks"))
+        return SHELL_LINE("stagger", "upgrade", "go");
+    if ((is_untried || in_bool(plan, "lacks_binary")) && driver->starts)
+        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", in_text(plan, "name"),
+                          driver->takes_image ? "--image" : "--file",
+                          driver->takes_image ? "IMAGE" : "FILE");
+    return in_bool(plan, "asks") && !is_something_missing(plan)
+               ? SHELL_LINE("stagger", "upgrade", "go")
+               : (struct shell_line){.count = 0};
+}
+
+/* Reports what the upgrade that comes in `in_ms` still needs here. It is critical in the last
+ * hour. */
+static void report_node_unready(const struct agent *agent, const json_t *plan, int64_t in_ms,
+                                struct concerns *all)
+{
+    bool soon = in_ms < SOON_MS, asks = in_bool(plan, "asks");
+    char about[MESSAGE_ABOUT_MAX], left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 20];
+    enum message_level level = soon ? MESSAGE_CRITICAL : MESSAGE_WARNING;
+    snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), soon ? "!" : "");
+    struct concern *concern = NULL;
+    concern_duration(in_ms > 0 ? in_ms : -in_ms, left);
+    if (in_ms == FEW_READY_MS) /* which is a guess */
+        snprintf(when, sizeof when, "comes");
+    else if (in_ms < 1000 && in_ms > -1000)
+        snprintf(when, sizeof when, "is due now");
+    else
+        snprintf(when, sizeof when, in_ms > 0 ? "comes in %s" : "was due %s ago", left);
+    if (is_something_missing(plan))
+        concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
+                              "our node is not ready for upgrade %.60s, which %s: %s",
+                              in_text(plan, "name"), when, get_needs_text(plan));
+    else if (asks)
+        concern = concern_add(
+            all, MESSAGE_UNREADY, level, about, 0,
+            "upgrade %.60s %s, and will not start here until you confirm it: `stagger upgrade go`",
+            in_text(plan, "name"), when);
+    concern_advise(agent, concern, find_plan_remedy(agent, plan));
+    if (concern && in_ms != FEW_READY_MS)
+        concern->due_ms = agent_now().ms + in_ms;
+}
+
+/* Reports that this node is not ready for the upgrade, or that the host must be rebooted. */
+static void check_own_readiness(const struct agent *agent, const json_t *plan, struct concerns *all)
+{
+    enum coord_state state = agent->core.memory.state;
+    bool now = false, between = state == COORD_IDLE || state == COORD_DONE;
+    char boot[FAULT_MAX];
+    if (json_is_object(plan) && is_node_unready(plan))
+        report_node_unready(agent, plan, estimate_time_left_ms(agent, plan), all);
+    else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
+             services_boot(agent->node.services, boot, &now) && now) /* a turn refuses the pause */
+        concern_advise(agent, concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot),
+                       remedy_boot(agent->settings));
+}
+
+/* Warns in the last hours before an upgrade if too little voting power is ready. */
+static void check_network_readiness(const struct agent *agent, const json_t *plan,
+                                    struct concerns *all)
+{
+    const json_t *power = json_object_get(plan, "power");
+    int64_t in_ms = in_number(plan, "left_ms");
+    char left[INPUT_DURATION_MAX];
+    struct concern *concern = NULL;
+    if (agent->gossip && power && in_number(power, "ready") < in_number(power, "needed") &&
+        in_ms < FEW_READY_MS)
+        concern = concern_advise(
+            agent,
+            concern_add(all, MESSAGE_FEW_READY, MESSAGE_WARNING, in_text(plan, "name"), 0,
+                        "only %" PRId64 " of %" PRId64
+                        " voting power is ready for upgrade %.60s, which comes "
+                        "in %s: with less than %" PRId64 " the chain will not "
+                        "restart; `stagger upgrade status` shows which operators to call",
+                        in_number(power, "ready"), in_number(power, "total"), in_text(plan, "name"),
+                        concern_duration(in_ms > 0 ? in_ms : 0, left), in_number(power, "needed")),
+            SHELL_LINE("stagger", "upgrade", "status"));
+    if (concern)
+        concern->due_ms = agent_now().ms + in_ms;
+}
+
+/* --- the halt: planned, and no alarm as long as it goes as it should --- */
+
+/* Reports that the chain has halted and this node cannot continue, although the others might. */
+static void report_node_stuck(const struct agent *agent, const json_t *plan, struct concerns *all)
+{
+    const char *needs = get_needs_text(plan);
+    const struct advice log = remedy_log(agent->settings);
+    const struct shell_line remedy = find_plan_remedy(agent, plan);
+    bool has_remedy = shell_has_command(&remedy);
+    char about[MESSAGE_ABOUT_MAX];
+    snprintf(about, sizeof about, "%.100s!!", in_text(plan, "name"));
+    if (!*in_text(plan, "needs") && in_bool(plan, "asks"))
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
+                "the chain has halted for upgrade %.60s, and this node is ready and needs your "
+                "confirmation: `stagger upgrade go`",
+                in_text(plan, "name")),
+            SHELL_LINE("stagger", "upgrade", "go"));
+    else
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
+                                   "its node is stuck in upgrade %.60s: %s%s%s",
+                                   in_text(plan, "name"), needs, has_remedy ? "" : "; ",
+                                   has_remedy ? "" : log.text),
+                       has_remedy ? remedy : log.remedy);
+}
+
+/* Writes the other validators that the upgrade waits for, as in "anna, 7A3F and 12 more". */
+static void list_awaited_validators(const struct agent *agent, const json_t *plan, char *text,
+                                    size_t size)
+{
+    char own[2 * ADDRESS_SIZE + 1];
+    const json_t *who;
+    size_t i, count = 0, used = 0;
+    *text = '\0';
+    hex_encode(agent->self.validator, ADDRESS_SIZE, own);
+    json_array_foreach(json_object_get(plan, "missing"), i, who)
+    {
+        const char *name = in_text(who, "moniker"), *address = in_text(who, "address");
+        if (strcasecmp(address, own) == 0 || count++ >= CALLED_MAX || used >= size)
+            continue;
+        used += (size_t)snprintf(text + used, size - used, "%s%.*s", used ? ", " : "",
+                                 *name ? 40 : 8, *name ? name : address);
+    }
+    if (count > CALLED_MAX && used < size)
+        snprintf(text + used, size - used, " and %zu more", count - CALLED_MAX);
+}
+
+/* Reports, and returns true, if too little voting power continues after the halt. Validators
+ * without an agent are not counted, because nothing reports that they have begun. */
+static bool report_too_few_continuing(const struct agent *agent, const json_t *plan, bool stops,
+                                      int64_t stood_ms, struct concerns *all)
+{
+    const json_t *power = json_object_get(plan, "power");
+    const char *stage = "ready";
+
+    if (stops)
+        stage = "launched";
+    else if (stood_ms > GOES_MS)
+        stage = "halted";
+    int64_t go = in_number(power, stage);
+    bool late = stood_ms > FEW_MS;
+    char who[400], about[MESSAGE_ABOUT_MAX];
+    if (!power || go >= in_number(power, "needed") || in_number(plan, "seen") > 0)
+        return false;
+    list_awaited_validators(agent, plan, who, sizeof who);
+    snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), late ? "!" : "");
+    concern_advise(agent,
+                   concern_add(all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+                               about, 0,
+                               "the chain has halted for upgrade %.60s as planned, but only "
+                               "%" PRId64 " of %" PRId64
+                               " voting power is continuing: it needs %" PRId64 "; call "
+                               "%s; `stagger upgrade status` shows how far each is",
+                               in_text(plan, "name"), go, in_number(power, "total"),
+                               in_number(power, "needed"), *who ? who : "the other operators"),
+                   SHELL_LINE("stagger", "upgrade", "status"));
+    return true;
+}
+
+/* Reports whether the halt goes as planned, takes long or is stuck. Agents abandon an attempt
+ * without blocks after half an hour; operators who know of it can do so at once. */
+static void report_halt_progress(const struct agent *agent, const json_t *plan,
+                                 const struct halt_told *told, struct concerns *all)
+{
+    bool stops = told->stops;
+    int64_t silent_ms = agent_silent_ms(agent, 0), due_ms = -in_number(plan, "left_ms");
+    int64_t stood_ms = silent_ms > due_ms ? silent_ms : due_ms;
+    bool is_long = !stops && stood_ms > LONG_MS;
+    char about[MESSAGE_ABOUT_MAX], stood[INPUT_DURATION_MAX], who[400] = "";
+    if (report_too_few_continuing(agent, plan, stops, stood_ms, all))
+        return;
+    if (stops)
+        list_awaited_validators(agent, plan, who, sizeof who);
+    snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), stops || is_long ? "!" : "");
+    enum message_level level = MESSAGE_INFO;
+    const char *trouble = NULL, *advice = *who ? "; call " : "";
+    if (stops) {
+        level = MESSAGE_CRITICAL;
+        trouble = "is stuck";
+    } else if (is_long) {
+        level = MESSAGE_WARNING;
+        trouble = "has taken ";
+        advice = "; `stagger upgrade status` shows who is missing";
+    }
+    struct concern *concern = concern_add(
+        all, MESSAGE_HALTED, level, about, stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
+        "upgrade %.60s %s%s: %.500s%s%s", in_text(plan, "name"),
+        trouble ? trouble : "goes as planned", is_long ? concern_duration(stood_ms, stood) : "",
+        skip_to_after_colon(in_text(plan, "text")), advice, who);
+    concern_advise(agent, concern, told->remedy);
+    if (is_long || stops)
+        concern_advise(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
+    if (concern)
+        concern->whose = CONCERN_UPGRADE;
+}
+
+/* Returns whether the list already reports on the upgrade's genesis, trial or verdict. */
+static bool has_attempt_concern(const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == MESSAGE_DIGEST || all->list[i].kind == MESSAGE_TRIAL ||
+            all->list[i].kind == MESSAGE_VERDICT)
+            return true;
+    return false;
+}
+
+/* Reports on the halt if the chain has halted, and otherwise on readiness. During a halt, only a
+ * ready binary shows that nothing is missing, and nothing shows that blocks come again. */
+static void check_upgrade_plan(const struct agent *agent, const struct halt_told *told,
+                               const json_t *plan, struct concerns *all)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    /* a plan that the others have carried out, and that is being looked at again for this node */
+    bool passes = facts->next.present && !json_is_object(plan) &&
+                  settings_chain(agent->settings)->plans_have_time;
+    bool known = agent->turn.started && facts->plan_at.known && !passes;
+    bool stands = agent->follow.halted;
+    bool there = told->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
+    concern_known(all, MESSAGE_UNREADY, stands && there);
+    if (stands && (agent->node.fails || is_node_unready(plan))) {
+        report_node_stuck(agent, plan, all);
+    } else if (stands) {
+        if (!has_attempt_concern(all)) /* how far it is */
+            report_halt_progress(agent, plan, told, all);
+    } else if (known) {
+        concern_known(all, MESSAGE_UNREADY, true);
+        concern_known(all, MESSAGE_FEW_READY, true);
+        check_own_readiness(agent, plan, all);
+        check_network_readiness(agent, plan, all);
+    }
+}
+
+/* --- its genesis and its end --- */
+
+/* Reports that a third of the voting power, or as much as has this node's genesis, has a
+ * different one. */
+static void check_genesis_agreement(const struct agent *agent, const struct halt_told *told,
+                                    struct concerns *all)
+{
+    const struct ladder_memory *m = &told->ladder->memory;
+    const struct roll_question same = {
+        .ask = ROLL_GENESIS, .attempt = m->attempt, .hash = m->genesis, .except = told->self};
+    int64_t ours = told->self == VALIDATOR_NONE ? 0 : told->roll->voices[told->self].power;
+    int64_t with = roll_power(told->roll, same) + ours, rival = roll_rival(told->roll, same);
+    char about[MESSAGE_ABOUT_MAX];
+    snprintf(about, sizeof about, "%.100s, attempt %" PRIu32, told->name, m->attempt);
+    if (m->state == LADDER_AGREEING && rival > 0 &&
+        (rival >= with || roll_third(told->roll, rival)))
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_DIGEST, MESSAGE_CRITICAL, about, 0,
+                "%" PRId64 " of %" PRId64 " voting power has a different genesis for upgrade "
+                "%.60s, and %" PRId64 " has this node's: compare the "
+                "exports, then run `stagger upgrade retry`, or `stagger "
+                "upgrade trust` if this node's is right. The node starts when more than two thirds agree",
+                rival, told->roll->total, told->name, with),
+            SHELL_LINE("stagger", "upgrade", "retry"));
+}
+
+/* Adds a concern. Below the level of an error it is a single event, whose end is not reported. */
+static struct concern *add_event_concern(struct concerns *all, enum message_kind kind,
+                                         enum message_level level, const char *about,
+                                         const char *text)
+{
+    struct concern *concern = concern_add(all, kind, level, about, 0, "%s", text);
+    if (concern)
+        concern->once = level < MESSAGE_ERROR;
+    return concern;
+}
+
+/* Reports that the new chain makes blocks and can still be rolled back. */
+static void report_upgrade_trial(const struct halt_told *told, const json_t *plan,
+                                 struct concerns *all)
+{
+    char text[MESSAGE_TEXT_MAX];
+    if (told->ladder->memory.state != LADDER_ENROLLED || !told->attempt.new_program)
+        return;
+    const char *transactions = in_text(plan, "transactions");
+    snprintf(text, sizeof text,
+             "upgrade %s can be rolled back until block %" PRId64 ": if it fails, everything since "
+             "the halt is lost%s%s",
+             told->name, in_number(plan, "proof"), *transactions ? "; transactions are " : "",
+             transactions);
+    add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, told->name, text);
+}
+
+/* Reports that the upgrade is final, or that an attempt has failed. */
+static void report_upgrade_verdict(const struct agent *agent, const struct halt_told *told,
+                                   const json_t *plan, struct concerns *all)
+{
+    const struct ladder_memory *m = &told->ladder->memory;
+    bool proven = m->state == LADDER_PROVEN, fresh = told->attempt.new_program;
+    uint32_t left = m->attempt + (m->state == LADDER_FAILED);
+    char about[MESSAGE_ABOUT_MAX], text[MESSAGE_TEXT_MAX];
+    snprintf(about, sizeof about, "%.100s %" PRIu32 " %d", told->name, left, proven);
+    if (proven) {
+        snprintf(text, sizeof text,
+                 "upgrade %s %s: block %" PRIu64 " makes it final. You need to do nothing",
+                 told->name,
+                 fresh ? "is over, and the chain continues with the new version"
+                       : "was abandoned, and the chain continues with the old version",
+                 m->seen.n);
+        add_event_concern(all, MESSAGE_VERDICT, fresh ? MESSAGE_INFO : MESSAGE_WARNING, about,
+                          text);
+    } else if (left > 0) {
+        snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", told->name,
+                 fresh ? "tries it again" : "returns to the old version",
+                 skip_to_after_colon(in_text(plan, "text")));
+        concern_advise(agent, add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
+                       told->remedy);
+    }
+}
+
+/* --- the entry point --- */
+
+void concerns_of_upgrade(const struct agent *agent, struct concerns *all)
+{
+    const struct halt_told told = halt_told(agent);
+    bool some = told.ladder && told.ladder->memory.state != LADDER_NONE;
+    json_t *plan = upgrade_json(agent);
+    concern_known(all, MESSAGE_DIGEST, some || agent->turn.started);
+    concern_known(all, MESSAGE_TRIAL, some || agent->turn.started);
+    concern_known(all, MESSAGE_VERDICT, some || agent->turn.started);
+    check_upgrade_votes(agent, all);
+    if (some) {
+        check_genesis_agreement(agent, &told, all);
+        report_upgrade_verdict(agent, &told, plan, all);
+        report_upgrade_trial(&told, plan, all);
+    }
+    check_upgrade_plan(agent, &told, plan, all);
+    json_decref(plan);
+}

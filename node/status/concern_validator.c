@@ -1,0 +1,667 @@
+/* Finds the concerns about this validator: its membership in the set, its signatures, its turn,
+ * and what it needs before the next one. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/feed/turns.h"
+#include "node/driver/remedy.h"
+#include "node/runtime/services.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "node/web/web.h"
+#include "node/upgrade/upgrade.h"
+#include "proto/base/input.h"
+#include "proto/base/shown.h"
+#include "node/guard/guard.h"
+
+#define SILENT_MS 15000  /* the blocks that a restart costs are no news, */
+#define SETTLE_MS 30000  /* nor are those until a version signs that has just been installed */
+#define NEAR_JAIL 4      /* jail is near when one in so many of the forgiven blocks is left */
+#define RATE_BLOCKS 24   /* fewer blocks than these show no rate */
+#define MISSED_SHARE 10  /* of the blocks that the view keeps, one in so many is worth a word, */
+#define MISSED_LATELY 8  /* while one of the latest is among them */
+#define AROUND_BLOCKS 12 /* of a turn, beside its work */
+#define AROUND_MS 5000
+#define RETURN_MS 60000
+#define MINUTE_MS 60000
+#define DAY_CHARS 10 /* "2026-12-22" */
+
+/* A maintenance by hand counts as a turn. */
+static bool is_turn_in_progress(const struct agent *agent)
+{
+    return agent->turn.started && !coord_between_turns(agent->core.memory.state);
+}
+
+/* --- membership in the set --- */
+
+/* Returns whether the node was started so recently that another restart would only cost more
+ * blocks. */
+static bool is_just_started(const struct agent *agent)
+{
+    int64_t started_ms = agent->asks.node_started_ms;
+    return started_ms > 0 && zclock_mono() - started_ms < SETTLE_MS;
+}
+
+/* Advises on a validator that signs nothing: wait, undo the change, or restart. */
+static struct advice advise_on_no_signature(const struct agent *agent)
+{
+    const struct advice undo = advise_undo(agent);
+    if (agent->core.memory.step == STEP_RESTORE)
+        return (struct advice){.text = "the previous version is being restored"};
+    if (*undo.text)
+        return undo;
+    if (is_just_started(agent))
+        return (struct advice){.text = "it was started a moment ago; wait for its first signature"};
+    return advise_restart(agent);
+}
+
+/* Advises undoing a version on trial if it misses blocks. Those before its first signature do
+ * not count. */
+static struct advice advise_on_missed_blocks(const struct agent *agent)
+{
+    return agent->guard.trial.evidence.misses > 0 ? advise_undo(agent)
+                                                  : (struct advice){.text = ""};
+}
+
+/* Explains where to look if the validator misses blocks, and what to do if it signs none
+ * `at_all`. */
+static struct advice explain_missing_signatures(const struct agent *agent, bool at_all)
+{
+    const struct feed_own *own = agent_own(agent);
+    const struct advice log = remedy_log(agent->settings);
+    uint64_t head = guard_chain_height(agent);
+    bool is_behind = own->ours && own->latest.n + CONCERN_BEHIND_BLOCKS < head;
+    const struct advice mend =
+        at_all ? advise_on_no_signature(agent) : advise_on_missed_blocks(agent);
+    struct advice why = {.remedy = shell_has_command(&mend.remedy) && !is_behind ? mend.remedy
+                                                                                 : log.remedy};
+    if (is_behind)
+        text_fit(why.text, sizeof why.text, "its node is %" PRIu64 " blocks behind%s; %s",
+                 head - own->latest.n,
+                 guard_is_node_rising(agent) ? ", and signs again when it has caught up" : "",
+                 log.text);
+    else if (at_all)
+        text_fit(why.text, sizeof why.text, "its node is in sync; %s; or check its signer: %s",
+                 mend.text, log.text);
+    else if (*mend.text)
+        text_fit(why.text, sizeof why.text, "it runs a new version; %s", mend.text);
+    else
+        text_fit(why.text, sizeof why.text,
+                 "its log shows whether it was restarted: %s; if not, check its signer (key file "
+                 "or remote signer)",
+                 log.text);
+    return why;
+}
+
+/* Writes "19:33 UTC" for a time of today, and otherwise the full date and time. */
+static const char *format_clock_time(int64_t at_ms, char text[TURNS_TIME_MAX])
+{
+    char at[TURNS_TIME_MAX], now[TURNS_TIME_MAX];
+    bool today = strncmp(turns_time((struct instant){at_ms}, at), turns_time(agent_now(), now),
+                         DAY_CHARS) == 0;
+    snprintf(text, TURNS_TIME_MAX, "%.*s%s", today ? 5 : TURNS_TIME_MAX,
+             today ? at + DAY_CHARS + 1 : at, today ? " UTC" : "");
+    return text;
+}
+
+/* Reports that the validator is in the set and has signed nothing since `since`. */
+static void report_not_signing(const struct agent *agent, enum message_kind kind,
+                               struct instant since, struct concerns *all)
+{
+    const struct advice why = explain_missing_signatures(agent, true);
+    char time[TURNS_TIME_MAX];
+    struct concern *concern = concern_add(all, kind, MESSAGE_CRITICAL, "", since.ms, "%s", "");
+    if (!concern)
+        return;
+    concern_recall(agent, concern);
+    concern_advise(agent, concern, why.remedy);
+    text_fit(concern->text, sizeof concern->text, "%s has signed nothing since %s: %s",
+             *agent->self.moniker ? agent->self.moniker : "this validator",
+             format_clock_time(concern->since_ms, time), why.text);
+}
+
+/* Returns whether the validator has paused itself for a turn that is not over yet. */
+static bool is_paused_for_turn(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return agent->turn.started && m->pause.n > 0 && m->state >= COORD_PAUSED &&
+           m->state <= COORD_SETTLING;
+}
+
+/* Returns since when the validator has been out of the set, by the chain, or 0 if that is not
+ * known. */
+static int64_t get_out_since_ms(const struct agent *agent)
+{
+    if (!agent_is_ready(agent))
+        return 0;
+    const struct feed_validator seen = agent_seen(agent, agent->core.self);
+    return is_paused_for_turn(agent) ? seen.pause_ms.ms : seen.since_ms.ms;
+}
+
+static int64_t measure_time_out_of_set(const struct agent *agent)
+{
+    int64_t since_ms = get_out_since_ms(agent), now_ms = agent_clock(agent).ms;
+    return since_ms > 0 && since_ms < now_ms ? now_ms - since_ms : 0;
+}
+
+/* Returns the expected time of the work, plus that for leaving the set and returning. */
+static int64_t compute_planned_turn_ms(const struct agent *agent)
+{
+    int64_t expected_ms = agent->core.memory.expected_ms;
+    if (expected_ms <= 0)
+        expected_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+    return expected_ms + AROUND_BLOCKS * agent_block_ms(agent) + AROUND_MS;
+}
+
+/* Longer than was meant. */
+static bool is_turn_overdue(const struct agent *agent)
+{
+    return is_paused_for_turn(agent) &&
+           measure_time_out_of_set(agent) > compute_planned_turn_ms(agent);
+}
+
+/* Returns whether the validator is in the set again, and still within its minute to sign. */
+static bool has_just_rejoined(const struct agent *agent)
+{
+    return agent->core.memory.state == COORD_SETTLING && agent_is_ready(agent) &&
+           agent_in_set(agent) &&
+           agent_clock(agent).ms - agent_seen(agent, agent->core.self).since_ms.ms < RETURN_MS;
+}
+
+/* A start between turns, after the journal was lost, does not count. */
+static bool is_step_being_retried(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool plain = m->step == STEP_START && m->state == COORD_IDLE && !m->trial;
+    return m->step != STEP_NONE && m->attempts > 0 && !plain;
+}
+
+/* Returns what is best known about a turn that takes long. */
+static const char *explain_turn_delay(const struct agent *agent, const struct agent_stand *stand)
+{
+    const char *const texts[] = {stand->why.code ? stand->why.sentence : "", agent->node.trouble,
+                                 agent->node.failure, agent->node.text};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        if (*texts[i])
+            return texts[i];
+    return stand->sentence;
+}
+
+/* Reports a turn or maintenance that has lasted `away_ms`, which is longer than planned. */
+static void report_overdue_turn(const struct agent *agent, struct concerns *all, int64_t away_ms)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    const struct agent_stand stand = agent_stand(agent);
+    const struct advice undo = advise_undo(agent), log = remedy_log(agent->settings);
+    char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX], left[INPUT_DURATION_MAX];
+    char jail[100] = "";
+    int64_t since_ms = agent_clock(agent).ms - away_ms, jail_ms = agent_jail_in_ms(agent);
+    bool is_out =
+        (agent_is_ready(agent) && !agent_in_set(agent)) || agent->core.own.status == COORD_JAILED;
+    concern_duration(away_ms, took);
+    concern_duration(m->expected_ms, meant);
+    if (settings_watches_only(agent->settings) && jail_ms < INT64_MAX && !is_out &&
+        agent_misses_left(agent) >= 0)
+        snprintf(jail, sizeof jail, ", and the chain jails the validator in %s",
+                 concern_duration(jail_ms, left));
+    if (coord_in_maintenance(m)) {
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", since_ms,
+                "it has been paused by hand for longer than the planned %s: %s so far%s%s%s; "
+                "when its node is running again, run `stagger unpause`",
+                meant, took, *agent->turn.reason ? ", because of " : "", agent->turn.reason, jail),
+            SHELL_LINE("stagger", "unpause"));
+        return;
+    }
+    struct concern *concern = concern_add(
+        all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", since_ms,
+        "its turn is taking longer than the planned %s: %s so far%s; %s%s%.300s; %s", meant, took,
+        jail, undo.text, *undo.text ? "; " : "", explain_turn_delay(agent, &stand), log.text);
+    concern_advise(agent, concern, undo.remedy);
+    concern_advise(agent, concern, stand.why.remedy);
+    concern_advise(agent, concern, log.remedy);
+}
+
+/* If a concern that kept the validator from signing has just been fixed, reports that its
+ * signature is awaited, and returns true. */
+static bool report_awaited_signature(const struct agent *agent, struct concerns *all)
+{
+    static const enum message_kind kinds[] = {MESSAGE_NODE, MESSAGE_AWAY};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        const char *about = concern_lingers(agent, kinds[i]);
+        struct concern *concern =
+            about
+                ? concern_add(all, kinds[i], MESSAGE_WARNING, about, 0,
+                              "what kept it from signing is fixed; waiting for its first signature")
+                : NULL;
+        if (concern)
+            return concern->returns = true;
+    }
+    return false;
+}
+
+/* On a chain without a pause, which counts missed blocks, reports an overdue turn or a wrong
+ * runtime.signs_on. */
+static void check_unpaused_downtime(const struct agent *agent, struct concerns *all)
+{
+    int64_t away_ms = agent_away_ms(agent);
+    if (away_ms > 0 && settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
+        agent_is_ready(agent) && !view_live(agent_view(agent), agent->core.self))
+        concern_add(all, MESSAGE_SIGNING, MESSAGE_ERROR, "", 0,
+                    "runtime.signs_on says that others sign while this node is down, but blocks "
+                    "lack the signature: correct it, so that the next restart waits for its turn");
+    if (away_ms > compute_planned_turn_ms(agent))
+        report_overdue_turn(agent, all, away_ms);
+}
+
+/* Returns whether the validator is out of the set and cannot pay for its return. `advice` then
+ * says how to fund it. */
+static bool is_stranded(const struct agent *agent, struct advice *advice)
+{
+    bool out = agent_is_ready(agent) ? !agent_in_set(agent) : is_paused_for_turn(agent);
+    return agent->turn.started && out && agent_stranded_sentence(agent, advice);
+}
+
+/* Reports a maintenance that began without a pause while the chain had halted, once the chain
+ * makes blocks again. */
+static void check_maintenance_without_pause(const struct agent *agent, struct concerns *all)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    if (coord_in_maintenance(m) && m->pause.n == 0 && agent_is_ready(agent) &&
+        agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
+        !view_live(agent_view(agent), agent->core.self))
+        concern_advise(
+            agent,
+            concern_add(
+                all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
+                "the chain makes blocks again, and this validator misses them, since it was "
+                "not paused while the chain had halted: start its node, then run `stagger "
+                "unpause`"),
+            SHELL_LINE("stagger", "unpause"));
+}
+
+static void report_slow_migration(const struct agent *agent, struct concerns *all)
+{
+    const struct advice log = remedy_log(agent->settings);
+    concern_advise(
+        agent,
+        concern_add(
+            all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
+            "its new version is still migrating the data, and the validator has missed half of the blocks that the "
+            "chain forgives: there is no backup to return to, so it is left alone; %s",
+            log.text),
+        log.remedy);
+}
+
+/* Reports a turn that takes too long, or after which the validator does not sign. */
+static void check_turn_progress(const struct agent *agent, struct concerns *all)
+{
+    bool turn = is_paused_for_turn(agent);
+    struct instant since;
+    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER) {
+        report_slow_migration(agent, all);
+        return;
+    }
+    check_maintenance_without_pause(agent, all);
+    if (settings_watches_only(agent->settings) && agent->chain)
+        check_unpaused_downtime(agent, all);
+    if (agent->core.memory.state == COORD_SETTLING && agent_signs_nothing(agent, SETTLE_MS, &since))
+        report_not_signing(agent, MESSAGE_AWAY, since, all);
+    else if (turn && is_turn_overdue(agent) && has_just_rejoined(agent))
+        (void)report_awaited_signature(agent, all);
+    else if (turn && is_turn_overdue(agent) && !is_step_being_retried(agent))
+        report_overdue_turn(agent, all, measure_time_out_of_set(agent));
+}
+
+/* Explains why the validator is out of the set. A node that has halted for an upgrade cannot
+ * return before that is installed, whatever the chain says. */
+static struct advice explain_out_of_set(const struct agent *agent)
+{
+    const struct agent_stand stand = agent_stand(agent);
+    const char *missed = agent->node.missed;
+    bool asks = settings_choice(agent->settings, SETTING_UPGRADE_MODE) == UPGRADE_ASK;
+    struct advice why = {.remedy = stand.why.remedy};
+    if (*missed && asks && !agent_is_worked_on(agent)) {
+        why.remedy = SHELL_LINE("stagger", "upgrade", "go");
+        snprintf(
+            why.text, sizeof why.text,
+            "its node has halted for upgrade %.60s, and the others continue without it: `stagger "
+            "upgrade go` installs it",
+            missed);
+    } else if (stand.why.code) {
+        snprintf(why.text, sizeof why.text, "%s", stand.why.sentence);
+    } else {
+        why = remedy_advise(SHELL_LINE("stagger", "explain"), " shows why");
+    }
+    return why;
+}
+
+/* Only a block that this agent has seen come shows that the validator signs again. An idle chain might make none for long. */
+static bool is_known_to_sign(const struct agent *agent)
+{
+    enum verdict_chain chain = guard_judge_chain(agent);
+    if (!agent_is_ready(agent) || !agent_in_set(agent) ||
+        !view_live(agent_view(agent), agent->core.self))
+        return false;
+    if (chain == VERDICT_CHAIN_IDLES)
+        return agent_node_answers(agent);
+    return agent->follow.block_seen_ms > 0 && chain == VERDICT_CHAIN_MOVES &&
+           guard_chain_height(agent) <= view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS &&
+           !(agent_own(agent)->catching_up &&
+             agent_own(agent)->latest.n >= view_head(agent_view(agent)).n);
+}
+
+/* Reports a validator that is out of the set other than for a turn that goes as planned. Without
+ * its own pause it is the chain that keeps it out, whatever the agent does. */
+static void check_set_membership(const struct agent *agent, struct concerns *all)
+{
+    bool turn = is_paused_for_turn(agent), ready = agent_is_ready(agent);
+    bool outside = agent_is_outside(agent) && *agent->voice.waiting_for;
+    struct advice why;
+    concern_known(all, MESSAGE_AWAY, is_known_to_sign(agent));
+    if (is_stranded(agent, &why)) {
+        concern_advise(agent,
+                       concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
+                                   "it is out of the set and cannot pay for its return: %s",
+                                   why.text),
+                       why.remedy);
+        return;
+    }
+    if (outside) {
+        concern_advise(
+            agent,
+            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0, "%s", agent->voice.waiting_for),
+            agent_outside_sentence(agent).remedy);
+        return;
+    }
+    /* in a turn as well: whatever the node was to become, the chain has had enough */
+    bool inactive = ready && !agent_in_set(agent) && agent->core.own.known &&
+                    agent->core.own.status == COORD_INACTIVE;
+    bool is_excluded =
+        inactive || (ready && settings_watches_only(agent->settings) && !agent_in_set(agent));
+    if (!is_excluded)
+        check_turn_progress(agent, all);
+    if (!is_excluded &&
+        (turn || !ready || agent_in_set(agent) || agent->core.memory.state == COORD_SETTLING))
+        return;
+    why = explain_out_of_set(agent);
+    concern_advise(agent,
+                   concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
+                               "it is not in the set: %s", why.text),
+                   why.remedy);
+}
+
+/* --- its signatures --- */
+
+struct missed {
+    uint32_t blocks, count, lately;
+    uint32_t times;   /* runs of missed blocks after which it signed again */
+    uint32_t longest; /* the length of the longest run */
+};
+
+/* Counts the validator's missed blocks among the latest ones in the view. */
+static struct missed count_missed_blocks(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    struct missed missed = {0};
+    struct height h = view_head(view);
+    bool signs_next = false;
+    uint32_t run = 0;
+    for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h); i++, h.n--) {
+        char sign = turns_sign(view, agent->core.self, h);
+        bool signs = sign == '1';
+        if (sign == '.')
+            break;
+        missed.blocks++;
+        missed.count += !signs;
+        missed.lately += !signs && i < MISSED_LATELY;
+        missed.times += !signs && signs_next;
+        run = signs ? 0 : run + 1;
+        missed.longest = run > missed.longest ? run : missed.longest;
+        signs_next = signs;
+    }
+    return missed;
+}
+
+/* Returns whether the validator is close to jail, or will get there at its present rate of
+ * missed blocks. */
+static bool is_bound_for_jail(const struct agent *agent, const struct missed *missed)
+{
+    const struct query_slashing *limit = &agent_facts(agent)->patience.limit;
+    int64_t left = agent_misses_left(agent);
+    uint64_t forgiven = limit->window - limit->must;
+    if (left < 0 || left == INT64_MAX || missed->lately == 0)
+        return false;
+    return (uint64_t)left * NEAR_JAIL < forgiven ||
+           (missed->blocks >= RATE_BLOCKS && missed->times > 1 &&
+            missed->count * limit->window > missed->blocks * forgiven);
+}
+
+/* Reports a validator that misses blocks repeatedly or is bound for jail. A single outage that
+ * is over is not reported. */
+static void check_missed_blocks(const struct agent *agent, struct concerns *all)
+{
+    const struct missed missed = count_missed_blocks(agent);
+    bool is_urgent = is_bound_for_jail(agent, &missed);
+    char jail[80] = "";
+    if (!is_urgent && (missed.lately == 0 || missed.times <= 1 ||
+                       (missed.count - missed.longest) * MISSED_SHARE < missed.blocks))
+        return;
+    const struct advice why = explain_missing_signatures(agent, false);
+    if (is_urgent)
+        snprintf(jail, sizeof jail, ", and the chain jails it after %" PRId64 " more",
+                 agent_misses_left(agent));
+    concern_advise(agent,
+                   concern_add(all, MESSAGE_SIGNING, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+                               is_urgent ? "!" : "", 0,
+                               "it has missed %" PRIu32 " of the last %" PRIu32 " blocks%s: %s",
+                               missed.count, missed.blocks, jail, why.text),
+                   why.remedy);
+}
+
+/* Reports a validator in the set that signs nothing or misses blocks, unless another concern
+ * explains that. */
+static void check_signatures(const struct agent *agent, struct concerns *all)
+{
+    bool excused = is_turn_in_progress(agent) || agent->follow.halted || *agent->node.missed;
+    if (!agent_is_ready(agent) || excused || !agent_in_set(agent) || concern_node_fails(all) ||
+        agent_silent_ms(agent, HALTED_MS) > 0)
+        return;
+    bool live = view_live(agent_view(agent), agent->core.self);
+    bool answers = !agent->feed || feed_own(agent->feed)->answers;
+    struct instant since;
+    if (concern_lingers(agent, MESSAGE_AWAY) && agent_signs_nothing(agent, SETTLE_MS, &since)) {
+        report_not_signing(agent, MESSAGE_AWAY, since, all); /* which is not over before it signs */
+        return;
+    }
+    if (!live && answers && report_awaited_signature(agent, all))
+        return;
+    concern_known(all, MESSAGE_SIGNING, is_known_to_sign(agent));
+    if (answers && agent_signs_nothing(agent, SILENT_MS, &since))
+        report_not_signing(agent, MESSAGE_SIGNING, since, all);
+    else
+        check_missed_blocks(agent, all);
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == MESSAGE_SIGNING)
+            all->list[i].settle_ms = SILENT_MS;
+}
+
+static bool has_critical_concern(const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].level == MESSAGE_CRITICAL)
+            return true;
+    return false;
+}
+
+/* Reports a validator that is close to jail, even if its missed blocks are planned, as in a turn
+ * or a maintenance. */
+static void check_jail_distance(const struct agent *agent, struct concerns *all)
+{
+    const struct query_slashing *limit = &agent_facts(agent)->patience.limit;
+    char left[INPUT_DURATION_MAX];
+    if (limit->window == 0 || !agent_is_ready(agent) || !agent_in_set(agent) ||
+        has_critical_concern(all) || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
+        return;
+    bool is_stopped = agent_is_away(agent) && !agent_node_answers(agent) &&
+                      !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
+    int64_t jail_ms = agent_jail_in_ms(agent);
+    if ((!is_stopped && count_missed_blocks(agent).lately == 0) ||
+        jail_ms > (int64_t)(limit->window - limit->must) * agent_pace_ms(agent) / NEAR_JAIL)
+        return;
+    const struct advice next =
+        agent_is_in_maintenance(agent)
+            ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
+            : remedy_log(agent->settings);
+    concern_advise(agent,
+                   concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "!", 0,
+                               "it is close to jail: the chain jails it in %s unless it signs; %s",
+                               concern_duration(jail_ms, left), next.text),
+                   next.remedy);
+}
+
+/* --- its turn --- */
+
+/* Reports a step that is being retried, as the same kind of concern as the failed turn that can
+ * follow. */
+static void report_failed_try(const struct agent *agent, struct concerns *all)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    const char *why = agent->node.failure;
+    bool overrun = is_turn_overdue(agent), back = m->step == STEP_RESTORE;
+    char of[32] = "";
+    if (!back)
+        snprintf(of, sizeof of, " of %" PRIu32, agent->turn.policy.attempts_max);
+    concern_advise(agent,
+                   concern_add(all, MESSAGE_FAILED, overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+                               overrun ? "!" : "", 0, "try %" PRIu32 "%s of %s has failed%s%s; %s",
+                               m->attempts, of,
+                               back ? "the return to its previous version" : "its turn",
+                               *why ? ": " : "", why,
+                               back ? "`stagger explain` shows what was tried"
+                                    : "after the last try the node returns to its previous state"),
+                   back ? SHELL_LINE("stagger", "explain") : (struct shell_line){.count = 0});
+}
+
+/* Reports that the last turn failed, until another is requested. It does not advise a version
+ * that has failed its trial. */
+static void report_failed_turn(const struct agent *agent, struct concerns *all)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    const char *why = agent->node.failure;
+    const char *target = agent->runtime ? runtime_target(agent->runtime) : "";
+    /* a plain restart of a version on trial has led back from it, and another one would not install it */
+    bool rolled = !*target && agent->runtime && *runtime_previous(agent->runtime);
+    const struct shell_line again =
+        *target ? SHELL_LINE("stagger", "reboot", "--to", target) : SHELL_LINE("stagger", "reboot");
+    bool is_back = m->step != STEP_RESTORE && agent->guard.trial.record.stage <= TRIAL_BEGUN;
+    char line[SHELL_TEXT_MAX], retry[SHELL_TEXT_MAX + 50] = "";
+    if (!rolled && advice_is_safe(agent, &again))
+        snprintf(retry, sizeof retry, "; fix the cause, then run `%s` again",
+                 shell_write_line(&again, line));
+    concern_advise(
+        agent,
+        concern_add(all, MESSAGE_FAILED, MESSAGE_ERROR, "!!", 0,
+                    "its last turn failed, and %s%s%s; `stagger explain` shows what was tried%s",
+                    is_back ? "the node is back in its previous state"
+                            : "the previous version is being restored",
+                    *why ? ": " : "", why, retry),
+        SHELL_LINE("stagger", "explain"));
+}
+
+static void check_turn_failure(const struct agent *agent, struct concerns *all)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    concern_known(all, MESSAGE_FAILED, agent->turn.started);
+    if (agent->turn.started && is_step_being_retried(agent))
+        report_failed_try(agent, all);
+    else if (agent->turn.started && m->failed && m->errand == ERRAND_NONE)
+        report_failed_turn(agent, all);
+}
+
+/* --- concerns that are not urgent --- */
+
+static struct concern *add_minor_concern(struct concerns *all, const char *about, const char *text)
+{
+    return concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "%s", text);
+}
+
+/* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
+ * and is in sync is left to the feed, which knows better. */
+static void check_endpoints(const struct agent *agent, struct concerns *all)
+{
+    const char *line;
+    enum chain_verdict verdict = chain_comparison(agent->chain)->witnesses[0].verdict;
+    bool outdated = (agent->feed || concern_has(all, MESSAGE_NODE)) &&
+                    (verdict == CHAIN_SILENT || verdict == CHAIN_LAGS);
+    uint32_t endpoint;
+    for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
+        const char *url = rpc_endpoint_url(agent->rpc, endpoint);
+        size_t length = strlen(url);
+        bool named = strncmp(line, url, length) == 0 && strncmp(line + length, ": ", 2) == 0;
+        if (agent->follow.halted &&
+            chain_comparison(agent->chain)->witnesses[endpoint].verdict == CHAIN_FOREIGN)
+            continue; /* it may be of the chain that the upgrade begins */
+        if (endpoint > 0 || !outdated)
+            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
+                        url, endpoint > 0 ? "a node of chain.others" : "this validator's own node",
+                        line + (named ? length + 2 : 0));
+    }
+}
+
+static void check_host_clock(const struct agent *agent, struct concerns *all)
+{
+    int64_t off_ms = agent->follow.clock_off_ms;
+    char by[INPUT_DURATION_MAX];
+    if (off_ms != 0)
+        concern_advise(
+            agent,
+            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "clock", 0,
+                        "this host's clock is %s %s the chain's: `timedatectl set-ntp "
+                        "true` or chrony corrects it; until then this node's votes and the agent's "
+                        "timeouts are off",
+                        concern_duration(off_ms < 0 ? -off_ms : off_ms, by),
+                        off_ms < 0 ? "behind" : "ahead of"),
+            SHELL_LINE("timedatectl", "set-ntp", "true"));
+}
+
+/* Reports what is not urgent: endpoints, the web page, notifications, the host, its clock, and
+ * funds. */
+static void check_minor_concerns(const struct agent *agent, struct concerns *all)
+{
+    const char *unseen = agent->web ? web_trouble(agent->web) : "";
+    struct advice funds;
+    concern_known(all, MESSAGE_CARE, agent->turn.started && agent_node_answers(agent));
+    if (agent->chain && !agent->life.rests) /* it is asked for nothing then */
+        check_endpoints(agent, all);
+    if (*unseen)
+        concern_add(
+            all, MESSAGE_CARE, MESSAGE_WARNING, "web", 0,
+            "web.listen: the page cannot be served at %.80s: %s; trying again every few seconds",
+            settings_text(agent->settings, SETTING_WEB_LISTEN), unseen);
+    if (*agent->voice.unheard)
+        concern_advise(agent, add_minor_concern(all, "notify", agent->voice.unheard),
+                       SHELL_LINE("stagger", "notify", "--test"));
+    if (*agent->voice.host_trouble)
+        concern_advise(agent, add_minor_concern(all, "host", agent->voice.host_trouble),
+                       remedy_boot(agent->settings));
+    if (!agent->turn.started)
+        return;
+    check_host_clock(agent, all);
+    if (agent->core.own.known && !agent->core.own.funded && !is_stranded(agent, &funds) &&
+        agent_funds_sentence(agent, &funds))
+        concern_advise(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
+}
+
+/* --- the entry point --- */
+
+void concerns_of_validator(const struct agent *agent, struct concerns *all)
+{
+    check_set_membership(agent, all);
+    check_signatures(agent, all);
+    check_turn_failure(agent, all);
+    check_jail_distance(agent, all);
+    check_minor_concerns(agent, all);
+}

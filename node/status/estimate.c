@@ -1,0 +1,273 @@
+/* Estimates the time until this validator's turn, or until its return to the set. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "node/status/status.h"
+#include "proto/base/input.h"
+
+#define LEAVE_BLOCKS 3  /* from a permit: the pause, and two until the set is without us */
+#define RETURN_BLOCKS 5 /* a block of the node's own, the unpause, two into the set, one signed */
+#define MINUTE_MS INT64_C(60000)
+#define PLACES_MAX 256
+#define OVERRUN_MS                                                                                 \
+    (5 * MINUTE_MS) /* beyond what it has announced, somebody may still be back soon */
+#define ESTIMATE_MAX_MS (INT64_C(30) * 86400 * 1000) /* beyond that nobody knows */
+
+/* Builds an estimate whose basis is the formatted text. It is unknown if `in_ms` is negative or
+ * too large. */
+__attribute__((format(printf, 3, 4))) static struct agent_estimate make_estimate(const char *what,
+                                                                                 int64_t in_ms,
+                                                                                 const char *format,
+                                                                                 ...)
+{
+    struct agent_estimate e = {.what = what};
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(e.from, sizeof e.from, format, arguments);
+    va_end(arguments);
+    e.known = in_ms >= 0 && in_ms <= ESTIMATE_MAX_MS;
+    e.in_ms = e.known ? in_ms : 0;
+    return e;
+}
+
+static int64_t estimate_next_draw_ms(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    struct height head = view_head(view);
+    uint64_t blocks =
+        view_charter(view)->epoch_blocks - (head.n - charter_boundary(view_charter(view), head).n);
+    return (int64_t)blocks * agent_pace_ms(agent);
+}
+
+/* The places for validators that are out, each with the time from now at which it is free again,
+ * by the durations that they have announced. */
+struct places {
+    int64_t free_ms[PLACES_MAX];
+    uint32_t count;
+};
+
+static void add_place(struct places *places, int64_t free_ms)
+{
+    if (places->count < PLACES_MAX)
+        places->free_ms[places->count++] = free_ms > 0 ? free_ms : 0;
+}
+
+/* Returns the downtime that validator `v` has announced in its join, or 0 for this validator. */
+static int64_t get_announced_ms(const struct agent *agent, uint32_t v)
+{
+    return v == agent->core.self ? 0 : view_validator(agent_view(agent), v)->join_class * MINUTE_MS;
+}
+
+/* Occupies the place that is free first for `work_ms`, from the first draw after it is free.
+ * Returns the time until that draw. */
+static int64_t take_place(const struct agent *agent, struct places *places, int64_t work_ms)
+{
+    int64_t epoch_ms = view_charter(agent_view(agent))->epoch_blocks * agent_pace_ms(agent);
+    int64_t soon_ms = estimate_next_draw_ms(agent);
+    uint32_t first = 0;
+    for (uint32_t i = 1; i < places->count; i++)
+        if (places->free_ms[i] < places->free_ms[first])
+            first = i;
+    int64_t late_ms = places->free_ms[first] - soon_ms;
+    int64_t at_ms = soon_ms + (late_ms > 0 ? (late_ms + epoch_ms - 1) / epoch_ms * epoch_ms : 0);
+    places->free_ms[first] = at_ms + work_ms;
+    return at_ms;
+}
+
+/* Adds a place for each validator that is out for a turn. An overdue one might never return, so
+ * its place is not counted on. */
+static void add_occupied_places(const struct agent *agent, struct places *places)
+{
+    const struct view *view = agent_view(agent);
+    for (uint32_t v = 0; v < view_count(view); v++) {
+        int64_t paused_ms = agent_seen(agent, v).pause_ms.ms;
+        if (!view_validator(view, v)->paused_after_join || v == agent->core.self)
+            continue;
+        int64_t left_ms = get_announced_ms(agent, v);
+        if (paused_ms > 0)
+            left_ms -= agent_chain_time(agent).ms - paused_ms;
+        if (left_ms > -OVERRUN_MS)
+            add_place(places, left_ms);
+    }
+}
+
+/* Simulates handing the places to those ahead in the queue. A cancelled join of this validator
+ * is in the draw, but does not count as ahead. */
+static struct agent_estimate estimate_turn_from_queue(const struct agent *agent,
+                                                      const struct draw *d,
+                                                      const struct agent_stand *stand)
+{
+    uint32_t end = stand->place ? stand->place - 1 : d->candidates, before = 0, given = 0;
+    uint32_t room = d->budget > 0 ? d->budget_count : 0;
+    struct places places = {.count = 0};
+    for (uint32_t i = 0; i < room; i++)
+        add_place(&places, i < d->permits ? get_announced_ms(agent, d->order[i]) : 0);
+    add_occupied_places(agent, &places);
+    if (places.count == 0)
+        return make_estimate(
+            "turn", -1,
+            "no permits are available, and no turn in progress would free one: more "
+            "validators must be live first");
+    for (uint32_t i = 0; i < end; i++) {
+        int64_t work_ms = get_announced_ms(agent, d->order[i]);
+        before += work_ms > 0;
+        given += work_ms > 0 && i < d->permits;
+        if (i >= d->permits)
+            (void)take_place(agent, &places, work_ms);
+    }
+    int64_t at_ms = take_place(agent, &places, 0);
+    if (before == 0 && room > 0)
+        return make_estimate("turn", at_ms, "the next draw allows %u, and no one is ahead", room);
+    return make_estimate(
+        "turn", at_ms,
+        "%u ahead%s, %u with a permit%s; %u at a time, %u of them out, by the times that "
+        "they have announced; each epoch draws again among equals",
+        before, stand->place ? "" : " once this validator is in the queue", given,
+        room == 0 ? ", and one has to return first" : "", places.count, places.count - room);
+}
+
+/* Estimates the turn on a chain without a pause, from the next boundary at which the validator
+ * would get a permit. */
+static struct agent_estimate estimate_turn_in_open_draw(const struct agent *agent)
+{
+    struct boundaries *boundaries = agent->follow.boundaries;
+    struct height head = view_head(agent_view(agent)), next = HEIGHT_NONE;
+    struct boundary latest;
+    if (!agent_permit(agent, agent_wanted_ms(agent)).why.code)
+        return make_estimate("turn", 0, "this validator has a permit");
+    if (boundaries && boundaries_latest(boundaries, &latest))
+        next = boundaries_next(boundaries, boundary_member(&latest, agent->self.validator),
+                               agent_is_fresh(agent));
+    if (next.n <= head.n)
+        return make_estimate("turn", -1, "too much voting power is down, or it is not known yet");
+    return make_estimate("turn", (int64_t)(next.n - head.n) * agent_pace_ms(agent),
+                         "by the queue at block %" PRIu64 ", if the others stay as they are",
+                         next.n);
+}
+
+static struct agent_estimate estimate_turn(const struct agent *agent,
+                                           const struct agent_stand *stand)
+{
+    if (settings_watches_only(agent->settings))
+        return estimate_turn_in_open_draw(agent);
+    const struct draw *d = agent_draw(agent);
+    if (stand->permit)
+        return make_estimate("turn", LEAVE_BLOCKS * agent_pace_ms(agent),
+                             "this validator has a permit; %d blocks to leave the set",
+                             LEAVE_BLOCKS);
+    return d ? estimate_turn_from_queue(agent, d, stand)
+             : make_estimate("turn", estimate_next_draw_ms(agent), "the first draw of the chain");
+}
+
+struct feed_validator agent_seen(const struct agent *agent, uint32_t validator)
+{
+    const struct view *view = agent_view(agent);
+    if (agent->feed)
+        return feed_validator(agent->feed, validator);
+    bool member = view_in_set(view, validator, height_after(view_head(view), 1));
+    struct height pause = view_validator(view, validator)->pause;
+    return (struct feed_validator){
+        .member = member,
+        .pause = pause,
+        .since = !member && pause.n > 0 ? height_after(pause, 2) : HEIGHT_NONE,
+    };
+}
+
+/* Returns when this validator paused, or INSTANT_NEVER if neither view nor feed remembers. */
+static struct instant find_pause_time(const struct agent *agent)
+{
+    const struct height pause = agent->core.memory.pause;
+    const struct view_pulse *pulse = view_pulse(agent_view(agent), pause);
+    const struct feed_validator seen = agent_seen(agent, agent->core.self);
+    if (pulse)
+        return pulse->time;
+    return seen.pause.n == pause.n && seen.pause_ms.ms > 0 ? seen.pause_ms : INSTANT_NEVER;
+}
+
+/* Estimates the return from the planned duration of the work that is in progress. */
+static struct agent_estimate estimate_return_from_work(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    struct instant since = find_pause_time(agent);
+    bool by_hand = m->errand == ERRAND_MAINTENANCE;
+    char expected[INPUT_DURATION_MAX];
+    if (m->expected_ms == 0 || since.ms == INSTANT_NEVER.ms)
+        return make_estimate("return", -1, "%s",
+                             by_hand ? "no expected time was given for the maintenance"
+                                     : "it is no longer known when this turn began");
+    input_duration_text(m->expected_ms, expected);
+    int64_t left_ms =
+        m->expected_ms + 2 * agent_pace_ms(agent) - instant_since(agent_chain_time(agent), since);
+    if (left_ms < 0)
+        return make_estimate("return", -1,
+                             "paused in block %" PRIu64 " for the planned %s, which is over%s",
+                             m->pause.n, expected, by_hand ? "; `stagger unpause` ends it" : "");
+    return make_estimate("return", left_ms + RETURN_BLOCKS * agent_pace_ms(agent),
+                         "paused in block %" PRIu64
+                         ", the work is planned to take %s, and %d blocks to "
+                         "return",
+                         m->pause.n, expected, RETURN_BLOCKS);
+}
+
+int64_t agent_inactive_ms(const struct agent *agent)
+{
+    const struct coord_self *own = &agent->core.own;
+    int64_t left_ms = own->known && own->status == COORD_INACTIVE
+                          ? instant_since(own->inactive_until, agent_chain_time(agent))
+                          : 0;
+    return left_ms > 0 ? left_ms : 0;
+}
+
+static struct agent_estimate estimate_return(const struct agent *agent)
+{
+    enum coord_state state = agent->core.memory.state;
+    uint32_t settle = view_charter(agent_view(agent))->settle_blocks;
+    int64_t inactive_ms = agent_inactive_ms(agent);
+    int blocks = state == COORD_UNPAUSING ? RETURN_BLOCKS - 1 : RETURN_BLOCKS;
+    if (state == COORD_OFFLINE)
+        return estimate_return_from_work(agent);
+    if (state == COORD_SETTLING)
+        return make_estimate("return", (settle + 2) * agent_pace_ms(agent),
+                             "%u blocks, %u of them with this validator's signature", settle + 2,
+                             settle);
+    if (inactive_ms > 0)
+        return make_estimate("return", inactive_ms + blocks * agent_pace_ms(agent),
+                             "when the chain allows its return, and %d blocks to return", blocks);
+    return make_estimate("return", blocks * agent_pace_ms(agent), "%d blocks to return", blocks);
+}
+
+/* Estimates the turn of a validator whose joins for this round are used up. */
+static struct agent_estimate estimate_turn_in_next_round(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    const struct charter *charter = view_charter(view);
+    uint64_t next = charter_round(charter, view_head(view)).n + charter->round_blocks;
+    return make_estimate("turn",
+                         (int64_t)(next - view_head(view).n) * agent_pace_ms(agent) +
+                             estimate_next_draw_ms(agent),
+                         "the next round, from block %" PRIu64 ", allows new joins", next);
+}
+
+/* No time is promised while something else has to change first. */
+struct agent_estimate agent_estimate(const struct agent *agent, const struct agent_stand *stand)
+{
+    enum coord_state state = agent->core.memory.state;
+    bool between = coord_between_turns(state);
+    bool leaving = state == COORD_PAUSING || state == COORD_PAUSED || state == COORD_LEFT;
+    if (!agent_is_ready(agent) || (between && !stand->wanted))
+        return (struct agent_estimate){.what = NULL};
+    const char *what = between || leaving ? "turn" : "return";
+    if (stand->still)
+        return make_estimate(what, -1, "the chain makes no new blocks, and needs one first");
+    if (stand->why.code && strcmp(stand->why.code, "joins-exhausted") == 0)
+        return estimate_turn_in_next_round(agent);
+    if (stand->why.code && stand->why.lasts)
+        return make_estimate(what, -1, "first this has to change: %s", stand->why.sentence);
+    if (between)
+        return estimate_turn(agent, stand);
+    if (leaving)
+        return make_estimate("turn", LEAVE_BLOCKS * agent_pace_ms(agent),
+                             "%d blocks to leave the set", LEAVE_BLOCKS);
+    return estimate_return(agent);
+}

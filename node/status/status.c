@@ -1,0 +1,169 @@
+/* Puts the validator's status together (status.h). */
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/feed/turns.h"
+#include "node/status/status.h"
+
+static enum agent_set classify_membership(const struct agent *agent)
+{
+    if (!agent_is_ready(agent))
+        return SET_UNKNOWN;
+    if (!agent_in_set(agent))
+        return SET_OUT;
+    return view_live(agent_view(agent), agent->core.self) ? SET_SIGNING : SET_SILENT;
+}
+
+/* --- the state in words --- */
+
+static const char *describe_idle_state(const struct agent *agent, const struct agent_stand *stand)
+{
+    if (stand->wanted)
+        return "a turn is requested; the agent has not joined the queue yet";
+    if (stand->set == SET_OUT)
+        return "out of the set";
+    if (stand->still)
+        return "the chain makes no new blocks";
+    if (stand->set == SET_SILENT)
+        return "in the set, but not signing";
+    if (stand->set == SET_SIGNING)
+        return "in the set and signing";
+    return agent->core.memory.state == COORD_DONE ? "the turn is over" : "no turn is in progress";
+}
+
+/* Describes the state in which the node is worked on. A validator that the network did not need
+ * can still be in the set then. */
+static const char *describe_offline_state(const struct agent *agent,
+                                          const struct agent_stand *stand)
+{
+    bool by_hand = agent->core.memory.errand == ERRAND_MAINTENANCE;
+    if (settings_watches_only(agent->settings) && agent->core.memory.step == STEP_STOP) {
+        if (agent->node.lapsed_ms)
+            return "a hook took too long: the node keeps running until the next turn";
+        return agent_is_away(agent) ? "its turn: stop the node now"
+                                    : "its turn: the node is being stopped";
+    }
+    if (settings_watches_only(agent->settings) && by_hand)
+        return "the node is stopped for work by hand; `stagger unpause` starts it";
+    if (stand->set == SET_SIGNING || stand->set == SET_SILENT)
+        return by_hand ? "you can stop the node now; `stagger unpause` ends the maintenance"
+                       : "the node is being worked on";
+    if (!by_hand)
+        return "out of the set; the node is being worked on";
+    return agent->turn.until_boot[0]
+               ? "out of the set until this host has rebooted, or `stagger unpause`; you can stop "
+                 "the node now"
+               : "out of the set; you can stop the node now, and `stagger unpause` later";
+}
+
+/* Returns the sentence for the agent's present state. */
+static const char *describe_state(const struct agent *agent, const struct agent_stand *stand)
+{
+    static const char *const moving[COORD_STATE_COUNT] = {
+        [COORD_JOINING] = "joining the queue for a turn",
+        [COORD_WAITING] = "in the queue for a turn",
+        [COORD_PAUSING] = "pausing; the transaction is not in a block yet",
+        [COORD_LEFT] = "out of the set; one last check before the node is stopped",
+        [COORD_SYNCING] = "waiting for the node to catch up with the chain",
+        [COORD_UNPAUSING] = "returning to the set",
+    };
+    enum coord_state state = agent->core.memory.state;
+    bool out = stand->set == SET_OUT;
+    if (agent->life.rests)
+        return "taking the node through an upgrade";
+    if (!agent->turn.started)
+        return agent->follow.stage == AGENT_READING ? "starting: reading blocks"
+                                                    : "starting: asking the chain";
+    if (state == COORD_PAUSED)
+        return out ? "paused; out of the set"
+                   : "paused; the validator leaves the set two blocks after the pause";
+    if (state == COORD_SETTLING && settings_watches_only(agent->settings))
+        return out ? "its node is running again; the validator is out of the set"
+                   : "its node is running again; waiting for its signature";
+    if (state == COORD_SETTLING)
+        return out ? "unpaused; the validator is in the set again two blocks later"
+                   : "in the set again; waiting for its signature";
+    if (moving[state])
+        return moving[state];
+    return state == COORD_OFFLINE ? describe_offline_state(agent, stand)
+                                  : describe_idle_state(agent, stand);
+}
+
+/* --- the queue and the target --- */
+
+/* Sets the position in the queue, and whether the validator has a permit, in `stand`. */
+static void find_queue_position(const struct agent *agent, struct agent_stand *stand)
+{
+    if (settings_watches_only(agent->settings)) {
+        if (agent->core.memory.state == COORD_WAITING)
+            stand->place = agent_permit(agent, agent->core.memory.expected_ms).place;
+        return;
+    }
+    const struct draw *d = agent_draw(agent);
+    uint32_t rank;
+    if (!d || agent->core.memory.state != COORD_WAITING)
+        return;
+    stand->permit = view_reason(agent_view(agent), d, agent->core.self, &rank) == VIEW_PERMIT;
+    stand->place = rank == UINT32_MAX ? 0 : rank + 1;
+}
+
+/* Returns the version that is still to be installed, or "" if the work is done or being undone. */
+static const char *find_pending_target(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool open =
+        agent->turn.started && (m->errand == ERRAND_REBOOT || m->later_ms > 0 ||
+                                m->step != STEP_NONE || agent->node.holder == HELD_BY_UPGRADE);
+    if (!agent->runtime || !open || m->step == STEP_RESTORE)
+        return "";
+    const char *target = runtime_target(agent->runtime);
+    return strcmp(target, runtime_installed(agent->runtime)) == 0 ? "" : target;
+}
+
+/* --- the entry point --- */
+
+struct agent_stand agent_stand(const struct agent *agent)
+{
+    struct agent_stand stand = {
+        .set = classify_membership(agent),
+        .wanted = agent->turn.started && agent->core.memory.errand != ERRAND_NONE,
+        .target = find_pending_target(agent),
+    };
+    stand.still =
+        agent_is_ready(agent) && (agent->follow.halted || agent_silent_ms(agent, HALTED_MS) > 0);
+    stand.sentence = describe_state(agent, &stand);
+    find_queue_position(agent, &stand);
+    stand.why = agent_why(agent, &stand);
+    return stand;
+}
+
+/* --- in JSON --- */
+
+json_t *agent_time_json(struct instant time)
+{
+    char text[TURNS_TIME_MAX];
+    return json_string(turns_time(time, text));
+}
+
+json_t *agent_reason_json(const struct agent_reason *why)
+{
+    return why->code
+               ? json_pack("{s:s, s:o}", "code", why->code, "sentence", json_text(why->sentence))
+               : json_null();
+}
+
+static json_t *build_estimate_json(const struct agent_estimate *e)
+{
+    if (!e->what)
+        return json_null();
+    return json_pack("{s:s, s:b, s:o, s:o?, s:o?}", "what", e->what, "known", e->known, "from",
+                     json_text(e->from), "in_ms", e->known ? json_integer(e->in_ms) : NULL, "at",
+                     e->known ? agent_time_json(instant_after(agent_now(), e->in_ms)) : NULL);
+}
+
+json_t *agent_stand_json(const struct agent *agent, const struct agent_stand *stand)
+{
+    const struct agent_estimate estimate = agent_estimate(agent, stand);
+    return json_pack("{s:s, s:o, s:o}", "state_sentence", stand->sentence, "why",
+                     agent_reason_json(&stand->why), "estimate", build_estimate_json(&estimate));
+}

@@ -1,0 +1,588 @@
+/* Switches the node to the next binary at an upgrade's height, where the old one cannot continue
+ * (height.h decides when). It works like cosmovisor and in cosmovisor's tree, so either can
+ * continue where the other has stopped. Only the driver `process` does this; with other drivers,
+ * operators are told to change the binary themselves. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/home/upgrade_info.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
+#include "node/driver/preupgrade.h"
+#include "node/upgrade/history.h"
+#include "node/upgrade/internal.h"
+#include "proto/base/input.h"
+#include "proto/base/stranger.h"
+
+#define NEAR_BLOCKS 10
+#define RESTS_MS 5000 /* without a new block: its own settings may have stopped it */
+
+/* This plan has no version: it restarts the node with the current binary. */
+static const struct height_plan restart_only = {.height = 1};
+
+/* --- the node --- */
+
+static bool has_recent_answer(const struct agent *agent)
+{
+    return zclock_mono() - agent->upgrade->node.answered_ms < NODE_FRESH_MS;
+}
+
+/* Reacts at once to a change of upgrade-info.json, because the whole chain has halted and waits. */
+static void on_upgrade_info_changed(void *owner)
+{
+    node_forget(owner);
+    alone_look(owner);
+}
+
+/* --- facts about the plan and the node --- */
+
+/* Returns the plan with a height that the chain has scheduled; its height is 0 if there is none. */
+static struct height_plan get_scheduled_plan(const struct agent *agent)
+{
+    const struct query_plan *next = plan_next(agent, WAY_ALONE);
+    struct height_plan plan = {.height = 0};
+    if (!next || !*next->name)
+        return plan;
+    snprintf(plan.name, sizeof plan.name, "%s", next->name);
+    plan.height = (uint64_t)next->height;
+    return plan;
+}
+
+/* Estimates by the clock how many blocks followed the journal's last one, while no node has
+ * reported any to this agent. The node might have reached the height unobserved. */
+static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height head)
+{
+    const struct view_pulse *pulse = head.n > 0 ? view_pulse(agent_view(agent), head) : NULL;
+    int64_t block_ms = agent_block_ms(agent);
+    if (!pulse || head.n != agent->found.head.n || block_ms <= 0)
+        return 0;
+    int64_t since_ms = instant_since(agent_now(), pulse->time);
+    return since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0;
+}
+
+/* Returns the best known height of the chain. Before it exited, the node might have reported a
+ * later block than the feed has read. */
+static uint64_t estimate_chain_height(const struct agent *agent)
+{
+    struct height read = agent->feed ? feed_head(agent->feed) : HEIGHT_NONE;
+    uint64_t head = read.n + estimate_unseen_blocks(agent, read),
+             stored = agent->upgrade->node.stored;
+    return head > 0 && head < stored ? stored : head;
+}
+
+/* Returns false while no blocks are known. */
+static bool is_only_validator(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    uint32_t members = 0;
+    for (uint32_t i = 0; view && members < 2 && i < view_count(view); i++)
+        members += view_in_set(view, i, view_head(view));
+    return members == 1;
+}
+
+/* Returns whether the node answers or keeps exiting. `ours` means that no turn is using the
+ * node; otherwise its state is unknown. */
+static enum height_node classify_node(const struct agent *agent, bool ours)
+{
+    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
+    bool up = health == RUNTIME_UP && has_recent_answer(agent);
+    if (ours &&
+        (health == RUNTIME_STARTING || (health == RUNTIME_DOWN && agent_turn_cannot_start(agent))))
+        return HEIGHT_NODE_ENDS;
+    return ours && up ? HEIGHT_NODE_ANSWERS : HEIGHT_NODE_UNKNOWN;
+}
+
+static bool has_failed(const struct upgrade_alone *alone)
+{
+    return *alone->failure.text != '\0';
+}
+
+/* Remembers a plan that the chain has withdrawn before its height. The history has it too, once
+ * the agent knows its validator. */
+static void track_withdrawn_plan(const struct agent *agent, const struct height_plan *next)
+{
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct height_plan *named = &alone->named;
+    uint64_t told = (uint64_t)facts->plan_at.height, head = estimate_chain_height(agent);
+    if (told == 0) /* not every node says of which height its answer is */
+        told = head > 0 ? head : agent->upgrade->node.stored;
+    if (next->height > 0)
+        alone->named = *next;
+    else if (facts->plan_at.known && told > 0 && told < named->height)
+        alone->gone = *named;
+}
+
+/* Returns whether the chain has cancelled or postponed the upgrade in upgrade-info.json. A file
+ * that was written before the height outlives its plan. */
+static bool is_upgrade_info_withdrawn(const struct agent *agent)
+{
+    const struct height_plan *asked = &agent->upgrade->alone.facts.asked;
+    const struct height_plan *gone = &agent->upgrade->alone.gone, next = get_scheduled_plan(agent);
+    track_withdrawn_plan(agent, &next);
+    if (asked->height == 0 || strcmp(next.name, asked->name) == 0)
+        return next.height != asked->height;
+    return (gone->height == asked->height && strcmp(gone->name, asked->name) == 0) ||
+           history_is_off(agent_dir(agent), asked->name, asked->height);
+}
+
+/* A file that exists before its height was not written by a halted node, so it does not prove
+ * that the upgrade is due. */
+static void remember_early_upgrade_info(struct upgrade_alone *alone)
+{
+    struct height_facts *facts = &alone->facts;
+    uint64_t asked = facts->off ? 0 : facts->asked.height;
+    bool before = asked > 0 && facts->node == HEIGHT_NODE_ANSWERS && facts->stored < asked;
+    bool early = before && height_is_by_hand(facts);
+    if (before)
+        alone->noted = asked;
+    else if (alone->noted != asked)
+        alone->noted = 0;
+    facts->noted = alone->noted > 0;
+    if (early)
+        alone->by_hand = asked;
+    else if (alone->by_hand != asked)
+        alone->by_hand = 0;
+    facts->by_hand = alone->by_hand > 0;
+}
+
+/* Checks whether the node's own settings have halted it, and whether it needs a restart. A node
+ * that still answers read them at its start, so removing them takes effect only at the next one.
+ * A node that has exited is started by its driver. */
+static void check_halt_settings(struct agent *agent, bool ours)
+{
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    struct height_facts *facts = &alone->facts;
+    const struct feed_own *own = agent_own(agent);
+    char text[FAULT_MAX];
+    if (agent->feed && own->latest.n != alone->shown) {
+        alone->shown = own->latest.n;
+        alone->shown_ms = zclock_mono();
+    }
+    facts->shown = agent->node.facts.shown = alone->shown;
+    facts->rests_ms = zclock_mono() - alone->shown_ms;
+    bool lives = ours && own->answers && facts->rests_ms >= RESTS_MS;
+    bool ends = facts->node == HEIGHT_NODE_ENDS;
+    facts->halted = (lives || ends) && halted_now(agent->settings, alone->shown, text, sizeof text);
+    if (agent->node.halted && lives && !ends && !facts->halted)
+        facts->anew = &restart_only;
+    agent->node.halted = facts->halted || facts->anew;
+    if (!facts->anew && fresh_needs_restart(agent))
+        facts->anew = &alone->fresh.plan;
+}
+
+/* Writes upgrade-info.json if the node's log says that its data are from after an upgrade, as
+ * with a snapshot or a new binary that was started by hand. The old binary exits on such data
+ * and writes nothing. The data might still hold an older request, which is past. */
+static void recover_upgrade_info_from_log(struct agent *agent)
+{
+    static const char before[] = "upgrade handler is missing for ", behind[] = " upgrade plan";
+    const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    const struct height_facts *facts = &agent->upgrade->alone.facts;
+    const char *at = strstr(agent->node.trouble, before);
+    const char *end = at ? strstr(at += strlen(before), behind) : NULL;
+    struct height_plan plan = {.height = place_signed_height(tree->home)};
+    struct fault fault;
+    plan.height = plan.height > 0 ? plan.height : 1;
+    if (!end || end - at >= HEIGHT_NAME_MAX || facts->node != HEIGHT_NODE_ENDS ||
+        facts->asked.height >= plan.height)
+        return;
+    snprintf(plan.name, sizeof plan.name, "%.*s", (int)(end - at), at);
+    stranger_disarm_text(plan.name);
+    /* Strangers can write into a node's log, and such a line must not replace `stagger upgrade go`. */
+    if (!*plan.name || cosmovisor_is_current(tree, plan.name) ||
+        (agent->upgrade->timed && fetch_is_from_plan(tree, plan.name)))
+        return;
+    if (asked_write(tree, &plan, "", &fault))
+        agent_say(agent, LEVEL_INFO,
+                  "the node's data are of after upgrade %.60s, and need its program", plan.name);
+    else
+        agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
+}
+
+/* Collects the facts for height_look(), and chooses the upgrade that is due or comes next. */
+static void gather_facts(struct agent *agent, bool ours)
+{
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    struct height_facts *facts = &alone->facts;
+    const struct feed_own *own = agent_own(agent);
+    if (has_recent_answer(agent) || alone->heard_ms == 0)
+        alone->heard_ms = zclock_mono();
+    if (ours && own->ours)
+        asked_next(tree, own->latest.n);
+    *facts = (struct height_facts){.now = {zclock_mono()},
+                                   .asked = asked_read(tree),
+                                   .planned = get_scheduled_plan(agent),
+                                   .elsewhere = asked_elsewhere(tree),
+                                   .node = classify_node(agent, ours),
+                                   .head = estimate_chain_height(agent),
+                                   .alone = is_only_validator(agent),
+                                   .silent_ms = zclock_mono() - alone->heard_ms,
+                                   .stored = agent->upgrade->node.stored,
+                                   .applied = agent->upgrade->node.applied};
+    bool current = facts->planned.height > 0 && cosmovisor_is_current(tree, facts->planned.name);
+    alone->early = current && facts->head > 0 && facts->head + 1 < facts->planned.height;
+    if (current && !alone->early)
+        facts->planned.height = 0;
+    facts->skipped =
+        facts->asked.height > 0 && halted_is_skipped(agent->settings, facts->asked.height);
+    facts->off = is_upgrade_info_withdrawn(agent);
+    facts->there = facts->asked.height > 0 && ready_to_switch(tree, facts->asked.name);
+    remember_early_upgrade_info(alone);
+    check_halt_settings(agent, ours);
+    recover_upgrade_info_from_log(agent);
+    facts->signed_to = facts->node == HEIGHT_NODE_ENDS ? place_signed_height(tree->home) : 0;
+    facts->says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
+                     strstr(agent->node.trouble, "\" NEEDED at height");
+    struct height_plan due = height_due(facts);
+    if (!height_works(&alone->machine))
+        fresh_check_trial(agent);
+    if (alone->fresh.plan.height == 0 &&
+        (facts->asked.height != alone->machine.plan.height || facts->skipped))
+        alone->failure.text[0] = '\0';
+    if (!height_works(&alone->machine)) {
+        if (due.height > 0)
+            alone->plan = due;
+        else if (alone->fresh.plan.height > 0)
+            alone->plan = alone->fresh.plan;
+        else if (has_failed(alone))
+            alone->plan = alone->machine.plan;
+        else
+            alone->plan = facts->by_hand ? facts->asked : facts->planned;
+    }
+    facts->there = alone->plan.height > 0 && ready_to_switch(tree, alone->plan.name);
+    if (facts->asked.height > 0 || agent->node.halted || alone->fresh.plan.height > 0 ||
+        (facts->planned.height > 0 && facts->head + 1 >= facts->planned.height))
+        node_request_heights(agent);
+}
+
+/* Checks what can be known before the height: the binary, the pre-upgrade script and the space
+ * for the backup. */
+static void check_upgrade_readiness(struct agent *agent)
+{
+    static char info[QUERY_INFO_MAX];
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct height_plan *plan = &alone->plan;
+    const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    const struct query_plan *next = plan_next(agent, WAY_ALONE);
+    struct fault now = {""};
+    bool scheduled = next && strcmp(plan->name, next->name) == 0;
+    snprintf(info, sizeof info, "%s", scheduled ? next->info : "");
+    if (!scheduled || alone->facts.asked.height == plan->height)
+        asked_info(tree, info, sizeof info);
+    next_prepare_binary(agent, plan->height > 0 ? plan->name : "", info);
+    if (plan->height > 0)
+        room_look(&agent->upgrade->room, agent->loop, agent->settings);
+    if (plan->height > 0 && preupgrade_check(tree, &now))
+        (void)fault_set(&now, "%s", agent->upgrade->room.text);
+    if (*now.text && strcmp(now.text, alone->hindrance.text) != 0)
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 ": %.280s", plan->name,
+                  plan->height, now.text);
+    alone->hindrance = now;
+}
+
+/* --- actions --- */
+
+static void start_node_step(struct agent *agent, enum coord_step_kind kind)
+{
+    struct fault fault;
+    const struct height_plan *plan = &agent->upgrade->alone.machine.plan;
+    const struct node_step next = {.kind = kind,
+                                   .version = plan->name,
+                                   .plain = ready_is_plain(agent->upgrade->program.ready)};
+    if (agent->ways.node(agent, &next, &fault))
+        return;
+    agent_say(agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", plan->name, fault.text);
+    alone_ended(agent, kind, false, fault.text);
+}
+
+/* Writes upgrade-info.json from the chain's plan, where the node has not written it. */
+static void write_upgrade_info(struct agent *agent)
+{
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct query_plan *next = plan_next(agent, WAY_ALONE);
+    const struct height_plan *plan = &alone->machine.plan;
+    struct fault fault;
+    if (!asked_write(&agent->upgrade->program.tree, plan, next ? next->info : "", &fault)) {
+        agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
+        return;
+    }
+    alone->machine.again.ms = 0; /* nothing has to be waited for */
+    if (alone->facts.elsewhere)
+        agent_say(agent, LEVEL_INFO,
+                  "upgrade %.60s is noted in process.home, where the node keeps no data",
+                  plan->name);
+    else
+        agent_say(agent, LEVEL_UNUSUAL,
+                  "the node has halted at height %" PRIu64 " and has written no upgrade-info.json: "
+                  "writing it, from the chain's plan %.60s",
+                  plan->height, plan->name);
+}
+
+/* Records in the tree that the node has passed the height in upgrade-info.json without that
+ * upgrade. */
+static void record_passed_upgrade(struct agent *agent)
+{
+    const struct height_plan *asked = &agent->upgrade->alone.facts.asked;
+    struct fault fault;
+    if (asked_pass(&agent->upgrade->program.tree, &fault))
+        agent_say(agent, LEVEL_INFO, "the node is beyond height %" PRIu64 " without upgrade %.60s",
+                  asked->height, asked->name);
+    else
+        agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
+}
+
+static void log_stop_reason(struct agent *agent)
+{
+    const struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct height_plan *plan = &alone->machine.plan;
+    if (!*plan->name)
+        agent_say(agent, LEVEL_INFO,
+                  "halt-height is removed from the node's settings: starting it again");
+    else if (plan->height == alone->fresh.plan.height)
+        agent_say(agent, LEVEL_INFO, "upgrade %.60s: %s, and the node is started again", plan->name,
+                  alone->fresh.hangs ? "its binary hangs" : "its binary was replaced");
+    else
+        agent_say(agent, LEVEL_INFO,
+                  "height %" PRIu64 " has come, and upgrade %.60s with it: stopping the node, "
+                  "backing up its data, and continuing with the new version",
+                  plan->height, plan->name);
+}
+
+static void perform_effect(struct agent *agent, enum height_effect effect)
+{
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    enum coord_step_kind next = alone->machine.change.step;
+    if (effect == HEIGHT_WRITE)
+        write_upgrade_info(agent);
+    if (effect == HEIGHT_PASS)
+        record_passed_upgrade(agent);
+    if (effect != HEIGHT_STEP)
+        return;
+    if (next == STEP_STOP)
+        log_stop_reason(agent);
+    if (next == STEP_START) {
+        agent->node.halted = false;
+        fresh_start(agent);
+    }
+    start_node_step(agent, next);
+}
+
+/* Records whether the upgrade or the turns control the node. The upgrade keeps it between
+ * retries and while the binary is missing, so that the core does not start it. */
+static void update_node_holder(struct agent *agent)
+{
+    const struct upgrade_alone *alone = &agent->upgrade->alone;
+    enum node_holder *holder = &agent->node.holder;
+    bool turns = agent->node.step != STEP_NONE; /* and nothing is known of the node */
+    bool waits = has_failed(alone) || alone->fresh.plan.height > 0 ||
+                 height_due(&alone->facts).height > 0 || (turns && *holder == HELD_FOR_UPGRADE);
+    if (!agent->life.rests) {
+        if (height_works(&alone->machine))
+            *holder = HELD_BY_UPGRADE;
+        else
+            *holder = waits ? HELD_FOR_UPGRADE : HELD_BY_TURN;
+    }
+    agent->node.fails = alone_fails(agent) != NULL;
+    upgrade_tell_halt(agent);
+}
+
+/* Lets the runtime do what it can in the last blocks before the height, because the whole chain
+ * will wait during the switch. */
+static void prepare_near_height(struct agent *agent, bool ours)
+{
+    const struct height_facts *facts = &agent->upgrade->alone.facts;
+    const struct height_plan *next = facts->by_hand ? &facts->asked : &facts->planned;
+    uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
+    if (ours && facts->there && head < next->height && head + NEAR_BLOCKS >= next->height &&
+        !halted_is_skipped(agent->settings, next->height))
+        runtime_ahead(agent->runtime, next->name);
+}
+
+void alone_look(void *owner)
+{
+    struct agent *agent = owner;
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    bool ours = agent_node_is_free(agent);
+    if (agent->upgrade->halt.reopen.change.step != STEP_NONE)
+        return;
+    if (!alone->manages) {
+        alone->plan = get_scheduled_plan(agent);
+        alone->facts.head = estimate_chain_height(agent);
+        check_halt_settings(agent, ours);
+        upgrade_tell_halt(agent);
+        return;
+    }
+    asked_watch(&agent->upgrade->program.tree, alone->asked);
+    gather_facts(agent, ours);
+    if (ours || height_works(&alone->machine)) {
+        enum height_effect effect = height_look(&alone->machine, &alone->facts);
+        update_node_holder(agent);
+        perform_effect(agent, effect);
+    }
+    update_node_holder(agent);
+    int64_t again_ms = instant_since(alone->machine.again, alone->facts.now);
+    if (again_ms > 0)
+        wake_set(alone->soon, again_ms);
+    if (height_works(&alone->machine))
+        return; /* nothing else is to be run beside the switch */
+    if (!agent->upgrade->timed || alone->plan.height > 0)
+        check_upgrade_readiness(agent);
+    prepare_near_height(agent, ours);
+}
+
+void alone_ended(struct agent *agent, enum coord_step_kind kind, bool ok, const char *text)
+{
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    struct instant now = {zclock_mono()};
+    const char *name = alone->machine.plan.name;
+    char pause[INPUT_DURATION_MAX];
+    enum height_effect next = height_ended(&alone->machine, now, ok);
+    node_forget(agent); /* that was the old program */
+    if (ok && kind == STEP_REINIT && *name)
+        fresh_begin_trial(agent, &alone->machine.plan);
+    if (!ok) {
+        (void)fault_set(&alone->failure, "%s", text);
+        input_duration_text(instant_since(alone->machine.again, now), pause);
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s is tried again in %s", name, pause);
+    } else if (kind == STEP_START && *name) {
+        alone->failure.text[0] = '\0';
+        agent_say(
+            agent, LEVEL_INFO,
+            "upgrade %.60s: the new version is installed; it counts as good when this validator signs with it",
+            name);
+    }
+    update_node_holder(agent);
+    perform_effect(agent, next);
+}
+
+/* --- status --- */
+
+bool alone_stands(const struct agent *agent)
+{
+    const struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct height_plan *plan = &alone->plan;
+    if (!alone->manages)
+        return plan->height > 0 && alone->facts.head == plan->height;
+    /* the others do not run it yet either */
+    bool first = alone->fresh.plan.height > 0 && alone->facts.head <= alone->fresh.plan.height &&
+                 !agent->node.halted;
+    return alone->early || height_works(&alone->machine) || has_failed(alone) || first ||
+           height_due(&alone->facts).height > 0 || alone->machine.stands.ms > 0;
+}
+
+const char *alone_fails(const struct agent *agent)
+{
+    const struct upgrade_alone *alone = &agent->upgrade->alone;
+    return has_failed(alone) && alone->plan.height > 0 ? alone->plan.name : NULL;
+}
+
+enum ready_state alone_ready(const struct agent *agent, const char **text)
+{
+    const struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct ready *ready = agent->upgrade->program.ready;
+    bool hindered = *alone->hindrance.text && ready_state(ready) == READY_THERE;
+    if (alone->fresh.plan.height > 0 && alone->plan.height == alone->fresh.plan.height) {
+        *text = "it is installed, and this validator has not signed with it yet";
+        return READY_THERE;
+    }
+    *text = hindered ? alone->hindrance.text : ready_text(ready);
+    return hindered ? READY_UNFIT : ready_state(ready);
+}
+
+static const char *describe_current_step(const struct upgrade_alone *alone)
+{
+    static const char *const steps[] = {
+        [STEP_NONE] = "it cannot continue without the new version",
+        [STEP_STOP] = "the node is being stopped",
+        [STEP_REINIT] = "its data is backed up, and the new version is installed",
+        [STEP_START] = "the new version is starting"};
+    return steps[alone->machine.change.step];
+}
+
+bool alone_sentence(const struct agent *agent, char *text, size_t size)
+{
+    const struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct height_plan *plan = &alone->plan;
+    const char *program;
+    char quoted[SHELL_TEXT_MAX];
+    bool stands = alone_stands(agent), works = height_works(&alone->machine);
+    (void)alone_ready(agent, &program);
+    if (plan->height == 0)
+        return false;
+    if (!alone->manages && stands)
+        snprintf(text, size,
+                 "the chain has halted at height %" PRIu64 " for upgrade %.60s, and this agent "
+                 "does not install the new version (runtime.driver = process does): "
+                 "install it and start the node, unless cosmovisor does",
+                 plan->height, plan->name);
+    else if (!alone->manages)
+        snprintf(text, size,
+                 "upgrade %.60s comes at height %" PRIu64
+                 ", and this agent cannot install it then (runtime.driver = process can): do it by "
+                 "hand, or let cosmovisor do it",
+                 plan->name, plan->height);
+    else if (alone->early)
+        snprintf(text, size,
+                 "the node runs the version of upgrade %.60s, which stops before height "
+                 "%" PRIu64 ": make the previous version current again (HOME/cosmovisor/current), "
+                 "and restart the node",
+                 plan->name, plan->height);
+    else if (has_failed(alone) && plan->height == alone->fresh.plan.height && !works)
+        snprintf(
+            text, size,
+            "upgrade %.60s at height %" PRIu64
+            " does not work here: %.200s; bring a binary that works, and it is used at once: `stagger upgrade "
+            "prepare --name %s --file FILE` (the previous one cannot follow this chain any more)",
+            plan->name, plan->height, alone->failure.text, shell_quote_word(plan->name, quoted));
+    else if (has_failed(alone))
+        snprintf(text, size,
+                 "the node has halted at height %" PRIu64 " for upgrade %.60s: the last try "
+                 "failed, and the next one follows: %.200s",
+                 plan->height, plan->name, alone->failure.text);
+    else if (!works && plan->height == alone->fresh.plan.height)
+        snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
+                 program);
+    else if (stands && !works && ready_state(agent->upgrade->program.ready) == READY_ABSENT)
+        snprintf(
+            text, size,
+            "the node has halted at height %" PRIu64 " for upgrade %.60s: it cannot continue "
+            "without the new version: `stagger upgrade prepare --name %s --file FILE` brings it (%.*s)",
+            plan->height, plan->name, shell_quote_word(plan->name, quoted),
+            (int)strcspn(program, ";"), program);
+    else if (stands)
+        snprintf(text, size,
+                 "the node has halted at height %" PRIu64 " for upgrade %.60s: "
+                 "%s%s%.200s",
+                 plan->height, plan->name, describe_current_step(alone), works ? "" : ": ",
+                 works ? "" : program);
+    else
+        snprintf(text, size, "upgrade %.60s comes at height %" PRIu64 "%s: %.250s", plan->name,
+                 plan->height,
+                 alone->facts.by_hand ? ", as HOME/data/upgrade-info.json says and no plan of the "
+                                        "chain (remove that file to keep the present program)"
+                                      : "",
+                 program);
+    return true;
+}
+
+/* --- opening and closing --- */
+
+bool alone_open(struct agent *agent, struct fault *fault)
+{
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    alone->manages = runtime_driver(agent->settings)->keeps_tree;
+    if (alone->manages) {
+        alone->asked = watch_create(agent->loop, ASKED_NAME, on_upgrade_info_changed, agent);
+        fresh_resume_trial(agent);
+    }
+    return wake_open(&alone->soon, agent->loop, alone_look, agent, fault);
+}
+
+void alone_close(struct agent *agent)
+{
+    struct upgrade_alone *alone = &agent->upgrade->alone;
+    watch_destroy(&alone->asked);
+    wake_destroy(&alone->soon);
+}

@@ -1,0 +1,86 @@
+/* Has the binary of the next upgrade found, downloaded and tested (binary/ready.h), for all
+ * kinds of upgrade. */
+
+#include "node/driver/binary_command.h"
+#include "node/upgrade/internal.h"
+
+static void on_readiness_changed(void *owner, bool well, const char *text)
+{
+    struct agent *agent = owner;
+    agent_say(agent, well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %.60s: %s",
+              agent->upgrade->program.name, text);
+}
+
+/* Asks the driver how to run the binary of version `name` next to the node. */
+static bool on_command_needed(void *owner, const char *name, struct runtime_beside *beside,
+                              struct fault *fault)
+{
+    const struct agent *agent = owner;
+    return agent->runtime ? runtime_beside(agent->runtime, name, beside, fault)
+                          : fault_set(fault, "the node has not been looked at yet");
+}
+
+/* Sets up the preparation of binaries. A driver without a tree provides its own and says how to
+ * run them; a driver that takes no part needs none. */
+bool next_open(struct agent *agent, struct fault *fault)
+{
+    const struct settings *settings = agent->settings;
+    struct upgrade_program *program = &agent->upgrade->program;
+    const struct runtime_driver *driver = runtime_driver(settings);
+    bool timed = agent->upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF;
+    program->name = "";
+    if (timed && !resource_settings_good(settings, fault))
+        return false;
+    if (!driver->keeps_tree && (!timed || !driver->starts))
+        return true;
+    bool found = cosmovisor_find(&program->tree, settings, fault);
+    if (!found && driver->keeps_tree)
+        return false;
+    bool in_tree = found && driver->uses_tree;
+    const struct ready_config config = {.loop = agent->loop,
+                                        .settings = settings,
+                                        .tree = found ? &program->tree : NULL,
+                                        .asks = timed,
+                                        .beside = in_tree ? NULL : on_command_needed,
+                                        .download = agent->upgrade->timed,
+                                        .owner = agent,
+                                        .changed = on_readiness_changed};
+    program->ready = ready_create(&config, fault);
+    return program->ready != NULL;
+}
+
+void next_read_plan(struct agent *agent, const struct query_plan *plan)
+{
+    struct upgrade_program *program = &agent->upgrade->program;
+    struct fault fault = {""};
+    bool named = resource_find(plan, agent->settings, &program->source, &fault);
+    beside_upgrade(agent->settings, plan->name, program->image, sizeof program->image);
+    text_fit(program->trouble, sizeof program->trouble, "%s", named ? "" : fault.text);
+    resource_list(plan, agent->settings, RESOURCE_SERVICE, program->services);
+    program->undecided =
+        *resource_list(plan, agent->settings, RESOURCE_UNKNOWN, fault.text) != '\0';
+    program->unneeded = plan_spares_node(agent, plan);
+}
+
+/* A plan with a height is never confirmed: its binary is accepted when it is due. */
+static bool is_confirmed(const struct agent *agent, const char *name, const char *info)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    bool halts = halt_is_open(&upgrade->halt) && strcmp(upgrade->halt.kept.name, name) == 0;
+    return upgrade_mode(agent) == UPGRADE_AUTO ||
+           (!info && (halts ? upgrade->halt.kept.go : upgrade->rolling.stage == ROLLING_GO));
+}
+
+/* No binary is tried while a turn has the node down: a wrapper may start a node whatever it is told, and would hold the data. */
+void next_prepare_binary(struct agent *agent, const char *name, const char *info)
+{
+    struct upgrade_program *program = &agent->upgrade->program;
+    const struct coord_memory *m = &agent->core.memory;
+    if (!program->ready || (m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT))
+        return;
+    program->name = name;
+    const struct fetch_source source =
+        info ? (struct fetch_source){.info = info, .checksum = "", .trouble = ""}
+             : resource_source(&program->source, program->trouble);
+    ready_look(program->ready, name, &source, is_confirmed(agent, name, info));
+}

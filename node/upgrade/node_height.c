@@ -1,0 +1,315 @@
+/* Polls the node for the blocks that it has stored and executed, to detect a halt and to follow
+ * an attempt's progress. */
+#include <string.h>
+
+#include "node/rpc/reply.h"
+#include "node/home/places.h"
+#include "node/upgrade/internal.h"
+#include "proto/base/encoding.h"
+#include "proto/base/json_file.h"
+#include "proto/block/header.h"
+
+#define EARLY_MS 1000   /* before the plan's time */
+#define HASTE_MS 100    /* between two polls while every moment counts */
+#define CALM_MS 1000    /* between two polls otherwise */
+#define RESTING_MS 5000 /* before its time, which our clock may not know */
+#define ASLEEP_MS 3600000
+#define FALLS_MIN 2 /* one may be a kill, after which it has blocks to execute still */
+#define SIGNED_MAX 65536
+
+/* --- detecting the halt and new blocks --- */
+
+/* Returns whether an upgrade is scheduled or has halted the chain, and the node has not been
+ * stopped for it. */
+static bool is_before_node_stop(enum ladder_state state)
+{
+    return state == LADDER_PREPARING || state == LADDER_READY || state == LADDER_HALTED;
+}
+
+static bool is_attempt_launched(const struct halt *halt)
+{
+    enum ladder_state state = halt->core.memory.state;
+    return halt->agent->life.rests &&
+           (state == LADDER_LAUNCHED || state == LADDER_ENROLLED || state == LADDER_PROVEN) &&
+           (halt->work.want == WANT_NOTHING || halt->work.want == WANT_STARTED);
+}
+
+/* Returns the milliseconds between two polls of the node, at most ASLEEP_MS. */
+static int64_t choose_poll_interval(const struct halt *halt)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    if (is_attempt_launched(halt))
+        return m->answered ? CALM_MS / 2 : HASTE_MS;
+    if (halt->agent->life.rests || !is_before_node_stop(m->state))
+        return ASLEEP_MS;
+    int64_t left_ms = m->plan.time.ms - EARLY_MS - upgrade_now(halt->agent).ms;
+    if (left_ms > 0)
+        return left_ms < RESTING_MS ? left_ms : RESTING_MS;
+    return m->state == LADDER_HALTED || halt->policy.asks ? CALM_MS : HASTE_MS;
+}
+
+/* This is called at every event. The interval runs from the latest poll, or constant gossip
+ * would keep postponing the next one. */
+void node_schedule_poll(struct agent *agent)
+{
+    const struct upgrade_node *node = &agent->upgrade->node;
+    int64_t left_ms = node->looked_ms + choose_poll_interval(&agent->upgrade->halt) - zclock_mono();
+    if (node->ticket == 0)
+        wake_set(node->look, left_ms > 0 ? left_ms : 0);
+}
+
+static void schedule_next_poll(struct agent *agent)
+{
+    agent->upgrade->node.looked_ms = zclock_mono();
+    node_schedule_poll(agent);
+}
+
+/* Passes the node's heights to the state machine, which detects the halt. KIRA's chain executes
+ * the first block that is due, and never the next one. So a node that has executed a due block
+ * and stored one more has halted for good, however slow it is. The set after that block is U, so
+ * the block must have been read. */
+static void report_node_heights(struct halt *halt, const struct reply_status *status)
+{
+    struct agent *agent = halt->agent;
+    const struct view *view = agent_view(agent);
+    uint64_t stored = (uint64_t)status->latest_height;
+    struct ladder_event event = {.kind = LADDER_NODE};
+    if (!view || !agent->follow.ready || strcmp(status->chain_id, agent->self.chain_id) != 0)
+        return;
+    if (view_head(view).n != stored) {
+        feed_look(agent->feed);
+        return;
+    }
+    const struct view_pulse *pulse = view_pulse(view, height_at(agent->upgrade->node.applied));
+    event.node.stored = height_at(stored);
+    event.node.applied = height_at(agent->upgrade->node.applied);
+    event.node.time = pulse ? pulse->time : (struct instant){0};
+    memcpy(event.node.hash, status->latest_hash, HASH_SIZE);
+    voices_follow_set(halt);
+    halt->event(halt, event);
+}
+
+/* Returns the first block at or after `due`, after which the chain halts, and sets its height in
+ * `executed`. It might be old if the others have continued. Returns NULL if the view does not
+ * have it. */
+static const struct view_pulse *find_first_due_block(const struct view *view, struct instant due,
+                                                     struct height *executed)
+{
+    struct height h = height_before(view_head(view), 1);
+    const struct view_pulse *pulse = view_pulse(view, h), *early = NULL;
+    while (pulse && pulse->time.ms >= due.ms) {
+        early = view_pulse(view, height_before(h, 1));
+        *executed = h;
+        if (early && early->time.ms < due.ms)
+            return pulse;
+        h = height_before(h, 1);
+        pulse = early;
+    }
+    return NULL;
+}
+
+/* Fills the event from blocks that were read earlier. Returns false if they do not show the
+ * halt. */
+static bool infer_halt_from_blocks(const struct halt *halt, struct ladder_event *event)
+{
+    const struct view *view = agent_view(halt->agent);
+    struct instant due = halt->core.memory.plan.time;
+    struct height executed;
+    const struct view_pulse *pulse =
+        view && halt->agent->follow.ready ? find_first_due_block(view, due, &executed) : NULL;
+    if (!pulse)
+        return false;
+    event->node.stored = height_after(executed, 1);
+    event->node.applied = executed;
+    event->node.time = pulse->time;
+    memcpy(event->node.hash, view_pulse(view, event->node.stored)->hash, HASH_SIZE);
+    return true;
+}
+
+/* Reads the last vote from the node's signing state. Returns false if there is no such file or
+ * vote. */
+static bool read_last_vote(const struct halt *halt, struct vote *vote)
+{
+    char path[PLACE_MAX], error[INPUT_ERROR_MAX];
+    uint8_t bytes[COMMIT_VOTE_MAX];
+    place_signed(halt->home, path);
+    json_t *state = json_file_read(path, SIGNED_MAX, error);
+    const char *text = json_string_value(json_object_get(state, "signbytes"));
+    size_t size = text ? strlen(text) / 2 : 0;
+    bool good = size > 0 && size <= sizeof bytes && hex_decode(text, strlen(text), bytes, size) &&
+                commit_vote_read(bytes, size, vote);
+    json_decref(state);
+    return good;
+}
+
+/* Fills the event from this validator's last precommit. All hosts might have lost power before
+ * any agent saw the last block, but the precommits are on their disks, and two thirds of them
+ * for one hash have committed it. */
+static bool infer_halt_from_precommit(const struct halt *halt, struct ladder_event *event)
+{
+    struct vote vote;
+    if (!read_last_vote(halt, &vote) || !vote.precommit || vote.block.none || vote.height < 2 ||
+        strcmp(vote.chain_id, halt->agent->self.chain_id) != 0)
+        return false;
+    event->node.stored = height_at((uint64_t)vote.height);
+    event->node.applied = height_before(event->node.stored, 1);
+    event->node.time = (struct instant){time_stamp_ms(&vote.time)};
+    memcpy(event->node.hash, vote.block.bytes, HASH_SIZE);
+    return true;
+}
+
+bool node_stands(const struct agent *agent, struct instant time)
+{
+    const struct upgrade_node *node = &agent->upgrade->node;
+    const struct ladder_plan plan = {.time = time};
+    return node->answered_ms > 0 &&
+           ladder_stands(&plan, height_at(node->stored), height_at(node->applied),
+                         (struct instant){node->stored_ms});
+}
+
+bool node_is_fallen(const struct agent *agent)
+{
+    return agent->upgrade->node.falls >= FALLS_MIN;
+}
+
+/* Reports the halt from other evidence, because an old binary that is restarted at the halt
+ * exits at once and answers nothing. */
+static void report_halt_of_exiting_node(struct halt *halt)
+{
+    struct ladder_event event = {.kind = LADDER_NODE};
+    if (!node_is_fallen(halt->agent) ||
+        (!infer_halt_from_blocks(halt, &event) && !infer_halt_from_precommit(halt, &event)))
+        return;
+    voices_follow_set(halt);
+    halt->event(halt, event);
+}
+
+/* Tells the state machine that the node answers and which block of the attempt it has. The node
+ * has verified that block itself. */
+static void report_attempt_progress(struct halt *halt, const struct reply_status *status)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    struct ladder_rung attempt = halt_attempt(halt);
+    const char *chain_id = attempt.new_id ? halt->kept.chain_id : halt->agent->self.chain_id;
+    if (strcmp(status->chain_id, chain_id) != 0)
+        return;
+    if (!m->answered)
+        halt->event(halt, (struct ladder_event){.kind = LADDER_ANSWERED});
+    struct ladder_event event = {.kind = LADDER_BLOCK};
+    event.block.attempt = attempt.attempt;
+    event.block.height = height_at((uint64_t)status->latest_height);
+    if (event.block.height.n >= attempt.first.n && event.block.height.n > m->seen.n)
+        halt->event(halt, event);
+}
+
+/* --- requests to the node --- */
+
+static void on_status_answered(void *owner, const struct rpc_answer *answer)
+{
+    struct agent *agent = owner;
+    struct upgrade_node *node = &agent->upgrade->node;
+    struct reply_status status;
+    struct fault ignored;
+    node->ticket = 0;
+    if (answer->outcome == RPC_OK && reply_status(answer->result, &status, &ignored) &&
+        status.latest_height >= 0) {
+        bool first = zclock_mono() - node->answered_ms >= NODE_FRESH_MS;
+        node->stored = (uint64_t)status.latest_height;
+        node->stored_ms = status.latest_time_ms;
+        node->answered_ms = zclock_mono();
+        if (is_attempt_launched(&agent->upgrade->halt))
+            report_attempt_progress(&agent->upgrade->halt, &status);
+        else if (is_before_node_stop(agent->upgrade->halt.core.memory.state))
+            report_node_heights(&agent->upgrade->halt, &status);
+        else if (first)
+            wake_set(agent->upgrade->alone.soon, 0);
+    }
+    schedule_next_poll(agent);
+}
+
+static void ask_status(struct agent *agent)
+{
+    agent->upgrade->node.ticket =
+        rpc_call(agent->rpc, "status", NULL, 0, on_status_answered, agent);
+}
+
+/* Records the application's height, and then asks for the store's. In this order the application
+ * lags by no more than the difference, whatever the store has gained since. */
+static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
+{
+    struct agent *agent = owner;
+    struct upgrade_node *node = &agent->upgrade->node;
+    struct reply_abci_info info;
+    struct fault ignored;
+    node->ticket = 0;
+    if (answer->outcome == RPC_OK && reply_abci_info(answer->result, &info, &ignored) &&
+        info.last_height > 0) {
+        node->applied = (uint64_t)info.last_height;
+        snprintf(node->version, sizeof node->version, "%s", info.version);
+        verdict_name(agent);
+        node->falls = 0;
+        ask_status(agent);
+    }
+    schedule_next_poll(agent);
+}
+
+void node_request_heights(struct agent *agent)
+{
+    if (agent->upgrade->node.ticket == 0)
+        agent->upgrade->node.ticket =
+            rpc_call(agent->rpc, "abci_info", NULL, 0, on_abci_info_answered, agent);
+}
+
+static void on_poll_due(void *owner)
+{
+    struct agent *agent = owner;
+    bool due = !agent->life.rests && is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
+               choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
+    if (is_attempt_launched(&agent->upgrade->halt))
+        ask_status(agent);
+    else if (due && agent->runtime && runtime_health(agent->runtime) == RUNTIME_STARTING)
+        report_halt_of_exiting_node(&agent->upgrade->halt);
+    else if (due)
+        node_request_heights(agent);
+    schedule_next_poll(agent);
+}
+
+void node_forget(struct agent *agent)
+{
+    struct upgrade_node *node = &agent->upgrade->node;
+    if (node->ticket > 0)
+        rpc_cancel(agent->rpc, node->ticket);
+    node->ticket = 0;
+    node->answered_ms = -NODE_FRESH_MS;
+}
+
+void node_take(struct agent *agent)
+{
+    agent->node.holder = HELD_BY_UPGRADE;
+    agent->life.rests = true;
+}
+
+void node_record_exit(struct agent *agent)
+{
+    struct halt *halt = &agent->upgrade->halt;
+    if (upgrade_now(agent).ms >= halt->kept.memory.plan.time.ms)
+        agent->upgrade->node.falls++;
+    if (is_attempt_launched(&agent->upgrade->halt))
+        halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
+}
+
+/* --- opening and closing --- */
+
+bool node_open(struct agent *agent, struct fault *fault)
+{
+    struct upgrade_node *node = &agent->upgrade->node;
+    node->answered_ms = -NODE_FRESH_MS;
+    return wake_open(&node->look, agent->loop, on_poll_due, agent, fault);
+}
+
+void node_close(struct agent *agent)
+{
+    struct upgrade_node *node = &agent->upgrade->node;
+    node_forget(agent);
+    wake_destroy(&node->look);
+}

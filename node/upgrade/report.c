@@ -1,0 +1,171 @@
+/* Computes the status of the present upgrade, of whichever kind. Other modules only display it. */
+#include <string.h>
+
+#include "node/base/exit_status.h"
+#include "node/base/json_value.h"
+#include "node/feed/turns.h"
+#include "node/upgrade/internal.h"
+#include "node/binary/plan_info.h"
+
+json_t *told_refuse_turn(const struct agent *agent)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    bool held = agent->life.rests, together = upgrade->halt.begun;
+    bool over = together && upgrade->halt.core.memory.state == LADDER_PROVEN;
+    bool ours = agent->follow.halted && !agent->node.halted && (together || upgrade->alone.manages);
+    char text[UPGRADE_TEXT_MAX] = "an upgrade is using this node";
+    if (!held && !ours)
+        return NULL;
+    if (!held && together && halt_is_ready(&upgrade->halt))
+        snprintf(text, sizeof text, "upgrade %.60s needs your confirmation: `stagger upgrade go`",
+                 upgrade->halt.kept.name);
+    else if (halt_is_open(&upgrade->halt))
+        halt_sentence(&upgrade->halt, text, sizeof text);
+    else
+        (void)!alone_sentence(agent, text, sizeof text);
+    const char *advice = "";
+    if (!over && !strchr(text, '`'))
+        advice = held ? "; `stagger upgrade retry` starts the node again"
+                      : "; `stagger upgrade status` shows who is missing";
+    return json_refusal(held ? COMMAND_NO_NETWORK : COMMAND_REFUSED, held ? "not-ready" : "halted",
+                        "no turn starts before this is over: %.600s%s", text, advice);
+}
+
+/* --- as JSON --- */
+
+static json_t *build_rolling_json(const struct agent *agent)
+{
+    const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
+    const char *needs;
+    bool ready = rolling_ready(agent, &needs), asks = !rolling_allowed(agent);
+    const char *state = "not ready: ";
+
+    if (ready)
+        state =
+            asks ? "ready, and needs your confirmation: `stagger upgrade go`" : "turn requested";
+    turns_time((struct instant){rolling->time_s * 1000}, when);
+    snprintf(text, sizeof text, "upgrade %.60s %s %s%s: %s%s", rolling->name,
+             *agent->node.missed ? "halted the chain at" : "is to be installed by", when,
+             *agent->node.missed ? ", and the others have continued without this node"
+                                 : ", one by one",
+             state, needs);
+    enum ready_state binary = READY_NOTHING;
+    if (services_fetches(agent->node.services))
+        binary = READY_FETCHING;
+    else if (rolling_needs_binary(agent))
+        binary = ready_state(agent->upgrade->program.ready);
+    return told_merge_json(told_build_common_json(rolling->name, json_null(), binary, false, text),
+                           json_pack("{s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "time", when,
+                                     "left_ms",
+                                     (json_int_t)(rolling->time_s * 1000 - agent_now().ms), "asks",
+                                     asks, "needs", json_some(needs)));
+}
+
+static const char *describe_turn(const struct coord_memory *m)
+{
+    if (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE)
+        return "its turn is requested, or in progress";
+    if (m->failed)
+        return "its turn failed: `stagger explain` shows why, and `stagger reboot --to` requests the next one";
+    return "it was installed here in its turn";
+}
+
+/* Describes a rolling upgrade with nothing left to request: its turn is requested or over, or
+ * the operator installs all of it. Returns NULL if there is none. */
+static json_t *build_settled_json(const struct agent *agent)
+{
+    const struct query_plan *plan = plan_next(agent, WAY_TURNS);
+    const struct coord_memory *m = &agent->core.memory;
+    char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
+    if (!plan || upgrade_mode(agent) == UPGRADE_OFF)
+        return NULL;
+    turns_time(chain_upgrade_time(plan), when);
+    if (agent->upgrade->program.unneeded && !beside_has_work(agent, plan))
+        snprintf(text, sizeof text,
+                 "upgrade %.60s has only %.200s, for %s: the node does not change, and you install "
+                 "the rest; or set upgrade.resources, so that the agent does it",
+                 plan->name, agent->upgrade->program.services, when);
+    else if (strcmp(agent->upgrade->rolling.name, plan->name) == 0)
+        snprintf(text, sizeof text, "upgrade %.60s of %s: %s", plan->name, when, describe_turn(m));
+    else
+        return NULL;
+    return told_merge_json(told_build_common_json(plan->name, json_null(),
+                                                  ready_state(agent->upgrade->program.ready), false,
+                                                  text),
+                           json_pack("{s:s, s:s, s:n}", "kind", "rolling", "time", when, "needs"));
+}
+
+/* Describes a plan that is being voted on, while a better one can still be proposed. Returns
+ * NULL if there is none. */
+static json_t *build_proposed_json(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct query_plan *plan = NULL;
+    struct resource program;
+    struct fault fault = {""};
+    char text[2 * FAULT_MAX], when[TURNS_TIME_MAX];
+    for (uint32_t i = 0; i < facts->ballot_count && !plan; i++)
+        if (!facts->ballots[i].scheduled && facts->ballots[i].plan.upgrade_time_s > 0)
+            plan = &facts->ballots[i].plan;
+    if (!plan || !runtime_driver(agent->settings)->starts)
+        return NULL;
+    bool good = resource_find(plan, agent->settings, &program, &fault);
+    json_t *beside = beside_json(agent, plan);
+    turns_time(chain_upgrade_time(plan), when);
+    snprintf(text, sizeof text, "upgrade %.60s is being voted on, for %s: %s%.400s", plan->name,
+             when, good ? "its binary will be downloaded from " : "",
+             good ? info_show_url(program.url).text : fault.text);
+    return told_merge_json(
+        told_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
+        json_pack("{s:s, s:s, s:o, s:o}", "kind", "proposed", "time", when, "needs",
+                  good ? json_null() : json_text(fault.text), "beside", beside));
+}
+
+/* Describes the most pressing upgrade, or returns JSON null. */
+static json_t *build_upgrade_json(const struct agent *agent)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    const struct height_plan *plan = &upgrade->alone.plan;
+    char text[UPGRADE_TEXT_MAX];
+    const char *program;
+    json_t *halt = halt_json(&upgrade->halt);
+    if (halt)
+        return halt;
+    if (rolling_is_pending(agent) && agent->runtime)
+        return build_rolling_json(agent);
+    json_t *proposed = build_settled_json(agent);
+    if (!proposed)
+        proposed = build_proposed_json(agent);
+    if (proposed)
+        return proposed;
+    if (reopen_sentence(&agent->upgrade->halt, text, sizeof text))
+        return told_build_common_json(runtime_version(agent->runtime), json_null(), READY_THERE,
+                                      false, text);
+    if (!alone_sentence(agent, text, sizeof text))
+        return json_null();
+    return told_build_common_json(plan->name, json_number(plan->height),
+                                  alone_ready(agent, &program), alone_stands(agent), text);
+}
+
+static bool lacks_binary(const struct agent *agent)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    enum ready_state state = ready_state(upgrade->program.ready);
+    bool has_failed =
+        alone_fails(agent) && upgrade->alone.plan.height == upgrade->alone.fresh.plan.height;
+    return has_failed || state == READY_ABSENT || state == READY_UNFIT;
+}
+
+json_t *upgrade_json(const struct agent *agent)
+{
+    char doubt[CHAIN_DOUBT_MAX] = "";
+    json_t *object = build_upgrade_json(agent);
+    if (json_is_object(object) && agent->chain)
+        (void)json_object_set_new(object, "doubt", json_some(chain_doubt(agent->chain, doubt)));
+    if (json_is_object(object))
+        json_set(object, "lacks_binary", json_boolean(lacks_binary(agent)));
+    if (json_is_object(object) && !json_object_get(object, "beside"))
+        (void)json_object_set_new(object, "beside", beside_json(agent, NULL));
+    return object;
+}

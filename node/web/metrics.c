@@ -1,0 +1,130 @@
+/* Writes the text formats of Prometheus and OpenMetrics. */
+#include "node/web/metrics.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "proto/base/shown.h"
+
+#define LABEL_MAX 512
+#define THOUSAND 1000
+
+struct metrics {
+    bool open; /* OpenMetrics */
+    FILE *out;
+    char *text;
+    size_t size;
+    const char *name;
+    enum metric_type type;
+};
+
+/* Returns the q value that an Accept header gives a media type, in thousandths, or -1 if it does
+ * not list it. */
+static int parse_accept_weight(const char *accept, const char *type)
+{
+    size_t length = strlen(type);
+    for (const char *at = accept; at && *at; at += strcspn(at, ","), at += *at == ',') {
+        at += strspn(at, " ");
+        if (strncasecmp(at, type, length) != 0)
+            continue;
+        const char *weight = strstr(at, "q=");
+        bool its_own = weight && weight < at + strcspn(at, ",");
+        return its_own ? (int)(strtod(weight + 2, NULL) * THOUSAND) : THOUSAND;
+    }
+    return -1;
+}
+
+struct metrics *metrics_begin(const char *accept)
+{
+    struct metrics *metrics = calloc(1, sizeof *metrics);
+    int open = parse_accept_weight(accept, "application/openmetrics-text");
+    assert(metrics);
+    metrics->out = open_memstream(&metrics->text, &metrics->size);
+    assert(metrics->out);
+    metrics->open = open > 0 && open >= parse_accept_weight(accept, "text/plain");
+    return metrics;
+}
+
+const char *metrics_type(const struct metrics *metrics)
+{
+    return metrics->open ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
+                         : "text/plain; version=0.0.4; charset=utf-8";
+}
+
+char *metrics_end(struct metrics **slot)
+{
+    struct metrics *metrics = *slot;
+    if (metrics->open)
+        fputs("# EOF\n", metrics->out);
+    int failed = fclose(metrics->out);
+    assert(failed == 0);
+    char *text = metrics->text;
+    free(metrics);
+    *slot = NULL;
+    return text;
+}
+
+/* Returns what follows the metric's name in each of its samples. */
+static const char *get_name_suffix(enum metric_type type)
+{
+    if (type == METRIC_COUNTER)
+        return "_total";
+    return type == METRIC_INFO ? "_info" : "";
+}
+
+void metrics_family(struct metrics *metrics, const char *name, enum metric_type type,
+                    const char *help)
+{
+    static const char *const open[] = {"gauge", "counter", "info"};
+    static const char *const plain[] = {"gauge", "counter", "gauge"};
+    const char *end = metrics->open ? "" : get_name_suffix(type);
+    assert(!strpbrk(help, "\"\\\n")); /* the two formats escape them differently */
+    metrics->name = name;
+    metrics->type = type;
+    fprintf(metrics->out, "# HELP %s%s %s\n# TYPE %s%s %s\n", name, end, help, name, end,
+            metrics->open ? open[type] : plain[type]);
+}
+
+/* Writes {label="value"}, with the value made valid UTF-8 and escaped. */
+static void write_label(struct metrics *metrics, const char *label, const char *value)
+{
+    char valid[LABEL_MAX];
+    fprintf(metrics->out, "{%s=\"", label);
+    for (const char *c = text_utf8(value, valid, sizeof valid); *c; c++) {
+        if (*c == '\n')
+            fputs("\\n", metrics->out);
+        else
+            fprintf(metrics->out, strchr("\\\"", *c) ? "\\%c" : "%c", *c);
+    }
+    fputs("\"}", metrics->out);
+}
+
+static void write_sample_name(struct metrics *metrics)
+{
+    assert(metrics->name);
+    fprintf(metrics->out, "%s%s", metrics->name, get_name_suffix(metrics->type));
+}
+
+void metrics_number(struct metrics *metrics, const char *label, const char *value, int64_t number)
+{
+    write_sample_name(metrics);
+    if (label)
+        write_label(metrics, label, value);
+    fprintf(metrics->out, " %" PRId64 "\n", number);
+}
+
+void metrics_ms(struct metrics *metrics, int64_t ms)
+{
+    write_sample_name(metrics);
+    fprintf(metrics->out, " %" PRId64 ".%03d\n", ms / THOUSAND, (int)(ms % THOUSAND));
+}
+
+void metrics_gauge(struct metrics *metrics, const char *name, const char *help, int64_t number)
+{
+    metrics_family(metrics, name, METRIC_GAUGE, help);
+    metrics_number(metrics, NULL, NULL, number);
+}

@@ -1,0 +1,101 @@
+/* The routes of the live page, and its Content-Security-Policy. */
+#include "node/web/page.h"
+
+#include <assert.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/base/encoding.h"
+
+#define POLICY_MAX 512
+#define SHA256_SIZE 32
+
+struct page {
+    struct web *web;
+    struct board *board;
+    page_opened *opened;
+    void *owner;
+    char *text;
+    char policy[POLICY_MAX];
+};
+
+/* Returns the embedded page.html as one string, which the caller frees. */
+static char *join_page_lines(void)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    assert(out);
+    for (const char *const *line = page_text; *line; line++)
+        fputs(*line, out);
+    int failed = fclose(out);
+    assert(failed == 0);
+    return text;
+}
+
+/* Writes the base64 SHA-256 of the text between the tags `begin` and `end`, for a
+ * Content-Security-Policy. */
+static void hash_element_content(const char *text, const char *begin, const char *end,
+                                 char hash[BASE64_TEXT(SHA256_SIZE)])
+{
+    uint8_t digest[SHA256_SIZE];
+    const char *from = strstr(text, begin), *to = from ? strstr(from, end) : NULL;
+    assert(to);
+    from += strlen(begin);
+    int good = EVP_Digest(from, (size_t)(to - from), digest, NULL, EVP_sha256(), NULL);
+    assert(good == 1);
+    base64_encode(digest, sizeof digest, hash);
+}
+
+static void on_page_requested(void *owner, struct web_exchange *exchange)
+{
+    const struct page *page = owner;
+    web_answer_page(exchange, page->text, page->policy);
+}
+
+/* Lets the owner refresh the state, then answers with the stream of its changes. */
+static void on_events_requested(void *owner, struct web_exchange *exchange)
+{
+    const struct page *page = owner;
+    page->opened(page->owner);
+    web_stream(exchange, page->board);
+}
+
+void page_show(struct page *page, json_t *state, json_t *once)
+{
+    if (board_show(page->board, state, once))
+        web_wake(page->web);
+}
+
+struct page *page_create(struct web *web, page_opened *opened, void *owner)
+{
+    char script[BASE64_TEXT(SHA256_SIZE)], style[BASE64_TEXT(SHA256_SIZE)];
+    struct page *page = malloc(sizeof *page);
+    assert(page);
+    *page = (struct page){.web = web,
+                          .board = board_create(),
+                          .opened = opened,
+                          .owner = owner,
+                          .text = join_page_lines()};
+    hash_element_content(page->text, "<script>", "</script>", script);
+    hash_element_content(page->text, "<style>", "</style>", style);
+    snprintf(
+        page->policy, sizeof page->policy,
+        "default-src 'none'; script-src 'sha256-%s'; style-src 'sha256-%s'; connect-src 'self'; "
+        "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+        script, style);
+    web_add(web, &(struct web_route){"/", WEB_GET, on_page_requested, page});
+    web_add(web, &(struct web_route){"/events", WEB_GET, on_events_requested, page});
+    return page;
+}
+
+void page_destroy(struct page **slot)
+{
+    if (!*slot)
+        return;
+    board_destroy(&(*slot)->board);
+    free((*slot)->text);
+    free(*slot);
+    *slot = NULL;
+}

@@ -1,0 +1,68 @@
+/* What the files of `stagger sim --replay` share. No other module includes this. */
+#ifndef STAGGER_SIM_HISTORY_INTERNAL_H
+#define STAGGER_SIM_HISTORY_INTERNAL_H
+
+#include "sim/report/report.h"
+#include "sim/history/history.h"
+
+#define STRETCH_ROWS 3
+#define RESTART_LOST (-1)
+
+/* A period in which a validator did not sign, or was out of the set. */
+struct absence {
+    uint32_t validator;
+    bool out;               /* out of the set, and not only down */
+    bool before;            /* it began before the first block */
+    int64_t from_ms, to_ms; /* INT64_MAX: to the end */
+    uint64_t missed;
+};
+
+/* What the real blocks show. */
+struct replay_analysis {
+    int64_t block_ms, slow_ms; /* the median time between blocks; one that few exceed */
+    uint32_t halt;             /* the index of the first block after the halt; 0: none */
+    struct absence *absences;
+    uint32_t absence_count, absence_room;
+    int64_t *restart_ms; /* by validator; 0: it did not restart, RESTART_LOST: it never signed */
+    uint32_t restarted, back; /* how many went down, and how many of them returned */
+    struct result row;
+    struct report_history history;
+};
+
+struct simulated_run {
+    struct result row;
+    struct report_history history;
+};
+
+/* Returns the kind of chain that the blocks are from, or CHAIN_OPEN if that is not known. */
+enum chain_kind stretch_find_chain_kind(const struct stretch *stretch);
+
+/* Analyses the blocks: the block time, the halt, the absences and the restart times. Free the
+ * analysis with stretch_clear_analysis(). */
+void stretch_analyse(const struct stretch *stretch, struct replay_analysis *analysis);
+void stretch_clear_analysis(struct replay_analysis *analysis);
+
+/* Returns a chart point with the live, the required and the total amount: in members, or with
+ * by_power in thousandths of the power. live_power is a fraction from 0 to 1. */
+struct report_point stretch_make_point(bool by_power, uint32_t members, uint32_t live,
+                                       double live_power);
+
+/* Returns the seconds by which the gaps between blocks exceed three times slow_ms, summed. */
+double stretch_sum_halted_s(const struct report_history *history, int64_t slow_ms);
+
+/* Simulates the same network with agents. If `together`, all stop at one block, as for an upgrade
+ * at a height; otherwise they take turns. With restart_ms 0, each restart takes as long as it
+ * really did. Returns NULL, or the reason why the network cannot be simulated. */
+const char *stretch_simulate(const struct stretch *stretch, const struct replay_analysis *analysis,
+                             bool together, int64_t restart_ms, uint64_t seed,
+                             struct simulated_run *played);
+
+/* Writes the real blocks as a trace in the simulator's format. Returns false if writing fails. */
+bool stretch_write_trace(const struct stretch *stretch, const struct replay_analysis *analysis,
+                         FILE *out);
+
+/* Prints the halt, if there was one, and the longest absences. */
+void stretch_print_absences(FILE *out, const struct stretch *stretch,
+                            const struct replay_analysis *analysis);
+
+#endif

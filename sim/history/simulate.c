@@ -1,0 +1,265 @@
+/* Simulates the restarts of a real network as agents would have done them. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "sim/base/common.h"
+#include "sim/cosmos/cosmos.h"
+#include "sim/genesis/synthetic.h"
+#include "sim/history/internal.h"
+#include "sim/world/world.h"
+
+#define ROUND_MS 4000 /* a failed round with CometBFT's defaults */
+#define SLOWEST_MS 55000
+#define FASTEST_MS 100
+#define POWER_LOW 1000000
+#define POWER_HIGH INT64_C(1000000000000000)
+#define MISSING 10 /* of 1,000 signatures, those that commits leave out */
+
+/* The members at the start of the replay, as input for the simulator. */
+struct participants {
+    uint32_t numbers[COSMOS_VALIDATORS_MAX]; /* each one's index in the stretch */
+    struct cosmos_plan plans[COSMOS_VALIDATORS_MAX];
+    uint32_t count;
+    struct simulated_run *played;
+    bool has_bar[COSMOS_VALIDATORS_MAX]; /* its restart is in the history */
+};
+
+/* Returns the block whose validator set is simulated: the last before the halt, or else the
+ * first. */
+static const struct stretch_block *get_start_block(const struct stretch *stretch,
+                                                   const struct replay_analysis *analysis)
+{
+    return &stretch->blocks[analysis->halt ? analysis->halt - 1 : 0];
+}
+
+/* Scales the powers, whatever their unit, so that they are large enough to be divided and too small
+ * to overflow. */
+static void scale_powers(struct participants *participants)
+{
+    int64_t most = 1;
+    for (uint32_t i = 0; i < participants->count; i++)
+        most = participants->plans[i].power > most ? participants->plans[i].power : most;
+    int64_t down = most / (POWER_HIGH / COSMOS_VALIDATORS_MAX) + 1;
+    int64_t up = most < POWER_LOW ? POWER_LOW / most + 1 : 1;
+    for (uint32_t i = 0; i < participants->count; i++) {
+        int64_t scaled = participants->plans[i].power * up / down;
+        participants->plans[i].power = scaled > 0 ? scaled : 1;
+    }
+}
+
+/* Lists the members with their powers and restart times. A restart_ms other than 0 replaces the
+ * observed times, and applies to all if none restarted. Returns false if there are too many
+ * members. */
+static bool list_participants(struct participants *participants, const struct stretch *stretch,
+                              const struct replay_analysis *analysis, int64_t restart_ms)
+{
+    for (uint32_t v = 0; v < stretch->validator_count; v++) {
+        if (stretch_mark(get_start_block(stretch, analysis), v) == STRETCH_OUT)
+            continue;
+        if (participants->count == COSMOS_VALIDATORS_MAX)
+            return false;
+        int64_t seen_ms = analysis->restarted > 0 || analysis->restart_ms[v] < 0
+                              ? analysis->restart_ms[v]
+                              : restart_ms;
+        participants->numbers[participants->count] = v;
+        participants->plans[participants->count++] =
+            (struct cosmos_plan){.power = stretch->validators[v].power,
+                                 .reboot = seen_ms > 0 && restart_ms ? restart_ms : seen_ms,
+                                 .by_hand = -1};
+    }
+    scale_powers(participants);
+    return true;
+}
+
+/* Returns the mean time that a failed round has cost on this chain, or a default if there was
+ * none. */
+static int64_t measure_round_cost_ms(const struct stretch *stretch,
+                                     const struct replay_analysis *analysis)
+{
+    int64_t sum = 0, rounds = 0;
+    for (uint32_t i = 1; i < stretch->block_count; i++)
+        if (stretch->blocks[i].round > 0 && i != analysis->halt) {
+            sum += stretch->blocks[i].made_ms - stretch->blocks[i - 1].made_ms - analysis->block_ms;
+            rounds += stretch->blocks[i].round;
+        }
+    return rounds > 0 && sum > 0 ? sum / rounds : ROUND_MS;
+}
+
+/* --- a chain without pauses --- */
+
+/* Records a simulated block in the history and the result row, and a bar for each restart that has
+ * begun. */
+static void on_block_simulated(void *owner, const struct cosmos_world *w)
+{
+    struct participants *participants = owner;
+    struct simulated_run *p = participants->played;
+    uint32_t live = 0;
+    int64_t power = 0;
+    for (uint32_t i = 0; i < w->count; i++) {
+        const struct cosmos_validator *v = &w->v[i];
+        live += v->signs;
+        power += v->signs ? v->power : 0;
+        if (v->waited < 0 || participants->has_bar[i])
+            continue;
+        int64_t from_ms = w->begin + v->waited;
+        history_bar(&p->history, (struct report_bar){participants->numbers[i], BAR_DOWN, from_ms,
+                                                     from_ms + v->plan->reboot});
+        participants->has_bar[i] = true;
+    }
+    struct report_point point =
+        stretch_make_point(p->row.by_power, w->count, live, (double)power / (double)w->total);
+    point.height = w->height;
+    point.time_ms = w->time;
+    p->row.missed_blocks_in_set += w->count - live;
+    p->row.floor = point.floor;
+    p->row.min_live = point.live < p->row.min_live ? point.live : p->row.min_live;
+    p->row.blocks++;
+    history_point(&p->history, point);
+}
+
+/* Fills in the parts of a simulated result that are known before the run. */
+static void init_simulated_row(struct result *row, const struct stretch *stretch,
+                               const struct replay_analysis *analysis,
+                               const struct participants *participants, uint64_t seed)
+{
+    *row = (struct result){.strategy = "simulated",
+                           .seed = seed,
+                           .validators = stretch->validator_count,
+                           .members = participants->count,
+                           .min_live = UINT64_MAX,
+                           .by_power = analysis->row.by_power};
+    memcpy(row->chain, analysis->row.chain, sizeof row->chain);
+    for (uint32_t i = 0; i < participants->count; i++) {
+        double restart_s = (double)participants->plans[i].reboot / 1000;
+        row->agents += participants->plans[i].reboot > 0;
+        row->lower_bound_s = restart_s > row->lower_bound_s ? restart_s : row->lower_bound_s;
+    }
+}
+
+/* Returns the longest time between two consecutive blocks of the history. */
+static int64_t find_longest_gap_ms(const struct report_history *h)
+{
+    int64_t longest = 0;
+    for (uint32_t i = 1; i < h->point_count; i++) {
+        int64_t gap = h->points[i].time_ms - h->points[i - 1].time_ms;
+        longest = gap > longest ? gap : longest;
+    }
+    return longest;
+}
+
+/* Simulates the restarts with no validator paused: all at one block if `together`, otherwise in the
+ * turns of the open draw. */
+static void simulate_without_pauses(struct participants *participants,
+                                    const struct stretch *stretch,
+                                    const struct replay_analysis *analysis, bool together,
+                                    uint64_t seed)
+{
+    const struct cosmos_config config = {.name = stretch->chain_id,
+                                         .validators = participants->count,
+                                         .block_ms = analysis->block_ms,
+                                         .round_ms = measure_round_cost_ms(stretch, analysis),
+                                         .strategy =
+                                             together ? STRATEGY_ALL_AT_ONCE : STRATEGY_DRAW,
+                                         .plans = participants->plans,
+                                         .together = together,
+                                         .missing = MISSING,
+                                         .seed = seed,
+                                         .watch = on_block_simulated,
+                                         .owner = participants};
+    struct result result = {0};
+    struct result *row = &participants->played->row;
+    const struct report_history *history = &participants->played->history;
+    cosmos_simulate(&config, &result);
+    row->done = history->bar_count;
+    row->undone = result.undone;
+    row->halted_s = stretch_sum_halted_s(history, analysis->slow_ms);
+    if (together)
+        row->upgrade.standstill_s = (double)find_longest_gap_ms(history) / 1000;
+}
+
+/* --- a chain that pauses validators --- */
+
+/* Simulates the restarts in turns on a chain that pauses a validator for its turn. Returns false if
+ * the simulator refuses the network. */
+static bool simulate_with_pauses(struct participants *participants, const struct stretch *stretch,
+                                 const struct replay_analysis *analysis, enum chain_kind kind,
+                                 uint64_t seed)
+{
+    struct simulated_run *played = participants->played;
+    struct sim_config config;
+    struct genesis genesis;
+    char ignored[CONFIG_ERROR_MAX];
+    uint8_t roles[COSMOS_VALIDATORS_MAX];
+    int64_t restarts_ms[COSMOS_VALIDATORS_MAX];
+    genesis_synthetic(&genesis, stretch->chain_id, participants->count, 0, 0, 0, 0);
+    genesis.kind = kind;
+    for (uint32_t i = 0; i < participants->count; i++) {
+        memcpy(genesis.records[i].address, stretch->validators[participants->numbers[i]].address,
+               ADDRESS_SIZE);
+        genesis.records[i].power = stretch->validators[participants->numbers[i]].power;
+        bool restarts = participants->plans[i].reboot > 0;
+        roles[i] = restarts ? ROLE_AGENT : ROLE_BYSTANDER;
+        restarts_ms[i] = restarts ? participants->plans[i].reboot : 0;
+    }
+    config_default(&config);
+    config.chain = kind;
+    config.validators = participants->count;
+    config.block_time_ms = analysis->block_ms < FASTEST_MS ? FASTEST_MS : analysis->block_ms;
+    config.roles = roles;
+    config.reboot = (struct duration){
+        .kind = DURATION_LIST, .list_ms = restarts_ms, .list_count = participants->count};
+    struct world *world = world_create(&config, &genesis, seed, NULL, &played->row, ignored);
+    bool good = world != NULL;
+    if (good) {
+        world->history = &played->history;
+        world_run(world);
+        world_destroy(&world);
+    }
+    genesis_clear(&genesis);
+    for (uint32_t i = 0; i < played->history.bar_count; i++)
+        played->history.bars[i].validator =
+            participants->numbers[played->history.bars[i].validator];
+    played->row.strategy = "simulated";
+    return good;
+}
+
+/* --- both kinds of chain --- */
+
+/* Returns the seconds from the first stop to the last return, as for a real run; -1 if there was no
+ * stop or a node never returned. */
+static double measure_makespan_s(const struct report_history *h)
+{
+    int64_t from_ms = INT64_MAX, to_ms = INT64_MIN;
+    for (uint32_t i = 0; i < h->bar_count; i++) {
+        from_ms = h->bars[i].from_ms < from_ms ? h->bars[i].from_ms : from_ms;
+        to_ms = h->bars[i].to_ms > to_ms ? h->bars[i].to_ms : to_ms;
+    }
+    return to_ms > from_ms && to_ms != INT64_MAX ? (double)(to_ms - from_ms) / 1000 : -1;
+}
+
+const char *stretch_simulate(const struct stretch *stretch, const struct replay_analysis *analysis,
+                             bool together, int64_t restart_ms, uint64_t seed,
+                             struct simulated_run *played)
+{
+    struct participants *participants = array_new(1, sizeof *participants);
+    enum chain_kind kind = stretch_find_chain_kind(stretch);
+    const char *why = NULL;
+    participants->played = played;
+    if (list_participants(participants, stretch, analysis, restart_ms))
+        init_simulated_row(&played->row, stretch, analysis, participants, seed);
+    else
+        why = "more validators than an open draw can have";
+    if (!why && played->row.agents == 0)
+        why = "no validator restarted";
+    else if (!why && !together && kind != CHAIN_OPEN)
+        why = simulate_with_pauses(participants, stretch, analysis, kind, seed)
+                  ? NULL
+                  : "no validator restarted";
+    else if (!why && !together && analysis->block_ms > SLOWEST_MS)
+        why = "blocks are too rare for turns";
+    else if (!why)
+        simulate_without_pauses(participants, stretch, analysis, together, seed);
+    played->row.makespan_s = played->row.undone ? -1 : measure_makespan_s(&played->history);
+    free(participants);
+    return why;
+}
