@@ -283,6 +283,7 @@ add_library(stagger_node STATIC
     home/places.c
     home/signing_state.c
     home/upgrade_info.c
+    home/version_name.c
     journal/append.c
     journal/code.c
     journal/disk.c

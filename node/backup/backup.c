@@ -18,6 +18,7 @@
 #include "node/base/lock.h"
 #include "node/base/identity.h"
 #include "node/backup/folder.h"
+#include "node/driver/driver.h"
 #include "node/backup/outside.h"
 #include "node/backup/reserve.h"
 #include "node/home/places.h"

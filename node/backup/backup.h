@@ -24,6 +24,7 @@
 #ifndef STAGGER_NODE_BACKUP_H
 #define STAGGER_NODE_BACKUP_H
 
+#include "node/backup/node_health.h"
 #include "node/home/cosmovisor.h"
 
 #include <limits.h>

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/backup/backup.h"
+#include "node/driver/driver.h"
 #include "node/home/places.h"
 
 #define AFTER_SUCCESS_MS 300000 /* until the next look */

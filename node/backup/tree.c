@@ -361,20 +361,6 @@ static bool all_sync(struct copying *c)
             fault_set(c->fault, "cannot be made durable: %s", strerror(errno)));
 }
 
-/* Two mounts of one file system have no links between them. */
-static uint64_t mount_of(int folder, const char *path)
-{
-    struct statx about;
-    bool known = statx(folder, path, AT_EMPTY_PATH, STATX_MNT_ID, &about) == 0 &&
-                 (about.stx_mask & STATX_MNT_ID) != 0;
-    return known ? about.stx_mnt_id : 0;
-}
-
-uint64_t tree_mount(const char *path)
-{
-    return mount_of(AT_FDCWD, path);
-}
-
 static bool begin(struct copying *c, const struct tree_copy *copy, struct stat *from,
                   struct fault *fault)
 {
@@ -383,7 +369,8 @@ static bool begin(struct copying *c, const struct tree_copy *copy, struct stat *
     if (fstat(copy->from, from) != 0 || fstat(copy->to, &to) != 0)
         return fault_set(fault, "cannot be looked at: %s", strerror(errno));
     c->device = to.st_dev;
-    c->linkable = from->st_dev == to.st_dev && mount_of(copy->from, "") == mount_of(copy->to, "");
+    c->linkable =
+        from->st_dev == to.st_dev && disk_mount_id(copy->from, "") == disk_mount_id(copy->to, "");
     return each_top_entry(c, -1, look);
 }
 

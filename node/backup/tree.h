@@ -54,9 +54,6 @@ bool tree_is_foreign(const char *name);
 /* Whether a name at the top is copied. */
 bool tree_takes(const char *const *without, const char *const *only, const char *name);
 
-/* The mount that a path is in, which no link or rename leaves; 0 where the kernel does not tell. */
-uint64_t tree_mount(const char *path);
-
 /* Copies everything and makes it durable. An earlier copy becomes what a new one would be, and only what differs is written.
  * False with a fault: what is in `to` then is worth nothing. When there is no room for it, that is known before anything
  * is written. */

@@ -1,3 +1,7 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* statx */
+#endif
+
 #include "node/base/disk.h"
 
 #include <errno.h>
@@ -132,4 +136,12 @@ bool disk_has_room(int fd, uint64_t bytes, struct fault *fault)
            fault_set(fault,
                      "no room: %" PRIu64 " MB of this disk stay free for the node; make room",
                      spare / MB + 1);
+}
+
+uint64_t disk_mount_id(int folder, const char *path)
+{
+    struct statx about;
+    bool known = statx(folder, path, AT_EMPTY_PATH, STATX_MNT_ID, &about) == 0 &&
+                 (about.stx_mask & STATX_MNT_ID) != 0;
+    return known ? about.stx_mnt_id : 0;
 }

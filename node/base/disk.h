@@ -33,6 +33,10 @@ DIR *disk_list(int folder);
 /* The next name but "." and "..". NULL with errno 0 at the end, and with another one when the rest cannot be read. */
 const char *disk_next(DIR *list);
 
+/* Returns the id of the mount that holds a path, or the folder itself if the path is ""; 0 if the kernel does not tell. No hard link or
+ * rename leaves a mount, even within one file system. */
+uint64_t disk_mount_id(int folder, const char *path);
+
 /* Sets the fault to "what: " and the text of errno. Returns false. */
 bool disk_fault(const char *what, struct fault *fault);
 

@@ -16,6 +16,7 @@
 #include <czmq.h>
 
 #include "node/binary/fetch.h"
+#include "node/runtime/runtime.h"
 
 /* Lines of `stagger upgrade prepare` begin with these. */
 #define READY_PLAIN "it has no command pre-upgrade"

@@ -4,6 +4,7 @@
 
 #include "node/command/chain_decided.h"
 #include "node/command/plan_view.h"
+#include "node/driver/driver.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
 #include "node/home/binary_check.h"

@@ -11,6 +11,7 @@
 #define STAGGER_NODE_DRIVER_BINARY_COMMAND_H
 
 #include "node/home/cosmovisor.h"
+#include "node/runtime/runtime.h"
 
 /* Appends one formatted argument to the command, in quotation marks. */
 void beside_word(struct runtime_beside *beside, const char *format, ...)

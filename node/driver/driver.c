@@ -1,5 +1,5 @@
-/* Looks up the runtime drivers and their settings (runtime.h). */
-#include "node/runtime/runtime.h"
+/* Looks up the runtime drivers and their settings (driver.h). */
+#include "node/driver/driver.h"
 
 #define ROW(name) &runtime_##name,
 static const struct runtime_driver *const drivers[] = {SETTINGS_RUNTIMES(ROW)};

@@ -13,6 +13,7 @@
 #include "node/base/disk.h"
 #include "node/base/wake.h"
 #include "node/home/upgrade_info.h"
+#include "node/runtime/runtime.h"
 #include "node/base/errand.h"
 #include "proto/base/input.h"
 

@@ -21,7 +21,8 @@
 #ifndef STAGGER_NODE_COSMOVISOR_H
 #define STAGGER_NODE_COSMOVISOR_H
 
-#include "node/runtime/runtime.h"
+#include "node/home/version_name.h"
+#include "node/settings/settings.h"
 
 #define COSMOVISOR_PATH_MAX 4096
 #define COSMOVISOR_FOLDER_MAX (RUNTIME_TARGET_MAX * 3 + 16)

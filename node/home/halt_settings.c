@@ -11,7 +11,7 @@
 #include "node/base/disk.h"
 #include "node/base/node_options.h"
 #include "node/home/places.h"
-#include "node/runtime/runtime.h"
+#include "node/driver/driver.h"
 #include "proto/base/input.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/upgrade_info.h"

@@ -15,7 +15,6 @@
 #include <mntent.h>
 
 #include "node/base/node_options.h"
-#include "node/backup/tree.h"
 #include "proto/base/input.h"
 #include "proto/base/json_file.h"
 #include "node/base/marked.h"
@@ -351,7 +350,7 @@ bool place_is_same_mount(const char *path, const char *other_path)
 {
     struct stat one, other;
     return stat(path, &one) == 0 && stat(other_path, &other) == 0 && one.st_dev == other.st_dev &&
-           tree_mount(path) == tree_mount(other_path);
+           disk_mount_id(AT_FDCWD, path) == disk_mount_id(AT_FDCWD, other_path);
 }
 
 FILE *place_open_mounts(void)

@@ -7,12 +7,7 @@
 
 #include <stddef.h>
 
-#include "node/runtime/runtime.h"
-
-#define KEPT_NOTHING "-"
-
-/* Returns how many bytes a character takes when it is encoded. */
-size_t kept_size(char c);
+#include "node/home/version_name.h"
 
 /* Encodes a word for the line, and returns `out`. */
 const char *kept_write(const char *word, char out[RUNTIME_TARGET_MAX]);

@@ -92,7 +92,7 @@ const char *runtime_target(const struct runtime *runtime)
 bool runtime_keep(struct runtime *runtime, const char *word)
 {
     assert(strlen(word) < RUNTIME_WORD_MAX && !strpbrk(word, " \n") &&
-           strcmp(word, KEPT_NOTHING) != 0);
+           strcmp(word, VERSION_NAME_NONE) != 0);
     return strcmp(word, runtime->word) == 0 ||
            keep(runtime, runtime->target, runtime->previous, word);
 }

@@ -65,19 +65,13 @@
 #include "node/settings/settings.h"
 #include "coord/start.h"
 #include "node/backup/node_health.h"
+#include "node/driver/driver.h"
+#include "node/home/version_name.h"
 
-#define RUNTIME_TARGET_MAX 200 /* with its terminator, and where blanks and '%' take three bytes */
-#define RUNTIME_KEPT_MAX 500   /* with its terminator; fits JOURNAL_NOTE_MAX */
-#define RUNTIME_TEXT_MAX 900   /* of a line */
+#define RUNTIME_KEPT_MAX 500 /* with its terminator; fits JOURNAL_NOTE_MAX */
+#define RUNTIME_TEXT_MAX 900 /* of a line */
 #define RUNTIME_WORD_MAX 80
 #define RUNTIME_COMMAND_MAX 12000 /* a few paths */
-
-enum runtime_health {
-    RUNTIME_UNKNOWN,
-    RUNTIME_DOWN,
-    RUNTIME_STARTING, /* started, or about to be started again */
-    RUNTIME_UP,
-};
 
 /* What hooks and commands are told; the agent keeps it up to date. */
 struct runtime_facts {
@@ -144,8 +138,6 @@ void runtime_destroy(struct runtime **runtime, bool stop_node);
 
 /* The driver that it runs with, for its traits: runtime_traits(agent->runtime)->takes_image. Never NULL. */
 const struct runtime_driver *runtime_traits(const struct runtime *runtime);
-/* Likewise the one that the settings choose: they may have been read again since. */
-const struct runtime_driver *runtime_driver(const struct settings *settings);
 const char *runtime_name(const struct runtime *runtime); /* "process" */
 
 /* Between turns: the node is meant to be up. Starts it if it is down, takes over one that runs. No step, no hooks. */
@@ -176,7 +168,6 @@ MUST_CHECK bool runtime_aim_instead(struct runtime *runtime, const char *target,
 
 const char *runtime_target(const struct runtime *runtime);
 const char *runtime_previous(const struct runtime *runtime); /* "" for none */
-bool runtime_target_is_valid(const char *target);
 
 /* Carries out a step; STEP_NONE is none. A step under way must have ended. */
 void runtime_step(struct runtime *runtime, enum coord_step_kind step);
@@ -247,107 +238,6 @@ struct runtime_job {
 
 /* The previous version returns, and its data with it: its successor may have changed them. */
 bool runtime_goes_back(const struct runtime *runtime, const struct runtime_job *job);
-
-/* Who keeps a node alive that `stagger setup` has found. */
-enum runtime_keeper {
-    KEEPER_NOBODY, /* it was named, and does not run */
-    KEEPER_PROCESS,
-    KEEPER_UNIT,
-    KEEPER_CONTAINER,
-    KEEPER_COMMANDS, /* another supervisor, which has commands to stop and start it */
-};
-
-/* What it has found out about that node. */
-enum runtime_found {
-    FOUND_NOTHING,
-    FOUND_HOME,
-    FOUND_NAME, /* of the binary */
-    FOUND_ARGS,
-    FOUND_LOG,
-    FOUND_UNIT,
-    FOUND_CONTAINER,
-    FOUND_ENGINE, /* the socket of the container's engine */
-    FOUND_STOP,   /* commands */
-    FOUND_START,
-    FOUND_HEALTH
-};
-#define RUNTIME_FOUND_MAX 7
-
-/* A setting that `stagger setup` writes. */
-struct runtime_setting {
-    enum runtime_found found; /* what it writes there */
-    enum setting setting;
-    const char *expected; /* for the sentence that it is not set; NULL: it may be left out */
-    const char *variable; /* of the environment, that can stand in for it; may be NULL */
-};
-
-/* A command for people to type: these words, and the value of a setting. Without words that value is the whole command. */
-struct runtime_line {
-    bool exists;
-    const char *words[5];
-    enum setting setting;
-    const char *effect; /* what a sentence adds to it; can be NULL */
-};
-
-/* A trait that is not named is false. */
-struct runtime_driver {
-    const char *name; /* as runtime.driver has it */
-
-    /* The agent stops and starts the node; otherwise its operator does. */
-    bool starts;
-    /* The node is a process of the agent's: it has the agent's user and environment, and prints where the agent does. */
-    bool is_parent;
-    /* Versions are binaries in cosmovisor's tree, between which the driver switches; it has no word of its own to keep. */
-    bool keeps_tree;
-    /* They may be there: a tree is used if the node has one. True for all that keep it. */
-    bool uses_tree;
-    /* A version is an image that Docker has (docker.socket), otherwise a file. */
-    bool takes_image;
-    /* The operator's commands do it all, and only they know what they have done. */
-    bool runs_commands;
-
-    /* How `stagger setup` recognises its nodes, and what it writes. If the driver names a node, the first setting says which. */
-    enum runtime_keeper keeper;
-    bool names_node;
-    struct runtime_setting settings[RUNTIME_FOUND_MAX]; /* ends with FOUND_NOTHING */
-    enum setting commands[2]; /* its own, from the first to the last; 0: it has none */
-
-    /* What starts the node, shows its log, and stops it for good. */
-    struct runtime_line to_start, to_log, to_stop;
-
-    /* What create() would say of the settings; NULL: nothing. */
-    bool (*settings_good)(const struct settings *settings, struct fault *fault);
-    /* NULL: it has nothing of its own, and is called with the runtime itself. */
-    void *(*create)(struct runtime *runtime, const struct runtime_config *config,
-                    struct fault *fault);
-    void (*destroy)(void *driver, bool stop_node);
-    void (*supervise)(void *driver);               /* may be NULL */
-    void (*rest)(void *driver);                    /* may be NULL */
-    void (*hurry)(void *driver);                   /* may be NULL: it waits for seconds only */
-    void (*closed)(void *driver, const char *why); /* may be NULL: it sees exits by itself */
-    /* Ends in runtime_checked(), also from within the call; a second check replaces the first. */
-    void (*check)(void *driver, const char *target);
-    /* Ends in runtime_ended(), also from within the call; the job is valid until then. */
-    void (*step)(void *driver, const struct runtime_job *job);
-    enum runtime_health (*health)(void *driver); /* NULL: nobody knows */
-    bool (*sees_node)(void *driver);             /* NULL: what is up is the node itself */
-    int (*pid)(void *driver);                    /* may be NULL */
-    const char *(*installed)(void *driver);      /* NULL: it cannot know, as with the next */
-    const char *(*version)(void *driver);
-    /* For upgrades; NULL: it has no part in them. */
-    bool (*beside)(void *driver, const char *version, struct runtime_beside *beside,
-                   struct fault *fault);
-};
-
-#define RUNTIME_DECLARE(name) extern const struct runtime_driver runtime_##name;
-SETTINGS_RUNTIMES(RUNTIME_DECLARE)
-#undef RUNTIME_DECLARE
-
-/* The first driver for nodes that are kept alive so. */
-const struct runtime_driver *runtime_keeping(enum runtime_keeper keeper);
-
-/* The driver's setting for what was found; SETTING_COUNT: it has none. */
-enum setting runtime_setting(const struct runtime_driver *driver, enum runtime_found found);
 
 __attribute__((format(printf, 3, 4))) void runtime_ended(struct runtime *runtime, bool ok,
                                                          const char *format, ...);

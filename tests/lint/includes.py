@@ -31,6 +31,7 @@ MAY_SEE = {
     "tests": {"coord", "proto", "node", "sim", "tests"},
 }
 COMMAND_TABLE = "node/main.c"
+DRIVER_INTERFACE = "node/driver/driver.h"  # for every module that sees the settings, also those that the drivers use
 # Every room, and the rooms of the same house that it may include. Those stand above it, so nothing goes in a circle. A new
 # need is a new word there, or the sign that something is in the wrong room.
 ROOMS_FILE = "tests/lint/modules.txt"
@@ -69,6 +70,10 @@ def wrong_generated(path, name, exists):
 
 def wrong_room(path, name):
     room, other = os.path.dirname(path), os.path.dirname(name)
+    if name == DRIVER_INTERFACE and "settings" in ROOMS.get(room, []):
+        return None
+    if path == DRIVER_INTERFACE and other != "node/settings":
+        return f'the interface of the drivers may see only node/settings/ ("{name}")'
     if room == other or room not in ROOMS or other not in ROOMS:
         return None
     house, part = other.split("/", 1)

@@ -1,0 +1,18 @@
+/* The limits on the name of a version (a "target"): an upgrade's name, an image, or a word for the operator's commands. Every name has
+ * to fit into one word of a line in the journal (node/runtime/journal_note.h). */
+#ifndef STAGGER_NODE_HOME_VERSION_NAME_H
+#define STAGGER_NODE_HOME_VERSION_NAME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define RUNTIME_TARGET_MAX 200 /* with its terminator, and where blanks and '%' take three bytes */
+#define VERSION_NAME_NONE "-"  /* stands for an empty name in the journal */
+
+/* Returns how many bytes a character takes in the journal, where blanks and percent signs are percent-encoded. */
+size_t version_name_char_size(char c);
+
+/* Returns whether a name is UTF-8 without control characters, is short enough, and is not VERSION_NAME_NONE. */
+bool runtime_target_is_valid(const char *target);
+
+#endif
