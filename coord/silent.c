@@ -200,9 +200,8 @@ static void act_while_settling(struct step *s)
             step_ask_self(s);
         return;
     }
-    /* The block after the stop has a signature from before it, which says nothing of a restored node. */
-    bool is_from_before =
-        c->policy->needs_new_signature && m->failed && c->head.n <= m->pause.n + 1;
+    /* The block after the stop has a signature from before it, which says nothing of the node that runs now. */
+    bool is_from_before = c->policy->needs_new_signature && c->head.n <= m->pause.n + 1;
     if (!out && (is_from_before || !view_signed(s->view, c->self, c->head)))
         return;
     m->step = STEP_NONE;

@@ -226,6 +226,25 @@ static void a_signature_from_before_the_stop_ends_no_restore(void **state)
     assert_int_equal(world_state(w), COORD_DONE);
 }
 
+static void a_signature_from_before_the_stop_ends_no_cancelled_turn(void **state)
+{
+    (void)state;
+    struct member_world *w = begin_open_chain();
+    world_blocks(w, 1);
+    world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
+    grant_permit(w);
+    world_command(w, COMMAND_CANCEL, 0);
+    world_show(w);
+    world_tell_node(w);
+    assert_int_equal(w->restores, 1);
+    assert_int_equal(coord_memory(&w->core)->pause.n, w->height);
+    world_blocks(w, 1);
+    assert_true(view_signed(w->view, US, height_at(w->height)));
+    assert_int_equal(world_state(w), COORD_SETTLING);
+    world_blocks(w, 1);
+    assert_int_equal(world_state(w), COORD_DONE);
+}
+
 static void in_an_older_journal_that_signature_ends_it(void **state)
 {
     (void)state;
@@ -421,6 +440,7 @@ int main(void)
         TEST(a_stop_that_fails_needs_another_permit),
         TEST(what_does_not_run_is_undone),
         TEST(a_signature_from_before_the_stop_ends_no_restore),
+        TEST(a_signature_from_before_the_stop_ends_no_cancelled_turn),
         TEST(in_an_older_journal_that_signature_ends_it),
         TEST(nobody_misses_who_signs_nothing),
         TEST(who_was_cut_off_is_missed),
