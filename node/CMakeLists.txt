@@ -437,7 +437,7 @@ libraries_write("${CMAKE_CURRENT_BINARY_DIR}/libraries.c")
 add_executable(stagger main.c "${commit}" "${CMAKE_CURRENT_BINARY_DIR}/libraries.c")
 if(STAGGER_PORTABLE)
     target_sources(stagger PRIVATE package/portable.c)
-    target_link_options(stagger PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/stagger.map") # tests/package/inside.py reads it
+    target_link_options(stagger PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/stagger.map") # tests/package/test_sbom.py reads it
 endif()
 add_dependencies(stagger stagger_commit)
 target_compile_definitions(stagger PRIVATE "STAGGER_VERSION=\"${PROJECT_VERSION}\"" "STAGGER_PORTABLE=$<BOOL:${STAGGER_PORTABLE}>")

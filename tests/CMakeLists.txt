@@ -16,7 +16,7 @@ function(stagger_test_properties name label timeout)
     set_tests_properties(${name} PROPERTIES
         LABELS ${label}
         TIMEOUT ${timeout}
-        ENVIRONMENT "STAGGER=$<TARGET_FILE:stagger>;STAGGER_SOURCE_DIR=${PROJECT_SOURCE_DIR}"
+        ENVIRONMENT "STAGGER=$<TARGET_FILE:stagger>;STAGGER_SOURCE_DIR=${PROJECT_SOURCE_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}"
     )
 endfunction()
 
@@ -85,7 +85,7 @@ function(stagger_fuzz name)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LIBS")
     set(corpus "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
     if(NOT STAGGER_FUZZ)
-        stagger_executable(replay_${name} "${arg_SOURCES};fuzz_replay.c" "${arg_LIBS}")
+        stagger_executable(replay_${name} "${arg_SOURCES};support/fuzz_replay.c" "${arg_LIBS}")
         add_test(NAME replay_${name} COMMAND replay_${name} "${corpus}")
         stagger_test_properties(replay_${name} unit 120)
         return()
@@ -110,7 +110,7 @@ endfunction()
 
 # --- the command ---
 
-stagger_script(command_table command 60 sh "${CMAKE_CURRENT_SOURCE_DIR}/command_table.sh")
+stagger_script(command_table command 60 sh "${CMAKE_CURRENT_SOURCE_DIR}/cli/command_table.sh")
 
 # --- the core ---
 
@@ -168,21 +168,21 @@ endforeach()
 
 # Whole runs, judged by others than the simulator; and what a person can type.
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
-set(scenarios "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py")
+set(scenarios "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/scenarios.py")
 stagger_script(test_scenarios run 900 ${scenarios} --quick)
 stagger_script(test_scenarios_all long 1800 ${scenarios})
-set(upgrades "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/upgrades.py")
+set(upgrades "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/upgrades.py")
 stagger_script(test_upgrades run 300 ${upgrades})
 stagger_script(test_upgrades_all long 7200 ${upgrades} --long)
 set_property(TEST test_scenarios test_scenarios_all APPEND PROPERTY ENVIRONMENT "VIEW_TRACE=$<TARGET_FILE:test_view_trace>")
-stagger_script(test_golden command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/golden.py")
-stagger_script(test_cli command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_cli.py")
+stagger_script(test_golden command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/golden.py")
+stagger_script(test_cli command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/test_cli.py")
 
 # Sweeps in parts, and seeds that nobody has run before: of the commit's own.
-set(shard "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_shard.py")
+set(shard "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/test_shard.py")
 stagger_script(test_shard run 300 ${shard} Merge)
 stagger_script(test_shard_all long 600 ${shard})
-set(fresh_seeds "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/fresh_seeds.py")
+set(fresh_seeds "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/fresh_seeds.py")
 stagger_script(fresh_seeds run 600 ${fresh_seeds})
 stagger_script(fresh_seeds_all long 900 ${fresh_seeds} --times 5)
 
@@ -193,7 +193,7 @@ stagger_test(test_ed25519 LIBS stagger_proto SOURCES proto/test_ed25519.c)
 stagger_test(test_commit SOURCES proto/test_commit.c proto/light_world.c LIBS stagger_proto PkgConfig::LIBCRYPTO)
 stagger_test(test_light_fixtures SOURCES node/test_light_fixtures.c LIBS stagger_node)
 stagger_executable(light_tool proto/light_tool.c stagger_proto)
-stagger_script(test_light unit 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/light.py")
+stagger_script(test_light unit 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/reference/light.py")
 set_property(TEST test_light APPEND PROPERTY ENVIRONMENT "LIGHT_TOOL=$<TARGET_FILE:light_tool>")
 
 # --- exported states of networks ---
@@ -203,7 +203,7 @@ foreach(name IN ITEMS test_genesis test_genesis_hostile test_genesis_saved test_
         LIBS stagger_proto PkgConfig::LIBCRYPTO PkgConfig::ZLIB)
 endforeach()
 
-stagger_script(test_genesis_cli command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_genesis_cli.py")
+stagger_script(test_genesis_cli command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_genesis_cli.py")
 # Debian's jq 1.6-2.1+deb12u3 loses strings while it reads its own library. Only whole stacks tell who has lost what.
 set_property(TEST test_genesis_cli PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::fast_unwind_on_malloc=0"
     "LSAN_OPTIONS=set:suppressions=${CMAKE_CURRENT_SOURCE_DIR}/data/leaks.txt:print_suppressions=0")
@@ -218,7 +218,7 @@ stagger_test(test_tx_bytes SOURCES proto/test_tx_bytes.c proto/tx_text.c LIBS st
 stagger_test(test_tx_request SOURCES proto/test_tx_request.c proto/tx_text.c LIBS stagger_proto)
 stagger_executable(tx_tool proto/tx_tool.c "stagger_proto;PkgConfig::JANSSON")
 stagger_script(test_tx_vectors unit 300 "${Python3_EXECUTABLE}" -B
-    "${CMAKE_CURRENT_SOURCE_DIR}/tx_vectors.py" "$<TARGET_FILE:tx_tool>")
+    "${CMAKE_CURRENT_SOURCE_DIR}/reference/tx_vectors.py" "$<TARGET_FILE:tx_tool>")
 
 # --- replies of nodes, and the client that asks for them ---
 
@@ -232,20 +232,20 @@ stagger_test(test_rpc_pace SOURCES node/test_rpc_pace.c LIBS stagger_node)
 
 stagger_executable(make_history "proto/make_history.c;proto/made_chain.c;proto/made_json.c;proto/made_tx.c;coord/oracle.c"
     "stagger_proto;stagger_coord;PkgConfig::LIBCRYPTO")
-set(turns "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_turns.py")
+set(turns "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_turns.py")
 stagger_script(test_turns run 600 ${turns} Draws.test_recorded_network Draws.test_tables Distortions Worlds Usage)
 stagger_script(test_turns_all long 900 ${turns})
 stagger_executable(feed_tool "node/feed_tool.c;node/view_same.c" "stagger_node")
-set(feed "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_feed.py")
+set(feed "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_feed.py")
 stagger_script(test_feed run 600 ${feed} Ranges Following WithoutResults Elsewhere
     Journals.test_an_answer_that_cannot_be_read_is_not_another_chain)
 stagger_script(test_feed_all long 900 ${feed})
-stagger_script(test_headline devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_headline.py")
-set(page "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_page.py")
-stagger_script(test_page run 600 ${page})
-stagger_script(test_page_all long 900 ${page})
-set_property(TEST test_page_all APPEND PROPERTY ENVIRONMENT "PAGE_VALIDATORS=400")
-set_property(TEST test_turns test_turns_all test_feed test_feed_all test_page test_page_all APPEND PROPERTY ENVIRONMENT
+stagger_script(test_page_headline devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_page_headline.py")
+set(page "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_watch_page.py")
+stagger_script(test_watch_page run 600 ${page})
+stagger_script(test_watch_page_all long 900 ${page})
+set_property(TEST test_watch_page_all APPEND PROPERTY ENVIRONMENT "PAGE_VALIDATORS=400")
+set_property(TEST test_turns test_turns_all test_feed test_feed_all test_watch_page test_watch_page_all APPEND PROPERTY ENVIRONMENT
     "MAKE_HISTORY=$<TARGET_FILE:make_history>;FEED_TOOL=$<TARGET_FILE:feed_tool>")
 
 # --- the devnet's application, and its block log ---
@@ -256,7 +256,7 @@ endforeach()
 stagger_executable(app_tool "sim/app_tool.c;sim/chain_text.c" "stagger_sim;stagger_proto;PkgConfig::JANSSON")
 stagger_executable(model_tool "sim/model_tool.c;sim/chain_text.c" "stagger_sim;stagger_proto;PkgConfig::JANSSON")
 stagger_script(test_app_history unit 120 "${Python3_EXECUTABLE}" -B
-    "${CMAKE_CURRENT_SOURCE_DIR}/app_history.py" "$<TARGET_FILE:app_tool>")
+    "${CMAKE_CURRENT_SOURCE_DIR}/reference/app_history.py" "$<TARGET_FILE:app_tool>")
 stagger_fuzz(fuzz_app SOURCES sim/fuzz_app.c sim/app_world.c
     LIBS stagger_sim stagger_proto PkgConfig::LIBCRYPTO PkgConfig::CMOCKA)
 stagger_test(test_store SOURCES sim/test_store.c LIBS stagger_sim stagger_proto)
@@ -287,7 +287,7 @@ endif()
 
 stagger_test(test_open SOURCES coord/test_open.c LIBS stagger_coord)
 stagger_executable(open_tool coord/open_tool.c stagger_coord)
-stagger_script(test_open_oracle unit 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_open_oracle.py"
+stagger_script(test_open_oracle unit 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/reference/open_draw.py"
     "$<TARGET_FILE:open_tool>")
 
 stagger_fast_executable(open_search "coord/open_search.c;coord/cheap_digest.c" stagger_coord)
@@ -298,10 +298,10 @@ add_dependencies(first host_search)
 stagger_script(test_host_search unit 120 host_search 3)
 stagger_script(test_host_search_all long 3600 host_search 5)
 
-stagger_script(test_sim_replay command 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_sim_replay.py")
-stagger_script(test_sim_page command 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_sim_page.py")
-stagger_script(test_sim_answers command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_sim_answers.py")
-stagger_script(test_open_sim command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_open_sim.py")
+stagger_script(test_sim_replay command 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/test_sim_replay.py")
+stagger_script(test_sim_page command 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/test_sim_page.py")
+stagger_script(test_sim_answers command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/test_sim_answers.py")
+stagger_script(test_open_sim command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/test_open_sim.py")
 
 # --- broken variants of the rules, which the checks must notice ---
 
@@ -389,7 +389,7 @@ stagger_test(test_chain_driver SOURCES node/test_chain_driver.c LIBS stagger_nod
 stagger_executable(chain_probe node/chain_probe.c stagger_node)
 foreach(script IN ITEMS chain_driver submit)
     stagger_script(test_${script}_network run 300 "${Python3_EXECUTABLE}" -B
-        "${CMAKE_CURRENT_SOURCE_DIR}/test_${script}.py")
+        "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_${script}.py")
     set_property(TEST test_${script}_network APPEND PROPERTY ENVIRONMENT "CHAIN_PROBE=$<TARGET_FILE:chain_probe>")
 endforeach()
 
@@ -410,7 +410,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # what a member's world does is recor
     stagger_executable(journal_tool "node/journal_tool.c;${journal_world}" "stagger_node;PkgConfig::CMOCKA")
     target_link_options(test_journal_replay PRIVATE ${journal_wraps})
     target_link_options(journal_tool PRIVATE ${journal_wraps})
-    stagger_script(test_replay command 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_replay.py")
+    stagger_script(test_replay command 120 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_replay.py")
     set_property(TEST test_replay APPEND PROPERTY ENVIRONMENT "JOURNAL_TOOL=$<TARGET_FILE:journal_tool>")
 endif()
 
@@ -418,24 +418,24 @@ endif()
 
 stagger_test(test_limits SOURCES node/test_limits.c LIBS stagger_node)
 stagger_test(test_gossip_key SOURCES node/test_gossip_key.c LIBS stagger_node)
-stagger_script(test_run_cli command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_run_cli.py")
-stagger_script(test_web command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_web.py")
-stagger_script(test_metrics devnet 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_metrics.py")
+stagger_script(test_run_cli command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_run_cli.py")
+stagger_script(test_web command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_web.py")
+stagger_script(test_metrics devnet 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_metrics.py")
 
 # --- what operators are told without asking ---
 
 stagger_test(test_messages SOURCES node/test_messages.c LIBS stagger_node)
-stagger_script(test_notify command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_notify.py")
-stagger_script(test_reach command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_reach.py")
-stagger_script(test_notify_agent devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_notify_agent.py")
-stagger_script(test_way_out devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_way_out.py")
-stagger_script(test_host_agent devnet 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_host_agent.py")
+stagger_script(test_notify command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_notify.py")
+stagger_script(test_outbound_connections command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_outbound_connections.py")
+stagger_script(test_notify_agent devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_notify_agent.py")
+stagger_script(test_status_advice devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_status_advice.py")
+stagger_script(test_host_conditions devnet 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_host_conditions.py")
 
 # --- gossip between processes, and hostile peers (python3-zmq) ---
 
 stagger_executable(gossip_node node/gossip_node.c "stagger_node")
-stagger_script(test_gossip_net run 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_gossip_net.py")
-stagger_script(gossip_hostile long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/gossip_hostile.py")
+stagger_script(test_gossip_net run 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_gossip_net.py")
+stagger_script(gossip_hostile long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/gossip_hostile.py")
 set_property(TEST test_gossip_net gossip_hostile APPEND PROPERTY ENVIRONMENT "GOSSIP_NODE=$<TARGET_FILE:gossip_node>")
 
 # --- the runtime: steps, hooks, nodes that outlive the agent ---
@@ -463,19 +463,20 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the tool is made to die at every ca
     endforeach()
     stagger_executable(systemd_standin node/systemd_standin.c PkgConfig::LIBSYSTEMD)
     # test_runtime_docker needs root and docker.io, which is not among the packages of setup-debian.sh; four minutes
-    foreach(name IN ITEMS process preupgrade backup ahead command services docker docker_faults systemd)
+    foreach(name IN ITEMS process preupgrade backup live_backup command services docker docker_faults systemd)
         stagger_script(test_runtime_${name} run 900 "${Python3_EXECUTABLE}" -B
-            "${CMAKE_CURRENT_SOURCE_DIR}/test_runtime_${name}.py")
+            "${CMAKE_CURRENT_SOURCE_DIR}/runtime/test_runtime_${name}.py")
         set_property(TEST test_runtime_${name} APPEND PROPERTY ENVIRONMENT
             "RUNTIME_TOOL=$<TARGET_FILE:runtime_tool>" "SYSTEMD_STANDIN=$<TARGET_FILE:systemd_standin>")
     endforeach()
     set_tests_properties(test_runtime_docker PROPERTIES LABELS long)
     stagger_executable(fault_injector node/fault_injector.c Threads::Threads)
-    set(runtime_script "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_runtime")
+    set(runtime_script "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/runtime/test_runtime")
+    set(sweep "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/runtime/fault_sweep.py")
     stagger_script(test_runtime_restore run 600 ${runtime_script}_restore.py)
-    stagger_script(test_runtime_sweep run 600 ${runtime_script}_sweep.py --sample --jobs 1)
-    stagger_script(test_runtime_sweep_all long 5400 ${runtime_script}_sweep.py */*/kill */*/refuse */*/fill)
-    stagger_script(test_runtime_sweep_twice long 5400 ${runtime_script}_sweep.py */*/kill-twice)
+    stagger_script(test_runtime_sweep run 600 ${sweep} --sample --jobs 1)
+    stagger_script(test_runtime_sweep_all long 5400 ${sweep} */*/kill */*/refuse */*/fill)
+    stagger_script(test_runtime_sweep_twice long 5400 ${sweep} */*/kill-twice)
     stagger_script(test_runtime_output run 120 ${runtime_script}_output.py Bursts)
     stagger_script(test_runtime_output_flood long 120 ${runtime_script}_output.py Flood)
     foreach(name IN ITEMS restore sweep sweep_all sweep_twice output output_flood)
@@ -487,17 +488,17 @@ endif()
 
 # --- what the pages tell people to copy ---
 
-stagger_script(test_docs command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_docs.py")
-stagger_script(test_docs_first_agent devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_docs.py" FirstAgent)
-stagger_script(test_move devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_move.py")
+stagger_script(test_docs command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_docs.py")
+stagger_script(test_docs_first_agent devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_docs.py" FirstAgent)
+stagger_script(test_validator_move devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_validator_move.py")
 
 # --- the first configuration of a host ---
 
-stagger_script(test_rights run 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_rights.py")
-stagger_script(test_setup command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_setup.py")
-stagger_script(test_setup_rights command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_setup_rights.py")
+stagger_script(test_root_rights run 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_root_rights.py")
+stagger_script(test_setup command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_setup.py")
+stagger_script(test_setup_rights command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_setup_rights.py")
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
-    stagger_script(test_setup_first_turn devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_setup.py" FirstTurn)
+    stagger_script(test_setup_first_turn devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_setup.py" FirstTurn)
     set_property(TEST test_setup_first_turn APPEND PROPERTY ENVIRONMENT "SYSTEMD_STANDIN=$<TARGET_FILE:systemd_standin>")
 endif()
 
@@ -508,24 +509,24 @@ foreach(name IN ITEMS test_settings test_settings_spelling)
 endforeach()
 stagger_fuzz(fuzz_config SOURCES node/fuzz_config.c LIBS stagger_node)
 stagger_script(test_upgrade_fetch command 300 "${Python3_EXECUTABLE}" -B
-    "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_fetch.py")
-set(strangers "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_strangers.py")
-stagger_script(test_strangers command 120 ${strangers} Sandbox OtherUsers Urls)
-stagger_script(test_strangers_plan devnet 300 ${strangers} Plans)
+    "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_upgrade_fetch.py")
+set(strangers "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_untrusted.py")
+stagger_script(test_untrusted command 120 ${strangers} Sandbox OtherUsers Urls)
+stagger_script(test_untrusted_plan devnet 300 ${strangers} Plans)
 stagger_script(test_upgrade_status command 60 "${Python3_EXECUTABLE}" -B
-    "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_status.py")
-stagger_script(test_upgrade_step command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_step.py")
-set(upgrade_script "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_script.py")
+    "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_upgrade_status.py")
+stagger_script(test_upgrade_step command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_upgrade_step.py")
+set(upgrade_script "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_upgrade_script.py")
 stagger_script(test_upgrade_script devnet 300 ${upgrade_script} Script Alone)
 stagger_script(test_upgrade_missed devnet 300 ${upgrade_script} Missed Halted)
 stagger_script(test_upgrade_migrates long 300 ${upgrade_script} Migrates)
-stagger_script(test_upgrade_onlooker devnet 300 "${Python3_EXECUTABLE}" -B
-    "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_onlooker.py")
-stagger_script(test_upgrade_left long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_left.py")
-stagger_script(test_upgrade_alone long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_upgrade_alone.py")
-stagger_script(test_tx_cli command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_tx_cli.py")
-stagger_script(test_chain_cli command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_chain_cli.py")
-stagger_script(test_installed command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_installed.py")
+stagger_script(test_upgrade_without_agent devnet 300 "${Python3_EXECUTABLE}" -B
+    "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_upgrade_without_agent.py")
+stagger_script(test_upgrade_left_behind long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_upgrade_left_behind.py")
+stagger_script(test_upgrade_single_validator long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_upgrade_single_validator.py")
+stagger_script(test_tx_cli command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_tx_cli.py")
+stagger_script(test_chain_cli command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_chain_cli.py")
+stagger_script(test_installed command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_installed.py")
 if(TARGET systemd_standin)
     set_property(TEST test_installed APPEND PROPERTY ENVIRONMENT "SYSTEMD_STANDIN=$<TARGET_FILE:systemd_standin>")
 endif()
@@ -533,11 +534,11 @@ endif()
 # --- the control socket, and the agent's desk behind it ---
 
 stagger_fuzz(fuzz_control SOURCES node/fuzz_control.c LIBS stagger_node)
-foreach(name IN ITEMS test_agent_jail test_agent_open test_agent_operator test_agent_status test_agent_stand)
+foreach(name IN ITEMS test_agent_jail test_agent_open test_agent_operator test_agent_status test_status_consistency)
     stagger_test(${name} SOURCES node/${name}.c node/desk_world.c node/control_probe.c coord/member_world.c coord/member_chain.c LIBS stagger_node)
 endforeach()
 stagger_test(test_boundary SOURCES coord/test_boundary.c LIBS stagger_coord)
-stagger_test(test_said SOURCES node/test_said.c LIBS stagger_node)
+stagger_test(test_node_options SOURCES node/test_node_options.c LIBS stagger_node)
 stagger_test(test_halted SOURCES node/test_halted.c LIBS stagger_node)
 stagger_test(test_mempool SOURCES node/test_mempool.c LIBS stagger_node)
 stagger_test(test_upgrade_store SOURCES node/test_upgrade_store.c node/journal_sim.c LIBS stagger_node)
@@ -546,33 +547,33 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
         stagger_test(${name} SOURCES node/${name}.c node/control_server.c node/control_probe.c LIBS stagger_node)
         target_link_options(${name} PRIVATE -Wl,--wrap=zclock_mono)
     endforeach()
-    stagger_test(test_works SOURCES node/test_works.c LIBS stagger_node)
-    target_link_options(test_works PRIVATE -Wl,--wrap=zclock_mono)
+    stagger_test(test_node_progress SOURCES node/test_node_progress.c LIBS stagger_node)
+    target_link_options(test_node_progress PRIVATE -Wl,--wrap=zclock_mono)
     stagger_test(test_agent_store SOURCES node/test_agent_store.c node/journal_sim.c coord/member_world.c
         coord/member_chain.c LIBS stagger_node)
     foreach(name IN ITEMS zclock_mono coord_step feed_head feed_view feed_pace feed_look feed_own feed_validator)
         target_link_options(test_agent_store PRIVATE "-Wl,--wrap=${name}")
     endforeach()
     # An agent in a world of its own: what is not made there is the product's.
-    stagger_test(test_nights SOURCES node/test_nights.c node/nights_validator.c node/nights_network.c node/nights_upgrade.c node/night_world.c coord/member_world.c coord/member_chain.c
+    stagger_test(test_incidents SOURCES node/test_incidents.c node/incidents_validator.c node/incidents_network.c node/incidents_upgrade.c node/incident_world.c coord/member_world.c coord/member_chain.c
         LIBS stagger_node)
     foreach(name IN ITEMS backup_is_full carrier_create carrier_destroy carrier_rest carrier_send carrier_wait feed_head feed_own
             feed_validator feed_view gossip_count gossip_double gossip_entry gossip_find gossip_record gossip_stats journal_has_gap
             journal_trouble onlooker_json page_create page_destroy page_show ready_digest ready_state ready_text runtime_health
             runtime_installed runtime_traits runtime_name runtime_sees_node runtime_target runtime_version services_trouble
             chain_compare rpc_call runtime_has_backup runtime_leads_back runtime_previous web_answer web_header web_streams zclock_mono zclock_time)
-        target_link_options(test_nights PRIVATE "-Wl,--wrap=${name}")
+        target_link_options(test_incidents PRIVATE "-Wl,--wrap=${name}")
     endforeach()
 endif()
-stagger_script(test_infra devnet 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_infra.py")
-stagger_script(test_control_cli devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_control_cli.py")
+stagger_script(test_infra_plan devnet 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_infra_plan.py")
+stagger_script(test_control_cli devnet 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_control_cli.py")
 
 # --- keys and who signs ---
 
 stagger_test(test_keys SOURCES node/test_keys.c LIBS stagger_node PkgConfig::LIBCRYPTO)
 stagger_test(test_mnemonic SOURCES node/test_mnemonic.c LIBS stagger_node)
 stagger_test(test_signer SOURCES node/test_signer.c LIBS stagger_node)
-stagger_script(test_keys_command command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_keys.py")
+stagger_script(test_keys_command command 600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_keys.py")
 stagger_fuzz(fuzz_keys SOURCES node/fuzz_keys.c LIBS stagger_node)
 
 # --- the devnet's blocks and chain process ---
@@ -589,15 +590,15 @@ stagger_test(test_devnet_chain SOURCES sim/test_devnet_chain.c sim/devnet_fake.c
 # --- the devnet's command line ---
 
 stagger_script(test_devnet_upgrade devnet 400 "${Python3_EXECUTABLE}" -B
-    "${CMAKE_CURRENT_SOURCE_DIR}/test_devnet_upgrade.py")
+    "${CMAKE_CURRENT_SOURCE_DIR}/devnet/test_devnet_upgrade.py")
 stagger_script(test_devnet_cli devnet 400 "${Python3_EXECUTABLE}" -B
-    "${CMAKE_CURRENT_SOURCE_DIR}/test_devnet_cli.py")
+    "${CMAKE_CURRENT_SOURCE_DIR}/devnet/test_devnet_cli.py")
 
 # --- the demo ---
 
 stagger_test(test_demo_judge SOURCES sim/test_demo_judge.c sim/app_world.c
     LIBS stagger_sim stagger_proto PkgConfig::LIBCRYPTO)
-stagger_script(test_demo devnet 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_demo.py")
+stagger_script(test_demo devnet 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/devnet/test_demo.py")
 
 # --- the devnet's nodes: signatures, RPC, what hostile clients get ---
 
@@ -605,7 +606,7 @@ stagger_test(test_devnet_signer SOURCES sim/test_devnet_signer.c LIBS stagger_si
 stagger_test(test_devnet_rpc SOURCES sim/test_devnet_rpc.c sim/devnet_desk.c sim/devnet_fake.c
     LIBS stagger_sim stagger_proto PkgConfig::CZMQ PkgConfig::JANSSON PkgConfig::LIBCRYPTO)
 stagger_script(test_devnet_replies command 300 "${Python3_EXECUTABLE}" -B
-    "${CMAKE_CURRENT_SOURCE_DIR}/test_devnet_rpc.py")
+    "${CMAKE_CURRENT_SOURCE_DIR}/devnet/test_devnet_rpc.py")
 stagger_fuzz(fuzz_devnet_rpc SOURCES sim/fuzz_devnet_rpc.c sim/devnet_desk.c sim/devnet_fake.c
     LIBS stagger_sim stagger_proto PkgConfig::CZMQ PkgConfig::JANSSON PkgConfig::LIBCRYPTO PkgConfig::CMOCKA)
 
@@ -635,8 +636,7 @@ set_property(TEST devnet_verify APPEND PROPERTY ENVIRONMENT "FEED_TOOL=$<TARGET_
 
 # --- nodes in trouble on a devnet, and the chaos test that needs them ---
 
-stagger_script(test_devnet_faults devnet 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/sim/test_devnet_faults.py")
-set_property(TEST test_devnet_faults APPEND PROPERTY ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/devnet")
+stagger_script(test_devnet_faults devnet 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/devnet/test_devnet_faults.py")
 
 # Its clock is a preloaded library, which neither sanitizers nor a static program take.
 if(NOT STAGGER_SANITIZE AND NOT STAGGER_FUZZ AND NOT STAGGER_PORTABLE AND NOT STAGGER_COVERAGE)
@@ -678,7 +678,7 @@ stagger_script(fleet_kills fleet 900 ${fleet} "${fleet_folder}/kills.py" --valid
 stagger_script(fleet_effects fleet 900 ${fleet} "${fleet_folder}/effects.py" --step 16)
 stagger_script(fleet_height fleet 900 ${fleet} "${fleet_folder}/height.py" --validators 4 --kills 0)
 stagger_script(fleet_open long 1800 ${fleet} "${fleet_folder}/open.py")
-stagger_script(fleet_exits long 900 ${fleet} "${fleet_folder}/exits.py")
+stagger_script(fleet_late_exit long 900 ${fleet} "${fleet_folder}/late_exit.py")
 stagger_script(fleet_kills_all long 1800 ${fleet} "${fleet_folder}/kills.py")
 stagger_script(fleet_height_all long 1800 ${fleet} "${fleet_folder}/height.py")
 stagger_script(fleet_effects_all long 1800 ${fleet} "${fleet_folder}/effects.py")
@@ -691,15 +691,15 @@ stagger_script(fleet_fork_off long 900 ${fleet} "${fleet_folder}/fork.py" --off)
 stagger_script(fleet_rolling long 900 ${fleet} "${fleet_folder}/fork.py" --rolling)
 stagger_script(fleet_fork_lacking long 900 ${fleet} "${fleet_folder}/fork.py" --lacking)
 stagger_script(fleet_fork_unfetched long 900 ${fleet} "${fleet_folder}/fork.py" --unfetched)
-stagger_script(fleet_beside long 900 ${fleet} "${fleet_folder}/beside.py")
-stagger_script(fleet_beside_rolling long 900 ${fleet} "${fleet_folder}/beside.py" --rolling)
-stagger_script(fleet_beside_late long 900 ${fleet} "${fleet_folder}/beside.py" --no-turns)
-stagger_script(fleet_beside_hard long 900 ${fleet} "${fleet_folder}/beside.py" --hard)
+stagger_script(fleet_services long 900 ${fleet} "${fleet_folder}/services.py")
+stagger_script(fleet_services_rolling long 900 ${fleet} "${fleet_folder}/services.py" --rolling)
+stagger_script(fleet_services_late long 900 ${fleet} "${fleet_folder}/services.py" --no-turns)
+stagger_script(fleet_services_hard long 900 ${fleet} "${fleet_folder}/services.py" --hard)
 stagger_script(fleet_rehearse long 900 ${fleet} "${fleet_folder}/fork.py" --rehearse)
 if(TARGET liar)
-    stagger_script(fleet_storm long 1800 ${fleet} "${fleet_folder}/storm.py")
-    set_property(TEST fleet_storm APPEND PROPERTY ENVIRONMENT "LIAR=$<TARGET_FILE:liar>")
-    set_tests_properties(fleet_storm PROPERTIES RUN_SERIAL ON)
+    stagger_script(fleet_host_faults long 1800 ${fleet} "${fleet_folder}/host_faults.py")
+    set_property(TEST fleet_host_faults APPEND PROPERTY ENVIRONMENT "LIAR=$<TARGET_FILE:liar>")
+    set_tests_properties(fleet_host_faults PROPERTIES RUN_SERIAL ON)
 endif()
 foreach(driver IN ITEMS docker systemd command)
     stagger_script(fleet_fork_${driver} long 1800 ${fleet} "${fleet_folder}/fork.py" --driver ${driver})
@@ -716,26 +716,26 @@ if(TARGET systemd_standin)
 endif()
 set_tests_properties(fleet_reboot fleet_kills fleet_effects fleet_kills_all fleet_effects_all fleet_height
     fleet_height_all fleet_fork fleet_switch fleet_quiet fleet_fork_late fleet_fork_dark fleet_fork_off fleet_fork_lacking fleet_fork_unfetched
-    fleet_open fleet_rolling fleet_beside fleet_beside_rolling fleet_beside_late fleet_beside_hard fleet_rehearse PROPERTIES RUN_SERIAL ON)
+    fleet_open fleet_rolling fleet_services fleet_services_rolling fleet_services_late fleet_services_hard fleet_rehearse PROPERTIES RUN_SERIAL ON)
 
 # --- an operator who types what `stagger status` shows, for each of its concerns ---
 
-set(obey "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/obedient/obey.py")
-stagger_script(obedient_quick run 300 ${obey} disk_full paused_elsewhere)
+set(obey "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/runbook/play.py")
+stagger_script(runbook_quick run 300 ${obey} disk_full paused_elsewhere)
 foreach(part IN ITEMS care network upgrade validator)
-    stagger_script(obedient_${part} long 1800 ${obey} ${part})
+    stagger_script(runbook_${part} long 1800 ${obey} ${part})
 endforeach()
 
 # --- what operators do wrong, agents that are stopped and started, nodes that refuse ---
 
-stagger_script(test_way_back long 3600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_way_back.py")
+stagger_script(test_fault_recovery long 3600 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/agent/fault_recovery.py")
 if(TARGET systemd_standin)
-    set_property(TEST test_way_back APPEND PROPERTY ENVIRONMENT "SYSTEMD_STANDIN=$<TARGET_FILE:systemd_standin>")
+    set_property(TEST test_fault_recovery APPEND PROPERTY ENVIRONMENT "SYSTEMD_STANDIN=$<TARGET_FILE:systemd_standin>")
 endif()
 
 foreach(script IN ITEMS errors life)
     stagger_script(test_agent_${script} long 1800 "${Python3_EXECUTABLE}" -B
-        "${CMAKE_CURRENT_SOURCE_DIR}/test_agent_${script}.py")
+        "${CMAKE_CURRENT_SOURCE_DIR}/agent/test_agent_${script}.py")
     set_tests_properties(test_agent_${script} PROPERTIES RUN_SERIAL ON)
 endforeach()
 
@@ -751,8 +751,9 @@ if(NOT STAGGER_FUZZ)
     # reboot_docker needs root and docker.io: setup-debian.sh --real
     foreach(script IN ITEMS network_test cometbft proposer reboot reboot_killed reboot_docker upgrade height supervisors
             takeover trial patches genesis dcl)
+        string(REGEX REPLACE "^(trial|patches|genesis)$" "test_\\1" file ${script})
         stagger_script(real_${script} real 900 "${Python3_EXECUTABLE}" -B
-            "${CMAKE_CURRENT_SOURCE_DIR}/real/${script}.py")
+            "${CMAKE_CURRENT_SOURCE_DIR}/real/${file}.py")
         set_tests_properties(real_${script} PROPERTIES FIXTURES_REQUIRED peers RUN_SERIAL ON)
     endforeach()
     foreach(story IN ITEMS fork switch public)
@@ -786,8 +787,8 @@ endif()
 
 # --- what was released, where $STAGGER_SHARED has it ---
 
-stagger_script(test_released command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_released.py")
-stagger_script(released_goes_on long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/test_released.py"
+stagger_script(test_released command 300 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_released.py")
+stagger_script(released_goes_on long 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/cli/test_released.py"
     GoingOn Consumer)
 foreach(release IN ITEMS 3651e96 f5dacce 71fa521)
     stagger_script(released_compared_${release} long 3600 "${Python3_EXECUTABLE}" -B
@@ -796,19 +797,19 @@ endforeach()
 
 # --- what is installed: manual, prefixes, the core as a library, the Debian package ---
 
-foreach(name IN ITEMS manual install debian inside notices hardened signing)
-    stagger_script(package_${name} package 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/package/${name}.py")
+foreach(name IN ITEMS manual install debian sbom notices hardened signing)
+    stagger_script(package_${name} package 900 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/package/test_${name}.py")
 endforeach()
 if(STAGGER_SANITIZE) # whoever links the core has to as well
     set_property(TEST package_install APPEND PROPERTY ENVIRONMENT "CFLAGS=-fsanitize=address,undefined")
 endif()
-foreach(name IN ITEMS turns released clean image same)
-    stagger_script(package_${name} long 1800 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/package/${name}.py")
+foreach(name IN ITEMS update_in_turn update_from_release minimal_debian image reproducible)
+    stagger_script(package_${name} long 1800 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/package/test_${name}.py")
 endforeach()
 
 # Hosts as people set them up, from `setup` to removal; cosmovisor is built for them where there is a Go.
 foreach(hosts IN ITEMS KIRA container DCL cosmovisor unit)
-    stagger_script(street_${hosts} long 7200 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/real/street.py" ${hosts})
+    stagger_script(host_lifecycle_${hosts} long 7200 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/real/test_host_lifecycle.py" ${hosts})
 endforeach()
 
 # --- benchmarks ---
@@ -824,7 +825,7 @@ if(STAGGER_LINTS)
     set(lint_dir "${CMAKE_CURRENT_SOURCE_DIR}/lint")
     set(lint_python "${Python3_EXECUTABLE}" -B)
     stagger_script(lint_selftest lint 300 ${lint_python} "${lint_dir}/selftest.py")
-    foreach(lint IN ITEMS concerns includes sizes house prose format founding)
+    foreach(lint IN ITEMS concerns includes sizes architecture prose format requirements)
         stagger_script(lint_${lint} lint 300 ${lint_python} "${lint_dir}/${lint}.py" "${PROJECT_SOURCE_DIR}")
     endforeach()
     stagger_script(lint_variants lint 300 ${lint_python} "${CMAKE_CURRENT_SOURCE_DIR}/mutations/variants.py" "${PROJECT_SOURCE_DIR}")
@@ -833,14 +834,14 @@ if(STAGGER_LINTS)
     if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
         stagger_script(lint_symbols lint 300 ${lint_python} "${lint_dir}/symbols.py" "${CMAKE_NM}"
             "$<TARGET_FILE:stagger_coord>" "${PROJECT_SOURCE_DIR}" coord)
-        stagger_script(lint_twice lint 300 ${lint_python} "${lint_dir}/twice.py" "${CMAKE_NM}"
+        stagger_script(lint_duplicate_symbols lint 300 ${lint_python} "${lint_dir}/duplicate_symbols.py" "${CMAKE_NM}"
             "$<TARGET_FILE:stagger_coord>" "$<TARGET_FILE:stagger_proto>" "$<TARGET_FILE:stagger_node>" "$<TARGET_FILE:stagger_sim>")
     endif()
     stagger_script(lint_newer lint 1000 ${lint_python} "${lint_dir}/newer.py" "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}")
     add_custom_target(format
-        COMMAND ${lint_python} "${lint_dir}/format.py" "${PROJECT_SOURCE_DIR}" --fix VERBATIM)
+        COMMAND ${lint_python} -m tests.lint.format . --fix WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" VERBATIM)
     add_custom_target(sizes
-        COMMAND ${lint_python} "${lint_dir}/sizes.py" "${PROJECT_SOURCE_DIR}" VERBATIM)
+        COMMAND ${lint_python} -m tests.lint.sizes . WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" VERBATIM)
 endif()
 
 if(STAGGER_COVERAGE)
@@ -851,8 +852,8 @@ if(STAGGER_COVERAGE)
             COMMAND "${GCOVR}" --root "${PROJECT_SOURCE_DIR}" --filter "${PROJECT_SOURCE_DIR}/coord/"
                     --exclude-throw-branches "--exclude-branches-by-pattern=.*assert[(].*"
                     --json coverage_coord.json "${PROJECT_BINARY_DIR}/coord"
-            COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/coverage.py"
-                    coverage_coord.json "${CMAKE_CURRENT_SOURCE_DIR}/coverage.tsv"
+            COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/tools/coverage.py"
+                    coverage_coord.json "${CMAKE_CURRENT_SOURCE_DIR}/tools/coverage.tsv"
             COMMAND "${GCOVR}" --root "${PROJECT_SOURCE_DIR}" --exclude tests/ --print-summary
                     --html-details coverage.html "${PROJECT_BINARY_DIR}"
             WORKING_DIRECTORY "${PROJECT_BINARY_DIR}" USES_TERMINAL VERBATIM)

@@ -2,7 +2,7 @@
 # protection against stack clashes and forged branches, relocations that are read-only from the start, and no executable stack.
 #
 # They stand in front of the flags that are given from outside, so a distribution's own choices win. libraries.mk has the same for the
-# static libraries, and tests/package/hardened.py reads them from the result.
+# static libraries, and tests/package/test_hardened.py reads them from the result.
 include(CheckCCompilerFlag)
 
 # Sets OUT if a build with FLAGS is left to us to fortify. That takes optimisation and hides faults from sanitizers, and a level that the

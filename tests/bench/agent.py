@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """What the agent costs a validator: time beyond the chain's own on the way out of the set, and CPU and memory while there
 is nothing to do.
 
-    STAGGER=... python3 tests/bench/agent.py leave [--validators 7] [--turns 35] [--block-time 1s]
-    STAGGER=... MAKE_HISTORY=... python3 tests/bench/agent.py idle [--validators 100] [--blocks 14400]
+    STAGGER=... python3 -m tests.bench.agent leave [--validators 7] [--turns 35] [--block-time 1s]
+    STAGGER=... MAKE_HISTORY=... python3 -m tests.bench.agent idle [--validators 100] [--blocks 14400]
                                                                   [--seconds 120] [--block-s 6] [--page]
 
 leave: agents of a devnet reboot one after the other. Of each turn: the boundary block E that gave the permit, the block that
@@ -32,18 +31,16 @@ import urllib.request
 from datetime import datetime
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet"), str(HERE.parent), str(HERE.parent / "devnet")]
-from bech32 import bech32_bytes  # noqa: E402
-from chain_model import Ledger, Node  # noqa: E402
-from cli_case import ACCOUNT, KEY  # noqa: E402
-from devnet import cpu_s  # noqa: E402
-from feed import Tape, percentile  # noqa: E402
-from fleet import Fleet  # noqa: E402
-from gossip_net import free_ports  # noqa: E402
-from net import GONE, STAGGER, ask, dies_with_me, need_stagger, poll  # noqa: E402
-from place import Place  # noqa: E402
-from rpc_server import RpcServer  # noqa: E402
+from tests.support.bech32 import bech32_bytes
+from tests.support.chain_model import Ledger, Node
+from tests.support.cli_case import ACCOUNT, KEY
+from tests.bench.devnet import cpu_s
+from tests.bench.feed import Tape, percentile
+from tests.fleet.fleet import Fleet
+from tests.support.gossip_net import free_ports
+from tests.support.net import GONE, STAGGER, ask, dies_with_me, need_stagger, poll
+from tests.fleet.place import Place
+from tests.support.rpc_server import RpcServer
 
 LOOK_S = 0.005
 LIMIT_MS, LIMIT_MB, LIMIT_PAGE_MB, LIMIT_PERCENT = 200, 8, 10, 0.3

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """How long a node is down for another binary, and what its supervisor takes in memory: stagger beside cosmovisor 1.5.0,
 with a backup of the data before each switch.
 
-    STAGGER=build/release/stagger python3 tests/bench/cosmovisor.py [--rounds 5] [--gb 2] [--contracts-gb 0] [--validators 4]
+    STAGGER=build/release/stagger python3 -m tests.bench.cosmovisor [--rounds 5] [--gb 2] [--contracts-gb 0] [--validators 4]
 
 Both have a tree of cosmovisor's and data of the same make. stagger is the agent (`stagger run`) of a different validator on a
 devnet each time, which has a whole turn: pause, stop, backup, switch, start, unpause. cosmovisor has a program that ends
@@ -29,12 +28,10 @@ import threading
 import time
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet"), str(HERE.parent / "devnet"), str(HERE.parent / "real")]
-from fleet import Fleet, Host  # noqa: E402
-from net import need_stagger, poll  # noqa: E402
-from peers import peer  # noqa: E402
-from place import Place, own_world  # noqa: E402
+from tests.fleet.fleet import Fleet, Host
+from tests.support.net import need_stagger, poll
+from tests.real.peers import peer
+from tests.fleet.place import Place, own_world
 
 TIME_LIMIT, MEMORY_LIMIT = 1 / 10, 1 / 4
 MB = 1 << 20

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """What a devnet costs: CPU and memory of each node and of the chain process, and how regular its blocks are. Beside it,
 over the same time, an idle `python3 -m http.server`.
 
-    STAGGER=build/release/stagger python3 tests/bench/devnet.py [--validators 50] [--seconds 60]
+    STAGGER=build/release/stagger python3 -m tests.bench.devnet [--validators 50] [--seconds 60]
 
 Status 1 when more than half of the machine's CPU time was used, or the median interval is more than 5 % beside the block
 time: then there is no CPU to spare.
@@ -17,8 +16,7 @@ import time
 from datetime import datetime
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "devnet"))
-from net import Devnet, dies_with_me, need_stagger, poll  # noqa: E402
+from tests.support.net import Devnet, dies_with_me, need_stagger, poll
 
 TICKS = os.sysconf("SC_CLK_TCK")
 

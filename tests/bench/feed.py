@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """What the feed costs an agent: how long a block takes from the node's RPC to the view, and what a day of blocks leaves
 in memory.
 
-    FEED_TOOL=... STAGGER=... python3 tests/bench/feed.py delay [--validators 10] [--blocks 120] [--poll 50]
-    FEED_TOOL=... MAKE_HISTORY=... python3 tests/bench/feed.py memory [--validators 64] [--blocks 14400]
+    FEED_TOOL=... STAGGER=... python3 -m tests.bench.feed delay [--validators 10] [--blocks 120] [--poll 50]
+    FEED_TOOL=... MAKE_HISTORY=... python3 -m tests.bench.feed memory [--validators 64] [--blocks 14400]
                                                                [--history FILE --trace FILE]
 
 delay: a devnet, and a client that asks its node for the status without a pause. A block's delay is the time from that
@@ -25,11 +24,9 @@ import threading
 import time
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parent / "devnet")]
-from bech32 import bech32_bytes  # noqa: E402
-from history_server import HEADERS_MAX, PAGE_MAX  # noqa: E402
-from rpc_server import RpcError, RpcServer, Text, encode  # noqa: E402
+from tests.support.bech32 import bech32_bytes
+from tests.support.history_server import HEADERS_MAX, PAGE_MAX
+from tests.support.rpc_server import RpcError, RpcServer, Text, encode
 
 FEED_TOOL = os.environ.get("FEED_TOOL", "")
 
@@ -63,8 +60,8 @@ class Watch(threading.Thread):
 
 
 def delay(options):
-    from wire import Account
-    from net import Devnet, need_stagger
+    from tests.support.wire import Account
+    from tests.support.net import Devnet, need_stagger
     need_stagger()
     with Devnet(options.chain, options.validators, "--block-time", options.block_time) as net, \
             tempfile.NamedTemporaryFile("w", suffix=".records") as records:

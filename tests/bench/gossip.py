@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """How fast gossip spreads news between processes on this machine, and what it costs when nothing happens and when much
 does; the same for serf beside it (gossip_serf.py) when there is a `serf` on the PATH or among the built peers
 (tests/real/peers.py).
 
-    GOSSIP_NODE=build/release/tests/gossip_node python3 tests/bench/gossip.py [--members 100] [--news 100]
+    GOSSIP_NODE=build/release/tests/gossip_node python3 -m tests.bench.gossip [--members 100] [--news 100]
         [--lose 20] [--cut 60] [--settle 10] [--idle 60] [--churn 60] [--no-serf | --with-serf]
 
 --with-serf builds serf when it is missing, and ends with status 77 when that cannot be; --lose 0 and --cut 0 leave
@@ -25,10 +24,9 @@ import sys
 import time
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parent.parent / part) for part in ("", "real")]
-from gossip_net import GOSSIP_NODE, Member, Network  # noqa: E402
-from gossip_serf import SerfNetwork  # noqa: E402
-from peers import Peer, peer  # noqa: E402
+from tests.support.gossip_net import GOSSIP_NODE, Member, Network
+from tests.bench.gossip_serf import SerfNetwork
+from tests.real.peers import Peer, peer
 
 NEWS_MS, LEVEL_S, IDLE_MB, IDLE_PERCENT = 1000, 5, 8, 0.5
 SETTLE_S = 120

@@ -14,7 +14,7 @@ import subprocess
 import threading
 import time
 
-from gossip_net import free_ports
+from tests.support.gossip_net import free_ports
 
 LINE = re.compile(rb"serf: EventMember(Join|Update): n(\d+)")
 HERE = "127.0.0.1"

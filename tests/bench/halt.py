@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Measures how much the agents add to a chain's halt for a new genesis. That is the time from the halt to the launch, without the
 node's stop, the export, building the genesis and waiting for the other agents. The times come from the logs of each devnet host.
 
-    STAGGER=build/release/stagger python3 tests/bench/halt.py [--validators 7] [--rounds 3]
+    STAGGER=build/release/stagger python3 -m tests.bench.halt [--validators 7] [--rounds 3]
 
 Status 1 when it is more than a second anywhere.
 """
@@ -13,14 +12,11 @@ import re
 import statistics
 import sys
 from collections.abc import Iterable
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / part) for part in ("fleet", "devnet")]
-from agent import stamp
-from fork import ForkFleet, ForkHost, Release, wait_for_open_mempools
-from net import need_stagger
-from place import Place, own_world
+from tests.bench.agent import stamp
+from tests.fleet.fork import ForkFleet, ForkHost, Release, wait_for_open_mempools
+from tests.fleet.place import Place, own_world
+from tests.support.net import need_stagger
 
 LIMIT_S = 1.0
 FIRST = 14  # the versions are v0.4.14 and on

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """How long `stagger turns` takes for the history of a chain, from a local node that is never the bottleneck.
 
     make_history      10,000 blocks of a made-up network, hash-correct and signed (made once, a few seconds)
@@ -23,9 +22,8 @@ import threading
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from history_server import History, Node  # noqa: E402
-from rpc_server import encode  # noqa: E402
+from tests.support.history_server import History, Node
+from tests.support.rpc_server import encode
 
 CONNECTIONS = 8
 RECORDS = "/kira.staking.Query/Validators"

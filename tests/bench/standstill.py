@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """Measures how long a chain halts at an upgrade height: from the last block of the old binary to the first block of the new one,
 for one real validator that goes from Cosmos SDK 0.45 to 0.46. Its supervisor is an agent, cosmovisor 1.5.0 or an operator's shell
 script; all back up the data first. The baseline is a script that makes no backup and switches at once.
 
-    STAGGER=build/release/stagger python3 tests/bench/standstill.py [--gb 0.1 2] [--rounds 3]
+    STAGGER=build/release/stagger python3 -m tests.bench.standstill [--gb 0.1 2] [--rounds 3]
 
 Then the new program is one that does not start: what each of them leaves behind.
 
@@ -17,16 +16,13 @@ import statistics
 import sys
 import time
 from datetime import UTC, datetime
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), *(str(HERE.parent / part) for part in ("real", "fleet", "devnet"))]
-from cosmovisor import fill, memory
-from net import need_stagger, poll
-from peers import peer
-from place import Place, own_world
-from sdk_fleet import NEW, UPGRADE, SimFleet, SimHost, SimNet
-from supervisors import CosmovisorHost, OtherHost, ScriptHost
+from tests.bench.cosmovisor import fill, memory
+from tests.fleet.place import Place, own_world
+from tests.real.peers import peer
+from tests.real.sdk_fleet import NEW, UPGRADE, SimFleet, SimHost, SimNet
+from tests.real.supervisors import CosmovisorHost, OtherHost, ScriptHost
+from tests.support.net import need_stagger, poll
 
 PROGRAMS_LIMIT, ADDED_LIMIT = 1.2, 0.1
 PATIENCE_S = 300

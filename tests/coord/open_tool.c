@@ -1,4 +1,4 @@
-/* Exposes coord/open.h to test_open_oracle.py. It reads these commands from standard input:
+/* Exposes coord/open.h to open_draw.py. It reads these commands from standard input:
  *
  *     terms CHAIN-ID SPAN                  and writes "q quarter-ms cap", or "none"
  *     careful CAP RESERVE                  an operator's own

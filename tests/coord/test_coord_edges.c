@@ -1,5 +1,5 @@
 /* The rare branches of coord/ that no story passes: values at the ends of their range, memory that runs
- * short, events at moments when they mean nothing. tests/coverage.tsv names what is left. */
+ * short, events at moments when they mean nothing. tests/tools/coverage.tsv names what is left. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -15,7 +15,7 @@
 
 #include "tests/coord/history.h"
 #include "tests/coord/oracle.h"
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 
 #define WORLDS 500 /* whose coverage is known */
 #define DRAWS_KEPT 8

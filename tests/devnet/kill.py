@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """kill -9 at random moments: nodes, the chain process, the supervisor, several at once, while transactions flow. Each is
 started again by hand. No block that anybody has shown is lost or changes, nor a transaction that a block held; all nodes
 agree on every hash; the height goes on.
 
-    STAGGER=build/dev/stagger python3 tests/devnet/kill.py [--seed S] [--kills N] [--chain kira|dcl]
+    STAGGER=build/dev/stagger python3 -m tests.devnet.kill [--seed S] [--kills N] [--chain kira|dcl]
 
 Which processes die, and after how long, follows from the seed; what they were doing then does not.
 """
@@ -11,14 +10,11 @@ import argparse
 import os
 import random
 import signal
-import sys
 import threading
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from net import AGAIN_S, GONE, LONG, Devnet, Refused, need_stagger, poll  # noqa: E402
-from wire import Account, broadcast, coins_to_self, create_validator, hash_of, pause, unpause  # noqa: E402
+from tests.support.net import AGAIN_S, GONE, LONG, Devnet, Refused, need_stagger, poll
+from tests.support.wire import Account, broadcast, coins_to_self, create_validator, hash_of, pause, unpause
 
 BLOCK_S = 0.2
 

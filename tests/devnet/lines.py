@@ -11,8 +11,8 @@ import threading
 import time
 import traceback
 
-from net import AGAIN_S, PATIENCE_S, fetch, poll
-from wire import broadcast, hash_of
+from tests.support.net import AGAIN_S, PATIENCE_S, fetch, poll
+from tests.support.wire import broadcast, hash_of
 
 
 class Lines:

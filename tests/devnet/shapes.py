@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Replies of a live devnet beside captured ones of real nodes, key by key, asked for by POST and by GET.
 
-    STAGGER=build/dev/stagger python3 tests/devnet/shapes.py
+    STAGGER=build/dev/stagger python3 -m tests.devnet.shapes
 
 A reply's shape is the set of its paths, each with the kind of what stands there: digits, hex, base64, a time, a number;
 entries of a list share a path. Where a captured list is never empty, or sometimes null, the live one must show it, so the
@@ -13,14 +12,12 @@ import gzip
 import json
 import re
 import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from lines import run_groups, same  # noqa: E402
-from table_kira import timeout_in_block  # noqa: E402
-from net import SHARED, Devnet, Refused, fetch, need_stagger, poll, skip  # noqa: E402
-from wire import (DCL, Account, broadcast, coins_to_self, disable, enable, field, fields, hash_of, pause,  # noqa: E402
-                  unpause, upgrade)
+from tests.devnet.lines import run_groups, same
+from tests.devnet.table_kira import timeout_in_block
+from tests.support.net import SHARED, Devnet, Refused, fetch, need_stagger, poll, skip
+from tests.support.wire import (DCL, Account, broadcast, coins_to_self, disable, enable, field, fields, hash_of, pause,
+                                unpause, upgrade)
 
 KIRA, DCL_FIXTURES = SHARED / "fixtures" / "sekai-0.4.13", SHARED / "fixtures" / "dcl-1.5.2"
 QUICK = ("--block-time", "250ms", "--timeout-propose", "300ms")

@@ -1,22 +1,19 @@
-#!/usr/bin/env python3
 """The table of what was seen on running networks of the real chains, line by line, against `stagger devnet`: the same
 stage (CheckTx or block), code, codespace and words, the same effect on fee and sequence, before and after a restart
 of everything. Transactions come from an encoder of the tests' own (wire.py).
 
-    STAGGER=build/dev/stagger python3 tests/devnet/table.py [GROUP...] [--list] [--at-once N]
+    STAGGER=build/dev/stagger python3 -m tests.devnet.table [GROUP...] [--list] [--at-once N]
 
 Not here, because they are sekaid's command line and not a network's: `export` after the halt,
 `new-genesis-from-exported`, `validate-genesis`.
 """
 import argparse
 import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-import table_dcl  # noqa: E402
-import table_kira  # noqa: E402
-from lines import run_groups  # noqa: E402
-from net import need_stagger  # noqa: E402
+from tests.devnet import table_dcl
+from tests.devnet import table_kira
+from tests.devnet.lines import run_groups
+from tests.support.net import need_stagger
 
 
 def main():

@@ -3,11 +3,11 @@ import contextlib
 import json
 import subprocess
 
-from lines import (after_block, both_in_one, broadcast, has, in_block, is_dead, refused, same, stays_dead, wait_stored)
-from net import STAGGER, Devnet, Refused, poll
-from table_kira import EMPTY, accounts_of, twice_with, update_of
-from wire import (DCL, Account, create_validator, disable, enable, field, fields, blob, number, query, text, trustee,
-                  upgrade)
+from tests.devnet.lines import (after_block, both_in_one, broadcast, has, in_block, is_dead, refused, same, stays_dead, wait_stored)
+from tests.support.net import STAGGER, Devnet, Refused, poll
+from tests.devnet.table_kira import EMPTY, accounts_of, twice_with, update_of
+from tests.support.wire import (DCL, Account, create_validator, disable, enable, field, fields, blob, number, query, text, trustee,
+                                upgrade)
 
 QUICK = ("--block-time", "250ms", "--timeout-propose", "300ms")
 VALIDATOR, UPGRADE = f"{DCL}validator.Query/", f"{DCL}dclupgrade.Query/"

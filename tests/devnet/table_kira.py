@@ -4,10 +4,10 @@ import shutil
 import subprocess
 import time
 
-from lines import (after_block, block_txs, both_in_one, broadcast, has, in_block, is_dead, refused, same, stays_dead, wait_stored)
-from net import Devnet, Refused, poll
-from wire import (BALANCE, Account, activate, coins_to_self, pause, plan_of, proposal_result, record_of, signing_of,
-                  submit_upgrade, unpause, vote)
+from tests.devnet.lines import (after_block, block_txs, both_in_one, broadcast, has, in_block, is_dead, refused, same, stays_dead, wait_stored)
+from tests.support.net import Devnet, Refused, poll
+from tests.support.wire import (BALANCE, Account, activate, coins_to_self, pause, plan_of, proposal_result, record_of, signing_of,
+                                submit_upgrade, unpause, vote)
 
 QUICK = ("--block-time", "250ms", "--timeout-propose", "300ms")
 RANGE = "is out of range [100, 1000000]ukex"

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Checks that a devnet's nodes behave like real ones around an upgrade: which chain a home is on, which nodes form a chain
 together, and what a broken version does. Each node runs the devnet's imitated binary in a separate home.
 
-    STAGGER=build/dev/stagger python3 tests/devnet/upgrade.py [GROUP]
+    STAGGER=build/dev/stagger python3 -m tests.devnet.upgrade [GROUP]
 """
 import contextlib
 import json
@@ -13,9 +12,17 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from lines import Lines, run_groups
-from net import PATIENCE_S, STAGGER, Devnet, Refused, dies_with_me, need_stagger, poll
-from wire import Account, broadcast, disable, pause, record_of, upgrade
+from tests.devnet.lines import Lines, run_groups
+from tests.support.net import (
+    PATIENCE_S,
+    STAGGER,
+    Devnet,
+    Refused,
+    dies_with_me,
+    need_stagger,
+    poll,
+)
+from tests.support.wire import Account, broadcast, disable, pause, record_of, upgrade
 
 QUICK = ("--block-time", "250ms", "--timeout-propose", "300ms", "--external-nodes")
 OLD, NEW = "v0.4.13", "v0.4.14"

@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """Blocks of a devnet before verifiers: CometBFT's own packages (tests/real/light), `stagger turns --verify`, and the
 feed (feed_tool). 100 blocks with pauses, unpauses, stopped nodes and transactions; then the same blocks through a proxy
 that alters one character of one reply.
 
-    STAGGER=build/dev/stagger FEED_TOOL=build/dev/tests/feed_tool python3 tests/devnet/verify.py [--seed S] [--cases N]
+    STAGGER=build/dev/stagger FEED_TOOL=build/dev/tests/feed_tool python3 -m tests.devnet.verify [--seed S] [--cases N]
 
 $LIGHT is the built verifier; otherwise `go` builds it, into a temporary folder. Without Go 1.24 or newer, or without the
 modules, this is skipped (77) behind the checks of the project's own.
@@ -16,14 +15,12 @@ import os
 import random
 import re
 import subprocess
-import sys
 import tempfile
 import threading
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from net import LONG, SOURCE, STAGGER, Devnet, fetch, need_stagger, poll, skip  # noqa: E402
-from wire import Account, coins_to_self, disable, enable, pause, unpause  # noqa: E402
+from tests.support.net import LONG, SOURCE, STAGGER, Devnet, fetch, need_stagger, poll, skip
+from tests.support.wire import Account, coins_to_self, disable, enable, pause, unpause
 
 BLOCKS = 110
 GO_LEAST = (1, 24)

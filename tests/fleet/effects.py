@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 """An agent killed at every single effect of a turn: $STAGGER_TEST_DIE_AT=N ends it, as kill -9 would, at the N-th point of
 its life, and points lie before each event, before and behind each effect, before and behind each write of the journal,
 and where sending and the runtime tell what they did. N goes from 1 to where turns end without a death. After each
 death the agent is started again, every other time to die once more at a random point, and must finish the turn without
 being told anew.
 
-    STAGGER=build/dev/stagger python3 tests/fleet/effects.py [--step N] [--from N] [--seed S]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.effects [--step N] [--from N] [--seed S]
 
 So many validators of one network have their turns side by side. Nothing but agents dies, so that nobody may miss a
 block, and the floor must hold (judge.py); every journal decides the same again.
@@ -13,16 +12,13 @@ block, and the floor must hold (judge.py); every journal decides the same again.
 import argparse
 import os
 import random
-import sys
 import threading
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fleet import Fleet, Refusal  # noqa: E402
-from judge import judge_fleet  # noqa: E402
-from net import need_stagger  # noqa: E402
-from place import Place, own_world  # noqa: E402
+from tests.fleet.fleet import Fleet, Refusal
+from tests.fleet.judge import judge_fleet
+from tests.support.net import need_stagger
+from tests.fleet.place import Place, own_world
 
 VERSIONS = ("v2", "v3")
 DIE_AT = "STAGGER_TEST_DIE_AT"

@@ -16,13 +16,10 @@ import re
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parent.parent / part) for part in ("devnet", "")]
-from net import GONE, STAGGER, Devnet, fetch, poll, result_of  # noqa: E402
+from tests.support.net import GONE, STAGGER, Devnet, fetch, poll, result_of
 
 RESTART_S = 0.1
 GOSSIP_PORT = 50  # above the devnet's first

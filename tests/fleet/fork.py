@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Tests that agents take a KIRA network through its upgrade plan with no operator present: they fetch the binary, build the next
 genesis, agree on it and start the new chain. Then they give up a version that does not start, and the previous chain continues.
 
-    STAGGER=build/dev/stagger python3 tests/fleet/fork.py [--validators N] [--block-time TIME] [--broken END] [--kills N]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.fork [--validators N] [--block-time TIME] [--broken END] [--kills N]
         [--switch | --quiet | --late | --lacking | --off | --dark | --unfetched | --rolling] [--driver process|docker|building|systemd|command]
 
 Judged from the blocks: every node is on one and the same chain in the end, and its first block is where nobody had signed.
@@ -20,27 +19,25 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fleet import Fleet, Host
-from judge import Rule, judge_permits, read, turns_of, unix
-from keepers import (
+from tests.fleet.fleet import Fleet, Host
+from tests.fleet.judge import Rule, judge_permits, read, turns_of, unix
+from tests.fleet.place import Place, own_world
+from tests.fleet.supervisors import (
     CommandDriverMixin,
     DockerDriverMixin,
     EngineFleet,
     Missing,
     SystemdDriverMixin,
 )
-from net import GONE, STAGGER, Refused, ask, need_stagger, poll, skip
-from place import Place, own_world
-from repository import served
-from wire import Account, broadcast, coins_to_self
+from tests.support.net import GONE, STAGGER, Refused, ask, need_stagger, poll, skip
+from tests.support.repository import served
+from tests.support.wire import Account, broadcast, coins_to_self
 
 OLD, GOOD, NEXT = "v0.4.13", "v0.4.14", "v0.4.16"
 AHEAD_S = 80  # the agents look at the plan every 30 s

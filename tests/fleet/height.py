@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Tests that agents take a DCL pool through an upgrade at a height with no operator present. Each agent backs up, switches
 binaries and starts its node, while agents and nodes are killed.
 
-    STAGGER=build/dev/stagger python3 tests/fleet/height.py [--seed S] [--validators N] [--kills N]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.height [--seed S] [--validators N] [--kills N]
 
 In the end every node runs the new program, all of them sign, and each home holds a backup of before that belongs to the
 old one.
@@ -13,14 +12,11 @@ import os
 import random
 import signal
 import subprocess
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fleet import Fleet, Host, Refusal
-from net import STAGGER, Devnet, need_stagger, poll
-from place import Place, own_world
+from tests.fleet.fleet import Fleet, Host, Refusal
+from tests.fleet.place import Place, own_world
+from tests.support.net import STAGGER, Devnet, need_stagger, poll
 
 AHEAD = 90  # blocks from the vote to the height: the agents look at the plan every 30 s
 BEFORE = "made by the old program"

@@ -15,14 +15,11 @@ import json
 import random
 import re
 import subprocess
-import sys
 from datetime import datetime
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parent.parent / part) for part in ("devnet", "")]
-from bech32 import bech32_bytes  # noqa: E402
-from net import STAGGER, ask, poll  # noqa: E402
-from protobuf import fields  # noqa: E402
+from tests.support.bech32 import bech32_bytes
+from tests.support.net import STAGGER, ask, poll
+from tests.support.protobuf import fields
 
 PAUSE = b"/kira.slashing.MsgPause"
 FOR_BLOCK = 2

@@ -1,19 +1,15 @@
-#!/usr/bin/env python3
 """The judge of the fleet tests finds what it is for: a pause by force, a node that was killed and not told of, a floor
 that is broken, a validator that stays out. Each is done to a small network with agents, and must be named.
 
-    STAGGER=build/dev/stagger python3 tests/fleet/judge_test.py
+    STAGGER=build/dev/stagger python3 -m tests.fleet.judge_test
 """
 import signal
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-import judge  # noqa: E402
-from fleet import Fleet  # noqa: E402
-from net import need_stagger, poll  # noqa: E402
-from place import Place, own_world  # noqa: E402
+from tests.fleet import judge
+from tests.fleet.fleet import Fleet
+from tests.support.net import need_stagger, poll
+from tests.fleet.place import Place, own_world
 
 COUNT = 7
 

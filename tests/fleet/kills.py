@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """A fleet that upgrades again and again while it is hit: kill -9 of agents and of nodes at random moments, processes that
 stand still for a while, cables that are cut, connections that are reset, an agent that does not reach its own node. In
 the end all are upgraded and nobody is left paused; floor, permits and signatures are judged from the chain (judge.py):
 whose node was killed or stood still may miss blocks, nobody else. Every agent's journal decides the same again.
 
-    STAGGER=build/dev/stagger python3 tests/fleet/kills.py [--seed S] [--kills N] [--faults N] [--validators N]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.kills [--seed S] [--kills N] [--faults N] [--validators N]
 
 What is hit, and with what, follows from the seed; what it was doing then does not. Each validator is told the next
 version as soon as it has done the one before, until the kills are over.
@@ -14,16 +13,13 @@ import collections
 import os
 import random
 import signal
-import sys
 import threading
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fleet import Fleet, Refusal  # noqa: E402
-from judge import judge_fleet  # noqa: E402
-from net import need_stagger  # noqa: E402
-from place import Place, own_world  # noqa: E402
+from tests.fleet.fleet import Fleet, Refusal
+from tests.fleet.judge import judge_fleet
+from tests.support.net import need_stagger
+from tests.fleet.place import Place, own_world
 
 VERSIONS = tuple(f"v{i}" for i in range(2, 14))
 NODES_AT_ONCE = 3  # whose faults began within RECENT_S: the chain goes on, and the reserve is overdrawn all the same

@@ -1,19 +1,15 @@
-#!/usr/bin/env python3
 """Tests turns on a network that cannot pause validators, with keyless agents next to its nodes. Each node restarts in its turn,
 and never so many at once that one more failure would stop the chain.
 
-    STAGGER=build/dev/stagger python3 tests/fleet/open.py [--validators N] [--agents N]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.open [--validators N] [--agents N]
 """
 import argparse
 import json
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fleet import Fleet, Host
-from net import Devnet, need_stagger, poll
-from place import Place, own_world
+from tests.fleet.fleet import Fleet, Host
+from tests.fleet.place import Place, own_world
+from tests.support.net import Devnet, need_stagger, poll
 
 VERSION = "v2"
 ERA = 256  # blocks from which the agents measure the block time

@@ -1,20 +1,16 @@
-#!/usr/bin/env python3
 """30 validators, 30 agents, real sockets: every node is upgraded in turn, and the network does not notice. What is true
 is read from the chain (judge.py), and every agent's journal decides the same again.
 
-    STAGGER=build/dev/stagger python3 tests/fleet/reboot.py [--validators N] [--block-time TIME]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.reboot [--validators N] [--block-time TIME]
 """
 import argparse
 import collections
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fleet import Fleet  # noqa: E402
-from judge import judge_fleet  # noqa: E402
-from net import need_stagger  # noqa: E402
-from place import Place, own_world  # noqa: E402
+from tests.fleet.fleet import Fleet
+from tests.fleet.judge import judge_fleet
+from tests.support.net import need_stagger
+from tests.fleet.place import Place, own_world
 
 VERSION = "v2"
 

@@ -1,18 +1,14 @@
-#!/usr/bin/env python3
 """Tests four validators, the fewest that can take turns: every node is upgraded once, under its own permit, and all return. It
 checks only what holds on a machine of any speed; reboot.py also checks signatures and the floor.
 
-    STAGGER=build/dev/stagger python3 tests/fleet/small.py
+    STAGGER=build/dev/stagger python3 -m tests.fleet.small
 """
 import collections
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from fleet import Fleet
-from judge import Rule, judge_permits, read, turns_of
-from net import need_stagger
-from place import Place, own_world
+from tests.fleet.fleet import Fleet
+from tests.fleet.judge import Rule, judge_permits, read, turns_of
+from tests.fleet.place import Place, own_world
+from tests.support.net import need_stagger
 
 VERSION = "v2"
 

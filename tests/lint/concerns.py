@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Every concern that `stagger status` can show has a scene in tests/obedient, in which an operator types what is shown. A scene
+"""Every concern that `stagger status` can show has a scene in tests/runbook, in which an operator types what is shown. A scene
 names the function of node/status/ that raises the concern and, if that raises several, a piece of the call. The words for which a scene
 waits have to be in a text of the program.
 
@@ -11,7 +10,7 @@ import sys
 from collections.abc import Iterator
 from typing import NamedTuple
 
-import csource
+from tests.lint import csource
 
 RAISES = "concern_add"
 BEGIN = r"(?<![\w>.])(\w+)\("
@@ -25,7 +24,7 @@ class Call(NamedTuple):
 
 
 class Scene(NamedTuple):
-    """A scene of tests/obedient, with the C function and the piece of the call that it covers."""
+    """A scene of tests/runbook, with the C function and the piece of the call that it covers."""
     name: str
     function: str
     piece: str
@@ -84,7 +83,7 @@ def extract_string_literals(text: str) -> str:
 def check_words(words: list[tuple[str, str]], said: str) -> Iterator[str]:
     """Yields a complaint for each awaited pattern that matches none of the program's texts in `said`."""
     for scene, pattern in words:
-        yield from (f"tests/obedient: {scene} waits for {part!r}, which no text of the program has"
+        yield from (f"tests/runbook: {scene} waits for {part!r}, which no text of the program has"
                     for part in pattern.split("|") if not re.search(part, said))
 
 
@@ -96,8 +95,8 @@ def check(raised: list[Call], played: list[Scene]) -> Iterator[str]:
         shown.update(meant)
         if len(meant) != 1:
             where = f"{scene.function}()" + (f" with {scene.piece!r}" if scene.piece else "")
-            yield f"tests/obedient: {scene.name} means one concern, and node/stand has {len(meant)} of {where}"
-    yield from (f"{call.path}: no scene in tests/obedient shows what {call.function}() raises here: {call.text[:200]}"
+            yield f"tests/runbook: {scene.name} means one concern, and node/stand has {len(meant)} of {where}"
+    yield from (f"{call.path}: no scene in tests/runbook shows what {call.function}() raises here: {call.text[:200]}"
                 for call in raised if call not in shown)
 
 
@@ -107,8 +106,8 @@ def main() -> None:
     root = sys.argv[1]
     files = csource.tracked(root)
     raised = [call for path in files if path.startswith("node/status/") and path.endswith(".c") for call in calls(path, csource.read(root, path))]
-    played = [scene for path in files if path.startswith("tests/obedient/") for scene in scenes(csource.read(root, path))]
-    words = [word for path in files if path.startswith("tests/obedient/") for word in find_awaited_patterns(csource.read(root, path))]
+    played = [scene for path in files if path.startswith("tests/runbook/") for scene in scenes(csource.read(root, path))]
+    words = [word for path in files if path.startswith("tests/runbook/") for word in find_awaited_patterns(csource.read(root, path))]
     said = "\n".join(extract_string_literals(csource.read(root, path)) for path in files if path.startswith(("coord/", "node/", "sim/devnet/")) and path.endswith(".c"))
     complaints = [*check(raised, played), *check_words(words, said)]
     print(*complaints, f"{len(raised)} concerns, {len(played)} scenes, {len(complaints)} complaints", sep="\n")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Format lint: every C file looks as .clang-format says. With --fix it is made so.
 
 Versions of clang-format differ in what they make of one configuration, so only version 14 counts;
@@ -11,7 +10,7 @@ import shutil
 import subprocess
 import sys
 
-import csource
+from tests.lint import csource
 
 VERSION = "14"
 AT_ONCE = 100  # files a process

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Include lint: dependencies point one way.
 
     coord  <-  proto  <-  node          node and sim never see each other;
@@ -21,7 +20,7 @@ import os
 import re
 import sys
 
-import csource
+from tests.lint import csource
 
 MAY_SEE = {
     "coord": {"coord"},

@@ -12,7 +12,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterable
 
-import csource
+from tests.lint import csource
 
 CODE = re.compile(r"^```(?s:.*?)^```$|^(?: {4}|\t).*$|`[^`\n]*`", re.MULTILINE)
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")

@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """Runs the linters on every file that older.txt does not list: clang-tidy on C, ruff on Python, and mypy on Python that is not a
 test. The files in older.txt predate the linters and are not changed for their sake; a file that moves stays in that list under
 its new name.
 
 Versions of clang-tidy differ in what they find, so only version 14 counts, that of Debian 12; ruff and mypy are those of
-requirements.txt, in an environment of their own in BUILD/lint-tools.
+linters.txt, in an environment of their own in BUILD/lint-tools.
 
 usage: newer.py ROOT BUILD          BUILD: a configured build, for its compile_commands.json
 exit status: 77 where a linter can't be had, and the others have no complaint
@@ -18,7 +17,7 @@ import sys
 import venv
 from pathlib import Path
 
-import csource
+from tests.lint import csource
 
 HERE = Path(__file__).resolve().parent
 SKIP = 77
@@ -26,7 +25,8 @@ TIDY = "14"
 # How far the analyzer follows one function; by default ten times as far, which takes five times as long.
 DEPTH = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000")]
 # Scripts that ctest runs, and what only they import; everything else in Python is a tool that must have its types.
-TESTS = ("tests/bench/", "tests/devnet/", "tests/fleet/", "tests/obedient/", "tests/package/", "tests/real/", "tests/test_")
+TESTS = ("tests/bench/", "tests/devnet/", "tests/fleet/", "tests/runbook/", "tests/package/", "tests/real/", "tests/agent/",
+         "tests/cli/", "tests/runtime/", "tests/scenarios/test_", "tests/support/driver_faults.py", "tests/reference/")
 
 
 def newer(tracked: list[str], older: set[str], ending: str) -> list[str]:
@@ -40,8 +40,8 @@ def gone(tracked: list[str], older: set[str]) -> list[str]:
 
 
 def install_python_tools(build: Path) -> Path:
-    """Returns the folder of ruff and mypy, after installing them if they are missing or requirements.txt has changed."""
-    folder, wanted = build / "lint-tools", HERE / "requirements.txt"
+    """Returns the folder of ruff and mypy, after installing them if they are missing or linters.txt has changed."""
+    folder, wanted = build / "lint-tools", HERE / "linters.txt"
     stamp = folder / wanted.name
     if not stamp.exists() or stamp.read_bytes() != wanted.read_bytes():
         venv.create(folder, clear=True, with_pip=True)

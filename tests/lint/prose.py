@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Prose lint: the repository speaks to whoever clones it, so it names no path or package mirror of
 the machine on which somebody happens to work. Optional data beside the repository (../shared) is
 named in scripts, tests and documents only, never in the source of the program.
@@ -8,7 +7,7 @@ usage: prose.py ROOT
 import re
 import sys
 
-import csource
+from tests.lint import csource
 
 # The first is put together so that this file does not contain what it looks for.
 ANYWHERE = [

@@ -1,23 +1,19 @@
-#!/usr/bin/env python3
 """The lints, tried on small made-up trees: each must catch what it is for, and nothing else."""
-import sys
 import unittest
-from pathlib import Path
 from unittest import mock
 
-import concerns
-import csource
-import founding
-import house
-import includes
-import links
-import prose
-import sizes
-import symbols
-import twice
+from tests.lint import concerns
+from tests.lint import csource
+from tests.lint import requirements as founding
+from tests.lint import architecture as house
+from tests.lint import includes
+from tests.lint import links
+from tests.lint import prose
+from tests.lint import sizes
+from tests.lint import symbols
+from tests.lint import duplicate_symbols as twice
 
-sys.path.append(str(Path(__file__).resolve().parent.parent / "mutations"))
-import variants  # noqa: E402
+from tests.mutations import variants
 
 ARCHIVE = "lib.a[view.c.o]: "
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Size report: how long the functions and files are, and a failure where one is too long.
 
 The house rule is a median of about 13 lines, nearly all functions under 50, none over 70, files
@@ -9,7 +8,7 @@ usage: sizes.py ROOT
 import statistics
 import sys
 
-import csource
+from tests.lint import csource
 
 FUNCTION_LIMIT = 80
 FILE_LIMIT = 700

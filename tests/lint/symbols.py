@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Undefined-symbol lint: what the core library asks of the outside world.
 
 Includes can be worked around, the linker cannot. The library may ask for what ALLOWED lists, so for
@@ -13,7 +12,7 @@ import re
 import subprocess
 import sys
 
-import csource
+from tests.lint import csource
 
 # qsort is left out on purpose: glibc's takes memory for all but small arrays.
 ALLOWED = {

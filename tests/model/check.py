@@ -1,7 +1,7 @@
 """Checks the model of the draw with spin: every property holds in every world, every broken variant is rejected.
 
-    python3 tests/model/check.py            everything, about a minute
-    python3 tests/model/check.py NAME...    only the worlds, broken variants and limits of these names
+    python3 -m tests.model.check            everything, about a minute
+    python3 -m tests.model.check NAME...    only the worlds, broken variants and limits of these names
 
 One line a run: what was run, the states that spin saw, the verdict. A line that starts with FAIL is followed by the
 commands that repeat it and show how it comes about. Exit status: 0 all as it should be, 1 not, 77 skipped, as spin is

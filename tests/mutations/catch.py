@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Checks that each broken variant of variants.txt is caught by the tests that it names.
 
     catch.py simulator build/dev/tests/broken_simulator          the same for search, worlds, open and host
@@ -13,7 +12,7 @@ import re
 import subprocess
 import sys
 
-import variants
+from tests.mutations import variants
 
 SEEDS = 200
 SOUND_SEEDS = 3

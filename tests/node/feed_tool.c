@@ -1,4 +1,4 @@
-/* A feed for tests/test_feed.py: what it tells, one JSON line each, on standard output.
+/* A feed for tests/agent/test_feed.py: what it tells, one JSON line each, on standard output.
  *
  *     feed_tool [--url URL]... --chain kira|dcl --chain-id ID --records FILE [--own N] [--boundary E | --everything]
  *               [--follow --until HEIGHT] [--thorough] [--poll MS] [--leave HEIGHT]

@@ -34,7 +34,7 @@ static void spawn(struct rpc_process *process, char *const argv[], int output[2]
 
 void rpc_process_start(struct rpc_process *process, uint32_t servers, bool tls)
 {
-    char script[] = STAGGER_SOURCE_DIR "/tests/rpc_server.py", count[16];
+    char script[] = STAGGER_SOURCE_DIR "/tests/support/rpc_server.py", count[16];
     char python[] = "python3", no_cache[] = "-B", servers_flag[] = "--servers",
          tls_flag[] = "--tls";
     char *argv[] = {python, no_cache, script, servers_flag, count, tls ? tls_flag : NULL, NULL};

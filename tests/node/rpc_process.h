@@ -1,4 +1,4 @@
-/* tests/rpc_server.py as a process beside a test, which ends with it. */
+/* tests/support/rpc_server.py as a process beside a test, which ends with it. */
 #ifndef STAGGER_TESTS_RPC_PROCESS_H
 #define STAGGER_TESTS_RPC_PROCESS_H
 

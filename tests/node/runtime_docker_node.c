@@ -1,4 +1,4 @@
-/* What runs in the containers of tests/test_runtime_docker.py: a node that writes down when it runs, in /data.
+/* What runs in the containers of tests/runtime/test_runtime_docker.py: a node that writes down when it runs, in /data.
  *
  *     node [IGNORED...]    "start VERSION" in /data/log, then "stop" at SIGTERM; "TWO" when another one runs already
  *     node check           the health check: status 0 when there is /data/healthy

@@ -1,5 +1,5 @@
 /* The docker driver's decisions, in a small world of two places for containers; and the bodies from which containers are
- * created. No engine is asked: tests/test_runtime_docker.py does that. */
+ * created. No engine is asked: tests/runtime/test_runtime_docker.py does that. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 #include "tests/node/journal_life.h"
 
 #define FIRST_RECORD 12288

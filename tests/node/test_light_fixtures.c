@@ -17,7 +17,7 @@
 
 #include "node/rpc/reply.h"
 #include "node/rpc/rpc.h"
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 
 #define HEIGHTS 150
 #define STRIDE 101

@@ -12,7 +12,7 @@
 #include "node/rpc/reply.h"
 #include "node/rpc/rpc.h"
 #include "proto/base/encoding.h"
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 #include "tests/proto/query_text.h"
 
 #define FILE_MAX (64 << 10)

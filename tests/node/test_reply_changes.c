@@ -19,7 +19,7 @@
 
 #include <cmocka.h>
 
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 #include "tests/node/reply_flat.h"
 
 #define TEXT_MAX 65536

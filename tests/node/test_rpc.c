@@ -1,4 +1,4 @@
-/* The RPC client against tests/rpc_server.py, which misbehaves as it is told. */
+/* The RPC client against tests/support/rpc_server.py, which misbehaves as it is told. */
 #include <netdb.h>
 #include <setjmp.h>
 #include <stdarg.h>

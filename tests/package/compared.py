@@ -1,7 +1,7 @@
 """What scripts and people had of an earlier release they have of this program: the comparisons of $STAGGER_SHARED/released/compare, with
 that release's program, which is built from its commit.
 
-    STAGGER=build/dev/stagger python3 -B tests/package/compared.py COMMIT [COMPARISON...]
+    STAGGER=build/dev/stagger python3 -m tests.package.compared COMMIT [COMPARISON...]
 
 They take root, for network namespaces. What a comparison calls gone or different is a fault here, unless ACCEPTED says why it is none.
 """
@@ -14,11 +14,9 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
-from released import build_release
-from scratch import SOURCE
-
-sys.path.insert(0, str(SOURCE / "tests" / "devnet"))
-from net import SHARED, STAGGER, need_stagger, skip
+from tests.package.scratch import SOURCE
+from tests.package.test_update_from_release import build_release
+from tests.support.net import SHARED, STAGGER, need_stagger, skip
 
 COMPARE = SHARED / "released" / "compare"
 PATIENCE_S = 3600
@@ -98,6 +96,8 @@ def run_comparison(comparison: Comparison, release: Path, folder: Path) -> list[
     words = re.sub("|".join(places), lambda name: str(places[name[0]]), comparison.words).split()
     shell = ["bash"] if words[0].endswith(".sh") else [sys.executable, "-B"]
     environment = {**os.environ, "OLD_TESTS": str(release / "source/tests"), "NEW_TESTS": str(SOURCE / "tests"), "TMPDIR": str(folder)}
+    if words[0] == "setup.py":  # it imports test_setup and cli_case by their bare names
+        environment["PYTHONPATH"] = os.pathsep.join(str(SOURCE / part) for part in ("", "tests/cli", "tests/support"))
     with subprocess.Popen(["./ns", *shell, *words], cwd=COMPARE, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True) as process:
         signal.signal(signal.SIGTERM, lambda *_: process.kill())  # and the namespace with it
@@ -121,7 +121,7 @@ def main() -> None:
             wrong = run_comparison(COMPARISONS[name], release, release / name)
             print(f"{name}: {len(wrong)} faults", *wrong, sep="\n    ", flush=True)
             if wrong:
-                print(f"    again: STAGGER={STAGGER} python3 -B {__file__} {commit} {name}")
+                print(f"    again: STAGGER={STAGGER} python3 -m tests.package.compared {commit} {name}")
             bad += len(wrong)
     sys.exit(1 if bad else 0)
 

@@ -16,13 +16,11 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 from unittest import SkipTest
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "devnet"))
-from net import poll
+from tests.support.net import poll
 
 SOURCES = [path for path in map(Path, ("/etc/apt/sources.list.d/debian.sources", "/etc/apt/sources.list"))
            if path.exists() and path.read_text().strip()]

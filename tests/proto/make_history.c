@@ -1,4 +1,4 @@
-/* Makes up a network's history (tests/proto/made_chain.h) for tests/history_server.py and the benchmark:
+/* Makes up a network's history (tests/proto/made_chain.h) for tests/support/history_server.py and the benchmark:
  *
  *     make_history --history FILE --trace FILE [--chain kira|dcl] [--seed N] [--blocks N] [--first N] [--validators N]
  *                  [--late N] [--busy N] [--fork HEIGHT] [--reference BLOCKS] [--unequal] [--no-epochs]

@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 #include "tests/proto/genesis_text.h"
 
 #define ROOM 128

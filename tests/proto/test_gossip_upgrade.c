@@ -11,7 +11,7 @@
 
 #include "proto/gossip/internal.h"
 #include "proto/gossip/statement.h"
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 #include "tests/proto/gossip_world.h"
 
 #define MANY 400

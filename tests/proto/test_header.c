@@ -12,7 +12,7 @@
 #include "proto/base/encoding.h"
 #include "proto/base/merkle.h"
 #include "proto/message/wire.h"
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 #include "tests/proto/light_world.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 #include "tests/proto/tx_text.h"
 
 /* --- a small writer of protobuf, with which anything can be said --- */

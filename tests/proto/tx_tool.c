@@ -1,4 +1,4 @@
-/* Builds and reads transactions for tests/tx_vectors.py: one JSON request a line on standard input, one JSON
+/* Builds and reads transactions for tests/reference/tx_vectors.py: one JSON request a line on standard input, one JSON
  * answer a line on standard output.
  *
  *     {"action":"pause","chain":"kira","key":"64 hex digits","chain_id":"localnet-1",...}

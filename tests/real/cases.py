@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """What a network of KIRA does, case by case, as three players tell it: the simulator's chain model, `stagger devnet`
 and real nodes. They have to say the same, field by field, but for what DIFFERENCES gives a reason for; and the table of all
 answers has to be cases.tsv.
 
-    STAGGER=build/dev/stagger python3 tests/real/cases.py MODEL_TOOL [WORLD...] [--update] [--at-once N]
+    STAGGER=build/dev/stagger python3 -m tests.real.cases MODEL_TOOL [WORLD...] [--update] [--at-once N]
 
 The cases of a world follow one another on one network. Steps are those of script.py.
 """
@@ -15,16 +14,15 @@ import traceback
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent), str(HERE.parent / "devnet")]
-from app_history import Pipe  # noqa: E402
-from jobs import results  # noqa: E402
-from live import OnChain, OnDevnet  # noqa: E402
-from net import Devnet, need_stagger  # noqa: E402
-from network import RealNet  # noqa: E402
-from page import PLAYERS, differs, page  # noqa: E402
-from peers import peer  # noqa: E402
-from players import Model  # noqa: E402
-from script import read  # noqa: E402
+from tests.reference.app_history import Pipe
+from tests.real.jobs import results
+from tests.real.live import OnChain, OnDevnet
+from tests.support.net import Devnet, need_stagger
+from tests.real.network import RealNet
+from tests.real.page import PLAYERS, differs, page
+from tests.real.peers import peer
+from tests.real.players import Model
+from tests.real.script import read
 
 PACE = ("--block-time", "250ms", "--timeout-propose", "500ms")
 TIMES = ("--proposal-time", "3s", "--enactment-time", "1s")

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """The project's RPC client, its readers, and its verifier of headers and commits against live nodes of CometBFT 0.37, 0.38
 and 1.0: a set that changes, pages of it, a node that is away, transactions; then a reply with one character altered.
 
-    FEED_TOOL=build/dev/tests/feed_tool REPLY_TOOL=build/dev/tests/reply_tool python3 tests/real/cometbft.py
+    FEED_TOOL=build/dev/tests/feed_tool REPLY_TOOL=build/dev/tests/reply_tool python3 -m tests.real.cometbft
         [--version 0.38]... [--seed S] [--cases N]
 
 Four nodes run CometBFT's own key-value store. Beside them stand GHOSTS validators that have hardly any power and never
@@ -16,16 +15,12 @@ import os
 import random
 import secrets
 import subprocess
-import sys
 import tempfile
 import time
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "devnet")]
-from net import poll, skip  # noqa: E402
-from network import RealNet, set_values  # noqa: E402
-from verify import BOUND, Proxy, altered, leaves, put  # noqa: E402
+from tests.support.net import poll, skip
+from tests.real.network import RealNet, set_values
+from tests.devnet.verify import BOUND, Proxy, altered, leaves, put
 
 VERSIONS = ("0.37", "0.38", "1.0")
 POWERS, GHOSTS = (3000, 1000, 1000, 1000), 101  # two of the small ones may be away

@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """Takes four real dcld nodes through two upgrades, 1.5.0 to 1.5.2 to 1.6.0, on hosts laid out as by DCL's Ansible role. There a
 pre-upgrade script records the running upgrade in a file, and refuses a new one until that record is cleared. Two hosts run an
 agent; two run cosmovisor under a script that clears the record. At the end one agent's host returns to those scripts, which must
 undo nothing.
 
-    STAGGER=build/dev/stagger STAGGER_DCLD=FOLDER python3 tests/real/dcl.py        FOLDER/v1.5.0/dcld, and likewise the others
+    STAGGER=build/dev/stagger STAGGER_DCLD=FOLDER python3 -m tests.real.dcl        FOLDER/v1.5.0/dcld, and likewise the others
 
 The programs are built in a clone of github.com/zigbee-alliance/distributed-compliance-ledger, since no module can be had of the older ones:
 
@@ -20,16 +19,14 @@ import subprocess
 import sys
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet"), str(HERE.parent / "devnet"), str(HERE.parent)]
-from fleet import Fleet
-from net import STAGGER, dies_with_me, need_stagger, poll
-from network import HOST, RealNet, set_values
-from peers import SKIP, peer
-from place import Place, own_world
-from sdk_fleet import SimHost
-from test_runtime_preupgrade import NOTE, NOTING
-from test_upgrade_script import STARTING, write_executable
+from tests.agent.test_upgrade_script import STARTING, write_executable
+from tests.fleet.fleet import Fleet
+from tests.fleet.place import Place, own_world
+from tests.real.network import HOST, RealNet, set_values
+from tests.real.peers import SKIP, peer
+from tests.real.sdk_fleet import SimHost
+from tests.runtime.test_runtime_preupgrade import NOTE, NOTING
+from tests.support.net import STAGGER, dies_with_me, need_stagger, poll
 
 VERSIONS = ("v1.5.0", "v1.5.2", "v1.6.0")
 PROGRAMS = Path(os.environ.get("STAGGER_DCLD", "/nonexistent"))

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Compares the forecasts of `stagger sim` with real upgrades, on simd and sekaid nodes and on devnets, and writes forecast.tsv.
 
-    STAGGER=build/dev/stagger python3 tests/real/forecast.py                all, half an hour on a machine that is idle
-    STAGGER=build/dev/stagger python3 tests/real/forecast.py NAME...        some; the other rows of the table stay
+    STAGGER=build/dev/stagger python3 -m tests.real.forecast                all, half an hour on a machine that is idle
+    STAGGER=build/dev/stagger python3 -m tests.real.forecast NAME...        some; the other rows of the table stay
 
 The networks run one after another. One validator restarts alone, to measure the restart time; then a range of blocks without
 downtime is saved, and `stagger sim --replay SAVED --reboot TIME` makes the forecast from it. Only then all restart, and
@@ -24,14 +23,13 @@ from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet"), str(HERE.parent / "devnet")]
-import open as open_draw
-from fleet import Fleet
-from net import STAGGER, Devnet, need_stagger, poll
-from network import RealNet
-from peers import peer
-from place import Place, own_world
-from real_fleet import RealFleet
+from tests.fleet.fleet import Fleet
+from tests.fleet.place import Place, own_world
+from tests.real import open as open_draw
+from tests.real.network import RealNet
+from tests.real.peers import peer
+from tests.real.real_fleet import RealFleet
+from tests.support.net import STAGGER, Devnet, need_stagger, poll
 
 TABLE = HERE / "forecast.tsv"
 QUIET = 30  # blocks from which the forecast is made

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Tests that agents take seven real sekaid validators through an upgrade that halts the chain, with no operator present. The
 result is read from the blocks.
 
-    STAGGER=build/dev/stagger python3 tests/real/fork.py [STORY] [--kills N] [--seed S]
+    STAGGER=build/dev/stagger python3 -m tests.real.fork [STORY] [--kills N] [--seed S]
 
     fork     the state becomes the next genesis, under a new chain id; then under the same one; then for a program that does not
              start, after which the chain of before goes on
@@ -15,13 +14,10 @@ import argparse
 import json
 import random
 import re
-import sys
 import time
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "fleet"), str(HERE)]
-from fork import (
+from tests.fleet.fork import (
     TRIAL,
     ForkFleet,
     ForkHost,
@@ -30,11 +26,11 @@ from fork import (
     kill_at_random,
     wait_for_open_mempools,
 )
-from net import GONE, ask, need_stagger, poll
-from network import RealNet
-from peers import HANDLER, peer
-from place import Place, own_world
-from public_state import PublicNet
+from tests.fleet.place import Place, own_world
+from tests.real.network import RealNet
+from tests.real.peers import HANDLER, peer
+from tests.real.public_state import PublicNet
+from tests.support.net import GONE, ask, need_stagger, poll
 
 VALIDATORS = 7
 ROUNDS_S = 15  # two rounds without a proposer: blocks are so fast here that one node leaves before the last has returned

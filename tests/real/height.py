@@ -1,24 +1,19 @@
-#!/usr/bin/env python3
 """Takes four real Cosmos SDK nodes through the upgrade from 0.45 to 0.46. Each node's agent does what cosmovisor does: backup,
 switch, start. Agents and nodes are killed around the upgrade height.
 
-    STAGGER=build/dev/stagger python3 tests/real/height.py [--seed S] [--kills N]
+    STAGGER=build/dev/stagger python3 -m tests.real.height [--seed S] [--kills N]
 """
 import argparse
 import os
 import random
 import subprocess
-import sys
 import time
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet")]
-from fleet import Refusal
-from net import need_stagger, poll
-from peers import peer
-from place import Place, own_world
-from sdk_fleet import NEW, OLD, UPGRADE, SimFleet, kill_around_height
+from tests.fleet.fleet import Refusal
+from tests.fleet.place import Place, own_world
+from tests.real.peers import peer
+from tests.real.sdk_fleet import NEW, OLD, UPGRADE, SimFleet, kill_around_height
+from tests.support.net import need_stagger, poll
 
 VALIDATORS = 4
 RUINED = "unique constraint violation"  # what 0.46 logs at its start if it was killed while it committed the upgrade's block

@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """Random histories: membership transactions of random validators in random blocks of a real network, nodes stopped and
 started, pairs that kill the chain included. Its blocks go through the devnet's application and the simulator's chain
 model, which must agree with it block by block. A history that shows a difference is played again in smaller ones.
 
-    STAGGER=build/dev/stagger python3 tests/real/histories.py APP_TOOL MODEL_TOOL [--seed N] [--count N] [--play STEPS]
+    STAGGER=build/dev/stagger python3 -m tests.real.histories APP_TOOL MODEL_TOOL [--seed N] [--count N] [--play STEPS]
 
 Steps are those of script.py. $HISTORY_SEED is --seed; without it every commit has seeds of its own.
 """
@@ -12,18 +11,15 @@ import os
 import random
 import sys
 import time
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent)]
-from fresh_seeds import commit, first_seed  # noqa: E402
-from jobs import results  # noqa: E402
-from network import RealNet  # noqa: E402
-from net import PATIENCE_S, Refused, need_stagger  # noqa: E402
-from peers import peer  # noqa: E402
-from replay import Blocks, death_of, first_difference  # noqa: E402
-from script import read, write  # noqa: E402
-from wire import Account, account_of, broadcast, submit_upgrade, vote  # noqa: E402
+from tests.scenarios.fresh_seeds import commit, first_seed
+from tests.real.jobs import results
+from tests.real.network import RealNet
+from tests.support.net import PATIENCE_S, Refused, need_stagger
+from tests.real.peers import peer
+from tests.real.replay import Blocks, death_of, first_difference
+from tests.real.script import read, write
+from tests.support.wire import Account, account_of, broadcast, submit_upgrade, vote
 
 # INACTIVE after 2 + 4 misses, and back again after a second.
 PROPERTIES = {"min_validators": 2, "mischance_confidence": 2, "max_mischance": 3, "downtime_inactive_duration": 1,
@@ -211,7 +207,7 @@ def check(name, count, steps, tools, wrong=None):
     if found:
         print(f"{told}{found}\nsmaller ones:", flush=True)
         steps, found = shrink(count, steps, tools, found)
-        return (f"{found}\n\npython3 tests/real/histories.py {' '.join(tools)} --validators {count} --play "
+        return (f"{found}\n\npython3 -m tests.real.histories {' '.join(tools)} --validators {count} --play "
                 f"'{write(steps)}'")
     return None
 

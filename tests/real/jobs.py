@@ -1,11 +1,8 @@
 """Networks side by side: each job in a process of its own, since a network ends with the process that made it."""
 import os
-import sys
 from concurrent.futures import ProcessPoolExecutor
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "devnet"))
-from net import dies_with_me  # noqa: E402
+from tests.support.net import dies_with_me
 
 
 def run(job, words):

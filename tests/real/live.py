@@ -2,17 +2,13 @@
 import json
 import re
 import subprocess
-import sys
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "devnet")]
-from lines import after_block, block_txs  # noqa: E402
-from net import PATIENCE_S, Refused, poll  # noqa: E402
-from players import COMMANDS, Player, code_text, end_text, listed, rank_text, status_text  # noqa: E402
-from replay import death_of  # noqa: E402
-from table_kira import first_at, planned  # noqa: E402
-from wire import Account, broadcast, hash_of, min_validators_of, plan_of, record_of, set_property, signing_of, vote  # noqa: E402
+from tests.devnet.lines import after_block, block_txs
+from tests.support.net import PATIENCE_S, Refused, poll
+from tests.real.players import COMMANDS, Player, code_text, end_text, listed, rank_text, status_text
+from tests.real.replay import death_of
+from tests.devnet.table_kira import first_at, planned
+from tests.support.wire import Account, broadcast, hash_of, min_validators_of, plan_of, record_of, set_property, signing_of, vote
 
 TRIES = 20  # at a moment between two blocks
 BLOCKS_TO_WAIT = 5

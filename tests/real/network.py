@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 """A network of real sekaid validators on loopback, in one folder, made and ready in seconds.
 
-    with RealNet("kira", 7, "--block-time", "1s") as net:       # as Devnet of tests/devnet/net.py, and asked the same
+    with RealNet("kira", 7, "--block-time", "1s") as net:       # as Devnet of tests/support/net.py, and asked the same
         net.wait_height(5)
         net.stop_node(3); net.start_node(3)
 
-    python3 tests/real/network.py --validators 7 [--dir DIR]        stays in front; Ctrl-C ends and removes it
+    python3 -m tests.real.network --validators 7 [--dir DIR]        stays in front; Ctrl-C ends and removes it
 
 DIR is shaped as `stagger devnet` makes it: devnet.json, agents/N.conf for --config, node/N/account.key, and
 node/N/priv_validator_key.json; node/N is the home of node N. With --external-nodes nodes are whoever runs
@@ -30,10 +29,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "devnet")]
-from net import Devnet, claim_ports, dies_with_me, poll  # noqa: E402
-from peers import peer  # noqa: E402
+from tests.support.net import Devnet, claim_ports, dies_with_me, poll
+from tests.real.peers import peer
 
 HOST = "127.0.0.1"
 P2P_PORT = 25  # of a network's hundred ports: RPC from the first on, p2p from here on

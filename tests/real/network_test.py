@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """The network of real nodes makes blocks, is asked like a devnet, and nothing of it outlives its script.
 
-    STAGGER=build/dev/stagger python3 tests/real/network_test.py
+    STAGGER=build/dev/stagger python3 -m tests.real.network_test
 """
 import json
 import signal
@@ -12,10 +11,9 @@ import unittest
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-from network import RealNet  # noqa: E402
-from net import STAGGER, need_stagger, poll  # noqa: E402
-from peers import peer  # noqa: E402
+from tests.real.network import RealNet
+from tests.support.net import STAGGER, need_stagger, poll
+from tests.real.peers import peer
 
 
 def naming(folder):

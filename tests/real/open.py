@@ -1,26 +1,22 @@
-#!/usr/bin/env python3
 """Tests turns on a real Cosmos SDK chain that cannot pause validators. Powers are unequal, and all or some nodes have an agent.
 Each node restarts in its turn while agents and nodes are killed. The result is read from the blocks and from the chain's state.
 
-    STAGGER=build/dev/stagger python3 tests/real/open.py [--sdk 0.46|0.50] [--agents N] [--kills N] [--seed S]
+    STAGGER=build/dev/stagger python3 -m tests.real.open [--sdk 0.46|0.50] [--agents N] [--kills N] [--seed S]
 """
 import argparse
 import os
 import random
 import signal
 import subprocess
-import sys
 import time
 from pathlib import Path
 from typing import Any
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet")]
-from fleet import Refusal
-from net import need_stagger, poll
-from peers import peer
-from place import Place, own_world
-from sdk_fleet import SimFleet, SimHost, SimNet
+from tests.fleet.fleet import Refusal
+from tests.fleet.place import Place, own_world
+from tests.real.peers import peer
+from tests.real.sdk_fleet import SimFleet, SimHost, SimNet
+from tests.support.net import need_stagger, poll
 
 STAKES = (16, 15, 15, 14, 14, 13, 13)  # of 100: any two of them are less than a third
 FIRST_DRAW = 512  # blocks that the agents need to measure a new chain's block time

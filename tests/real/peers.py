@@ -2,8 +2,8 @@
 """The real programs that tests of label `real` run: each built from the module in peers/NAME, whose go.mod and go.sum
 say to the last byte what it is made of. Versions of CometBFT exclude each other, so each has a module of its own.
 
-    python3 tests/real/peers.py [NAME...]       builds what is missing; `cmake --build BUILD --target peers` is the same
-    python3 tests/real/peers.py --where NAME    the path of its program
+    python3 -m tests.real.peers [NAME...]       builds what is missing; `cmake --build BUILD --target peers` is the same
+    python3 -m tests.real.peers --where NAME    the path of its program
 
 A build goes into $STAGGER_PEERS/NAME-VERSION, by default ~/.cache/stagger/peers/NAME-VERSION, and is made again only
 when the module's files change. Exit status 77: there is no Go, or one that is too old for the module.

@@ -12,14 +12,10 @@ model here, and live networks in live.py.
     lacks              why this player has nothing that the steps are about; then there is nothing else
 """
 import re
-import sys
 import time
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent)]
-from app_history import Pipe  # noqa: E402
-from replay import death_of  # noqa: E402
+from tests.reference.app_history import Pipe
+from tests.real.replay import death_of
 
 COMMANDS = dict.fromkeys(("export", "genesis", "found"), "has not sekaid's command line")
 

@@ -1,21 +1,17 @@
-#!/usr/bin/env python3
 """A node that is killed after a block, and started again in time to propose the next one, forgets votes: of a commit it
 knows only the two thirds that it went on with, so that others seem to have missed the block. The judge of the fleets
 excuses them, with the proposer's fault and not without.
 
-    STAGGER=build/dev/stagger python3 tests/real/proposer.py
+    STAGGER=build/dev/stagger python3 -m tests.real.proposer
 """
 import collections
 import signal
-import sys
 import time
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parent.parent / part) for part in ("real", "fleet")]
-from network import RealNet  # noqa: E402
-from net import need_stagger, poll  # noqa: E402
-from peers import peer  # noqa: E402
-import judge  # noqa: E402
+from tests.real.network import RealNet
+from tests.support.net import need_stagger, poll
+from tests.real.peers import peer
+from tests.fleet import judge
 
 COUNT = 4  # of which three suffice
 ATTEMPTS = 30  # most of them show it

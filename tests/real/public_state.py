@@ -10,9 +10,9 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from bech32 import bech32, bech32_bytes
-from net import SHARED, STAGGER
-from network import UKEX, RealNet
+from tests.real.network import UKEX, RealNet
+from tests.support.bech32 import bech32, bech32_bytes
+from tests.support.net import SHARED, STAGGER
 
 STATE = SHARED / "data" / "testnet-9-genesis.json"
 MAY_PROPOSE, MAY_VOTE = 28, 29

@@ -1,12 +1,8 @@
 """A fleet of tests/fleet whose nodes are real sekaid."""
-import sys
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet")]
-from fleet import Fleet, Host  # noqa: E402
-from net import GONE, ask  # noqa: E402
-from network import RealNet  # noqa: E402
+from tests.fleet.fleet import Fleet, Host
+from tests.support.net import GONE, ask
+from tests.real.network import RealNet
 
 
 class RealHost(Host):

@@ -1,22 +1,18 @@
-#!/usr/bin/env python3
 """Real sekaid validators, an agent each with real gossip, cosmovisor's tree: every node is rebooted into another version
 in turn, and the network does not notice. Judged from the real blocks alone (tests/fleet/judge.py), the permits computed
 once more by `stagger turns` from another node's blocks.
 
-    STAGGER=build/dev/stagger python3 tests/real/reboot.py [--validators N] [--block-time TIME]
+    STAGGER=build/dev/stagger python3 -m tests.real.reboot [--validators N] [--block-time TIME]
 """
 import argparse
 import collections
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from real_fleet import RealFleet  # noqa: E402
-from judge import judge_fleet  # noqa: E402
-from net import need_stagger  # noqa: E402
-from peers import peer  # noqa: E402
-from place import Place, own_world  # noqa: E402
+from tests.real.real_fleet import RealFleet
+from tests.fleet.judge import judge_fleet
+from tests.support.net import need_stagger
+from tests.real.peers import peer
+from tests.fleet.place import Place, own_world
 
 VERSION = "v2"
 

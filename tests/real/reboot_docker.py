@@ -1,18 +1,14 @@
-#!/usr/bin/env python3
 """The same with containers (reboot.py): each node is one of a dockerd of the test's own, on the host's network and with its
 home on the host. Its image holds sekaid and nothing else; the agents replace it by the next one in turn.
 
-    STAGGER=build/dev/stagger python3 tests/real/reboot_docker.py [--validators N] [--block-time TIME]
+    STAGGER=build/dev/stagger python3 -m tests.real.reboot_docker [--validators N] [--block-time TIME]
 """
-import sys
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent)]
-from docker_engine import Engine, Missing  # noqa: E402
-from real_fleet import RealFleet, RealHost  # noqa: E402
-from net import skip  # noqa: E402
-from reboot import main  # noqa: E402
+from tests.support.docker_engine import Engine, Missing
+from tests.real.real_fleet import RealFleet, RealHost
+from tests.support.net import skip
+from tests.real.reboot import main
 
 IMAGE = 'FROM scratch\nCOPY sekaid /\nENTRYPOINT ["/sekaid", "start", "--moniker", "{}"]\n'
 

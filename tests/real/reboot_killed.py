@@ -1,16 +1,12 @@
-#!/usr/bin/env python3
 """Real sekaid validators that upgrade again and again while every few seconds an agent and a node are killed at random
 moments, and some stand still; what must be true then is told in tests/fleet/kills.py.
 
-    STAGGER=build/dev/stagger python3 tests/real/reboot_killed.py [--seed S] [--kills N] [--faults N] [--validators N]
+    STAGGER=build/dev/stagger python3 -m tests.real.reboot_killed [--seed S] [--kills N] [--faults N] [--validators N]
 """
-import sys
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parent)]
-from real_fleet import RealFleet  # noqa: E402
-import kills as fleet_kills  # noqa: E402
-from peers import peer  # noqa: E402
+from tests.real.real_fleet import RealFleet
+from tests.fleet import kills as fleet_kills
+from tests.real.peers import peer
 
 if __name__ == "__main__":
     peer("sekaid")

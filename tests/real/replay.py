@@ -2,15 +2,11 @@
 each block what the network said, and to keep of each validator what it keeps."""
 import base64
 import re
-import sys
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent), str(HERE.parent / "devnet")]
-from app_history import History, Pipe, difference, expected  # noqa: E402
-from bech32 import bech32  # noqa: E402
-from protobuf import field, fields  # noqa: E402
-from wire import Account, account_of, balance_of, blob, number, plan_of, query, text  # noqa: E402
+from tests.reference.app_history import History, Pipe, difference, expected
+from tests.support.bech32 import bech32
+from tests.support.protobuf import field, fields
+from tests.support.wire import Account, account_of, balance_of, blob, number, plan_of, query, text
 
 PROPOSE, VOTE = "/kira.gov.MsgSubmitProposal", "/kira.gov.MsgVoteProposal"
 KINDS = {"/kira.slashing.MsgPause": "pause", "/kira.slashing.MsgUnpause": "unpause",

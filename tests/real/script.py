@@ -11,11 +11,8 @@
     soft 0 1 2; hard 0 1 2      an upgrade with these YES votes, until the first block at its time
 """
 import re
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "devnet"))
-from wire import activate, claim, coins_to_self, pause, set_properties, unpause  # noqa: E402
+from tests.support.wire import activate, claim, coins_to_self, pause, set_properties, unpause
 
 MESSAGES = {"pause": pause, "unpause": unpause, "activate": activate, "claim": claim, "set": set_properties, "send": coins_to_self}
 FEES = {"activate": 1000}

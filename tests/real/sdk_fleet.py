@@ -4,17 +4,14 @@ Its agents know the chain by its blocks, set and plan only (chain.kind = cosmos)
 """
 import json
 import signal
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet")]
-from fleet import Fleet, Host
-from net import poll
-from network import HOST, RealNet, set_values
-from peers import peer
+from tests.fleet.fleet import Fleet, Host
+from tests.real.network import HOST, RealNet, set_values
+from tests.real.peers import peer
+from tests.support.net import poll
 
 UPGRADE = "v045-to-v046"  # the name that simd has a handler for
 OLD, NEW = "0.45.16", "0.46.16"

@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """Takes one real network through the upgrade from Cosmos SDK 0.45 to 0.46, with a different supervisor on each node: an agent,
 cosmovisor 1.5.0, an operator's shell script, and none. The first three continue the chain; the fourth joins later. All must end
 with the same blocks.
 
-    STAGGER=build/dev/stagger python3 tests/real/supervisors.py [--seed S] [--kills N]
+    STAGGER=build/dev/stagger python3 -m tests.real.supervisors [--seed S] [--kills N]
 
 The kills are of the agent and its node: the other supervisors are not ours.
 """
@@ -15,17 +14,20 @@ import os
 import random
 import signal
 import subprocess
-import sys
 import time
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "fleet"), str(HERE.parent / "devnet")]
-from net import dies_with_me, need_stagger, poll
-from network import set_values
-from peers import peer
-from place import Place, own_world
-from sdk_fleet import NEW, OLD, UPGRADE, SimFleet, SimHost, kill_around_height
+from tests.fleet.place import Place, own_world
+from tests.real.network import set_values
+from tests.real.peers import peer
+from tests.real.sdk_fleet import (
+    NEW,
+    OLD,
+    UPGRADE,
+    SimFleet,
+    SimHost,
+    kill_around_height,
+)
+from tests.support.net import dies_with_me, need_stagger, poll
 
 INFO = json.dumps({"binaries": {"linux/amd64": f"https://example.org/simd?checksum=sha256:{'0' * 64}"}})
 # An operator's upgrade script. Arguments: the home, the plan's name, and the command that backs up the data.

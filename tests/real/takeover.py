@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """cosmovisor 1.5.0 and stagger run the same homes of real sekaid validators, one after the other, in both directions;
 and a backup that a turn made is put back.
 
-    STAGGER=build/dev/stagger python3 tests/real/takeover.py
+    STAGGER=build/dev/stagger python3 -m tests.real.takeover
 
     validator 0   cosmovisor makes the tree, runs the node and upgrades it to v2; an agent takes it over, and a turn
                   installs v3; cosmovisor runs v3 and does not go back to the v2 of the chain's last plan; the backup of
@@ -17,15 +16,12 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from real_fleet import RealFleet, RealHost  # noqa: E402
-from net import STAGGER, dies_with_me, need_stagger, poll  # noqa: E402
-from peers import peer  # noqa: E402
-from place import Place, own_world  # noqa: E402
+from tests.real.real_fleet import RealFleet, RealHost
+from tests.support.net import STAGGER, dies_with_me, need_stagger, poll
+from tests.real.peers import peer
+from tests.fleet.place import Place, own_world
 
 NAME = "node"
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Soft upgrades of real sekaid validators: proposed and voted upon with `stagger tx`, and an agent beside each validator that
 reboots its node before the time has come.
 
@@ -12,7 +11,7 @@ Meanwhile agents die at random moments, and are started again.
 
 Judged from the blocks, and from what the chain keeps of validators and plans.
 
-    STAGGER=build/dev/stagger python3 tests/real/upgrade.py [--block-time TIME] [--kills N] [--seed S]
+    STAGGER=build/dev/stagger python3 -m tests.real.upgrade [--block-time TIME] [--kills N] [--seed S]
 """
 import argparse
 import json
@@ -20,18 +19,15 @@ import random
 import re
 import shlex
 import subprocess
-import sys
 import threading
 import time
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parent)]
-from real_fleet import RealFleet  # noqa: E402
-from judge import judge_fleet, unix  # noqa: E402
-from net import STAGGER, need_stagger, poll  # noqa: E402
-from peers import peer  # noqa: E402
-from place import Place, own_world  # noqa: E402
-from wire import Account, plan_of, record_of, vote  # noqa: E402
+from tests.real.real_fleet import RealFleet
+from tests.fleet.judge import judge_fleet, unix
+from tests.support.net import STAGGER, need_stagger, poll
+from tests.real.peers import peer
+from tests.fleet.place import Place, own_world
+from tests.support.wire import Account, plan_of, record_of, vote
 
 VALIDATORS, SILENT, LATE = 7, 6, 5
 VERSION = "v2"

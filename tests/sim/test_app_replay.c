@@ -1,7 +1,7 @@
 /* Replicas of the devnet's application: fed with the same blocks, they have the same hash after each. Blocks are
  * drawn at random, most of what is in them is nonsense, and what the chain refuses as a whole must leave no trace. */
 #include "sim/devnet/internal.h"
-#include "tests/effort.h"
+#include "tests/support/effort.h"
 #include "tests/sim/app_world.h"
 
 #include <unistd.h>

@@ -1,4 +1,4 @@
-/* The data that a result page gets. What its script makes of them is looked at by tests/test_sim_page.py. */
+/* The data that a result page gets. What its script makes of them is looked at by tests/scenarios/test_sim_page.py. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-// Command faulty is simd with a fault, for tests/real/patches.py. The name of its version's folder in cosmovisor/upgrades selects
+// Command faulty is simd with a fault, for tests/real/test_patches.py. The name of its version's folder in cosmovisor/upgrades selects
 // the fault; under any other name it is a good patch.
 package main
 

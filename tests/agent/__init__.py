@@ -1,0 +1,1 @@
+"""Tests of a running agent, and of its feed, gossip and chain driver."""

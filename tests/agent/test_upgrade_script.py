@@ -1,0 +1,422 @@
+"""Tests a DCL host whose pre-upgrade script keeps its own record. The script's refusal is quoted; two upgrades succeed; and after
+the return to cosmovisor that `stagger setup` prints, the start script finds nothing to undo.
+
+    STAGGER=build/dev/stagger python3 -m tests.agent.test_upgrade_script
+
+The chain makes a block for each transaction alone, so every height comes when the test wants it to.
+"""
+import contextlib
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import time
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.cli.test_setup import Host
+from tests.runtime.test_runtime_preupgrade import NOTE, NOTING
+from tests.support.agent_case import Agent
+from tests.support.net import STAGGER, Devnet, Refused, need_stagger, poll
+from tests.support.wire import Account, upgrade
+
+VERSIONS = ("1.5.2", "v1.6.0", "v1.7.0")
+# Acts like DCL's start script: an upgrade that is still recorded as running has failed, and is rolled back.
+STARTING = """#!/bin/sh
+cd "$DAEMON_HOME/cosmovisor"
+if grep -q '^UPGRADE_IS_RUNNING=1$' upgrade.info; then
+    ln -sfn "$(sed -n 's/^PREV_DCLD_PATH=//p' upgrade.info)" current
+    cosmovisor run start --unsafe-skip-upgrades "$(sed -n 's/^UPGRADE_HEIGHT=//p' upgrade.info)"
+else
+    cosmovisor run start
+fi
+"""
+
+
+def write_executable(path: Path, text: str) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+
+
+class Script(Host):  # type: ignore[misc]
+    def setUp(self) -> None:
+        super().setUp()
+        self.net = self.enterContext(Devnet("dcl", 1, "--external-nodes", "--block-time", "100ms"))
+        self.dcl = self.net.home_of(0)
+        self.tree, self.account = self.dcl / "cosmovisor", Account(self.net, 0)
+        for version in VERSIONS:
+            folder = self.tree / (f"upgrades/{version}" if version != VERSIONS[0] else "genesis") / "bin"
+            folder.mkdir(parents=True)
+            self.net.hand("program", str(folder / "dcld"), "--software", version)
+        write_executable(self.tree / "before.sh", NOTING.replace("\n", "\nif [ -e veto ]; then printf '%s' 'no room on /mnt'; exit 1; fi\n", 1))
+        write_executable(self.tree / "start.sh", STARTING)
+        write_executable(self.tree / NOTE, "UPGRADE_PLAN=v1.5.2\nPREV_DCLD_PATH=/nowhere\nUPGRADE_HEIGHT=1\nUPGRADE_IS_RUNNING=1\n")
+        self.variables = {"DAEMON_HOME": str(self.dcl), "DAEMON_NAME": "dcld", "COSMOVISOR_CUSTOM_PREUPGRADE": "before.sh"}
+        self.news = self.dcl / "news"
+        self.news.touch()
+        tell = f"""sh -c 'echo "$STAGGER_NEWS_LEVEL $STAGGER_NEWS_TEXT" >>{self.news}'"""
+        self.agent = self.enterContext(Agent(self.net, 0, {
+            "runtime.driver": "process", "process.args": f"start --home {self.dcl}", "notify.command": tell}, env=self.variables))
+        self.agent.start()
+        self.net.wait_height(1)
+
+    def plan(self, name: str, ahead: int) -> int:
+        """Schedules an upgrade `ahead` blocks from now, and returns its height."""
+        height = self.net.height() + ahead
+
+        def try_to_submit() -> str | None:
+            sent = self.account.send(upgrade(self.account, "submit", name, height))
+            return None if sent["code"] else str(sent["hash"])  # an earlier transaction might still change the account's sequence
+        found = self.net.wait_tx(poll(try_to_submit, f"the plan {name} is taken"))
+        self.assertEqual(found["tx_result"]["code"], 0, found)
+        return height
+
+    def reach(self, height: int) -> None:
+        """Sends transactions without effect until the chain has this height. Also returns if the node is down, as at a plan's
+        height it is stopped at once."""
+        def advance_one_block() -> bool:
+            status = self.net.answers(0)
+            if status and int(status["sync_info"]["latest_block_height"]) < height:
+                with contextlib.suppress(Refused):  # the one before still waits for its block
+                    self.account.send(upgrade(self.account, "reject", "nothing"))
+                return False
+            return True
+        poll(advance_one_block, f"block {height} comes")
+
+    def runs(self, version: str) -> None:
+        """Waits until the node reports this version."""
+        self.agent.asked(lambda: self.net.call(0, "abci_info")["response"]["version"] == version, f"the node runs {version}")
+
+    def told(self, **wanted: Any) -> str:
+        """Waits until the status of the upgrade has these values, and returns its text."""
+        status = self.agent.until(lambda s: s.get("upgrade") and wanted.items() <= s["upgrade"].items(), f"of the upgrade {wanted}")
+        return str(status["upgrade"]["text"])
+
+    def way_back(self) -> str:
+        """Returns the commands that `setup` prints for returning this host to its old unit."""
+        shutil.copytree(self.dcl, self.root / str(self.dcl)[1:], symlinks=True)
+        self.put("etc/systemd/system.conf.d/cosmovisor.conf", "[Manager]\nDefaultEnvironment=" +
+                 " ".join(f"{name}={value}" for name, value in self.variables.items()) + "\n")
+        self.unit("cosmovisor.service", f"[Service]\nExecStart={self.tree}/start.sh\n")
+        key = self.net.dir / self.net.public["validators"][0]["key_file"]
+        said = self.succeeds(self.words("--yes", "--import", str(key))).out
+        lines = said.partition("To return to the old unit")[2].splitlines()
+        return "\n".join(lines[2:lines.index("", 2)])
+
+    def go_back(self) -> None:
+        """Runs those commands with a mock systemctl that knows only the agent and the old unit."""
+        hands = self.root / "hands"
+        write_executable(hands / "cosmovisor", f'#!/bin/sh\nshift\nexec {self.tree}/current/bin/dcld "$@" --home {self.dcl}\n')
+        write_executable(hands / "systemctl", f"""#!/bin/sh
+case "$*" in
+"disable --now stagger") kill {self.agent.process.pid}; while kill -0 {self.agent.process.pid} 2>&-; do sleep 0.1; done ;;
+"enable --now cosmovisor.service") setsid {self.tree}/start.sh >{hands}/log 2>&1 & echo $! >{hands}/pid ;;
+*) echo "$*"; exit 9 ;;
+esac
+""")
+        typed = subprocess.Popen(["bash", "-ec", self.way_back()],
+                                 env={**os.environ, **self.variables, "PATH": f"{hands}:{os.environ['PATH']}"})
+        self.assertEqual(self.agent.process.wait(), 0)
+        self.agent.process = None
+        self.assertEqual(typed.wait(), 0)
+        self.addCleanup(lambda: os.killpg(int((hands / "pid").read_text()), signal.SIGKILL))
+
+    def test_dcls_hosts(self) -> None:
+        (self.tree / "before.sh").rename(self.tree / "moved.sh")
+        height = self.plan("v1.6.0", 8)
+        self.agent.kill()
+        self.agent.start()  # it asks for plans at once, and else every 30 s
+        self.assertIn("before.sh is not a file", self.told(program="unfit", height=height))
+        (self.tree / "moved.sh").rename(self.tree / "before.sh")
+        self.told(program="ready", stands=False)
+
+        write_executable(self.dcl / "veto", "")
+        self.reach(height)
+        self.agent.says("upgrade v1.6.0 is tried again in ")
+        text = self.told(stands=True, height=height)
+        self.assertIn("COSMOVISOR_CUSTOM_PREUPGRADE ended with status 1: no room on /mnt", text)
+        self.agent.asked(lambda: f"critical its node is stuck in upgrade v1.6.0: {text.partition(': ')[2]}" in self.news.read_text(),
+                         "the operator is told")
+        self.agent.kill()
+        (self.dcl / "veto").unlink()
+        self.agent.start()
+        self.runs("v1.6.0")
+
+        self.reach(self.plan("v1.7.0", 8))
+        self.runs("v1.7.0")
+        self.reach(self.net.height() + 2)
+        self.assertIn("UPGRADE_PLAN=v1.7.0\n", (self.tree / NOTE).read_text())
+
+        self.assertIn("v1.6.0 is from before upgrade v1.7.0", self.agent.talk("reboot", to="v1.6.0")["text"])
+
+        self.go_back()
+        poll(lambda: self.net.call(0, "abci_info")["response"]["version"] == "v1.7.0", "cosmovisor runs what the agent installed")
+
+    def test_nothing_leads_back(self) -> None:
+        """The chain cannot run the previous binary, so the operator supplies a working one, which is used at once."""
+        program = self.tree / "upgrades/v1.6.0/bin/dcld"
+        good = program.read_text()
+        program.write_text("#!/bin/sh\n[ $1 = version ] || exit 3\n")
+        self.reach(4)
+        self.agent.runs()
+        self.reach(self.plan("v1.6.0", 4))
+        self.agent.says("is stuck in upgrade v1.6.0: dcld ended with status 3", "`stagger upgrade prepare --name v1.6.0 --file FILE`")
+        self.assertEqual(os.readlink(self.tree / "current"), str(self.tree / "upgrades/v1.6.0"))
+        self.assertIn(f"`stagger upgrade prepare --name v1.6.0 --file {self.tree}/upgrades/v1.7.0/bin/dcld`",
+                      self.agent.talk("reboot", to="v1.7.0")["text"])
+        self.assertEqual([path.name for path in self.dcl.glob("data-replaced-*")], [])
+        write_executable(self.dcl / "fixed", good)
+        done = subprocess.run([STAGGER, "upgrade", "prepare", "--name", "v1.6.0", "--file", str(self.dcl / "fixed"),
+                               "--config", str(self.agent.conf)], env={**os.environ, **self.variables}, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.agent.says("upgrade v1.6.0: its binary was replaced")
+        self.runs("v1.6.0")
+        self.reach(self.net.height() + 3)
+        self.agent.says("upgrade v1.6.0 has succeeded: this validator signs")
+
+
+    def test_a_program_that_hangs(self) -> None:
+        """A binary that hangs is restarted; one that is busy for hours is not."""
+        program = self.tree / "upgrades/v1.6.0/bin/dcld"
+        good = program.read_text()
+        program.write_text('#!/bin/sh\n[ "$1" = start ] && exec sleep 1000\n')
+        self.agent.write(limits__trial="2s")
+        self.agent.kill()
+        self.agent.start()
+        self.reach(4)
+        self.agent.runs()
+        self.reach(self.plan("v1.6.0", 4))
+        self.agent.says("upgrade v1.6.0: its binary hangs, and the node is started again")
+        self.assertIn("it hung", self.told(stands=True))
+        write_executable(program.with_name("new"), good)
+        program.with_name("new").rename(program)
+        self.runs("v1.6.0")
+
+
+    def test_data_of_after_an_upgrade(self) -> None:
+        """A host that was down for long has a snapshot from after an upgrade, and the binary from before it."""
+        self.goes_on_with()
+
+    def test_data_that_name_the_upgrade(self) -> None:
+        self.goes_on_with('{"name": "v1.6.0", "height": 2}')
+
+    def goes_on_with(self, asked: str = "") -> None:
+        """Checks that the agent switches binaries if the old one rejects newer data. `asked` is the text of upgrade-info.json, if
+        any."""
+        program = self.tree / "genesis/bin/dcld"
+        good = program.read_text()
+        self.reach(4)
+        self.agent.write(process__on_stop="stop")
+        self.agent.kill()
+        self.agent.start()
+        self.agent.runs()
+        self.agent.stop()
+        write_executable(program.with_name("new"), '#!/bin/sh\necho "panic: Wrong app version 2, upgrade handler is missing for v1.6.0 upgrade plan" >&2\nexit 2\n')
+        program.with_name("new").rename(program)
+        write_executable(self.tree / "upgrades/v1.6.0/bin/dcld", good)
+        if asked:
+            write_executable(self.dcl / "data/upgrade-info.json", asked)
+        self.agent.start()
+        self.agent.says("the node's data are of after upgrade v1.6.0")
+        self.agent.says("current is v1.6.0")
+        self.reach(8)
+
+
+class Migrates(Script):
+    """In real time: a binary that migrates its data for longer than a stalled one may take is left alone."""
+
+    def test_for_long(self) -> None:
+        program = self.tree / "upgrades/v1.6.0/bin/dcld"
+        program.rename(program.with_name("later"))
+        write_executable(program, f"""#!/bin/sh
+[ "$1" = start ] || exit 0
+echo $$ >>{self.dcl}/starts
+while [ ! -e {self.dcl}/converted ]; do i=$((i + 1)); done
+exec {program}.later "$@"
+""".replace("dcld.later", "later"))
+        self.agent.write(limits__trial="4s")
+        self.agent.kill()
+        self.agent.start()
+        self.reach(4)
+        self.agent.runs()
+        self.reach(self.plan("v1.6.0", 4))
+        poll((self.dcl / "starts").exists, "it begins")
+        time.sleep(25)
+        self.assertEqual(len((self.dcl / "starts").read_text().split()), 1, self.agent.tail())
+        (self.dcl / "converted").touch()
+        self.runs("v1.6.0")
+
+
+class Alone(unittest.TestCase):
+    """One of four validators, whose script refuses the upgrade while the others continue with the new binary."""
+
+    old = "1.5.2"
+
+    def setUp(self) -> None:
+        self.net = self.enterContext(Devnet("dcl", 4, "--external-nodes", "--block-time", "200ms", "--empty-blocks", "200ms"))
+        self.others: list[subprocess.Popen[bytes]] = []
+        self.run_others("1.5.2")
+        self.addCleanup(self.end_others)
+        home = self.net.home_of(0)
+        for version, folder in ((self.old, "genesis"), ("v1.6.0", "upgrades/v1.6.0")):
+            (home / "cosmovisor" / folder / "bin").mkdir(parents=True)
+            self.net.hand("program", str(home / "cosmovisor" / folder / "bin/dcld"), "--software", version)
+        self.veto = home / "cosmovisor/before.sh"
+        write_executable(self.veto, "#!/bin/sh\necho no\nexit 1\n")
+        self.agent = self.enterContext(Agent(self.net, 0, {
+            "chain.others": ", ".join(self.net.urls[1:]), "runtime.driver": "process", "process.args": f"start --home {home}"},
+            env={"DAEMON_HOME": str(home), "DAEMON_NAME": "dcld", "COSMOVISOR_CUSTOM_PREUPGRADE": "before.sh"}))
+        self.agent.start()
+        self.agent.runs()
+
+    def end_others(self) -> None:
+        for node in self.others:
+            node.terminate()
+            node.wait()
+
+    def run_others(self, version: str) -> None:
+        self.end_others()
+        self.others = [subprocess.Popen([STAGGER, "devnet", "node", "run", str(number), "--dir", str(self.net.dir), "--software", version],
+                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                       for number in range(1, 4)]
+
+    def is_member(self) -> bool:
+        return self.net.address(0) in self.net.members(self.net.height(1) + 1, 1)
+
+    def is_left_behind(self) -> None:
+        """Upgrades the others, then pauses and unpauses this validator. It must stay out of the set while its node is not
+        upgraded."""
+        accounts = [Account(self.net, number) for number in range(2)]
+        self.net.next_blocks(8, 1)
+        height = self.net.height(1) + 12
+        accounts[0].run(upgrade(accounts[0], "submit", "v1.6.0", height), node=1)
+        accounts[1].run(upgrade(accounts[1], "approve", "v1.6.0"), node=1)
+        self.agent.until(lambda status: status["upgrade"] and status["upgrade"]["stands"], "it stands")
+        self.run_others("v1.6.0")
+        self.net.wait_height(height + 3, 1)
+        self.assertEqual(self.agent.command("tx", "pause", "--wait", "--force")[0], 0)
+        self.agent.until(lambda status: not status["in_set"], "it is out")
+        self.assertTrue(self.agent.talk("unpause")["ok"])
+        self.net.next_blocks(15, 1)
+        self.assertFalse(self.is_member(), self.agent.tail())
+
+    def returns(self) -> None:
+        """Waits until the validator is in the set, and checks that its node runs the new version."""
+        poll(self.is_member, "it is back with its node")
+        self.assertEqual(self.net.call(0, "abci_info")["response"]["version"], "v1.6.0")
+
+    def test_script_that_refuses(self) -> None:
+        """The node was in sync until the chain halted, and has been down since."""
+        self.is_left_behind()
+        self.assertIn("has not finished its upgrade", str(self.agent.status()["why"]))
+        write_executable(self.veto, "#!/bin/sh\n")
+        self.returns()
+
+    def test_no_backup_could_be_made(self) -> None:
+        """The problem and its remedy are reported before the halt, and no longer once it is fixed."""
+        write_executable(self.veto, "#!/bin/sh\n")
+        elsewhere = self.net.home_of(0) / "data/linked"
+        elsewhere.symlink_to("/var")
+        accounts = [Account(self.net, number) for number in range(2)]
+        self.net.next_blocks(8, 1)
+        height = self.net.height(1) + 1000
+        accounts[0].run(upgrade(accounts[0], "submit", "v1.6.0", height), node=1)
+        accounts[1].run(upgrade(accounts[1], "approve", "v1.6.0"), node=1)
+        self.agent.until(lambda status: any("there could be no backup" in line and "is a symbolic link" in line
+                                                for line in status["warnings"]), "it warns")
+        elsewhere.unlink()
+        self.agent.until(lambda status: (status["upgrade"] or {}).get("program") == "ready", "it is over")
+
+    def test_program_that_is_missing(self) -> None:
+        """The node was in sync until the chain halted, and has reported its last block since."""
+        write_executable(self.veto, "#!/bin/sh\n")
+        program = self.veto.parent / "upgrades/v1.6.0"
+        program.rename(self.veto.parent / "later")
+        self.is_left_behind()
+        (self.veto.parent / "later").rename(program)
+        self.returns()
+
+
+class Missed(Alone):
+    """A host that was down while the others went through two upgrades."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        write_executable(self.veto, "#!/bin/sh\n")
+        self.tree = self.veto.parent / "upgrades"
+        (self.tree / "v1.7.0/bin").mkdir(parents=True)
+        self.net.hand("program", str(self.tree / "v1.7.0/bin/dcld"), "--software", "v1.7.0")
+        self.agent.write(process__on_stop="stop")
+        self.agent.stop()
+        self.agent.start()
+        self.agent.runs()
+        self.agent.stop()
+        accounts = [Account(self.net, number) for number in range(1, 3)]
+        for version in ("v1.6.0", "v1.7.0"):
+            height = self.net.height(1) + 12
+            accounts[0].run(upgrade(accounts[0], "submit", version, height), node=1)
+            accounts[1].run(upgrade(accounts[1], "approve", version), node=1)
+            self.net.wait_height(height, 1)
+            self.run_others(version)
+            self.net.wait_height(height + 5, 1)
+
+    def is_back(self) -> None:
+        self.agent.says("upgrade v1.7.0 has succeeded")
+        self.assertEqual(self.net.call(0, "abci_info")["response"]["version"], "v1.7.0")
+
+    def test_all_programs_are_there(self) -> None:
+        self.agent.start()
+        self.is_back()
+
+    def test_the_first_one_is_missing(self) -> None:
+        program = self.tree / "v1.6.0"
+        program.rename(self.tree / "later")
+        self.agent.start()
+        self.agent.until(lambda status: any("v1.6.0" in line and "`stagger upgrade prepare --name v1.6.0" in line for line in status["warnings"]),
+                         "the operator is told what to type")
+        (self.tree / "later").rename(program)
+        self.is_back()
+
+
+class Halted(Alone):
+    """The node's own halt-height has stopped it while it still answers, as in Cosmos SDK 0.50 and later."""
+
+    old = "1.5.2-stops-after-12"
+
+    def setUp(self) -> None:
+        super().setUp()
+        write_executable(self.veto, "#!/bin/sh\n")
+        self.settings = self.net.home_of(0) / "config/app.toml"
+        self.settings.write_text("halt-height = 13\n")
+        self.agent.until(lambda status: any("halt-height 13 has stopped the node" in line for line in status["warnings"]), "it is told")
+
+    def test_new_program(self) -> None:
+        """A new binary is installed without an upgrade plan and without a turn."""
+        self.assertIn("installed now", self.agent.talk("reboot", to="v1.6.0")["note"])
+        self.agent.says("current is v1.6.0")
+        self.settings.write_text("halt-height = 0\n")
+        self.agent.says("upgrade v1.6.0 has succeeded")
+        self.returns()
+
+    def test_taken_out(self) -> None:
+        """Removing halt-height needs a restart, because the node reads its settings only at its start."""
+        self.settings.write_text("halt-height = 0\n")
+        self.agent.says("starting it again")
+        self.agent.says("dcld runs")
+
+
+# Inherited tests run only in the class that defines them.
+for name in [name for name in dir(Alone) if name.startswith("test_")]:
+    setattr(Halted, name, None)
+    setattr(Missed, name, None)
+for name in [name for name in dir(Script) if name.startswith("test_")]:
+    setattr(Migrates, name, None)
+
+
+if __name__ == "__main__":
+    need_stagger()
+    unittest.main(argv=[sys.argv[0], *sys.argv[1:]], verbosity=2)

@@ -1,0 +1,1 @@
+"""Tests of `stagger devnet` and `stagger demo`."""

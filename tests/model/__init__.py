@@ -1,0 +1,1 @@
+"""Models of the protocol: see README.md."""

@@ -1,0 +1,1 @@
+"""Broken variants of the rules, which the checks must notice."""

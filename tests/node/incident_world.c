@@ -1,0 +1,685 @@
+/* Implements the fixture of incident_world.h: the fakes around the agent, and the passing of time. */
+#include "tests/node/incident_world.h"
+
+#include <dirent.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "node/agent/internal.h"
+#include "node/status/concern.h"
+#include "node/agent/desk.h"
+#include "node/agent/page.h"
+#include "node/command/status_check.h"
+#include "node/command/status_page.h"
+#include "node/settings/limits.h"
+#include "node/notify/sender.h"
+#include "node/notify/queue.h"
+#include "node/guard/guard.h"
+
+#define TICK_MS 3000
+#define MEMBERS 10
+
+#define STAND_IN(type, name, ...)                                                                  \
+    type __wrap_##name(__VA_ARGS__);                                                               \
+    type __wrap_##name(__VA_ARGS__)
+
+struct night_world night;
+
+static char dir[80];
+static zloop_t *loop;
+static struct settings *settings;
+static struct query_record records[MEMBERS];
+static struct feed_validator seen[MEMBERS];
+static struct carrier_config carrier;
+static bool is_sending; /* a message awaits its answer */
+static json_t *page;
+static char *body;          /* the body of the latest HTTP answer */
+static char placeholder[8]; /* what the pointers to fake objects point to */
+
+/* --- the clock --- */
+
+STAND_IN(int64_t, zclock_mono, void)
+{
+    return night.chain.now.ms;
+}
+
+STAND_IN(int64_t, zclock_time, void)
+{
+    return night.chain.now.ms;
+}
+
+/* --- blocks, and our node as the feed sees it --- */
+
+STAND_IN(const struct view *, feed_view, const struct feed *feed)
+{
+    (void)feed;
+    return night.chain.view;
+}
+
+STAND_IN(const struct feed_own *, feed_own, const struct feed *feed)
+{
+    (void)feed;
+    return &night.own;
+}
+
+STAND_IN(struct height, feed_head, const struct feed *feed)
+{
+    (void)feed;
+    return height_at(night.chain.height);
+}
+
+STAND_IN(struct feed_validator, feed_validator, const struct feed *feed, uint32_t validator)
+{
+    (void)feed;
+    return seen[validator];
+}
+
+STAND_IN(json_t *, onlooker_json, const struct feed *feed)
+{
+    (void)feed;
+    return json_object();
+}
+
+/* No peer and no other node is asked. */
+STAND_IN(uint64_t, rpc_call, struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
+         rpc_done *done, void *owner)
+{
+    (void)rpc, (void)method, (void)endpoint, (void)done, (void)owner;
+    json_decref(params);
+    return 1;
+}
+
+STAND_IN(uint64_t, chain_compare, struct chain *chain, chain_compared *done, void *owner)
+{
+    (void)chain, (void)done, (void)owner;
+    return 1;
+}
+
+/* --- our node as its runtime sees it --- */
+
+STAND_IN(bool, runtime_has_backup, const struct runtime *runtime)
+{
+    (void)runtime;
+    return true;
+}
+
+STAND_IN(bool, runtime_leads_back, const struct runtime *runtime)
+{
+    (void)runtime;
+    return *night.target != '\0';
+}
+
+STAND_IN(const char *, runtime_previous, const struct runtime *runtime)
+{
+    (void)runtime;
+    return "";
+}
+
+STAND_IN(enum runtime_health, runtime_health, const struct runtime *runtime)
+{
+    (void)runtime;
+    return night.chain.node.up ? RUNTIME_UP : RUNTIME_DOWN;
+}
+
+STAND_IN(const struct runtime_driver *, runtime_traits, const struct runtime *runtime)
+{
+    (void)runtime;
+    return runtime_driver(settings);
+}
+
+STAND_IN(const char *, runtime_name, const struct runtime *runtime)
+{
+    (void)runtime;
+    return "systemd";
+}
+
+STAND_IN(const char *, runtime_installed, const struct runtime *runtime)
+{
+    (void)runtime;
+    return night.installed;
+}
+
+STAND_IN(const char *, runtime_version, const struct runtime *runtime)
+{
+    (void)runtime;
+    return night.installed;
+}
+
+STAND_IN(const char *, runtime_target, const struct runtime *runtime)
+{
+    (void)runtime;
+    return night.target;
+}
+
+STAND_IN(bool, runtime_sees_node, const struct runtime *runtime)
+{
+    (void)runtime;
+    return night.chain.node.up || night.process_runs;
+}
+
+STAND_IN(const char *, services_trouble, const struct services *services)
+{
+    (void)services;
+    return "";
+}
+
+/* --- the binary of an upgrade --- */
+
+STAND_IN(enum ready_state, ready_state, const struct ready *ready)
+{
+    (void)ready;
+    return night.ready;
+}
+
+STAND_IN(const char *, ready_text, const struct ready *ready)
+{
+    (void)ready;
+    return night.ready_text;
+}
+
+STAND_IN(const uint8_t *, ready_digest, const struct ready *ready)
+{
+    (void)ready;
+    return NULL;
+}
+
+/* --- the disk and gossip --- */
+
+STAND_IN(const char *, journal_trouble, const struct journal *journal)
+{
+    (void)journal;
+    return *night.journal_error ? night.journal_error : NULL;
+}
+
+STAND_IN(bool, journal_has_gap, const struct journal *journal)
+{
+    (void)journal;
+    return false;
+}
+
+STAND_IN(bool, backup_is_full, const char *folder)
+{
+    (void)folder;
+    return night.disk_full;
+}
+
+STAND_IN(struct gossip_stats, gossip_stats, const struct gossip *gossip)
+{
+    (void)gossip;
+    return night.gossip;
+}
+
+STAND_IN(uint32_t, gossip_count, const struct gossip *gossip)
+{
+    (void)gossip;
+    return MEMBERS;
+}
+
+STAND_IN(uint32_t, gossip_find, const struct gossip *gossip, const uint8_t *address)
+{
+    (void)gossip, (void)address;
+    return VALIDATOR_NONE;
+}
+
+STAND_IN(bool, gossip_record, const struct gossip *gossip, uint32_t member, struct record *record)
+{
+    (void)gossip;
+    *record =
+        (struct record){.charter = night.agent->charter.id ^ (member <= night.other_charters)};
+    return member > 0;
+}
+
+STAND_IN(struct gossip_entry, gossip_entry, const struct gossip *gossip, uint32_t member)
+{
+    (void)gossip;
+    return (struct gossip_entry){.address = view_validator(night.chain.view, member)->address,
+                                 .known = member > 0};
+}
+
+STAND_IN(enum gossip_double, gossip_double, const struct gossip *gossip)
+{
+    (void)gossip;
+    return (enum gossip_double)0;
+}
+
+/* --- the receiver of messages --- */
+
+STAND_IN(struct carrier *, carrier_create, const struct carrier_config *config)
+{
+    carrier = *config;
+    return (struct carrier *)placeholder;
+}
+
+STAND_IN(void, carrier_destroy, struct carrier **own)
+{
+    is_sending = false;
+    *own = NULL;
+}
+
+STAND_IN(void, carrier_rest, struct carrier *own)
+{
+    (void)own;
+}
+
+STAND_IN(void, carrier_wait, struct carrier *own, int64_t most_ms)
+{
+    (void)own, (void)most_ms;
+}
+
+STAND_IN(void, carrier_send, struct carrier *own, enum message_shape shape,
+         const struct message *message)
+{
+    (void)own;
+    assert_int_equal(shape, SHAPE_WEBHOOK);
+    carrier.leaves(carrier.owner, shape);
+    is_sending = true;
+    if (night.receiver_refuses)
+        return;
+    assert_true(night.sent_count < NIGHT_SENT_MAX);
+    night.sent[night.sent_count++] = *message;
+}
+
+/* Completes each message that is being sent: as delivered, or with HTTP 503 if the receiver
+ * refuses. */
+static void answer_messages(void)
+{
+    struct carrier_answer answer = {.carried = CARRIED};
+    if (night.receiver_refuses)
+        answer = (struct carrier_answer){.carried = CARRY_AGAIN, .text = "HTTP 503"};
+    for (; is_sending;) {
+        is_sending = false;
+        carrier.done(carrier.owner, SHAPE_WEBHOOK, &answer);
+    }
+}
+
+/* --- the web page and the metrics --- */
+
+STAND_IN(struct page *, page_create, struct web *web, page_opened *opened, void *owner)
+{
+    (void)web, (void)opened, (void)owner;
+    return (struct page *)placeholder;
+}
+
+STAND_IN(void, page_destroy, struct page **own)
+{
+    *own = NULL;
+}
+
+STAND_IN(uint32_t, web_streams, const struct web *web)
+{
+    (void)web;
+    return 1;
+}
+
+STAND_IN(void, page_show, struct page *own, json_t *state, json_t *once)
+{
+    (void)own;
+    json_decref(page);
+    json_decref(once);
+    page = state;
+}
+
+STAND_IN(const char *, web_header, const struct web_exchange *exchange, const char *name)
+{
+    (void)exchange, (void)name;
+    return NULL;
+}
+
+STAND_IN(void, web_answer, struct web_exchange *exchange, unsigned status, const char *type,
+         char *text)
+{
+    (void)exchange, (void)type;
+    assert_int_equal(status, 200);
+    free(body);
+    body = text;
+}
+
+/* --- the passing of time --- */
+
+/* Updates the fake feed's record of when each validator entered or left the set, or paused. A
+ * change of the set is caused by the block before the latest. */
+static void update_feed_validators(void)
+{
+    const struct view *view = night.chain.view;
+    struct height head = view_head(view);
+    for (uint32_t v = 0; v < MEMBERS; v++) {
+        struct feed_validator *one = &seen[v];
+        const struct view_validator *known = view_validator(view, v);
+        bool member = view_in_set(view, v, height_after(head, 1));
+        if (member != one->member) {
+            one->since = height_after(head, 1);
+            one->since_ms = view_pulse(view, height_before(head, 1))->time;
+        }
+        if (known->pause.n != one->pause.n) {
+            one->pause = known->pause;
+            one->pause_ms = view_pulse(view, head)->time;
+        }
+        one->member = member;
+    }
+}
+
+/* Commits the next block and shows it to the agent. If our node does not show it, the feed reads it
+ * from other nodes. */
+static void produce_block(void)
+{
+    struct member_world *w = &night.chain;
+    bool silent = w->silent[US];
+    w->time.ms = w->now.ms - w->block_ms;
+    w->silent[US] |= night.miss_every > 0 && w->height % night.miss_every == 0;
+    world_commit(w);
+    w->silent[US] = silent;
+    if (w->node.up && !w->node.stuck)
+        world_show(w);
+    else
+        world_event(w, (struct coord_event){.kind = EVENT_BLOCK, .block = {w->height}});
+    update_feed_validators();
+    night.agent->follow.block_seen_ms = w->now.ms;
+    agent_page_block(night.agent);
+}
+
+/* Updates what the fake feed knows about our node from the simulated one. */
+static void update_own_node(void)
+{
+    const struct world_node *node = &night.chain.node;
+    struct feed_own *own = &night.own;
+    own->answers = node->up;
+    snprintf(own->why, sizeof own->why, "%s", node->up ? "" : "connection refused");
+    if (!node->up)
+        return;
+    own->ours = true;
+    own->catching_up = node->catching_up;
+    own->seen_ms = night.chain.now.ms;
+    if (!node->stuck)
+        own->latest = height_at(night.chain.height - node->lag);
+}
+
+/* Records which of the two configured nodes, ours and the other, answer at present. */
+static void update_node_comparison(void)
+{
+    struct chain_comparison *all = (struct chain_comparison *)chain_comparison(night.agent->chain);
+    all->count = 2;
+    all->witnesses[0].answered = night.chain.node.up;
+    all->witnesses[1].answered = night.reachable;
+}
+
+/* Brings the agent up to date with the simulated world, runs its periodic checks, and answers its
+ * messages. */
+static void run_agent_tick(void)
+{
+    struct agent *agent = night.agent;
+    update_own_node();
+    update_node_comparison();
+    agent->core = night.chain.core;
+    agent->guard.trial.record.stage = agent->core.memory.trial ? TRIAL_INSTALLED : TRIAL_NONE;
+    upgrade_tell_halt(agent);
+    guard_look_at_progress(agent);
+    agent_down_beat(agent);
+    agent_news_look(agent);
+    answer_messages();
+}
+
+void night_advance(int64_t ms)
+{
+    struct member_world *w = &night.chain;
+    uint64_t ahead = w->core.peers.head.n > w->height ? w->core.peers.head.n - w->height : 0;
+    for (int64_t end_ms = w->now.ms + ms; w->now.ms < end_ms;) {
+        world_wait(w, TICK_MS);
+        if (w->now.ms % w->block_ms == 0 && night.cut_off)
+            world_event(w, (struct coord_event){
+                               .kind = EVENT_PEERS,
+                               .peers = {.known = true, .head = height_at(w->height + ++ahead)}});
+        else if (w->now.ms % w->block_ms == 0 && !night.chain_stopped)
+            produce_block();
+        night.gossip.silent_ms = night.gossip.bound > 0 ? 0 : night.gossip.silent_ms + TICK_MS;
+        run_agent_tick();
+    }
+}
+
+/* --- an upgrade with a halt --- */
+
+void night_set_upgrade(enum ladder_state state, int64_t in_ms)
+{
+    struct halt *halt = &night.agent->upgrade->halt;
+    struct ladder_memory *m = &halt->core.memory;
+    halt->begun = halt->on = state != LADDER_NONE;
+    m->state = state;
+    m->plan.kind = LADDER_SWITCH;
+    if (in_ms != 0)
+        m->plan.time = instant_after(night.chain.now, in_ms);
+    if (state >= LADDER_HALTED)
+        m->last = height_at(night.chain.height);
+    m->begun = state >= LADDER_BUILDING;
+    m->since = agent_clock(night.agent);
+    m->seen = height_at(state >= LADDER_ENROLLED ? m->last.n + 1 : 0);
+    snprintf(halt->kept.name, sizeof halt->kept.name, "%s", "v2");
+    night.agent->voice.urgent++;
+}
+
+/* Gives the agent the state for an upgrade with a halt, among MEMBERS validators of equal power. */
+static void create_upgrade_state(struct agent *agent)
+{
+    struct upgrade *upgrade = agent->upgrade = calloc(1, sizeof *upgrade);
+    struct halt *halt = &upgrade->halt;
+    assert_non_null(upgrade);
+    upgrade->timed = true;
+    halt->agent = agent;
+    halt->program = &upgrade->program;
+    upgrade->program.ready = (struct ready *)placeholder;
+    halt->policy = ladder_policy_default();
+    ladder_init(&halt->core, &halt->policy);
+    halt->voices.voices = calloc(MEMBERS, sizeof *halt->voices.voices);
+    halt->voices.voters = calloc(MEMBERS, sizeof *halt->voices.voters);
+    for (uint32_t i = 0; i < MEMBERS; i++) {
+        halt->voices.voices[i].power = 1;
+        memcpy(halt->voices.voters[i].validator, view_validator(night.chain.view, i)->address,
+               ADDRESS_SIZE);
+    }
+    assert_true(roll_init(&halt->voices.roll, halt->voices.voices, MEMBERS));
+    halt->voices.self = US;
+}
+
+/* --- setup and teardown --- */
+
+static const char config[] = "[runtime]\ndriver = systemd\n"
+                             "[systemd]\nunit = validatord\n"
+                             "[gossip]\nseeds = 0123456789abcdef0123456789abcdef"
+                             "0123456789abcdef0123456789abcdef@tcp://127.0.0.1:7946\n"
+                             "[notify]\nwebhook = http://127.0.0.1:9/hook\n";
+
+/* Creates the agent's settings from the text above, with the temporary folder as its directory. */
+static void load_settings(void)
+{
+    struct fault fault;
+    settings = settings_create();
+    if (!settings_read_text(settings, "night", config, sizeof config - 1, &fault) ||
+        !settings_read_flag(settings, SETTING_AGENT_DIR, dir, &fault))
+        fail_msg("%s", fault.text);
+}
+
+/* Gives the agent a KIRA chain client with two nodes that are never asked, and fills in healthy
+ * facts about the chain. */
+static void create_chain_client(struct agent *agent)
+{
+    const char *const urls[] = {"http://127.0.0.1:26657", "http://127.0.0.1:26658"};
+    struct fault fault;
+    agent->rpc = rpc_create(loop, &(struct rpc_config){.urls = urls, .url_count = 2}, &fault);
+    assert_non_null(agent->rpc);
+    agent->chain = chain_create(
+        &(struct chain_config){
+            .loop = loop, .rpc = agent->rpc, .driver = &chain_kira, .compare_off = true},
+        &fault);
+    assert_non_null(agent->chain);
+    night.facts = (struct chain_facts *)chain_facts(agent->chain);
+    night.facts->plan_at.known = night.facts->self_at.known = true;
+    night.facts->properties_at.known = true;
+    night.facts->properties.min_tx_fee = 100;
+    night.facts->properties.max_tx_fee = 1000;
+    night.facts->balance = 1000;
+    night.facts->turn_fees = 400;
+}
+
+/* Passes the agent's event to the core in the simulated world, and copies the core's state back. */
+static void on_step(struct agent *agent, struct coord_event *event)
+{
+    world_event(&night.chain, *event);
+    agent->core = night.chain.core;
+}
+
+static void on_change(struct agent *agent)
+{
+    (void)agent;
+}
+
+/* Creates night.agent as a running agent that is wired to the fakes. */
+static void start_agent(void)
+{
+    struct agent *agent = night.agent = calloc(1, sizeof *agent);
+    assert_non_null(agent);
+    agent->settings = settings;
+    agent->loop = loop;
+    agent->ways =
+        (struct agent_ways){.step = on_step, .changed = on_change, .accepts = agent_accepts};
+    agent->follow.stage = AGENT_RUNNING;
+    agent->turn.started = agent->follow.ready = agent->self.known = true;
+    agent->turn.policy = night.chain.setup.policy;
+    agent->node.percent = -1;
+    agent->charter = night.chain.charter;
+    agent->core = night.chain.core;
+    agent->feed = (struct feed *)placeholder;
+    agent->runtime = (struct runtime *)placeholder;
+    agent->journal = (struct journal *)placeholder;
+    agent->gossip = (struct gossip *)placeholder;
+    memcpy(agent->self.validator, view_validator(night.chain.view, US)->address, ADDRESS_SIZE);
+    snprintf(agent->self.chain_id, sizeof agent->self.chain_id, "%s", "night-1");
+    snprintf(agent->self.moniker, sizeof agent->self.moniker, "%s", "v0");
+    create_chain_client(agent);
+    create_upgrade_state(agent);
+    agent_page_start(agent);
+    agent->page->kept_ms = INT64_MAX; /* the day's history is never saved */
+    agent_news_start(agent);
+}
+
+static void stop_agent(struct agent *agent)
+{
+    struct halt_voices *voices = &agent->upgrade->halt.voices;
+    agent->page->day.count = 0;
+    agent_page_stop(agent);
+    messages_destroy(&agent->messages);
+    concerns_destroy(agent);
+    chain_destroy(&agent->chain);
+    rpc_destroy(&agent->rpc);
+    free(voices->voices);
+    free(voices->voters);
+    free(agent->upgrade);
+    free(agent);
+}
+
+void night_begin(void)
+{
+    const char *tmp = getenv("TMPDIR");
+    struct world_setup setup = world_usual();
+    struct fault fault;
+    night.journal_error = night.ready_text = night.target = "";
+    night.installed = "v1";
+    night.ready = READY_THERE;
+    night.reachable = true;
+    night.gossip = (struct gossip_stats){.peers = 9, .bound = 3, .members = MEMBERS, .known = 9};
+    snprintf(dir, sizeof dir, "%s/stagger-night-XXXXXX", tmp ? tmp : "/tmp");
+    assert_non_null(mkdtemp(dir));
+    loop = zloop_new();
+    load_settings();
+    assert_true(limits_policy(settings, &setup.policy, &fault)); /* the default limits */
+    world_begin(&night.chain, &setup);
+    night.chain.tale = TALE_NONE;
+    for (uint32_t v = 0; v < MEMBERS; v++) {
+        snprintf(records[v].moniker, sizeof records[v].moniker, "v%u", v);
+        seen[v] =
+            (struct feed_validator){.record = &records[v], .first_member = true, .member = true};
+    }
+    night.chain.now.ms = (night.chain.now.ms / WORLD_BLOCK_MS + 1) * WORLD_BLOCK_MS;
+    start_agent();
+    night_advance(5 * MINUTE_MS);
+}
+
+/* Copies to a restarted agent what a real one would find again in the chain, the charter, its
+ * journal and the node's files. */
+static void copy_durable_state(struct agent *agent, const struct agent *before)
+{
+    struct halt *halt = &agent->upgrade->halt, *of_before = &before->upgrade->halt;
+    agent->charter = before->charter;
+    agent->follow.clock_off_ms = before->follow.clock_off_ms;
+    agent->node.step_ms = before->node.step_ms;
+    memcpy(agent->node.trouble, before->node.trouble, sizeof agent->node.trouble);
+    memcpy(agent->turn.reason, before->turn.reason, sizeof agent->turn.reason);
+    halt->core.memory = of_before->core.memory;
+    halt->kept = of_before->kept;
+    halt->begun = of_before->begun;
+    halt->on = of_before->on;
+    halt->asks = of_before->asks;
+    memcpy(halt->voices.voices, of_before->voices.voices, MEMBERS * sizeof *halt->voices.voices);
+    agent->upgrade->alone = before->upgrade->alone;
+}
+
+void night_restart_agent(void)
+{
+    struct agent *before = night.agent;
+    struct chain_facts facts = *night.facts;
+    *night.facts = (struct chain_facts){.balance = 0};
+    start_agent();
+    *night.facts = facts;
+    copy_durable_state(night.agent, before);
+    stop_agent(before);
+}
+
+void night_end(void)
+{
+    struct dirent *entry;
+    stop_agent(night.agent);
+    DIR *files = opendir(dir);
+    assert_non_null(files);
+    while ((entry = readdir(files)))
+        (void)unlinkat(dirfd(files), entry->d_name, 0);
+    closedir(files);
+    assert_int_equal(rmdir(dir), 0);
+    settings_destroy(&settings);
+    zloop_destroy(&loop);
+    json_decref(page);
+    free(body);
+    page = NULL;
+    body = NULL;
+    world_close(&night.chain);
+    night = (struct night_world){.chain_stopped = false};
+}
+
+/* --- the five outputs --- */
+
+void night_read_outputs(struct night_outputs *outputs)
+{
+    size_t size;
+    FILE *out = open_memstream(&outputs->text, &size);
+    outputs->status = agent_status(night.agent);
+    status_page(out, outputs->status);
+    (void)fclose(out);
+    out = open_memstream(&outputs->check, &size);
+    outputs->level = (int)status_check(out, outputs->status);
+    (void)fclose(out);
+    agent_page_beat(night.agent);
+    outputs->page = json_incref(page);
+    agent_on_metrics(night.agent, NULL);
+    outputs->metrics = strdup(body);
+}
+
+void night_free_outputs(struct night_outputs *outputs)
+{
+    json_decref(outputs->status);
+    json_decref(outputs->page);
+    free(outputs->text);
+    free(outputs->check);
+    free(outputs->metrics);
+}

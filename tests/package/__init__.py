@@ -1,0 +1,1 @@
+"""Tests of what is installed: packages, the image, the manual and the library."""

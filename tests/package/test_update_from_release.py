@@ -1,0 +1,99 @@
+"""Installs the package over an agent of an earlier release that is in the middle of a turn. That agent was installed by hand, as
+its release's pages describe, or from its package. The turn must continue, and none of the agent's files may be lost. Each release
+in $STAGGER_SHARED/released is built from its commit.
+"""
+import signal
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from tests.package import test_update_in_turn
+from tests.package.scratch import SOURCE
+from tests.support.net import SHARED, need_stagger, skip
+
+RELEASES = sorted(path.parent.name for path in (SHARED / "released").glob("*/offers.txt"))
+INSTALL = """case $1 in
+*.deb) dpkg -i "$1" ;;
+*)
+    id stagger >/dev/null 2>&1 || useradd --system --home-dir /var/lib/stagger --shell /usr/sbin/nologin stagger
+    install -m 0755 "$1" /usr/bin/stagger
+    install -d -m 0755 /etc/stagger
+    install -d -m 0700 /var/lib/stagger ;;
+esac
+umask 077
+printf '%s' "$2" > /etc/stagger/agent.conf
+echo correct horse > /etc/stagger/passphrase
+stagger keys import validator --file "$3" --keys-dir /var/lib/stagger/keys --passphrase-file /etc/stagger/passphrase
+"""
+KEPT = "cd /var/lib/stagger && sha256sum agent.json gossip.key keys/* /etc/stagger/agent.conf /etc/stagger/passphrase"
+
+
+def run_checked(*words):
+    done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    if done.returncode:
+        raise AssertionError(done.stdout[-3000:])
+
+
+def build_release(commit, folder, packaged):
+    """Builds the release at this commit in `folder`, and returns the path of its program, or of its package if `packaged`."""
+    source, made = Path(folder) / "source", Path(folder) / "build"
+    source.mkdir()
+    with subprocess.Popen(["git", "-C", SOURCE, "archive", commit], stdout=subprocess.PIPE) as archive:
+        subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
+    options = ["-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF"]
+    run_checked("cmake", "-S", source, "-B", made, "-G", "Ninja", *options)
+    run_checked("cmake", "--build", made, "--target", "all" if packaged else "stagger")
+    if not packaged:
+        return made / "stagger"
+    run_checked("cpack", "--config", made / "CPackConfig.cmake", "-B", folder)
+    return next(Path(folder).glob("stagger_*.deb"))
+
+
+class Before(test_update_in_turn.Agent):
+    """Base class for an agent of an earlier release; load_tests() derives a class for each release."""
+    commit, packaged = "", False  # of the release
+    account = "key = validator\nkeys_dir = /var/lib/stagger/keys\npassphrase_file = /etc/stagger/passphrase"
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="stagger-released-"))
+        cls.program = build_release(cls.commit, folder, cls.packaged)
+
+    def install(self, settings, key):
+        self.root.run("sh", "-ec", INSTALL, "sh", self.program, settings, key)
+
+    def test_packaged_in_a_turn(self):
+        self.reboot_until_work()
+        before = self.root.run("sh", "-ec", KEPT)
+        self.root.run("dpkg", "-i", self.deb)
+        self.assertEqual(self.root.run("sh", "-ec", KEPT), before)
+        self.assertEqual(self.status()["state"], "OFFLINE")  # the old agent answers the new command
+        self.end_agent(signal.SIGTERM)
+        self.start_agent()
+        self.assertEqual(self.status()["runtime"]["target"], "v2")
+        self.gate.touch()
+        self.stagger("wait", "--for", "done", "--timeout", "5m")
+        self.assertEqual(self.active(), 4)
+        self.assertTrue(self.net.answers(0))
+        self.assertEqual(self.root.run("sh", "-ec", KEPT), before)
+        self.assertIn("the same effects in every one", self.root.run("stagger", "replay", "/var/lib/stagger/journal"))
+
+
+def load_tests(loader, _tests, _pattern):
+    """Creates the tests for each release: installed by hand, and from its package if it has one."""
+    suite = unittest.TestSuite()
+    for commit in RELEASES:
+        has_package = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}:node/package"], check=False).returncode == 0
+        for name, packaged in [("ByHand", False), ("Packaged", True)][:1 + has_package]:
+            more = {"commit": commit, "packaged": packaged}
+            suite.addTests(loader.loadTestsFromTestCase(type(f"{name}_{commit}", (Before,), more)))
+    return suite
+
+
+if __name__ == "__main__":
+    need_stagger()
+    if not RELEASES or not (SOURCE / ".git").exists():
+        skip("there are no released files, or this is no clone")
+    unittest.main()

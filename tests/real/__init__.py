@@ -1,0 +1,1 @@
+"""Tests with real nodes and programs: see README.md."""

@@ -1,0 +1,1 @@
+"""Tests in which an operator types exactly what `stagger status` advises."""

@@ -1,0 +1,105 @@
+"""Scenes for concerns about the chain and the other validators."""
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from tests.runbook.scenes_care import gossiping, start_devnet_with_clock
+from tests.runbook.world import QUICK, Acts, World, scene
+from tests.support.agent_case import Proxy
+from tests.support.net import Devnet
+
+
+def hide_peers(world: World) -> str:
+    """Returns a URL at which node 0 answers as one that has no peers."""
+    node = Proxy(world.net.urls[0], {"dump_consensus_state": lambda _, dump: {**dump, "peers": []}})
+    return str(world.stack.enter_context(node).here)
+
+
+@scene("report_no_blocks", "only this node has stopped")
+def cut_off(world: World) -> Acts:
+    """Its node has lost its peers and gets no more blocks, and a second agent reports later ones."""
+    world.devnet()
+    second = gossiping(world, 1, [])
+    world.ready(1)
+    gossiping(world, 0, [second])
+    world.agents[0].write(chain__node=hide_peers(world), chain__others=None)
+    world.ready(0)
+    world.by_hand(0, "v0.4.13-stops-after-20")
+    return {"check its peers and its disk|restart it": lambda: world.take_back(0)}
+
+
+@scene("report_node_lag", "is not catching up")
+def behind_its_peers(world: World) -> Acts:
+    """Its node takes in no more blocks, and only its peers report later ones."""
+    world.devnet()
+    world.ready(0, {"chain.others": None})
+    world.by_hand(0, "v0.4.13-stops-after-20")
+    return {"restart it": lambda: world.take_back(0)}
+
+
+def halted(net: Devnet) -> Acts:
+    """Kills two of the four nodes, and returns the action that starts them again."""
+    for node in (1, 2):
+        net.node("kill", node)
+    return {"contact the other operators": lambda: [net.node("start", node) for node in (1, 2)]}
+
+
+@scene("report_no_blocks", "the chain has stopped for everyone", chains=("kira", "cosmos"))
+def chain_halted(world: World) -> Acts:
+    """Too many are down, and a node of chain.others has no new blocks either."""
+    net = world.devnet()
+    world.ready(0, {"chain.others": f"{net.urls[3]}, {net.urls[2]}"})
+    return halted(net)
+
+
+@scene("report_no_blocks", "the chain has stopped for everyone")
+def peers_halted(world: World) -> Acts:
+    """The same, and only the node's peers show it."""
+    net = world.devnet()
+    world.ready(0, {"chain.others": None})
+    return halted(net)
+
+
+@scene("report_no_blocks", "and no other node answers")
+def no_other_node(world: World) -> Acts:
+    """The same, without any other node to ask and without peers."""
+    net = world.devnet()
+    world.ready(0, {"chain.node": hide_peers(world), "chain.others": None})
+    return halted(net)
+
+
+@scene("check_validator_count", "low-validator state")
+def low(world: World) -> Acts:
+    """The set has fewer validators than the chain's minimum."""
+    net = world.devnet("kira", 5, *QUICK, "--seats", "4", "--min-validators", "5")
+    world.ready()
+    return {"until others join": lambda: net.node("claim", 4)}
+
+
+@scene("check_validator_count", "no turn starts", informs=True)
+def below_floor(world: World) -> None:
+    """One validator is down, and the chain's minimum needs all of them."""
+    net = world.devnet("kira", 5, *QUICK, "--min-validators", "5")
+    world.ready()
+    net.node("kill", 1)
+
+
+def make_neighbour_overdue(world: World, later: Callable[[], None]) -> None:
+    """Pauses a different validator, and advances the clock with `later` until it is overdue."""
+    world.ready(1).command("pause", "--reason", "a disk", "--expected", "1s", "--wait")
+    later()
+
+
+@scene("report_overdue_validator", "is overdue from its turn", informs=True)
+def overdue(world: World) -> None:
+    later = start_devnet_with_clock(world)
+    world.ready()
+    make_neighbour_overdue(world, later)
+
+
+@scene("check_validator_count", "REASON_FROZEN", "stagger unfreeze")
+def frozen(world: World) -> None:
+    """One overdue validator is enough to freeze turns, by this operator's limit."""
+    later = start_devnet_with_clock(world)
+    world.ready(0, {"limits.freeze": "1"})
+    make_neighbour_overdue(world, later)

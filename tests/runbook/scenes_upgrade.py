@@ -1,0 +1,264 @@
+"""Scenes for concerns about an upgrade: the vote, missing preparations, the halt, and the outcome."""
+from __future__ import annotations
+
+import signal
+import time
+from collections.abc import Iterable
+
+from tests.runbook.scenes_care import gossiping, start_devnet_with_clock
+from tests.runbook.world import QUICK, Acts, World, scene
+from tests.support.agent_case import Agent
+from tests.support.net import poll
+from tests.support.wire import Account, upgrade
+
+GOOD, BAD, NO_BLOCKS = "v0.4.14", "v0.4.15-no-start", "v0.4.15-no-blocks"
+NEXT = "v1.6"  # of DCL
+SOON_S = 40  # the agents look at the plan every 30 s
+VOTES = (*QUICK, "--proposal-time", "6s", "--enactment-time", "1s")
+
+
+def propose_upgrade(world: World, name: str, *words: str, ahead_s: int = SOON_S, votes: Iterable[int] | None = None) -> None:
+    """Submits a KIRA plan, and votes yes with the validators `votes` (by default all)."""
+    world.tx([0], "submit-upgrade", "--name", name, "--upgrade-time", str(int(time.time()) + ahead_s), *words)
+    world.tx(range(world.net.count) if votes is None else votes, "vote", "--proposal", "1", "--option", "yes")
+
+
+def start_single_validator(world: World, *versions: str, **settings: str) -> Agent:
+    """Starts a network of one validator, whose agent runs the node and has these versions."""
+    world.devnet("kira", 1, *VOTES)
+    return world.ready(0, world.in_its_hands(0, *versions, limits__window_margin="1s", **{"upgrade__mode": "auto", **settings}))
+
+
+def start_all_agents(world: World, version: str = GOOD, **settings: str) -> None:
+    """Starts an agent for each validator that runs its node, has the new version and gossips with the others."""
+    seeds: list[str] = []
+    for number in reversed(range(world.net.count)):
+        seeds.append(gossiping(world, number, seeds))
+        hands = world.in_its_hands(number, version, limits__window_margin="1s", **settings)
+        world.agents[number].write(**{name.replace(".", "__"): value for name, value in hands.items()})
+        world.agents[number].start()
+    for number in range(world.net.count):
+        world.ready(number)
+
+
+# --- the vote ---
+
+@scene("check_upgrade_votes", "plan->name, plan", "has not voted YES")
+def not_voted(world: World) -> None:
+    """An upgrade is in its voting period, and this validator has not voted."""
+    world.devnet("kira", 4, *QUICK, "--proposal-time", "60s")
+    world.ready()
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=900, votes=())
+
+
+@scene("check_upgrade_votes", "&cancel->plan", "has not voted on it")
+def called_off(world: World) -> None:
+    """The upgrade has all votes, and a different validator proposes to cancel it."""
+    world.devnet("kira", 4, *QUICK, "--proposal-time", "60s")
+    world.ready()
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=900)
+    world.tx([1], "cancel-upgrade", "--name", GOOD)
+
+
+# --- missing preparations ---
+
+@scene("report_node_unready", "our node is not ready for upgrade")
+def no_program(world: World) -> Acts:
+    """The new binary has not been installed."""
+    world.devnet("kira", 4, *VOTES)
+    world.ready(0, world.in_its_hands())
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=900)
+    return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
+
+
+@scene("report_node_unready", "until you confirm it", limit_s=150)
+def waits_for_word(world: World) -> None:
+    """Everything is ready, but the upgrade needs the operator's confirmation."""
+    start_single_validator(world, GOOD, upgrade__mode="ask")
+    propose_upgrade(world, GOOD, "--instate")
+
+
+@scene("check_own_readiness", says="requires a reboot of this host", limit_s=150)
+def wants_a_boot(world: World) -> None:
+    """The plan requires a reboot of all hosts."""
+    world.devnet("kira", 4, *VOTES)
+    world.ready(0, world.in_its_hands(0, GOOD, upgrade__mode="auto"))
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", "--reboot-required", ahead_s=900)
+
+
+@scene("check_network_readiness", "voting power is ready for upgrade", limit_s=150)
+def few_ready(world: World) -> Acts:
+    """The other operators have not confirmed the upgrade."""
+    world.devnet("kira", 4, *VOTES)
+    start_all_agents(world, upgrade__mode="ask")
+    propose_upgrade(world, GOOD, "--instate", ahead_s=120)
+    return {"which operators to call": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
+
+
+# --- the halt ---
+
+@scene("report_node_stuck", "is stuck in upgrade", limit_s=200)
+def halts_without(world: World) -> Acts:
+    """The chain has halted for it, and the binary is missing."""
+    start_single_validator(world)
+    propose_upgrade(world, GOOD, "--instate")
+    return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
+
+
+def schedule_upgrade_at_height(world: World) -> int:
+    """Starts a devnet and an agent, approves an upgrade at a height, and returns that height."""
+    net = world.devnet()
+    world.ready(0, world.in_its_hands())
+    height = net.height(1) + (200 if net.chain == "cosmos" else 100)  # the agents look at the plan every 30 s
+    for number, what in ((1, "submit"), (2, "approve")):
+        account = Account(net, number)
+        sent = poll(lambda account=account, what=what: (answer := account.send(upgrade(account, what, NEXT, height)))["code"] == 0 and answer,
+                    f"a node takes {what}-upgrade", again_s=1)
+        done = net.wait_tx(sent["hash"])
+        assert done["tx_result"]["code"] == 0, done
+    return height
+
+
+@scene("report_node_unready", "our node is not ready for upgrade", "there is no such file|no program", limit_s=150, chains=("dcl", "cosmos"))
+def no_program_for_height(world: World) -> Acts:
+    schedule_upgrade_at_height(world)
+    return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
+
+
+@scene("report_node_stuck", "is stuck in upgrade", limit_s=200, chains=("dcl", "cosmos"))
+def fails_at_height(world: World) -> Acts:
+    """The new version exits at each start. The operator supplies a working one when status asks for it."""
+    height = schedule_upgrade_at_height(world)
+    program = world.program_of(0, NEXT)
+    program.parent.mkdir(parents=True)
+    program.write_text(f'#!/bin/sh\n[ "$1" = version ] && echo {NEXT} && exit\necho "panic: wrong Block.Header.AppHash" >&2\nexit 2\n')
+    program.chmod(0o755)
+    world.net.wait_height(height, 1)
+    for number in (1, 2, 3):
+        world.by_hand(number, NEXT)
+    return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
+
+
+@scene("report_halt_progress", "goes as planned", informs=True, limit_s=150)
+def as_planned(world: World) -> None:
+    start_single_validator(world, GOOD)
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
+
+
+@scene("report_node_stuck", "needs your confirmation", "has halted for upgrade", limit_s=150)
+def halted_without_a_word(world: World) -> None:
+    """Everything is ready, but the operator has not confirmed the upgrade by the halt."""
+    start_single_validator(world, GOOD, upgrade__mode="ask")
+    propose_upgrade(world, GOOD, "--instate")
+
+
+def upgrade_only_the_others(world: World, mode: str) -> None:
+    """Halts the chain for a plan, and upgrades the other nodes by hand. This agent has upgrade.mode `mode`."""
+    net = world.net
+    world.ready(0, world.in_its_hands(0, GOOD, upgrade__mode=mode))
+    propose_upgrade(world, GOOD, "--instate")
+    poll(lambda: "Handler for" in net.log(1), "the chain has halted", 2 * SOON_S, 0.3)
+    for number in range(1, net.count):
+        world.by_hand(number, GOOD)
+
+
+@scene("check_set_membership", "it is not in the set", "the others continue without it", limit_s=200)
+def slept_long(world: World) -> None:
+    """The others have upgraded, and the chain has since made this validator INACTIVE."""
+    later = start_devnet_with_clock(world, *VOTES)
+    upgrade_only_the_others(world, "ask")
+    world.wait_for("not in the set", 150)
+    later()
+
+
+@scene("report_missed_upgrade", says="the others have continued", limit_s=200)
+def slept_by_hand(world: World) -> None:
+    """The operator upgrades the node by hand, and has forgotten this upgrade."""
+    world.devnet("kira", 4, *VOTES)
+    upgrade_only_the_others(world, "off")
+
+
+@scene("report_missed_upgrade", says="the others have continued", limit_s=200)
+def down_at_the_halt(world: World) -> Acts:
+    """The host was down, and has no new version."""
+    net = world.devnet("kira", 4, *VOTES)
+    agent = world.ready(0, world.in_its_hands(0, upgrade__mode="ask"))
+    propose_upgrade(world, GOOD, "--instate")
+    agent.kill()
+    world.signal(0, signal.SIGKILL)
+    poll(lambda: "Handler for" in net.log(1), "the chain has halted", 2 * SOON_S, 0.3)
+    for number in range(1, net.count):
+        world.by_hand(number, GOOD)
+    agent.start()
+    return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
+
+
+@scene("report_node_unready", "will not start here until you confirm it", "until you confirm it", limit_s=200)
+def slept(world: World) -> None:
+    """The operator has not confirmed it."""
+    world.devnet("kira", 4, *VOTES)
+    upgrade_only_the_others(world, "ask")
+
+
+@scene("report_too_few_continuing", says="voting power is continuing", limit_s=200)
+def few_go(world: World) -> Acts:
+    """The other operators have not confirmed the upgrade by the halt."""
+    world.devnet("kira", 4, *VOTES)
+    start_all_agents(world, upgrade__mode="ask")
+    propose_upgrade(world, GOOD, "--instate")
+    world.until(lambda: "comes at" in world.run(0, "stagger upgrade go").stdout, "our agent has the plan")
+    return {"; call ": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
+
+
+@scene("check_genesis_agreement", "has a different genesis", limit_s=200)
+def other_genesis(world: World) -> Acts:
+    """A different validator's binary exports a different state."""
+    world.devnet("kira", 2, *VOTES)
+    start_all_agents(world, upgrade__mode="auto")
+    program = world.program_of(1)
+    text = program.read_text()
+    spoils = "s/\"max_memo_characters\":\"256\"/\"max_memo_characters\":\"255\"/"
+    command = text.split("\nexec ")[1].strip()
+    program.write_text(text.replace("\nexec ", f"\n[ \"$1\" = export ] && {{ {command} | sed '{spoils}'; exit; }}\nexec ", 1))
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
+
+    def fix_export_and_retry() -> None:
+        program.write_text(text)
+        world.run(1, "stagger upgrade retry")
+    return {"compare the exports": fix_export_and_retry}
+
+
+@scene("report_upgrade_trial", says="can be rolled back until block", informs=True, limit_s=150)
+def on_trial(world: World) -> None:
+    start_single_validator(world, GOOD)
+    propose_upgrade(world, GOOD, "--instate")
+
+
+@scene("report_upgrade_verdict", "MESSAGE_WARNING, about", "You need to do nothing", informs=True, limit_s=200)
+def proven(world: World) -> None:
+    start_single_validator(world, GOOD)
+    propose_upgrade(world, GOOD, "--instate")
+
+
+@scene("report_upgrade_verdict", "MESSAGE_ERROR, about", "has failed, and the network", informs=True, limit_s=200)
+def fails(world: World) -> None:
+    """The new version does not start."""
+    start_single_validator(world, BAD)
+    propose_upgrade(world, BAD, "--instate")
+
+
+@scene("check_set_membership", "it is not in the set", "paused this validator at an upgrade", limit_s=150)
+def paused_at_upgrade(world: World) -> None:
+    """It has not voted, and the others have."""
+    world.devnet("kira", 4, *VOTES)
+    world.ready(0, world.in_its_hands(0, GOOD))
+    propose_upgrade(world, GOOD, "--instate", "--skip-handler", votes=(1, 2, 3))
+
+
+@scene("report_halt_progress", "goes as planned", says="is stuck", limit_s=200)
+def makes_no_blocks(world: World) -> Acts:
+    """The new version starts everywhere, and signs nothing."""
+    world.devnet("kira", 4, *VOTES)
+    start_all_agents(world, NO_BLOCKS, upgrade__mode="auto")
+    propose_upgrade(world, NO_BLOCKS, "--instate")
+    return {"; call ": lambda: [world.run(number, "stagger upgrade give-up") for number in (1, 2, 3)]}

@@ -1,0 +1,1 @@
+"""Tests of the runtime: drivers, hooks, backups and rollbacks."""

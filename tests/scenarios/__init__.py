@@ -1,0 +1,1 @@
+"""Tests of `stagger sim`: scenarios, golden traces, options and reports."""

@@ -1,0 +1,117 @@
+"""Tests the result page of every kind of simulated run: what its script renders from the data, and how it looks in a browser.
+
+    STAGGER=build/dev/stagger python3 -m tests.scenarios.test_sim_page
+
+Node.js runs the script where it is installed, and a Chromium lays the page out; without either, those tests are skipped. Pictures are
+left in $PAGE_PICTURES, if that names a folder.
+"""
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.support.browser import Browser, find_chromium
+
+STAGGER = os.environ.get("STAGGER", "")
+HERE = Path(__file__).resolve().parent
+NAMES = ["</script><script>document.title=1</script>", "<img src=x onerror=alert(1)>", "\u202egnol", "a long name " * 6, "", "\u4e16\u754c", "${1+1}"]
+KINDS = {"turns": "--genesis names.csv --compare --fail 0.1", "upgrade": "--scenario testnet-6", "afterwards": "--upgrade fork --then-reboot --validators 30",
+         "cosmos": "--chain cosmos --genesis names.csv --reboot 2m", "seeds": "--chain cosmos --network hub --runs 5", "many": "--validators 16384",
+         "halt": "--validators 20 --strategy all-at-once"}
+
+
+def generate_page(kind: str) -> Path:
+    """Runs the simulation of this kind with hostile monikers, and returns the path of its HTML page."""
+    with Path("names.csv").open("w", encoding="utf-8") as file:
+        file.write("moniker,power\n" + "".join(f'"{name}",{100 + i % 3}\n' for i, name in enumerate(NAMES * 3)))
+    page = Path(f"{kind}.html")
+    done = subprocess.run([STAGGER, "sim", *KINDS[kind].split(), "--quiet", "--html", page], capture_output=True, text=True, check=False)
+    assert page.exists(), done.stderr
+    return page
+
+
+pages: dict[str, Path]
+
+
+def setUpModule() -> None:
+    global pages
+    folder = tempfile.TemporaryDirectory(prefix="stagger-pages-")
+    unittest.addModuleCleanup(folder.cleanup)
+    unittest.addModuleCleanup(os.chdir, os.getcwd())
+    os.chdir(folder.name)
+    pages = {kind: generate_page(kind).resolve() for kind in KINDS}
+
+
+class Written(unittest.TestCase):
+    def test_only_its_own_script_may_run(self) -> None:
+        page = pages["turns"].read_text(encoding="utf-8")
+        script = re.search("<script>(.*?)</script>", page, re.DOTALL)
+        assert script
+        self.assertIn(f"script-src 'sha256-{base64.b64encode(hashlib.sha256(script[1].encode()).digest()).decode()}'", page)
+        self.assertEqual(page.count("<script"), 2)
+        self.assertNotRegex(page, r"""(src|href)=["']?(https?:)?//|@import|url\(""")
+
+    def test_weight(self) -> None:
+        self.assertLess(pages["many"].stat().st_size, 1_500_000)
+
+
+@unittest.skipUnless(shutil.which("node"), "there is no Node.js")
+class Drawn(unittest.TestCase):
+    def drawn(self, kind: str) -> dict[str, Any]:
+        """Runs a page's script under Node.js, asserts that no value is undefined, and returns what it rendered."""
+        done = subprocess.run(["node", HERE / "page_dom.js", pages[kind]], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        shown = json.loads(done.stdout)
+        self.assertNotRegex(shown["text"] + str(shown["tips"]), r"undefined|NaN|null|\[object|Infinity")
+        return shown
+
+    def test_names_are_text(self) -> None:
+        shown = self.drawn("turns")
+        for name in (*NAMES[:2], "gnol", "validator 4", *NAMES[5:]):
+            self.assertIn(name, shown["text"])
+        self.assertIn("draw", shown["title"])
+
+    def test_what_it_says(self) -> None:
+        wanted = {"turns": ["21 of 21", "all-at-once", "Side by side"], "upgrade": ["old version", "The attempt is given up", "the return is final", "people on chat", "did not come back", "Missing validators"],
+                  "afterwards": ["new version is final", "restarts afterwards"], "cosmos": ["66.7 % needed", "of the voting power signs"], "seeds": ["5 runs", "95 of 100", "Most missed blocks"],
+                  "many": ["16,384 of 16,384", "of which 400 are shown"], "halt": ["no block for 4m48s"]}
+        for kind, words in wanted.items():
+            text = self.drawn(kind)["text"]
+            for word in words:
+                self.assertIn(word, text, kind)
+
+    def test_under_the_pointer(self) -> None:
+        picture, bar = self.drawn("cosmos")["tips"]
+        self.assertRegex(picture, r"\d+\.\d % of the voting power signs; 66\.7 % needed for a block; .* after the start, block \d+")
+        self.assertRegex(bar, r"; \d\.\d\d % of the voting power; down by choice for ")
+        self.assertIn("have halted for the upgrade", self.drawn("upgrade")["tips"][0])
+
+
+@unittest.skipUnless(find_chromium(), "there is no Chromium")
+class InBrowser(unittest.TestCase):
+    def test_widths(self) -> None:
+        folder = os.environ.get("PAGE_PICTURES")
+        with Browser() as browser:
+            for kind, page in pages.items():
+                browser.open(page.as_uri())
+                browser.until("!!document.querySelector('h1')")
+                for width, dark in ((390, False), (768, True), (1280, False), (1280, True)):
+                    browser.shape(width, dark=dark)
+                    self.assertLessEqual(browser.evaluate("document.documentElement.scrollWidth"), width, kind)
+                    if folder:
+                        browser.picture(Path(folder) / f"{kind}-{width}{'-dark' if dark else ''}.png", width, dark=dark)
+            self.assertEqual(browser.complaints, [])
+
+
+if __name__ == "__main__":
+    STAGGER = os.path.abspath(STAGGER)
+    unittest.main()

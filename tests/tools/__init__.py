@@ -1,0 +1,1 @@
+"""Scripts that write PROOF.md, check coverage and run long sweeps."""

@@ -1,0 +1,166 @@
+"""Writes tests/PROOF.md: for each invariant its checker, the broken variants that it catches, the model that explores it,
+the search of small worlds that demands it, and the runs so far.
+
+    python3 -m tests.tools.proof                     writes the page; needs build/dev/tests/broken_simulator and broken_search
+    python3 -m tests.tools.proof --check             fails when the page is not what would be written
+
+Names come from coord/README.md, variants from running them, runs from tests/data/sweeps.txt, to which tests/tools/sweeps.py adds.
+"""
+import collections
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+SOURCE = Path(__file__).resolve().parents[2]
+PAGE = SOURCE / "tests" / "PROOF.md"
+# Properties of tests/model/draw.pml that stand for an invariant; the others are about one agent's doings,
+# which the model leaves out.
+MODELS = {
+    "floor": "FLOOR, THIRDS",
+    "budget": "FLOOR",
+    "pause-by-permit": "EPOCH, SAME",
+    "one-pause": "ONE_PAUSE",
+    "pause-expires": "IN_FLIGHT, EPOCH",
+    "joins-bounded": "ONE_TURN",
+}
+
+
+SEARCH = ("search_judge.c", "search_local.c", "search_sets.c")
+
+
+def invariants():
+    """The names of the table in coord/README.md, in its order."""
+    text = (SOURCE / "coord" / "README.md").read_text()
+    table = text[text.index("| name | sentence |"):]
+    return re.findall(r"^\| `([a-z-]+)` \| .* \|$", table[: table.index("\n\n")], re.MULTILINE)
+
+
+def caught(catcher, pattern):
+    """invariant -> the broken variants that violate it before these checks, and how many were tried."""
+    script, program = SOURCE / "tests" / "mutations" / "catch.py", SOURCE / "build" / "dev" / "tests" / f"broken_{catcher}"
+    out = subprocess.run([sys.executable, "-B", script, catcher, program], capture_output=True, text=True, check=True).stdout
+    found = collections.defaultdict(list)
+    for name, violated in re.findall(rf"^caught +(\S+) +{pattern}: ", out, re.MULTILINE):
+        for invariant in dict.fromkeys(re.split(",|; blind: ", violated)):
+            found[invariant].append(name)
+    return found, int(out.splitlines()[-1].split()[0])
+
+
+def sweeps():
+    """What was simulated -> runs, and how many stand; the parts of tests/data/sweeps.txt put together."""
+    done = collections.defaultdict(lambda: [0, 0])
+    for line in (SOURCE / "tests" / "data" / "sweeps.txt").read_text().splitlines():
+        if not line.startswith("#"):
+            runs, late, options = line.split(" ", 2)
+            total = done[options.partition(" --seeds ")[0]]
+            total[0] += int(runs)
+            total[1] += int(late)
+    return done
+
+
+def checkers(path):
+    """invariant -> the function of this file that looks at it."""
+    found, function = {}, ""
+    for line in (SOURCE / path).read_text().splitlines():
+        start = re.match(r"^(?:static )?\w+ \*?(\w+)\(", line)
+        function = start.group(1) if start else function
+        for name in re.findall(r'"([a-z]+(?:-[a-z]+)*)"', line):
+            found.setdefault(name, function)
+    return found
+
+
+def searched():
+    """invariant -> the function with which the search of small worlds looks at it."""
+    return {name: function for file in SEARCH for name, function in checkers(f"tests/model/{file}").items()}
+
+
+HEAD = """# What is proven, and how
+
+For an operator: stagger does not take down more validators than the chain can spare, does not stop a node that the chain still counts on, and
+leaves no validator paused. [coord/README.md](../coord/README.md#invariants) says this exactly, as invariants. `python3 -m tests.tools.proof` writes this
+page.
+
+- **Simulator:** `sim/world/checks.c` checks every invariant after every step and every block.
+- **Broken variants:** `tests/mutations/variants.txt` breaks the rule in {variants} ways, one mistake at a time. The simulator notices all of
+  them, the search the {small} that it can.
+- **Model:** spin explores the rule itself: [model/README.md](model/README.md).
+- **Search:** the core's own code, in all histories of small networks: [model/README.md](model/README.md#the-search-of-small-worlds).
+
+|invariant|checked in the simulator by|which catches|model|checked in the search by|which catches|
+|---|---|---|---|---|---|
+"""
+OPEN = """
+## The open draw
+
+In 1,000,000 small networks with late stops, liars, agents that have just started, wrong clocks, halts and changing sets,
+[the promise](../coord/OPEN.md#5-the-promise) held in every block: `open_search 1000000`. It notices all {open} broken variants.
+`tests/reference/open_draw.py` implements the page a second time and compares random draws.
+"""
+HOST = """
+## The agent's host
+
+The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/invariants.py` judges it. `host_search` explores the pure
+decisions about a start and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
+`tests/cli/test_root_rights.py` also types every command as root in a hostile home.
+
+|invariant|checked in the chaos test by|which catches|
+|---|---|---|
+"""
+RUNS = """
+## Runs with random faults
+
+{runs:,} runs had no violation, and every validator that could return did. "Too late" are upgrades to a version that breaks in the second half of its
+trial, where no agent can give it up any more ([coord/UPGRADE.md](../coord/UPGRADE.md#5-what-can-still-keep-the-chain-halted)). `tests/tools/sweeps.py` runs them;
+each row has the seeds from 1.
+
+|runs|too late|`stagger sim`|
+|---|---|---|
+"""
+
+
+def row(*cells):
+    return f"|{'|'.join(cells)}|\n"
+
+
+def list_host_rows():
+    """Returns a row for each invariant of the chaos test."""
+    judge = (SOURCE / "tests" / "chaos" / "invariants.py").read_text()
+    broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\d+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
+    return [row(f"`{name}`", f"`{function}()`", ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name))
+            for name, function in re.findall(r'"([a-z-]+)": Invariant\((\w+)', judge)]
+
+
+def page():
+    found, variants = caught("simulator", r"seed \d+ +([a-z,-]+)")
+    small, small_variants = caught("search", "([a-z-]+; blind: [a-z-]+)")
+    functions, places, names, runs = checkers("sim/world/checks.c"), searched(), invariants(), sweeps()
+    upgrades = checkers("sim/upgrade/checks.c")
+    names += sorted(set(found) & set(upgrades) - set(names))
+    functions = upgrades | functions
+    lost = set(found) - set(names)
+    if lost:
+        sys.exit(f"coord/README.md does not list {', '.join(sorted(lost))}")
+    text = HEAD.format(variants=variants, small=small_variants)
+    for name in names:
+        text += row(f"`{name}`", f"`{functions.get(name, '?')}()`", ", ".join(found[name]), MODELS.get(name, ""),
+                    f"`{places[name]}()`" if name in places else "", ", ".join(small[name]))
+    text += OPEN.format(open=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by open\n"))
+    text += HOST.format(host=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by host\n"))
+    text += "".join(list_host_rows())
+    text += RUNS.format(runs=sum(count for count, _ in runs.values()))
+    return text + "".join(row(f"{count:,}", f"{late:,}", f"`{options}`") for options, (count, late) in sorted(runs.items()))
+
+
+def main(check):
+    text = page()
+    if check:
+        same = PAGE.exists() and PAGE.read_text() == text
+        print("tests/PROOF.md is up to date" if same else "tests/PROOF.md is out of date; run python3 -m tests.tools.proof")
+        return 0 if same else 1
+    PAGE.write_text(text)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:] == ["--check"]))
