@@ -353,7 +353,9 @@ add_library(stagger_node STATIC
     setup/tighten.c
     setup/unit.c
     state/log.c
+    state/permit.c
     state/queries.c
+    state/reason.c
     state/self.c
     status/account.c
     status/advice.c
@@ -367,8 +369,7 @@ add_library(stagger_node STATIC
     status/concern_upgrade.c
     status/concern_validator.c
     status/estimate.c
-    status/permit.c
-    status/reason.c
+    status/jail.c
     status/status.c
     "${example_table}"
     "${page_table}"

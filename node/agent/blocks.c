@@ -6,6 +6,7 @@
 #include "node/agent/page.h"
 #include "node/agent/peers.h"
 #include "node/guard/guard.h"
+#include "node/state/permit.h"
 
 #define CLOCK_MAX_MS 300000 /* what our clock and the chain's may differ by */
 #define PROGRESS_BLOCKS 1000
@@ -111,7 +112,7 @@ static void look_permit(struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool waits = agent->turn.started && m->state == COORD_WAITING;
-    if (!agent->follow.boundaries || !waits || agent_permit(agent, m->expected_ms).why.code)
+    if (!agent->follow.boundaries || !waits || permit_decide(agent, m->expected_ms).why.code)
         return;
     agent_show_head(agent);
     agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});

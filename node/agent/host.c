@@ -110,7 +110,7 @@ static struct agent_reason make_refusal_reason(const json_t *answer)
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
         if (strcmp(code, codes[i]) == 0)
             known = codes[i];
-    return agent_because(known, true, "%s", *text ? text : "the agent refuses");
+    return reason_format(known, true, "%s", *text ? text : "the agent refuses");
 }
 
 enum reboot_answer {
@@ -130,13 +130,13 @@ static enum reboot_answer request_reboot_turn(struct agent *agent, const char *w
     snprintf(request.reason, sizeof request.reason, REASON_PREFIX "%.150s", who);
     agent->host->heard_ms = zclock_mono();
     if (!ours && !*agent->turn.until_boot && is_maintenance_requested(agent)) {
-        *why = agent_because("busy", true,
+        *why = reason_format("busy", true,
                              "someone works on this host by hand (%.150s): `stagger unpause` first",
                              agent->turn.reason);
         return REBOOT_REFUSED;
     }
     if (!ours && must_wait_for_trial(agent)) {
-        *why = agent_because("busy", false,
+        *why = reason_format("busy", false,
                              "the node's version is on trial, usually for a minute: ask again");
         return REBOOT_REFUSED;
     }
@@ -151,7 +151,7 @@ static enum reboot_answer request_reboot_turn(struct agent *agent, const char *w
     if (is_out_for_maintenance(agent))
         return REBOOT_NOW;
     const struct agent_stand stand = agent_stand(agent);
-    *why = stand.why.code ? stand.why : agent_because("turn", false, "%s", stand.sentence);
+    *why = stand.why.code ? stand.why : reason_format("turn", false, "%s", stand.sentence);
     return REBOOT_WAITS;
 }
 

@@ -8,6 +8,7 @@
 #include "node/base/json_value.h"
 #include "node/upgrade/target.h"
 #include "node/guard/guard.h"
+#include "node/state/permit.h"
 
 static struct coord_event event_of(enum coord_command command, int64_t expected_ms)
 {
@@ -63,7 +64,7 @@ static const char *note_of(const struct agent *agent, char text[FAULT_MAX])
 static json_t *risks_json(const struct agent *agent)
 {
     if (settings_watches_only(agent->settings)) {
-        const struct agent_permit permit = agent_permit(agent, agent_wanted_ms(agent));
+        const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
         return permit.why.code ? json_pack("[s]", permit.why.sentence) : NULL;
     }
     const struct view *view = agent_view(agent);

@@ -9,6 +9,7 @@
 #include "node/guard/guard.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
+#include "node/state/permit.h"
 
 /* Runs a command on a copy of the core, and returns why it would be refused, or REASON_NONE. Only
  * refusals of the command count, not those of the turn that it requests: the state machine never
@@ -73,7 +74,7 @@ static json_t *refuse_if_never_permitted(const struct agent *agent,
                  view_live(agent_view(agent), agent->core.self);
     struct agent_reason why = {.code = NULL};
     if (begins && signs && agent_in_set(agent))
-        why = agent_permit(agent, agent_expected_ms(agent, request)).why;
+        why = permit_decide(agent, agent_expected_ms(agent, request)).why;
     return why.code && why.lasts && strcmp(why.code, "window") != 0
                ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence)
                : NULL;
@@ -129,7 +130,7 @@ struct agent_request agent_make_return(const struct agent *agent,
     back.question = ASK_REBOOT;
     back.restore = true;
     back.expected_ms =
-        agent_fit_expected_ms(agent, settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
+        permit_limit_duration_ms(agent, settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
     snprintf(back.target, sizeof back.target, "%s",
              runtime_is_installed(agent->runtime, previous) ? "" : previous);
     return back;

@@ -8,6 +8,7 @@
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
+#include "node/state/permit.h"
 
 #define LAST_SIGNATURE_MS 1000
 
@@ -143,7 +144,7 @@ static bool on_keep(void *owner, const char *kept)
 static int64_t on_stop(void *owner)
 {
     struct agent *agent = owner;
-    return agent->node.lapsed_ms = agent_permit_stays_ms(agent);
+    return agent->node.lapsed_ms = permit_recheck_before_stop(agent);
 }
 
 static void on_also(void *owner, const struct runtime_job *job, runtime_run_done *done,

@@ -89,7 +89,7 @@ void agent_add_reason(json_t *reasons, const struct agent_reason why)
 void agent_add_core(json_t *reasons, enum coord_reason reason)
 {
     if (reason != REASON_NONE)
-        agent_add_reason(reasons, agent_because(coord_reason_code(reason), true, "%s",
+        agent_add_reason(reasons, reason_format(coord_reason_code(reason), true, "%s",
                                                 coord_reason_sentence(reason)));
 }
 
@@ -117,7 +117,7 @@ static void look_at_draw(const struct agent *agent, json_t *reasons)
     uint32_t rank;
     if (!d) {
         agent_add_reason(reasons,
-                         agent_because("no-draw", true, "the chain is too young for a first draw"));
+                         reason_format("no-draw", true, "the chain is too young for a first draw"));
         return;
     }
     enum view_reason reason = view_reason(agent_view(agent), d, agent->core.self, &rank);
@@ -129,7 +129,7 @@ static void look_at_draw(const struct agent *agent, json_t *reasons)
     else if (!d->complete)
         agent_add_core(reasons, REASON_HISTORY);
     else if (!has_room(agent, d))
-        agent_add_reason(reasons, agent_because("no-room", true,
+        agent_add_reason(reasons, reason_format("no-room", true,
                                                 "epoch %" PRIu64 ": the budget is %" PRId64
                                                 " and %u hold a permit",
                                                 d->epoch.n, d->budget, d->permits));
@@ -143,7 +143,7 @@ static const char *within_turn(const struct agent *agent, json_t *reasons)
     if (m->state == COORD_OFFLINE)
         return "out of the set for this validator's turn: you can stop the node";
     if (!coord_between_turns(m->state))
-        agent_add_reason(reasons, agent_because(coord_reason_code(REASON_BUSY), true, "%s",
+        agent_add_reason(reasons, reason_format(coord_reason_code(REASON_BUSY), true, "%s",
                                                 agent_stand(agent).sentence));
     else if (!agent_in_set(agent) && !behind && m->flight.kind == TX_OTHER)
         return "not in the set: the network does not need this node now";
@@ -158,10 +158,10 @@ static void look_at_silence(const struct agent *agent, json_t *reasons)
     int64_t silent_ms = agent_silent_ms(agent, STILL_MS);
     if (agent->follow.halted)
         agent_add_reason(reasons,
-                         agent_because("upgrade", true,
+                         reason_format("upgrade", true,
                                        "the chain has halted for an upgrade, and needs this node"));
     else if (silent_ms > 0)
-        agent_add_reason(reasons, agent_because("still", true,
+        agent_add_reason(reasons, reason_format("still", true,
                                                 "no block for %" PRId64
                                                 " s; stopping a node now can keep the "
                                                 "chain from continuing",
@@ -197,7 +197,7 @@ static const char *judge_stop(const struct agent *agent, const struct agent_stan
     if (!agent_is_ready(agent) &&
         !(agent->turn.started && agent->core.memory.state == COORD_OFFLINE)) {
         agent_add_reason(reasons,
-                         stand->why.code ? stand->why : agent_because("agent", true, "starting"));
+                         stand->why.code ? stand->why : reason_format("agent", true, "starting"));
         return NULL;
     }
     const char *yes = watches ? NULL : within_turn(agent, reasons);

@@ -3,10 +3,11 @@
 
 #include "node/agent/internal.h"
 #include "node/feed/turns.h"
+#include "node/state/permit.h"
 
 json_t *agent_turns_open(const struct agent *agent)
 {
-    const struct agent_permit permit = agent_permit(agent, agent_wanted_ms(agent));
+    const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
     bool may = permit.why.code == NULL;
     struct boundary latest;
     json_t *object = boundaries_latest(agent->follow.boundaries, &latest)
@@ -39,7 +40,7 @@ json_t *agent_open_page(const struct agent *agent)
     struct boundary latest;
     if (!agent->follow.boundaries || !agent_is_ready(agent))
         return NULL;
-    const struct agent_permit permit = agent_permit(agent, agent_wanted_ms(agent));
+    const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
     int64_t left = agent_misses_left(agent);
     json_t *page = boundaries_latest(agent->follow.boundaries, &latest)
                        ? turns_open_page(&latest, agent_view(agent))
@@ -53,7 +54,7 @@ json_t *agent_open_page(const struct agent *agent)
 
 void agent_open_metrics(const struct agent *agent, struct metrics *metrics)
 {
-    const struct agent_permit permit = agent_permit(agent, agent_wanted_ms(agent));
+    const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
     int64_t left = agent_misses_left(agent);
     struct boundary latest;
     if (!agent->follow.boundaries)
@@ -94,7 +95,7 @@ const char *agent_judge_open(const struct agent *agent, json_t *reasons)
     struct boundary latest;
     const struct view *view = agent_view(agent);
     enum coord_reason against = coord_may_stop(&agent->core, view);
-    struct agent_permit permit = agent_permit(agent, agent_wanted_ms(agent));
+    struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
     if (agent_is_away(agent) && agent->core.memory.step != STEP_STOP)
         return "the node is stopped, in this validator's turn";
     if (agent_is_away(agent) && !permit.why.code)
@@ -102,7 +103,7 @@ const char *agent_judge_open(const struct agent *agent, json_t *reasons)
     if (agent_is_away(agent))
         agent_add_reason(reasons, permit.why);
     else if (!coord_between_turns(agent->core.memory.state))
-        agent_add_reason(reasons, agent_because(coord_reason_code(REASON_BUSY), true, "%s",
+        agent_add_reason(reasons, reason_format(coord_reason_code(REASON_BUSY), true, "%s",
                                                 agent_stand(agent).sentence));
     else if (!agent_in_set(agent))
         return "not in the set: the network does not need this node now";

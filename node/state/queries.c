@@ -106,6 +106,14 @@ int64_t agent_misses_left(const struct agent *agent)
     return patience->limit.window > used ? (int64_t)(patience->limit.window - used) : 0;
 }
 
+int64_t agent_tolerated_downtime_ms(const struct agent *agent)
+{
+    int64_t left = agent_misses_left(agent);
+    if (left < 0)
+        return 0;
+    return left == INT64_MAX ? left : left * agent_pace_ms(agent);
+}
+
 /* --- the chain's time and block interval --- */
 
 void agent_wake_at(const struct agent *agent, struct wake *wake, struct instant at)

@@ -351,6 +351,9 @@ bool agent_node_is_free(const struct agent *agent);
 /* Returns how many more blocks the validator can miss before the chain jails it: INT64_MAX for no
  * limit, or -1 if that is not known yet. */
 int64_t agent_misses_left(const struct agent *agent);
+/* Returns the time until the chain jails the validator if it signs nothing from now on: INT64_MAX
+ * for never, or 0 if that is not known. */
+int64_t agent_tolerated_downtime_ms(const struct agent *agent);
 
 /* --- queries.c: the chain's time and block interval --- */
 

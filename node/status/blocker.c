@@ -8,6 +8,7 @@
 #include "node/notify/alerts.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
+#include "node/state/permit.h"
 
 #define SET(reason) (UINT64_C(1) << (reason))
 
@@ -41,21 +42,21 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
     static const uint8_t untold[ADDRESS_SIZE];
     const struct coord_node *node = &agent->core.node;
     if (!node->known || !node->reachable)
-        return agent_because(code, true,
+        return reason_format(code, true,
                              "this node does not answer: start it, or correct chain.node");
     if (!node->key_matches && agent->feed &&
         memcmp(feed_own(agent->feed)->address, untold, sizeof untold) == 0)
-        return agent_because(code, false,
+        return reason_format(code, false,
                              "this node shows blocks, but not yet which key it signs with");
     if (!node->key_matches)
-        return agent_because(
+        return reason_format(
             code, true, "this node signs with a different key: check [account] and chain.node");
     uint64_t lag =
         height_before(height_at(guard_chain_height(agent)), agent_own(agent)->latest.n).n;
     if (node->lag == 0 || (agent->feed && lag == 0))
-        return agent_because(code, true,
+        return reason_format(code, true,
                              "this node is catching up; the agent continues once it is in sync");
-    return agent_because(
+    return reason_format(
         code, true, "this node is %" PRIu64 " blocks behind%s; the agent waits for it",
         agent->feed ? lag : node->lag, node->catching_up ? " and catching up" : "");
 }
@@ -133,7 +134,7 @@ static struct advice explain_reason(const struct agent *agent, enum coord_reason
 static struct agent_reason make_reason_from_advice(const char *code, bool lasts,
                                                    const struct advice *advice)
 {
-    struct agent_reason why = agent_because(code, lasts, "%s", advice->text);
+    struct agent_reason why = reason_format(code, lasts, "%s", advice->text);
     why.remedy = advice->remedy;
     return why;
 }
@@ -149,7 +150,7 @@ static struct agent_reason explain_core_refusal(const struct agent *agent, enum 
     if (reason == REASON_CATCHING_UP && agent->core.node.known)
         return explain_node_state(agent, code);
     if (reason == REASON_RECOVERING && agent_own(agent)->why[0])
-        return agent_because(code, lasts, "%.300s; start the node, or correct chain.node",
+        return reason_format(code, lasts, "%.300s; start the node, or correct chain.node",
                              agent_own(agent)->why);
     const struct advice advice = explain_reason(agent, reason);
     return make_reason_from_advice(code, lasts, &advice);
@@ -159,13 +160,13 @@ static struct agent_reason explain_no_blocks(const struct agent *agent)
 {
     bool ours = agent->node.holder == HELD_FOR_UPGRADE || agent->node.holder == HELD_BY_UPGRADE;
     if (ours && agent->core.node.catching_up) /* the others may have gone on */
-        return agent_because("upgrade", true, "this node has not finished its upgrade yet");
+        return reason_format("upgrade", true, "this node has not finished its upgrade yet");
     if (agent->follow.halted)
-        return agent_because(
+        return reason_format(
             "upgrade", true,
             "the chain has halted for an upgrade; it continues when enough nodes run the new "
             "version");
-    return agent_because("still", true, "the chain makes no new blocks; the agent waits for one");
+    return reason_format("still", true, "the chain makes no new blocks; the agent waits for one");
 }
 
 /* Returns whether the chain has refused the last transaction, and its error is known. */
@@ -181,10 +182,10 @@ struct agent_reason agent_no_place(const struct draw *d, enum view_reason reason
     const char *code = view_reason_code(reason);
     bool lasts = drawn_alike >> reason & 1;
     if (reason == VIEW_BEYOND_BUDGET)
-        return agent_because(code, lasts,
+        return reason_format(code, lasts,
                              "epoch %" PRIu64 ": number %u of %u in the queue, budget %" PRId64,
                              d->epoch.n, rank + 1, d->candidates, d->budget);
-    return agent_because(code, lasts, "epoch %" PRIu64 ": %s", d->epoch.n,
+    return reason_format(code, lasts, "epoch %" PRIu64 ": %s", d->epoch.n,
                          view_reason_sentence(reason));
 }
 
@@ -193,7 +194,7 @@ static struct agent_reason explain_wait_in_open_draw(const struct agent *agent)
 {
     enum coord_reason against = coord_may_stop(&agent->core, agent_view(agent));
     return against != REASON_NONE ? explain_core_refusal(agent, against)
-                                  : agent_permit(agent, agent->core.memory.expected_ms).why;
+                                  : permit_decide(agent, agent->core.memory.expected_ms).why;
 }
 
 /* Returns what the present draw says or, with a permit, what keeps the validator from using it. */
@@ -206,15 +207,15 @@ static struct agent_reason explain_wait_in_queue(const struct agent *agent)
     if (standing >> against & 1)
         return explain_core_refusal(agent, against);
     if (!d)
-        return agent_because("no-draw", false, "the chain is too young for a first draw");
+        return reason_format("no-draw", false, "the chain is too young for a first draw");
     enum view_reason reason = view_reason(view, d, agent->core.self, &rank);
     if (reason == VIEW_PERMIT && !view_empty_blocks(view) && !d->rechecked)
-        return agent_because("recheck", false,
+        return reason_format("recheck", false,
                              "this validator has a permit, and uses it with the next block");
     if (reason == VIEW_PERMIT)
         return explain_core_refusal(agent, coord_may_pause(&agent->core, view, d, rank));
     if (undrawn >> reason & 1)
-        return agent_because("next-draw", false,
+        return reason_format("next-draw", false,
                              "the next draw is the first that counts this join");
     return agent_no_place(d, reason, rank);
 }
@@ -246,20 +247,20 @@ static struct agent_reason explain_step_delay(const struct agent *agent)
     if (step == STEP_NONE)
         return nothing;
     if (agent->core.again.ms != INSTANT_NEVER.ms)
-        return agent_because("step", true, "%s the node has failed%s%.200s%s", steps[step],
+        return reason_format("step", true, "%s the node has failed%s%.200s%s", steps[step],
                              *node->failure ? ": " : "", node->failure,
                              format_retry_time(agent->core.again, again));
     if (node->waits != STEP_NONE && node->holder == HELD_BY_UPGRADE)
-        return agent_because("upgrade", true,
+        return reason_format("upgrade", true,
                              "an upgrade is using the node; the turn continues after the upgrade");
     if (node->early_blocks > 0)
-        return agent_because("early", false,
+        return reason_format("early", false,
                              "the node starts %" PRIu64 " blocks from now, since it would exit "
                              "before (double_sign_check_height)",
                              node->early_blocks);
     if (since_ms < settings_ms(agent->settings, SETTING_HOOKS_TIMEOUT))
         return nothing;
-    return agent_because("step", true, "%s the node has taken %" PRId64 " min so far: %.250s",
+    return reason_format("step", true, "%s the node has taken %" PRId64 " min so far: %.250s",
                          steps[step], since_ms / 60000,
                          *node->text ? node->text : "its log may show why");
 }
@@ -276,24 +277,24 @@ static struct agent_reason explain_return_delay(const struct agent *agent,
     if (stand->still)
         return explain_no_blocks(agent);
     if (agent_inactive_ms(agent) > 0)
-        return agent_because(
+        return reason_format(
             "inactive", false,
             "the chain made this validator INACTIVE because it missed blocks, and allows its "
             "return from %s; the agent does that by itself: keep the node running",
             turns_time(agent->core.own.inactive_until, time));
     if (was_transaction_refused(agent))
-        return agent_because("send", true, "%.250s%s", agent->send.trouble,
+        return reason_format("send", true, "%.250s%s", agent->send.trouble,
                              format_retry_time(agent->core.retry, again));
     if (!node->known || !node->reachable)
-        return agent_because("node", true, "this node does not answer yet%s",
+        return reason_format("node", true, "this node does not answer yet%s",
                              format_retry_time(agent->core.again, again));
     if (!agent->core.own.known)
-        return agent_because("self", false,
+        return reason_format("self", false,
                              "no node has reported its status yet; asking again every second");
     if (agent->core.memory.state != COORD_SYNCING)
         return nothing;
     if (node->reachable && node->key_matches && !node->catching_up && !node->lag)
-        return agent_because("node", false, "this node has shown no new block yet");
+        return reason_format("node", false, "this node has shown no new block yet");
     return explain_node_state(agent, "node");
 }
 
@@ -316,7 +317,7 @@ static struct agent_reason explain_wait_between_turns(const struct agent *agent,
         return nothing;
     enum coord_reason reason = coord_may_join(&agent->core, agent_view(agent));
     return reason == REASON_NONE && was_transaction_refused(agent)
-               ? agent_because("send", true, "%s", agent->send.trouble)
+               ? reason_format("send", true, "%s", agent->send.trouble)
                : explain_core_refusal(agent, reason);
 }
 
@@ -327,9 +328,9 @@ struct agent_reason agent_why(const struct agent *agent, const struct agent_stan
     enum coord_state state = agent->core.memory.state;
     struct advice down;
     if (agent->voice.waiting_for[0])
-        return agent_because("agent", true, "%s", agent->voice.waiting_for);
+        return reason_format("agent", true, "%s", agent->voice.waiting_for);
     if (!agent->turn.started)
-        return agent_because("agent", false, "%s", stand->sentence);
+        return reason_format("agent", false, "%s", stand->sentence);
     if (agent->core.store_broken)
         return explain_core_refusal(agent, REASON_STORE);
     if (agent_down_sentence(agent, true, &down))

@@ -5,6 +5,7 @@
 
 #include "node/status/status.h"
 #include "proto/base/input.h"
+#include "node/state/permit.h"
 
 #define LEAVE_BLOCKS 3  /* from a permit: the pause, and two until the set is without us */
 #define RETURN_BLOCKS 5 /* a block of the node's own, the unpause, two into the set, one signed */
@@ -134,11 +135,11 @@ static struct agent_estimate estimate_turn_in_open_draw(const struct agent *agen
     struct boundaries *boundaries = agent->follow.boundaries;
     struct height head = view_head(agent_view(agent)), next = HEIGHT_NONE;
     struct boundary latest;
-    if (!agent_permit(agent, agent_wanted_ms(agent)).why.code)
+    if (!permit_decide(agent, permit_get_requested_ms(agent)).why.code)
         return make_estimate("turn", 0, "this validator has a permit");
     if (boundaries && boundaries_latest(boundaries, &latest))
         next = boundaries_next(boundaries, boundary_member(&latest, agent->self.validator),
-                               agent_is_fresh(agent));
+                               permit_has_no_recent_misses(agent));
     if (next.n <= head.n)
         return make_estimate("turn", -1, "too much voting power is down, or it is not known yet");
     return make_estimate("turn", (int64_t)(next.n - head.n) * agent_pace_ms(agent),

@@ -4,6 +4,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/status/status.h"
+#include "node/state/permit.h"
 
 static enum agent_set classify_membership(const struct agent *agent)
 {
@@ -96,7 +97,7 @@ static void find_queue_position(const struct agent *agent, struct agent_stand *s
 {
     if (settings_watches_only(agent->settings)) {
         if (agent->core.memory.state == COORD_WAITING)
-            stand->place = agent_permit(agent, agent->core.memory.expected_ms).place;
+            stand->place = permit_decide(agent, agent->core.memory.expected_ms).place;
         return;
     }
     const struct draw *d = agent_draw(agent);

@@ -14,6 +14,7 @@
 
 #include <jansson.h>
 
+#include "node/state/reason.h"
 #include "node/state/state.h"
 #include "node/driver/remedy.h"
 
@@ -22,14 +23,6 @@ enum agent_set {
     SET_OUT,
     SET_SILENT, /* a member that the latest commits lack */
     SET_SIGNING,
-};
-
-/* Why nothing happens. */
-struct agent_reason {
-    const char *code; /* of coord.h, view.h, or "agent", "node"; NULL: nothing stands in the way */
-    bool lasts;       /* until something else than the next blocks lifts it */
-    char sentence[FAULT_MAX];
-    struct shell_line remedy;
 };
 
 struct agent_stand {
@@ -65,9 +58,6 @@ struct feed_validator agent_seen(const struct agent *agent, uint32_t validator);
 
 /* Returns why the agent makes no progress, from the other fields of `stand` (blocker.c). */
 struct agent_reason agent_why(const struct agent *agent, const struct agent_stand *stand);
-__attribute__((format(printf, 3, 4))) struct agent_reason agent_because(const char *code,
-                                                                        bool lasts,
-                                                                        const char *format, ...);
 /* Explains why the draw gave this validator no permit, with its position in the queue. */
 struct agent_reason agent_no_place(const struct draw *draw, enum view_reason reason, uint32_t rank);
 
@@ -116,23 +106,7 @@ struct advice advise_release(
 /* Returns whether the node follows the chain, and the validator signs with it if it is in the set. */
 bool agent_version_signs(const struct agent *agent);
 
-/* --- permit.c: whether the node may stop on a chain without a pause, by the open draw (coord/open.h) and by the missed blocks that the chain forgives --- */
-
-struct agent_permit {
-    struct agent_reason why; /* why it must not stop; code NULL if it may now */
-    bool fits;               /* it could stop if it were first in the queue */
-    uint32_t place;          /* in line at the latest boundary, from 1; 0: in none */
-};
-
-/* Decides whether the node may stop now, for work that takes `expected_ms`. */
-struct agent_permit agent_permit(const struct agent *agent, int64_t expected_ms);
-
-/* Checks the permit again just before the node is stopped, which can be some time after it was
- * given. Returns 0 if the node may stop, or else the milliseconds until the next check. */
-int64_t agent_permit_stays_ms(const struct agent *agent);
-
-/* Returns the expected duration of the requested work, or agent.expected if none is requested. */
-int64_t agent_wanted_ms(const struct agent *agent);
+/* --- jail.c: jail, and a validator outside of the set, on a chain without a pause --- */
 
 /* Returns how long the node has been down for a turn, or 0 if it is not. */
 int64_t agent_away_ms(const struct agent *agent);
@@ -151,16 +125,5 @@ bool agent_names_validator(const struct agent *agent);
 bool agent_is_outside(const struct agent *agent);
 /* Explains why the validator is not in the set (from CHAIN_SELF), and what to do. */
 struct advice agent_outside_sentence(const struct agent *agent);
-
-/* Returns expected_ms, or less if a turn of that length would be refused. It is for the return to a previous version, which cannot wait
- * until missed blocks are forgotten. */
-int64_t agent_fit_expected_ms(const struct agent *agent, int64_t expected_ms);
-
-/* Returns why work that takes `expected_ms` must not begin now. The code is NULL if it may. */
-struct agent_reason agent_too_long(const struct agent *agent, int64_t expected_ms);
-
-/* Returns whether the chain has counted no missed blocks against the validator for longer than
- * any turn may take. */
-bool agent_is_fresh(const struct agent *agent);
 
 #endif

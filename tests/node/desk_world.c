@@ -13,6 +13,7 @@
 #include "node/base/json_value.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
+#include "node/state/permit.h"
 
 struct member_world desk_world;
 struct agent *desk_agent;
@@ -139,7 +140,7 @@ static void take_boundary(void)
                                      .time = desk_world.time};
     boundaries_take(desk_agent->follow.boundaries, desk_world.view, &block, true);
     if (world_state(&desk_world) == COORD_WAITING &&
-        !agent_permit(desk_agent, desk_world.core.memory.expected_ms).why.code)
+        !permit_decide(desk_agent, desk_world.core.memory.expected_ms).why.code)
         agent_event(desk_agent, &event);
 }
 

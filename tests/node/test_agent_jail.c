@@ -13,6 +13,7 @@
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "tests/node/desk_world.h"
+#include "node/state/permit.h"
 
 #define FIRST_DRAW 512
 
@@ -178,13 +179,13 @@ static void a_return_fits_into_the_time_until_jail(void **state)
     assert_int_equal(agent_make_return(desk_agent, &cancel).expected_ms, 5 * MINUTE_MS);
 
     set_missed(40);
-    assert_string_equal(agent_too_long(desk_agent, 5 * MINUTE_MS).code, "jail");
+    assert_string_equal(permit_check_duration(desk_agent, 5 * MINUTE_MS).code, "jail");
     assert_int_equal(agent_make_return(desk_agent, &cancel).expected_ms, 2 * MINUTE_MS);
-    assert_null(agent_too_long(desk_agent, 2 * MINUTE_MS).code);
+    assert_null(permit_check_duration(desk_agent, 2 * MINUTE_MS).code);
 
     set_missed(118); /* the restart itself would get it jailed */
     assert_string_equal(
-        agent_too_long(desk_agent, agent_make_return(desk_agent, &cancel).expected_ms).code,
+        permit_check_duration(desk_agent, agent_make_return(desk_agent, &cancel).expected_ms).code,
         "jail");
 }
 

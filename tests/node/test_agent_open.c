@@ -11,6 +11,7 @@
 #include "node/agent/internal.h"
 #include "node/command/status_page.h"
 #include "tests/node/desk_world.h"
+#include "node/state/permit.h"
 
 #define FIRST_DRAW 512
 
@@ -87,9 +88,9 @@ static void an_upgrade_needs_no_turn(void **state)
 {
     (void)state;
     desk_blocks(40);
-    assert_true(agent_permit_stays_ms(desk_agent) > 0);
+    assert_true(permit_recheck_before_stop(desk_agent) > 0);
     desk_agent->node.holder = HELD_BY_UPGRADE;
-    assert_int_equal(agent_permit_stays_ms(desk_agent), 0);
+    assert_int_equal(permit_recheck_before_stop(desk_agent), 0);
 }
 
 static void too_heavy_validator_is_refused_a_turn(void **state)

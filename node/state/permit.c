@@ -1,0 +1,180 @@
+#include "node/state/permit.h"
+
+#include <inttypes.h>
+
+#include "proto/base/input.h"
+
+#define MUTE_MS 10000
+#define LOOK_MS 50
+#define MINUTE_MS 60000
+#define RESTART_MS 15000 /* no node is back in less */
+
+/* --- the draw --- */
+
+static struct agent_reason explain_no_draw_yet(const struct boundaries *boundaries)
+{
+    struct height first = boundaries_first(boundaries);
+    if (first.n == HEIGHT_NEVER.n)
+        return reason_format("no-draw", true,
+                             "this chain's blocks come too rarely for turns, or too fast: choose a "
+                             "quiet moment, and stop the node by hand");
+    return reason_format("no-draw", false,
+                         "the first turns are drawn at block %" PRIu64
+                         ": until then it is not known how fast this chain's blocks come",
+                         first.n);
+}
+
+/* Puts the draw's refusal into words. `place` is the validator's position in the queue. */
+static struct agent_reason explain_draw_refusal(const struct boundary *latest,
+                                                struct open_answer answer, uint32_t place)
+{
+    bool lasts = answer.reason == OPEN_TOO_HEAVY || answer.reason == OPEN_NOT_MEMBER;
+    const char *code = open_reason_code(answer.reason);
+    if (answer.reason == OPEN_IN_LINE)
+        return reason_format(
+            code, lasts,
+            "block %" PRIu64 ": number %" PRIu32 " of %" PRIu32 " in the queue, and "
+            "%" PRIu32 " could go",
+            latest->at->height.n, place, latest->draw->listed, latest->draw->permits);
+    return reason_format(code, lasts, "block %" PRIu64 ": %s", latest->at->height.n,
+                         open_reason_sentence(answer.reason));
+}
+
+/* Returns whether the latest draw lets the node stop now, or else why not. */
+static struct agent_permit find_permit_in_draw(const struct agent *agent)
+{
+    const struct boundaries *boundaries = agent->follow.boundaries;
+    struct boundary latest;
+    if (!boundaries_latest(boundaries, &latest))
+        return (struct agent_permit){.why = explain_no_draw_yet(boundaries)};
+    uint32_t member = boundary_member(&latest, agent->self.validator);
+    struct open_answer answer =
+        open_answer(latest.draw, latest.at, member, permit_has_no_recent_misses(agent));
+    enum open_stop stop =
+        open_may_stop(latest.terms, latest.at, view_head(agent_view(agent)), agent_now());
+    bool stands = answer.reason == OPEN_PERMIT || answer.reason == OPEN_IN_LINE;
+    bool fits = answer.reason == OPEN_PERMIT || answer.reason >= OPEN_NEW_PACE;
+    struct agent_permit permit = {.fits = fits, .place = stands ? answer.before + 1 : 0};
+    if (answer.reason != OPEN_PERMIT)
+        permit.why = explain_draw_refusal(&latest, answer, permit.place);
+    else if (stop != OPEN_STOP)
+        permit.why =
+            reason_format("lapsed", stop == OPEN_STOP_CLOCK, "%s", open_stop_sentence(stop));
+    else if (agent_silent_ms(agent, latest.terms->quarter_ms) > 0)
+        permit.why =
+            reason_format("still", false, "the chain makes no new blocks, and may need this node");
+    return permit;
+}
+
+/* --- the permit --- */
+
+struct agent_permit permit_decide(const struct agent *agent, int64_t expected_ms)
+{
+    struct agent_permit permit = {.why =
+                                      reason_format("agent", false, "reading the chain's blocks")};
+    if (!agent->follow.boundaries || !agent_is_ready(agent))
+        return permit;
+    if (settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON))
+        return (struct agent_permit){.fits = true};
+    permit.why = permit_check_duration(agent, expected_ms);
+    return permit.why.code ? permit : find_permit_in_draw(agent);
+}
+
+/* Returns whether the network would miss the node. It would not if the node signs nothing or the
+ * chain has halted. A node that does not answer, with no other source of blocks, is helped by a
+ * stop. */
+static bool is_node_needed(const struct agent *agent)
+{
+    bool answers = agent_own(agent)->answers;
+    return agent_is_ready(agent) && !agent->core.node.halted &&
+           coord_is_missed(&agent->core, agent_view(agent)) &&
+           (answers || agent_silent_ms(agent, MUTE_MS) == 0);
+}
+
+int64_t permit_recheck_before_stop(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool upgrade = agent->node.holder == HELD_BY_UPGRADE; /* nobody goes on without it */
+    bool free = !agent->follow.boundaries || upgrade || m->forced || !is_node_needed(agent);
+    return free || !permit_decide(agent, m->expected_ms).why.code ? 0 : LOOK_MS;
+}
+
+/* --- the missed blocks that a plain Cosmos SDK chain tolerates ---
+ *
+ * A turn uses at most half of the blocks that can still be missed, and ends before an upgrade. Only
+ * the operator's key can get a validator out of jail, and that key is on no host. */
+
+static const struct agent_reason nothing = {.code = NULL};
+
+/* Writes the duration rounded down to minutes, as in "14m", or to seconds below a minute. */
+static const char *format_rounded_duration(int64_t ms, char text[INPUT_DURATION_MAX])
+{
+    input_duration_text(ms < MINUTE_MS ? ms / 1000 * 1000 : ms / MINUTE_MS * MINUTE_MS, text);
+    return text;
+}
+
+int64_t permit_get_requested_ms(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return m->errand != ERRAND_NONE ? m->expected_ms
+                                    : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+}
+
+bool permit_has_no_recent_misses(const struct agent *agent)
+{
+    const struct chain_patience *p = &agent_facts(agent)->patience;
+    int64_t window_ms = (int64_t)p->limit.window * agent_pace_ms(agent);
+    return p->known && p->own.missed <= 1 && window_ms > OPEN_TURN_MS + 2 * MINUTE_MS;
+}
+
+/* Refuses work that would not end well before a scheduled upgrade's height. The code is NULL
+ * otherwise. */
+static struct agent_reason check_upgrade_window(const struct agent *agent, int64_t expected_ms)
+{
+    const struct query_plan *next = &agent_facts(agent)->next;
+    uint64_t head = view_head(agent_view(agent)).n;
+    int64_t blocks =
+        next->present && next->height > (int64_t)head ? next->height - (int64_t)head : 0;
+    int64_t margin_ms = agent->turn.policy.window_margin_ms;
+    if (blocks == 0 || blocks > (expected_ms + margin_ms) / agent_pace_ms(agent))
+        return nothing;
+    return reason_format("window", true,
+                         "an upgrade comes at block %" PRId64 " and needs this node: the next turn "
+                         "starts after that block",
+                         next->height);
+}
+
+/* A quarter leaves room for the blocks that are missed until the turn comes. */
+int64_t permit_limit_duration_ms(const struct agent *agent, int64_t expected_ms)
+{
+    int64_t left_ms = agent_tolerated_downtime_ms(agent);
+    if (!settings_watches_only(agent->settings))
+        return expected_ms;
+    if (expected_ms > left_ms / 2 && left_ms / 4 >= RESTART_MS)
+        expected_ms = left_ms / 4;
+    return expected_ms < OPEN_TURN_MS ? expected_ms : OPEN_TURN_MS;
+}
+
+struct agent_reason permit_check_duration(const struct agent *agent, int64_t expected_ms)
+{
+    int64_t left_ms = agent_tolerated_downtime_ms(agent);
+    char wanted[INPUT_DURATION_MAX], left[INPUT_DURATION_MAX], half[INPUT_DURATION_MAX];
+    if (!agent_facts(agent)->patience.known)
+        return reason_format(
+            "patience", false,
+            "the chain has not answered yet after how many missed blocks it jails a validator");
+    format_rounded_duration(expected_ms, wanted);
+    if (expected_ms > left_ms / 2)
+        return reason_format("jail", true,
+                             "the work takes %s, and the chain jails this validator after %s of "
+                             "downtime from now: a turn can use half of that, %s. Pass --expected "
+                             "if it is shorter, or wait until missed blocks are forgotten",
+                             wanted, format_rounded_duration(left_ms, left),
+                             format_rounded_duration(left_ms / 2, half));
+    if (expected_ms > OPEN_TURN_MS)
+        return reason_format("too-long", true,
+                             "the work takes %s, and others expect a node back within %s: split "
+                             "the work, or choose a quiet moment for `stagger pause --force`",
+                             wanted, format_rounded_duration(OPEN_TURN_MS, half));
+    return check_upgrade_window(agent, expected_ms);
+}

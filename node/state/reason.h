@@ -1,0 +1,19 @@
+/* The reason why the agent waits or refuses something, as its operator is shown it. */
+#ifndef STAGGER_NODE_STATE_REASON_H
+#define STAGGER_NODE_STATE_REASON_H
+
+#include "node/state/state.h"
+
+struct agent_reason {
+    const char *code; /* of coord.h, view.h, or "agent", "node"; NULL: there is no obstacle */
+    bool lasts;       /* new blocks alone do not remove it */
+    char sentence[FAULT_MAX];
+    struct shell_line remedy;
+};
+
+/* Builds a reason from its code and a formatted sentence. It has no remedy yet. */
+__attribute__((format(printf, 3, 4))) struct agent_reason reason_format(const char *code,
+                                                                        bool lasts,
+                                                                        const char *format, ...);
+
+#endif

@@ -1,0 +1,121 @@
+/* Computes how near the validator is to jail, and advises one that is jailed or otherwise outside
+ * of the set, on a chain without a pause. */
+#include <string.h>
+
+#include "node/feed/turns.h"
+#include "node/status/status.h"
+
+int64_t agent_away_ms(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool away = agent->turn.started && m->pause.n > 0 && m->state >= COORD_OFFLINE &&
+                m->state <= COORD_SETTLING;
+    if (!away || agent->core.head.n < m->pause.n)
+        return 0;
+    return (int64_t)(agent->core.head.n - m->pause.n) * agent_pace_ms(agent) +
+           instant_since(agent_chain_time(agent), agent->core.head_time);
+}
+
+int64_t agent_jail_in_ms(const struct agent *agent)
+{
+    int64_t left_ms = agent_tolerated_downtime_ms(agent);
+    int64_t since_ms = zclock_mono() - agent_facts(agent)->self_at.read_ms;
+    if (left_ms == INT64_MAX)
+        return left_ms;
+    return left_ms > since_ms ? left_ms - since_ms : 0;
+}
+
+/* Returns the name of the chain's command-line program, for advice. */
+static const char *get_chain_command(const struct agent *agent)
+{
+    const char *name = settings_text(agent->settings, SETTING_PROCESS_NAME);
+    const char *told = agent_facts(agent)->patience.program;
+    if (name)
+        return name;
+    return *told ? told : "PROGRAM";
+}
+
+static const char *get_chain_id(const struct agent *agent)
+{
+    return agent->self.chain_id[0] ? agent->self.chain_id : agent_facts(agent)->status.chain_id;
+}
+
+struct advice agent_jail_sentence(const struct agent *agent)
+{
+    const struct chain_patience *p = &agent_facts(agent)->patience;
+    struct advice advice = {.text = ""};
+    char time[TURNS_TIME_MAX], line[SHELL_TEXT_MAX];
+    if (p->own.for_good) {
+        snprintf(
+            advice.text, sizeof advice.text,
+            "this validator has signed one height twice, and the chain never takes it back: keep "
+            "its node stopped, look for a second node with its key, and start again with a new key");
+    } else if (strcmp(get_chain_command(agent), "story") ==
+               0) { /* it has a transaction of its own for that */
+        advice.remedy = SHELL_LINE("story", "validator", "unjail", "--help");
+        snprintf(advice.text, sizeof advice.text,
+                 "the chain has jailed this validator: `%s` shows how "
+                 "its operator's key returns it to the set. Let the node catch up first",
+                 shell_write_line(&advice.remedy, line));
+    } else {
+        advice.remedy = SHELL_LINE(get_chain_command(agent), "tx", "slashing", "unjail",
+                                   "--chain-id", get_chain_id(agent), "--from", "KEY");
+        snprintf(
+            advice.text, sizeof advice.text,
+            "the chain has jailed this validator%s%s: its operator's key returns it to the "
+            "set, from the host or the device that has it: `%s` (of %s). Let the node catch up first",
+            p->own.jailed_until_ms > 0 ? " until " : "",
+            p->own.jailed_until_ms > 0 ? turns_time((struct instant){p->own.jailed_until_ms}, time)
+                                       : "",
+            shell_write_line(&advice.remedy, line), p->who.address);
+    }
+    return advice;
+}
+
+bool agent_names_validator(const struct agent *agent)
+{
+    static const uint8_t none[ADDRESS_SIZE];
+    const struct chain_facts *facts = agent_facts(agent);
+    return facts->status_at.known && facts->status_at.endpoint == 0 &&
+           memcmp(facts->status.address, none, sizeof none) != 0;
+}
+
+bool agent_is_outside(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    bool told = facts->set_at.known && facts->status_at.known &&
+                (agent->self.known || agent_names_validator(agent));
+    return settings_watches_only(agent->settings) && told &&
+           agent->follow.stage == AGENT_CONNECTING && !chain_record_of(facts, agent->self.account);
+}
+
+struct advice agent_outside_sentence(const struct agent *agent)
+{
+    const struct chain_patience *p = &agent_facts(agent)->patience;
+    struct advice advice = {.text = ""};
+    char line[SHELL_TEXT_MAX], *text = advice.text;
+    size_t size = sizeof advice.text;
+    if (p->who.found && (p->who.jailed || p->own.for_good))
+        return agent_jail_sentence(agent);
+    if (p->who.found)
+        advice.remedy =
+            SHELL_LINE(get_chain_command(agent), "tx", "staking", "delegate", p->who.address,
+                       "AMOUNT", "--chain-id", get_chain_id(agent), "--from", "KEY");
+    if (p->who.found)
+        snprintf(text, size,
+                 "this validator is not in the set, but it is not jailed: others have more stake. "
+                 "`%s` adds some",
+                 shell_write_line(&advice.remedy, line));
+    else if (p->staked_elsewhere)
+        snprintf(text, size,
+                 "%s signs for no validator of chain %s, which cannot tell why, since stakes are "
+                 "kept elsewhere: check there whether it is jailed, and return it to the set there "
+                 "once the node has caught up; or set chain.node to the validator's own node",
+                 rpc_endpoint_url(agent->rpc, 0), get_chain_id(agent));
+    else
+        snprintf(
+            text, size,
+            "%s signs for no validator of chain %s: set chain.node to the validator's own node",
+            rpc_endpoint_url(agent->rpc, 0), get_chain_id(agent));
+    return advice;
+}
