@@ -121,7 +121,7 @@ static int command_version(int argc, char **argv)
 /* A real chain's past is read by one shell and shown by the other. */
 static int command_sim(int argc, char **argv)
 {
-    return sim_main(argc, argv, stretch_read);
+    return sim_main(argc, argv, history_read_blocks);
 }
 
 /* What other programs call it. */

@@ -120,7 +120,7 @@ static void on_beat(void *owner)
         agent_runtime_follow(agent);
     agent_page_beat(agent);
     agent_news_look(agent);
-    alerts_beat(agent->alerts, agent->turn.hasty);
+    alerts_poll_if_due(agent->alerts, agent->turn.hasty);
     agent_host_beat(agent);
     if (agent->journal && journal_is_long(agent->journal) && agent->follow.ready &&
         !journal_rotate(agent->journal, agent_view(agent),
@@ -271,8 +271,9 @@ void agent_destroy(struct agent **a)
     struct agent *agent = *a;
     if (!agent)
         return;
-    concerns_destroy(agent);            /* what is taken apart here is no news */
-    messages_destroy(&agent->messages); /* may run the loop, whose handlers need all of the agent */
+    concerns_destroy(agent); /* what is taken apart here is no news */
+    message_queue_destroy(
+        &agent->messages); /* may run the loop, whose handlers need all of the agent */
     say_goodbye(agent);
     wake_destroy(&agent->life.beat);
     wake_destroy(&agent->turn.wake);

@@ -414,9 +414,9 @@ static bool is_client_allowed(const struct agent *agent, const struct web_exchan
 static bool parse_fleet_lock_request(const struct agent *agent, struct web_exchange *exchange,
                                      char who[WHO_MAX])
 {
-    const char *header = web_header(exchange, "fleet-lock-protocol"), *id = NULL, *group = NULL;
+    const char *header = web_get_header(exchange, "fleet-lock-protocol"), *id = NULL, *group = NULL;
     size_t size;
-    const char *text = web_body(exchange, &size);
+    const char *text = web_get_body(exchange, &size);
     json_t *body = json_loadb(text, size, JSON_REJECT_DUPLICATES, NULL);
     bool ok =
         json_unpack(body, "{s:{s:s, s:s}}", "client_params", "id", &id, "group", &group) == 0 &&
@@ -446,7 +446,7 @@ static bool parse_fleet_lock_request(const struct agent *agent, struct web_excha
  * own, while others name their HTTP library. */
 static bool is_long_polling_client(const struct web_exchange *exchange)
 {
-    const char *client = web_header(exchange, "user-agent");
+    const char *client = web_get_header(exchange, "user-agent");
     return !client || !*client || strncasecmp(client, "zincati", 7) == 0 ||
            strncasecmp(client, "reqwest", 7) == 0;
 }
@@ -461,24 +461,25 @@ static void on_pre_reboot(void *owner, struct web_exchange *exchange)
     struct agent_reason why;
     if (!parse_fleet_lock_request(agent, exchange, who))
         return;
-    if (web_gone(exchange)) {
+    if (web_has_client_hung_up(exchange)) {
         host->gone = host->held;
         if (!host->held)
             agent_say(agent, LEVEL_UNUSUAL, HUNG_UP);
         answer_fleet_lock_error(exchange, 409, "gone", "no one waits for this any more");
         return;
     }
-    int64_t held_ms = web_held_ms(exchange);
+    int64_t held_ms = web_get_held_ms(exchange);
     bool asked = is_paused_by(agent, who), patient = is_long_polling_client(exchange);
     if (!is_maintenance_requested(agent) && held_ms > 0 && host->held) {
         host->held = host->gone = false;
         answer_fleet_lock_error(exchange, 409, "called-off", "the turn for this was cancelled");
         return;
     }
-    if (!asked && held_ms < (patient ? LISTENS_MS : LOOKS_MS) && web_hold(exchange))
+    if (!asked && held_ms < (patient ? LISTENS_MS : LOOKS_MS) && web_hold_request(exchange))
         return;
     enum reboot_answer answer = request_reboot_turn(agent, who, &why);
-    host->held = answer == REBOOT_WAITS && patient && held_ms < HOLD_MS && web_hold(exchange);
+    host->held =
+        answer == REBOOT_WAITS && patient && held_ms < HOLD_MS && web_hold_request(exchange);
     host->gone = false;
     if (host->held)
         return;
@@ -511,8 +512,10 @@ void agent_host_web(struct agent *agent)
 {
     if (!settings_given(agent->settings, SETTING_WEB_FLEET_LOCK))
         return;
-    web_add(agent->web, &(struct web_route){"/v1/pre-reboot", WEB_POST, on_pre_reboot, agent});
-    web_add(agent->web, &(struct web_route){"/v1/steady-state", WEB_POST, on_steady_state, agent});
+    web_add_route(agent->web,
+                  &(struct web_route){"/v1/pre-reboot", WEB_POST, on_pre_reboot, agent});
+    web_add_route(agent->web,
+                  &(struct web_route){"/v1/steady-state", WEB_POST, on_steady_state, agent});
 }
 
 /* Cancels the pause of a FleetLock client that has hung up, or has been silent for LEASE_MS without

@@ -20,8 +20,8 @@
 static void write_seconds_gauge(struct metrics *metrics, const char *name, const char *help,
                                 int64_t ms)
 {
-    metrics_family(metrics, name, METRIC_GAUGE, help);
-    metrics_ms(metrics, ms);
+    metrics_begin_family(metrics, name, METRIC_GAUGE, help);
+    metrics_write_duration(metrics, ms);
 }
 
 /* --- the network --- */
@@ -30,16 +30,17 @@ static void write_seconds_gauge(struct metrics *metrics, const char *name, const
  * validators. */
 static void write_draw_metrics(struct metrics *metrics, const struct draw *draw)
 {
-    metrics_gauge(metrics, "stagger_floor_validators",
-                  "How many must stay live; by power where powers differ.", draw->floor);
-    metrics_gauge(metrics, "stagger_reserve_validators",
-                  "How many sudden failures the floor must survive in addition.", draw->reserve);
-    metrics_gauge(metrics, "stagger_budget_validators",
-                  "How many may leave after the latest boundary.", draw->budget);
-    metrics_gauge(metrics, "stagger_overdue_validators", "Paused for a turn, and not back in time.",
-                  draw->overdue);
-    metrics_gauge(metrics, "stagger_waiting_validators",
-                  "In the queue for a turn, those with a permit included.", draw->candidates);
+    metrics_write_gauge(metrics, "stagger_floor_validators",
+                        "How many must stay live; by power where powers differ.", draw->floor);
+    metrics_write_gauge(metrics, "stagger_reserve_validators",
+                        "How many sudden failures the floor must survive in addition.",
+                        draw->reserve);
+    metrics_write_gauge(metrics, "stagger_budget_validators",
+                        "How many may leave after the latest boundary.", draw->budget);
+    metrics_write_gauge(metrics, "stagger_overdue_validators",
+                        "Paused for a turn, and not back in time.", draw->overdue);
+    metrics_write_gauge(metrics, "stagger_waiting_validators",
+                        "In the queue for a turn, those with a permit included.", draw->candidates);
 }
 
 /* Writes the number of absent validators for each reason. */
@@ -52,23 +53,25 @@ static void write_absence_metrics(struct metrics *metrics, const struct feed *fe
         const struct feed_validator seen = feed_validator(feed, i);
         count[turns_absence(view, &seen, i)]++;
     }
-    metrics_family(metrics, "stagger_absent_validators", METRIC_GAUGE,
-                   "Validators that cannot be counted on, by reason.");
+    metrics_begin_family(metrics, "stagger_absent_validators", METRIC_GAUGE,
+                         "Validators that cannot be counted on, by reason.");
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-        metrics_number(metrics, "reason", turns_absence_word(kinds[i]), count[kinds[i]]);
+        metrics_write_sample(metrics, "reason", turns_absence_word(kinds[i]), count[kinds[i]]);
 }
 
 static void write_network_metrics(struct metrics *metrics, const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
-    metrics_family(metrics, "stagger_chain", METRIC_INFO, "The chain that is followed.");
-    metrics_number(metrics, "chain_id", agent->self.chain_id, 1);
-    metrics_gauge(metrics, "stagger_chain_height", "The latest block.", (int64_t)view_head(view).n);
+    metrics_begin_family(metrics, "stagger_chain", METRIC_INFO, "The chain that is followed.");
+    metrics_write_sample(metrics, "chain_id", agent->self.chain_id, 1);
+    metrics_write_gauge(metrics, "stagger_chain_height", "The latest block.",
+                        (int64_t)view_head(view).n);
     write_seconds_gauge(metrics, "stagger_chain_block_timestamp_seconds", "Its time, since 1970.",
                         view_pulse(view, view_head(view))->time.ms);
-    metrics_gauge(metrics, "stagger_validators", "Validators in the set.", onlooker_members(view));
-    metrics_gauge(metrics, "stagger_live_validators",
-                  "Validators that the latest commits show signing.", onlooker_live(view));
+    metrics_write_gauge(metrics, "stagger_validators", "Validators in the set.",
+                        onlooker_members(view));
+    metrics_write_gauge(metrics, "stagger_live_validators",
+                        "Validators that the latest commits show signing.", onlooker_live(view));
     if (agent_draw(agent))
         write_draw_metrics(metrics, agent_draw(agent));
     write_absence_metrics(metrics, agent->feed);
@@ -92,37 +95,37 @@ static void write_turn_metrics(struct metrics *metrics, const struct agent *agen
 {
     const struct coord_memory *m = &agent->core.memory;
     const struct agent_stand stand = agent_stand(agent);
-    metrics_family(metrics, "stagger_turn_state", METRIC_GAUGE,
-                   "1 for the state that this validator's turn is in.");
+    metrics_begin_family(metrics, "stagger_turn_state", METRIC_GAUGE,
+                         "1 for the state that this validator's turn is in.");
     for (enum coord_state state = 0; state < COORD_STATE_COUNT; state++)
-        metrics_number(metrics, "state", coord_state_name(state), m->state == state);
+        metrics_write_sample(metrics, "state", coord_state_name(state), m->state == state);
     if (!agent->follow.boundaries)
-        metrics_gauge(metrics, "stagger_turn_place", "Position in the queue, from 1; 0: in none.",
-                      stand.place);
-    metrics_gauge(metrics, "stagger_turn_failed", "1: the last work failed.", m->failed);
-    metrics_gauge(metrics, "stagger_held", "1: turns are on hold.", m->held);
-    metrics_gauge(metrics, "stagger_frozen", "1: too many are overdue, and no turn starts.",
-                  m->frozen);
-    metrics_gauge(metrics, "stagger_signing", "1: the latest commits have its signature.",
-                  stand.set == SET_SIGNING);
-    metrics_gauge(metrics, "stagger_in_set", "1: this validator is in the set.",
-                  stand.set >= SET_SILENT);
+        metrics_write_gauge(metrics, "stagger_turn_place",
+                            "Position in the queue, from 1; 0: in none.", stand.place);
+    metrics_write_gauge(metrics, "stagger_turn_failed", "1: the last work failed.", m->failed);
+    metrics_write_gauge(metrics, "stagger_held", "1: turns are on hold.", m->held);
+    metrics_write_gauge(metrics, "stagger_frozen", "1: too many are overdue, and no turn starts.",
+                        m->frozen);
+    metrics_write_gauge(metrics, "stagger_signing", "1: the latest commits have its signature.",
+                        stand.set == SET_SIGNING);
+    metrics_write_gauge(metrics, "stagger_in_set", "1: this validator is in the set.",
+                        stand.set >= SET_SILENT);
     write_seconds_gauge(metrics, "stagger_away_seconds",
                         "How long this validator has been out of the set; 0: it is in it.",
                         measure_time_out_of_set(agent));
     write_seconds_gauge(metrics, "stagger_expected_seconds",
                         "How long the work of a turn should take.", m->expected_ms);
     if (agent->core.own.known)
-        metrics_gauge(metrics, "stagger_funded", "1: the account can pay for a turn.",
-                      agent->core.own.funded);
+        metrics_write_gauge(metrics, "stagger_funded", "1: the account can pay for a turn.",
+                            agent->core.own.funded);
 }
 
 static void write_node_metrics(struct metrics *metrics, const struct feed_own *own)
 {
-    metrics_gauge(metrics, "stagger_node_up", "1: this node's RPC answers.", own->answers);
+    metrics_write_gauge(metrics, "stagger_node_up", "1: this node's RPC answers.", own->answers);
     if (own->ours)
-        metrics_gauge(metrics, "stagger_node_height", "The latest block that this node shows.",
-                      (int64_t)own->latest.n);
+        metrics_write_gauge(metrics, "stagger_node_height",
+                            "The latest block that this node shows.", (int64_t)own->latest.n);
 }
 
 /* --- the upgrade --- */
@@ -141,7 +144,7 @@ static void write_upgrade_power_metrics(struct metrics *metrics, const json_t *p
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const json_t *value = json_object_get(power, names[i][0]);
         if (value)
-            metrics_gauge(metrics, names[i][1], names[i][2], json_integer_value(value));
+            metrics_write_gauge(metrics, names[i][1], names[i][2], json_integer_value(value));
     }
 }
 
@@ -152,14 +155,14 @@ static void write_upgrade_metrics(struct metrics *metrics, const struct agent *a
     const struct chain_facts *facts = agent_facts(agent);
     const struct query_plan *plan = facts->ballot_count > 0 ? &facts->ballots->plan : NULL;
     bool lacks = json_is_string(json_object_get(upgrade, "needs")) || in_bool(upgrade, "asks");
-    metrics_gauge(metrics, "stagger_vote_missing",
-                  "1: an upgrade comes, and this validator has not voted YES.",
-                  agent->turn.started && agent_vote_sentence(agent, &vote));
-    metrics_gauge(metrics, "stagger_upgrade_needs_operator",
-                  "1: this node lacks something for the upgrade that comes.", lacks);
+    metrics_write_gauge(metrics, "stagger_vote_missing",
+                        "1: an upgrade comes, and this validator has not voted YES.",
+                        agent->turn.started && agent_vote_sentence(agent, &vote));
+    metrics_write_gauge(metrics, "stagger_upgrade_needs_operator",
+                        "1: this node lacks something for the upgrade that comes.", lacks);
     if (plan && plan->height > 0)
-        metrics_gauge(metrics, "stagger_upgrade_height", "At which block the upgrade comes.",
-                      plan->height);
+        metrics_write_gauge(metrics, "stagger_upgrade_height", "At which block the upgrade comes.",
+                            plan->height);
     else if (plan && plan->upgrade_time_s > 0)
         write_seconds_gauge(metrics, "stagger_upgrade_timestamp_seconds",
                             "When the upgrade comes, since 1970.", chain_upgrade_time(plan).ms);
@@ -188,14 +191,15 @@ static void write_process_metrics(struct metrics *metrics)
     if (file)
         fclose(file);
     if (known)
-        metrics_gauge(metrics, "process_resident_memory_bytes", "Resident memory size in bytes.",
-                      (int64_t)pages * sysconf(_SC_PAGESIZE));
+        metrics_write_gauge(metrics, "process_resident_memory_bytes",
+                            "Resident memory size in bytes.",
+                            (int64_t)pages * sysconf(_SC_PAGESIZE));
     (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
-    metrics_family(metrics, "process_cpu_seconds", METRIC_COUNTER,
-                   "Total user and system CPU time spent in seconds.");
-    metrics_ms(metrics, (int64_t)used.tv_sec * 1000 + used.tv_nsec / 1000000);
-    metrics_gauge(metrics, "process_open_fds", "Number of open file descriptors.",
-                  count_open_descriptors());
+    metrics_begin_family(metrics, "process_cpu_seconds", METRIC_COUNTER,
+                         "Total user and system CPU time spent in seconds.");
+    metrics_write_duration(metrics, (int64_t)used.tv_sec * 1000 + used.tv_nsec / 1000000);
+    metrics_write_gauge(metrics, "process_open_fds", "Number of open file descriptors.",
+                        count_open_descriptors());
 }
 
 /* --- what the operator should know --- */
@@ -205,7 +209,7 @@ static void write_concern_metrics(struct metrics *metrics, const struct agent *a
 {
     struct concerns *all = concerns_collect(agent);
     uint32_t warnings = 0;
-    metrics_family(
+    metrics_begin_family(
         metrics, "stagger_concern", METRIC_GAUGE,
         "What stagger status shows first, by kind: 1 as planned, 2 warning, 3 error, 4 critical.");
     for (enum message_kind kind = 0; kind < MESSAGE_TEST; kind++) {
@@ -213,21 +217,22 @@ static void write_concern_metrics(struct metrics *metrics, const struct agent *a
         for (uint32_t i = all->count; i-- > 0;)
             if (all->list[i].kind == kind)
                 worst = (int64_t)all->list[i].level + 1;
-        metrics_number(metrics, "kind", message_kind_name(kind), worst);
+        metrics_write_sample(metrics, "kind", message_kind_name(kind), worst);
     }
     for (uint32_t i = 0; i < all->count; i++)
         warnings += all->list[i].level > MESSAGE_INFO;
-    metrics_gauge(metrics, "stagger_warnings", "How many warnings stagger status shows.", warnings);
+    metrics_write_gauge(metrics, "stagger_warnings", "How many warnings stagger status shows.",
+                        warnings);
     free(all);
 }
 
 void agent_on_metrics(void *owner, struct web_exchange *exchange)
 {
     const struct agent *agent = owner;
-    struct metrics *metrics = metrics_begin(web_header(exchange, "Accept"));
-    const char *type = metrics_type(metrics);
-    metrics_gauge(metrics, "stagger_ready", "1: the agent follows the chain, and its core runs.",
-                  agent_follows(agent));
+    struct metrics *metrics = metrics_begin(web_get_header(exchange, "Accept"));
+    const char *type = metrics_get_content_type(metrics);
+    metrics_write_gauge(metrics, "stagger_ready",
+                        "1: the agent follows the chain, and its core runs.", agent_follows(agent));
     write_concern_metrics(metrics, agent);
     if (agent_is_ready(agent) && agent->feed)
         write_network_metrics(metrics, agent);

@@ -41,7 +41,7 @@ void agent_news_look(struct agent *agent)
     voice->told_ms = zclock_mono();
     voice->told = voice->urgent;
     if (!agent->messages ||
-        !messages_trouble(agent->messages, voice->unheard, sizeof voice->unheard))
+        !message_queue_explain_failure(agent->messages, voice->unheard, sizeof voice->unheard))
         voice->unheard[0] = '\0';
     struct concerns *all = concerns_collect(agent);
     if (agent->follow.stage != AGENT_CONNECTING &&
@@ -49,7 +49,8 @@ void agent_news_look(struct agent *agent)
         log_new_warnings(agent, all);
     concerns_remember(agent, all);
     if (agent->messages)
-        messages_look(agent->messages, agent->self.moniker, agent->self.chain_id, all);
+        message_queue_report_changes(agent->messages, agent->self.moniker, agent->self.chain_id,
+                                     all);
     free(all);
 }
 
@@ -60,11 +61,11 @@ static void on_notifier_log(void *owner, enum coord_level level, const char *tex
 
 void agent_news_start(struct agent *agent)
 {
-    const struct messages_config config = {.loop = agent->loop,
-                                           .settings = agent->settings,
-                                           .owner = agent,
-                                           .say = on_notifier_log,
-                                           .ended = concerns_end_of};
+    const struct message_queue_config config = {.loop = agent->loop,
+                                                .settings = agent->settings,
+                                                .owner = agent,
+                                                .say = on_notifier_log,
+                                                .ended = concerns_end_of};
     concerns_begin(agent);
-    agent->messages = messages_create(&config);
+    agent->messages = message_queue_create(&config);
 }

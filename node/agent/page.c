@@ -237,12 +237,13 @@ static json_t *make_page_state(struct agent *agent)
 static void publish_page_state(void *owner)
 {
     struct agent *agent = owner;
-    page_show(agent->page->page, make_page_state(agent), page_once(&agent->page->day));
+    page_publish_state(agent->page->page, make_page_state(agent), page_once(&agent->page->day));
 }
 
-json_t *page_once(const struct day *day)
+json_t *page_once(const struct day_chart *day)
 {
-    return json_pack("{s:o, s:I}", "day", day_json(day), "now", (json_int_t)agent_now().ms);
+    return json_pack("{s:o, s:I}", "day", day_chart_to_json(day), "now",
+                     (json_int_t)agent_now().ms);
 }
 
 int64_t page_silence_ms(bool empty_blocks)
@@ -250,19 +251,19 @@ int64_t page_silence_ms(bool empty_blocks)
     return empty_blocks ? STILL_MIN_MS : RESTING_MS;
 }
 
-void page_block(struct day *day, const struct view *view)
+void page_block(struct day_chart *day, const struct view *view)
 {
     const struct draw *draw = onlooker_draw(view);
     if (view_head(view).n == view_first(view).n)
         return; /* no commit shows yet who is live */
-    const struct day_block block = {
+    const struct day_chart_block block = {
         .time = view_pulse(view, view_head(view))->time,
         .height = view_head(view),
         .live = onlooker_live(view),
         .floor = draw ? draw->floor : 0,
         .members = onlooker_members(view),
     };
-    day_add(day, &block, page_silence_ms(view_empty_blocks(view)));
+    day_chart_add_block(day, &block, page_silence_ms(view_empty_blocks(view)));
 }
 
 /* Appends whether this validator signed the latest block to the page's history. An empty history is
@@ -297,7 +298,7 @@ void agent_page_block(struct agent *agent)
 static void save_day_history(struct agent *agent)
 {
     struct fault fault;
-    if (!day_write(&agent->page->day, agent_dir(agent), &fault))
+    if (!day_chart_save(&agent->page->day, agent_dir(agent), &fault))
         agent_say(agent, LEVEL_DEBUG, "the last day's live counts are not kept: %s", fault.text);
     agent->page->kept_ms = zclock_mono();
 }
@@ -306,7 +307,7 @@ void agent_page_beat(struct agent *agent)
 {
     if (!agent->page)
         return;
-    if (web_streams(agent->web) > 0)
+    if (web_count_streams(agent->web) > 0)
         publish_page_state(agent);
     if (zclock_mono() - agent->page->kept_ms >= KEEP_MS)
         save_day_history(agent);
@@ -319,7 +320,7 @@ void agent_page_start(struct agent *agent)
     struct agent_page *page = agent->page = calloc(1, sizeof *page);
     assert(page);
     page->page = page_create(agent->web, publish_page_state, agent);
-    day_read(&page->day, agent_dir(agent));
+    day_chart_load(&page->day, agent_dir(agent));
     page->kept_ms = zclock_mono();
 }
 

@@ -11,7 +11,7 @@
 
 struct agent_page {
     struct page *page;
-    struct day day;
+    struct day_chart day;
     int64_t kept_ms;            /* zclock_mono() of the day's latest write */
     json_t *network;            /* the latest summary of the network */
     char signs[PAGE_SIGNS + 1]; /* "1" signed, "0" missed, "." not in the set; the latest last */
@@ -26,7 +26,7 @@ void agent_page_keep(struct agent *agent);
 /* --- for `stagger watch` as well --- */
 
 /* Adds the view's latest block to the day's history. */
-void page_block(struct day *day, const struct view *view);
+void page_block(struct day_chart *day, const struct view *view);
 /* Returns the first pending upgrade as JSON: name, scheduled, stops (the chain halts for it), and
  * time (Unix ms) or height. On KIRA, lacking and names give the missing YES votes. Returns NULL if
  * none is pending, or CHAIN_VOTES was not queried. */
@@ -35,6 +35,6 @@ json_t *page_plan(const struct chain *chain);
 int64_t page_silence_ms(bool empty_blocks);
 /* Returns the members that only a client's first state has: the day's history and the current
  * time. */
-json_t *page_once(const struct day *day);
+json_t *page_once(const struct day_chart *day);
 
 #endif

@@ -222,7 +222,7 @@ static void check_network(struct check *check)
             expect(check, chain != NULL);
         }
     }
-    const char *doubt = alerts_doubt(settings);
+    const char *doubt = alerts_find_settings_mistake(settings);
     if (doubt)
         note(check, doubt);
     expect(check, alerts_create(&config, &alerts, &check->fault));
@@ -406,7 +406,7 @@ static void check_runtime(struct check *check)
     if (check->faults == before)
         expect(check, runtime_settings_good(settings, &check->fault));
     expect(check, resource_settings_good(settings, &check->fault) &&
-                      resource_ways_good(settings, &check->fault));
+                      resource_check_install_methods(settings, &check->fault));
     const char *home = place_home(settings);
     if (driver->starts && (!home || !disk_allows(home, R_OK)))
         note(check, "process.home: not set, or it cannot be read: two agents, or an agent and "
@@ -424,7 +424,7 @@ static void check_runtime(struct check *check)
         note(check, line);
     }
     if (driver->starts)
-        expect(check, ready_may_fetch(settings, &download, &check->fault));
+        expect(check, ready_read_download_setting(settings, &download, &check->fault));
     else
         note(
             check,

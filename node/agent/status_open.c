@@ -59,24 +59,24 @@ void agent_open_metrics(const struct agent *agent, struct metrics *metrics)
     struct boundary latest;
     if (!agent->follow.boundaries)
         return;
-    metrics_gauge(metrics, "stagger_turn_place", "Position in the queue, from 1; 0: in none.",
-                  permit.place);
-    metrics_gauge(metrics, "stagger_turn_permit", "1: this node can stop for a turn now.",
-                  !permit.why.code);
+    metrics_write_gauge(metrics, "stagger_turn_place", "Position in the queue, from 1; 0: in none.",
+                        permit.place);
+    metrics_write_gauge(metrics, "stagger_turn_permit", "1: this node can stop for a turn now.",
+                        !permit.why.code);
     if (left >= 0 && left < INT64_MAX)
-        metrics_gauge(metrics, "stagger_missable_blocks",
-                      "Blocks that it can still miss before the chain jails it.", left);
+        metrics_write_gauge(metrics, "stagger_missable_blocks",
+                            "Blocks that it can still miss before the chain jails it.", left);
     if (!boundaries_latest(agent->follow.boundaries, &latest))
         return;
-    metrics_gauge(metrics, "stagger_permitted_validators",
-                  "The first in the queue: how many can stop after the latest boundary.",
-                  latest.draw->permits);
-    metrics_gauge(metrics, "stagger_power", "Voting power of the set.", latest.draw->total);
-    metrics_gauge(metrics, "stagger_away_power",
-                  "Voting power that is down, but not for longer than a turn can take.",
-                  latest.draw->away);
-    metrics_gauge(metrics, "stagger_cap_power", "Voting power that can be down for turns at once.",
-                  latest.draw->cap);
+    metrics_write_gauge(metrics, "stagger_permitted_validators",
+                        "The first in the queue: how many can stop after the latest boundary.",
+                        latest.draw->permits);
+    metrics_write_gauge(metrics, "stagger_power", "Voting power of the set.", latest.draw->total);
+    metrics_write_gauge(metrics, "stagger_away_power",
+                        "Voting power that is down, but not for longer than a turn can take.",
+                        latest.draw->away);
+    metrics_write_gauge(metrics, "stagger_cap_power",
+                        "Voting power that can be down for turns at once.", latest.draw->cap);
 }
 
 /* --- ok to stop? --- */

@@ -48,10 +48,10 @@ bool agent_web_start(struct agent *agent, struct fault *fault)
     agent->web = web_create(agent->loop, agent->settings, fault);
     if (!agent->web)
         return !fault->text[0];
-    web_add(agent->web, &(struct web_route){"/healthz", WEB_GET, on_healthz, agent});
-    web_add(agent->web, &(struct web_route){"/readyz", WEB_GET, on_readyz, agent});
-    web_add(agent->web, &(struct web_route){"/metrics", WEB_GET, agent_on_metrics, agent});
-    web_add(agent->web, &(struct web_route){"/concerns", WEB_GET, on_concerns, agent});
+    web_add_route(agent->web, &(struct web_route){"/healthz", WEB_GET, on_healthz, agent});
+    web_add_route(agent->web, &(struct web_route){"/readyz", WEB_GET, on_readyz, agent});
+    web_add_route(agent->web, &(struct web_route){"/metrics", WEB_GET, agent_on_metrics, agent});
+    web_add_route(agent->web, &(struct web_route){"/concerns", WEB_GET, on_concerns, agent});
     agent_host_web(agent);
     agent_page_start(agent);
     return true;

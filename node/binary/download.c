@@ -25,7 +25,7 @@
 #include "node/base/named.h"
 
 #define TEXT_MAX ((size_t)1 << 20)
-#define TELL_S 10
+#define PROGRESS_S 10
 #define MB 1000000
 
 struct transfer {
@@ -33,7 +33,7 @@ struct transfer {
     int fd;
     EVP_MD_CTX *hash; /* NULL: nothing to compare with */
     int64_t size, max_bytes;
-    time_t told;
+    time_t reported_at;
     bool full;
 };
 
@@ -64,36 +64,36 @@ static bool verify_checksum(struct transfer *transfer, const char *wanted, struc
                      text, wanted);
 }
 
-enum fits { FITS_NOT, FITS_LAST, FITS_WHOLE };
+enum name_match { MATCH_NONE, MATCH_BASENAME, MATCH_WHOLE };
 
 /* Rates how well a name in a list of checksums matches the URL's path. A list can have equal
  * names in several folders, so the whole name ranks above its last part. */
-static enum fits match_listed_name(const char *name, const char *path)
+static enum name_match match_listed_name(const char *name, const char *path)
 {
     name += strspn(name, "*?");
     name += strncmp(name, "./", 2) == 0 ? 2 : 0;
     size_t length = strlen(name), room = strlen(path);
     const char *last = strrchr(name, '/');
     if (length < room && strcmp(path + room - length, name) == 0 && path[room - length - 1] == '/')
-        return FITS_WHOLE;
-    return last && strcmp(last, strrchr(path, '/')) == 0 ? FITS_LAST : FITS_NOT;
+        return MATCH_WHOLE;
+    return last && strcmp(last, strrchr(path, '/')) == 0 ? MATCH_BASENAME : MATCH_NONE;
 }
 
 /* Parses "HEX  NAME", "HEX *NAME", "HEX" or "SHA256 (NAME) = HEX". Stores the checksum in
  * `source` if it matches `path` better than `before`, and returns the best match so far. */
-static enum fits parse_checksum_line(const char *line, const char *path, enum fits before,
-                                     struct info_source *source)
+static enum name_match parse_checksum_line(const char *line, const char *path,
+                                           enum name_match before, struct plan_info_source *source)
 {
-    char hex[INFO_CHECKSUM_MAX], name[INFO_URL_MAX] = "";
-    struct info_source found = *source;
+    char hex[PLAN_INFO_CHECKSUM_MAX], name[PLAN_INFO_URL_MAX] = "";
+    struct plan_info_source found = *source;
     if (sscanf(line, " %128[0-9a-fA-F] %2047s", hex, name) < 1 &&
         sscanf(line, " %*[A-Z0-9] ( %2047[^)] ) = %128[0-9a-fA-F]", name, hex) != 2)
         return before;
-    enum fits fits = *name ? match_listed_name(name, path) : FITS_WHOLE;
-    if (fits <= before || !info_checksum(hex, &found, NULL))
+    enum name_match name_match = *name ? match_listed_name(name, path) : MATCH_WHOLE;
+    if (name_match <= before || !plan_info_set_checksum(hex, &found, NULL))
         return before;
     *source = found;
-    return fits;
+    return name_match;
 }
 
 /* Returns the decoded path, such as "/releases/noded+1" for
@@ -112,28 +112,29 @@ static char *extract_url_path(const char *address)
 
 /* Downloads the source's list of checksums, in the format of sha256sum, and takes the source's
  * from it. The list has no checksum itself, so it must come over https. */
-static bool fetch_listed_checksum(const struct fetch *fetch, struct info_source *source,
+static bool fetch_listed_checksum(const struct fetch *fetch, struct plan_info_source *source,
                                   struct fault *fault)
 {
-    enum fits fits = FITS_NOT;
+    enum name_match name_match = MATCH_NONE;
     struct fetch plain = *fetch;
-    struct info_source from;
+    struct plan_info_source from;
     char *rest = NULL;
     plain.must_have_checksum = false;
-    char *text =
-        info_source(source->list, &from, fault) ? download_text(&plain, &from, fault) : NULL;
+    char *text = plan_info_parse_address(source->list, &from, fault)
+                     ? download_text(&plain, &from, fault)
+                     : NULL;
     char *path = text ? extract_url_path(source->url) : NULL;
     if (!path)
         return free(text), false;
-    for (char *line = strtok_r(text, "\n", &rest); line && fits < FITS_WHOLE;
+    for (char *line = strtok_r(text, "\n", &rest); line && name_match < MATCH_WHOLE;
          line = strtok_r(NULL, "\n", &rest))
-        fits = parse_checksum_line(line, path, fits, source);
-    if (fits == FITS_NOT)
-        (void)fault_set(fault, "%.150s: has no checksum of %.80s", info_show_url(from.url).text,
-                        strrchr(path, '/') + 1);
+        name_match = parse_checksum_line(line, path, name_match, source);
+    if (name_match == MATCH_NONE)
+        (void)fault_set(fault, "%.150s: has no checksum of %.80s",
+                        plan_info_redact_url(from.url).text, strrchr(path, '/') + 1);
     free(text);
     free(path);
-    return fits != FITS_NOT;
+    return name_match != MATCH_NONE;
 }
 
 /* --- one transfer --- */
@@ -153,8 +154,8 @@ static size_t on_bytes_received(char *bytes, size_t size, size_t count, void *ow
         !disk_has_room(transfer->fd, size, NULL) || !secret_show(transfer->fd, bytes, size);
     if (transfer->full || (transfer->hash && EVP_DigestUpdate(transfer->hash, bytes, size) != 1))
         return 0;
-    if (now >= transfer->told + TELL_S) {
-        transfer->told = now;
+    if (now >= transfer->reported_at + PROGRESS_S) {
+        transfer->reported_at = now;
         snprintf(line, sizeof line, "%" PRId64 " MB fetched", transfer->size / MB);
         transfer->fetch->say(line);
     }
@@ -209,7 +210,8 @@ static bool download_url(struct transfer *transfer, const char *url, bool allows
            explain_transfer_failure(transfer, *words ? words : curl_easy_strerror(code), fault);
 }
 
-/* From this machine. */
+/* Copies a file on this machine into the transfer's file, with the same limits and checksum as a
+ * download. */
 static bool copy_local_file(struct transfer *transfer, const char *path, struct fault *fault)
 {
     static char piece[65536];
@@ -228,14 +230,14 @@ static bool copy_local_file(struct transfer *transfer, const char *path, struct 
 
 /* Checks that the source has a strong checksum or uses https, and has a checksum if the operator
  * requires one. */
-static bool check_source_trusted(const struct fetch *fetch, const struct info_source *source,
+static bool check_source_trusted(const struct fetch *fetch, const struct plan_info_source *source,
                                  struct fault *fault)
 {
     if (!*source->kind && fetch->must_have_checksum)
         return fault_set(
             fault,
             "the plan has no checksum for it, and DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM requires one");
-    if (info_is_checksum_strong(source) || strncasecmp(source->url, "https://", 8) == 0)
+    if (plan_info_is_checksum_strong(source) || strncasecmp(source->url, "https://", 8) == 0)
         return true;
     if (*source->kind)
         return fault_set(fault,
@@ -244,27 +246,27 @@ static bool check_source_trusted(const struct fetch *fetch, const struct info_so
     return fault_set(fault, "without a checksum only https:// is trusted");
 }
 
-bool download_file(const struct fetch *fetch, const struct info_source *from, int64_t max_bytes,
-                   int fd, struct fault *fault)
+bool download_file(const struct fetch *fetch, const struct plan_info_source *from,
+                   int64_t max_bytes, int fd, struct fault *fault)
 {
     struct transfer transfer = {
-        .fetch = fetch, .fd = fd, .max_bytes = max_bytes, .told = time(NULL)};
-    struct info_source source = *from;
+        .fetch = fetch, .fd = fd, .max_bytes = max_bytes, .reported_at = time(NULL)};
+    struct plan_info_source source = *from;
     bool local = !strstr(source.url, "://");
     if (*source.list && !fetch_listed_checksum(fetch, &source, fault))
         return false;
-    bool good =
-        (local || check_source_trusted(fetch, &source, fault)) &&
-        begin_checksum(&transfer, source.kind, fault) &&
-        (local ? copy_local_file(&transfer, source.url, fault)
-               : download_url(&transfer, source.url, info_is_checksum_strong(&source), fault)) &&
-        verify_checksum(&transfer, source.checksum, fault) &&
-        (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
+    bool good = (local || check_source_trusted(fetch, &source, fault)) &&
+                begin_checksum(&transfer, source.kind, fault) &&
+                (local ? copy_local_file(&transfer, source.url, fault)
+                       : download_url(&transfer, source.url, plan_info_is_checksum_strong(&source),
+                                      fault)) &&
+                verify_checksum(&transfer, source.checksum, fault) &&
+                (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
     EVP_MD_CTX_free(transfer.hash);
-    return good || fault_within(fault, info_show_url(source.url).text);
+    return good || fault_within(fault, plan_info_redact_url(source.url).text);
 }
 
-char *download_text(const struct fetch *fetch, const struct info_source *source,
+char *download_text(const struct fetch *fetch, const struct plan_info_source *source,
                     struct fault *fault)
 {
     int OPENED fd = memfd_create("text", MFD_CLOEXEC);

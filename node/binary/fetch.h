@@ -1,31 +1,35 @@
 /* Downloads or builds the binary of an upgrade, and installs it in cosmovisor's tree.
  *
- *     info (upgrade/info.h) --+
- *     a URL, a local file ----+--> the program, or an archive with it --> checksum --> unpacked --> one rename
- *                                                                                      HOME/cosmovisor/upgrades/NAME
+ *     info (plan_info.h) ---+
+ *     a URL, a local file --+--> the binary, or an archive --> checksum --> unpacked --> one rename
+ *                                                                    HOME/cosmovisor/upgrades/NAME
  *
- * It waits, for hours at worst: it is a process of its own, `stagger upgrade prepare`, never a part of the agent.
+ * It blocks, for hours at worst, so it runs in a separate process, `stagger upgrade prepare`, and
+ * never in the agent.
  *
- *   F1 what has a checksum is looked at only when that is right; without sha256 or sha512 it must come over https, or from this machine,
- *      and not at all where the operator wants one (DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM).
- *   F2 size and time are bounded, also of what is unpacked; no link is made, and nothing lies outside of the new folder.
- *   F3 the version's folder holds a whole program or none, whoever dies when. One that is there is left alone, unless
- *      another one is to take its place.
- *   F4 beside a program that was fetched for a plan a note says for which one (bin/.plan). A later plan may have the same name and mean
- *      another program: then that one takes its place, unless it is the program that runs. What an operator has brought stays.
+ *   F1 A file with a checksum is opened only after that has matched. Without sha256 or sha512 it
+ *      must come over https or from this machine. Without a checksum it is refused if the operator
+ *      requires one (DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM).
+ *   F2 Size and time are bounded, even for what is unpacked. No link is created, and nothing is
+ *      written outside the new folder.
+ *   F3 The version's folder holds a whole binary or none, even after a crash. An existing one is
+ *      left alone, unless a different one is to replace it.
+ *   F4 A note next to a downloaded binary (bin/.plan) records for which plan it is. A later plan
+ *      can have the same name and a different binary, which then replaces it, unless it is the one
+ *      that runs. A binary that the operator has supplied stays.
  */
 #ifndef STAGGER_NODE_BINARY_FETCH_H
 #define STAGGER_NODE_BINARY_FETCH_H
 
 #include "node/home/cosmovisor.h"
 
-#define FETCH_BYTES_MAX ((int64_t)4 << 30) /* of a download, and of what it holds */
+#define FETCH_BYTES_MAX ((int64_t)4 << 30) /* of a download, and of its unpacked contents */
 
 /* Where a binary can be obtained. */
 struct fetch_source {
-    const char *info;     /* as a plan by height says it; or */
-    const char *url;      /* of a program or an archive, or a path on this machine; NULL: none */
-    const char *checksum; /* "sha256:HEX", before what the address says; "" for none */
+    const char *info;     /* the `info` of a plan by height, used without a URL */
+    const char *url;      /* of a binary or an archive, or a local path; NULL: none */
+    const char *checksum; /* "sha256:HEX", overrides the one in the URL; "" for none */
     const char *version;  /* NULL, or the URL is that of a repository */
     const char *trouble;  /* why it cannot be fetched, and what to do; "" when it can */
 };
@@ -43,10 +47,10 @@ struct fetch {
 
 /* Returns whether the installed binary was downloaded for a plan of the same name that specified
  * a different binary. */
-bool fetch_outdated(const struct fetch *fetch);
+bool fetch_is_binary_outdated(const struct fetch *fetch);
 
-/* Returns whether the binary that is there came from a plan, not from the operator, and is not the one that runs. Until the operator confirms
- * the upgrade, it runs only in a sandbox. */
+/* Returns whether the installed binary came from a plan, not from the operator, and is not the one
+ * that runs. Until the operator confirms the upgrade, it runs only in a sandbox. */
 bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name);
 
 /* Checks out the source's version into FOLDER/sources, and verifies that it is the expected
@@ -54,7 +58,7 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name);
 MUST_CHECK bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault);
 
 /* Obtains and installs the binary, unless it is already there. `path` receives its path. */
-MUST_CHECK bool fetch_program(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX],
-                              struct fault *fault);
+MUST_CHECK bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX],
+                                     struct fault *fault);
 
 #endif

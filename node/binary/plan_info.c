@@ -23,7 +23,7 @@ static const struct {
 } checksums[] = {{"md5", 32}, {"sha1", 40}, {"sha256", 64}, {"sha512", 128}};
 #define CHECKSUMS (sizeof checksums / sizeof *checksums)
 
-bool info_checksum_fits(const char *kind, const char *hex)
+bool plan_info_is_checksum_valid(const char *kind, const char *hex)
 {
     size_t digits = strspn(hex, "0123456789abcdefABCDEF");
     for (size_t i = 0; i < CHECKSUMS; i++)
@@ -32,10 +32,10 @@ bool info_checksum_fits(const char *kind, const char *hex)
     return false;
 }
 
-bool info_checksum(const char *text, struct info_source *source, struct fault *fault)
+bool plan_info_set_checksum(const char *text, struct plan_info_source *source, struct fault *fault)
 {
     const char *colon = strchr(text, ':'), *hex = colon ? colon + 1 : text;
-    uint8_t bytes[INFO_CHECKSUM_MAX / 2];
+    uint8_t bytes[PLAN_INFO_CHECKSUM_MAX / 2];
     source->list[0] = source->kind[0] = source->checksum[0] = '\0';
     for (size_t i = 0; i < CHECKSUMS; i++) {
         const char *kind = checksums[i].kind;
@@ -55,22 +55,23 @@ bool info_checksum(const char *text, struct info_source *source, struct fault *f
 }
 
 /* Parses the value of "checksum=", which is a checksum or "file:" and the URL of a list. */
-static bool parse_checksum_option(const char *text, struct info_source *source, struct fault *fault)
+static bool parse_checksum_option(const char *text, struct plan_info_source *source,
+                                  struct fault *fault)
 {
     const char *list = text + strlen("file:");
     if (strncmp(text, "file:", 5) != 0)
-        return info_checksum(text, source, fault);
+        return plan_info_set_checksum(text, source, fault);
     snprintf(source->list, sizeof source->list, "%s", list);
     return strncmp(list, "http://", 7) == 0 || strncmp(list, "https://", 8) == 0 ||
            fault_set(fault, "checksum=%.80s: expected file:https://...", url_copy_shown(text).text);
 }
 
-bool info_is_checksum_strong(const struct info_source *source)
+bool plan_info_is_checksum_strong(const struct plan_info_source *source)
 {
     return strcmp(source->kind, "sha256") == 0 || strcmp(source->kind, "sha512") == 0;
 }
 
-struct url_shown info_show_url(const char *url)
+struct url_shown plan_info_redact_url(const char *url)
 {
     struct url_shown shown = url_copy_shown(url);
     if (strstr(shown.text, "://"))
@@ -104,11 +105,11 @@ static bool decode_query_value(const char *text, size_t size, char *out, size_t 
 
 /* Handles one "name=value" of the query: stores "checksum" and "archive" in `source`, and keeps
  * any other in its URL. */
-static bool parse_query_parameter(const char *word, size_t size, struct info_source *source,
+static bool parse_query_parameter(const char *word, size_t size, struct plan_info_source *source,
                                   struct fault *fault)
 {
     static const char *const names[] = {"checksum=", "archive="};
-    char value[INFO_URL_MAX];
+    char value[PLAN_INFO_URL_MAX];
     size_t which = 0, length = strlen(source->url);
     while (which < 2 && strncmp(word, names[which], strlen(names[which])) != 0)
         which++;
@@ -127,7 +128,7 @@ static bool parse_query_parameter(const char *word, size_t size, struct info_sou
 }
 
 /* Moves the folder of a URL such as "https://host/x.zip//sub" into source->folder. */
-static void split_archive_folder(struct info_source *source)
+static void split_archive_folder(struct plan_info_source *source)
 {
     char *path = strchr(strstr(source->url, "://") + 3, '/');
     char *twice = path ? strstr(path, "//") : NULL;
@@ -140,12 +141,13 @@ static void split_archive_folder(struct info_source *source)
         source->folder[--length] = '\0';
 }
 
-bool info_source(const char *address, struct info_source *source, struct fault *fault)
+bool plan_info_parse_address(const char *address, struct plan_info_source *source,
+                             struct fault *fault)
 {
-    *source = (struct info_source){.url = ""};
-    if (strlen(address) >= INFO_URL_MAX)
+    *source = (struct plan_info_source){.url = ""};
+    if (strlen(address) >= PLAN_INFO_URL_MAX)
         return fault_set(fault, "%.60s...: longer than %d bytes", url_copy_shown(address).text,
-                         INFO_URL_MAX - 1);
+                         PLAN_INFO_URL_MAX - 1);
     if (strncasecmp(address, "http://", 7) != 0 && strncasecmp(address, "https://", 8) != 0)
         return fault_set(fault, "%.150s: only http:// and https:// are fetched",
                          url_copy_shown(address).text);
@@ -166,7 +168,7 @@ bool info_source(const char *address, struct info_source *source, struct fault *
 
 /* --- the plan's info --- */
 
-const char *info_platform(void)
+const char *plan_info_get_platform(void)
 {
     static const char *const machines[][2] = {
         {"x86_64", "linux/amd64"}, {"aarch64", "linux/arm64"},   {"riscv64", "linux/riscv64"},
@@ -196,38 +198,40 @@ static const json_t *get_member_ignoring_case(const json_t *object, const char *
 }
 
 /* Takes the address for `platform`, or else for "any", from the object's "binaries". */
-static enum info_kind read_binaries_object(const json_t *object, const char *platform,
-                                           struct info_source *source, struct fault *fault)
+static enum plan_info_kind read_binaries_object(const json_t *object, const char *platform,
+                                                struct plan_info_source *source,
+                                                struct fault *fault)
 {
     const json_t *binaries = get_member_ignoring_case(object, "binaries");
     const json_t *address = json_object_get(binaries, platform);
     if (!binaries || json_object_size(binaries) == 0) {
         (void)fault_set(fault, "it has no \"binaries\"");
-        return INFO_NOTHING;
+        return PLAN_INFO_NONE;
     }
     if (!address)
         address = json_object_get(binaries, "any");
     if (!json_string_value(address)) {
         (void)fault_set(fault, "its \"binaries\" have neither %s nor any", platform);
-        return INFO_WRONG;
+        return PLAN_INFO_INVALID;
     }
-    return info_source(json_string_value(address), source, fault) ? INFO_PROGRAM : INFO_WRONG;
+    return plan_info_parse_address(json_string_value(address), source, fault) ? PLAN_INFO_BINARY
+                                                                              : PLAN_INFO_INVALID;
 }
 
-enum info_kind info_read(const char *info, const char *platform, struct info_source *source,
-                         struct fault *fault)
+enum plan_info_kind plan_info_find_binary(const char *info, const char *platform,
+                                          struct plan_info_source *source, struct fault *fault)
 {
-    char address[INFO_URL_MAX + 1];
+    char address[PLAN_INFO_URL_MAX + 1];
     json_error_t error;
     (void)fault_set(fault, "it is longer than %d bytes, which is more than is read",
                     QUERY_INFO_MAX - 1);
     if (text_is_cut(info, QUERY_INFO_MAX))
-        return INFO_WRONG;
+        return PLAN_INFO_INVALID;
     info += strspn(info, BLANKS);
     (void)fault_set(fault, "it has no binary");
     if (*info == '{') {
         json_t *object = json_loads(info, 0, &error);
-        enum info_kind kind = INFO_WRONG;
+        enum plan_info_kind kind = PLAN_INFO_INVALID;
         if (object)
             kind = read_binaries_object(object, platform, source, fault);
         else
@@ -238,7 +242,7 @@ enum info_kind info_read(const char *info, const char *platform, struct info_sou
     size_t size = strcspn(info, BLANKS);
     bool sentence = info[size + strspn(info + size, BLANKS)] != '\0'; /* it may begin with a URL */
     if (sentence || (strncasecmp(info, "http://", 7) != 0 && strncasecmp(info, "https://", 8) != 0))
-        return INFO_NOTHING;
+        return PLAN_INFO_NONE;
     snprintf(address, sizeof address, "%.*s", (int)size, info);
-    return info_source(address, source, fault) ? INFO_ELSEWHERE : INFO_WRONG;
+    return plan_info_parse_address(address, source, fault) ? PLAN_INFO_INDIRECT : PLAN_INFO_INVALID;
 }

@@ -23,7 +23,7 @@
 #define AGAIN_FIRST_MS 60000                /* after a download that failed */
 #define AGAIN_MAX_MS 3600000
 #define HURRY_MS 10000
-#define BESIDE_MS 60000 /* between two runs of what is no file */
+#define DRIVER_TEST_MS 60000 /* between two tests of an image or command */
 
 struct ready {
     struct ready_config config;
@@ -35,11 +35,11 @@ struct ready {
     char version[100];          /* the version that the binary reports */
     uint8_t digest[HASH_SIZE];
     char path[COSMOVISOR_PATH_MAX];
-    struct stat looked; /* the file that the state is of */
-    bool plain;
-    bool is_confirmed, is_confined; /* the plan is confirmed; the latest test was sandboxed */
-    char doubt[ERRAND_LINE_MAX];    /* why that proves nothing, or "" */
-    bool wanted;                    /* an image or command did not run: download it */
+    struct stat tested_file; /* the file to which the state refers */
+    bool lacks_preupgrade;
+    bool is_confirmed, is_confined;       /* the plan is confirmed; the latest test was sandboxed */
+    char untried_reason[ERRAND_LINE_MAX]; /* why that proves nothing, or "" */
+    bool wanted;                          /* an image or command did not run: download it */
     int64_t fetch_at_ms, pause_ms;
 };
 
@@ -59,21 +59,23 @@ __attribute__((format(printf, 3, 4))) static void set_state(struct ready *ready,
     ready->state = state;
     memcpy(ready->text, text, sizeof text);
     if (!same && *text)
-        ready->config.changed(ready->config.owner, state == READY_FETCHING || state == READY_THERE,
+        ready->config.changed(ready->config.owner, state == READY_FETCHING || state == READY_OK,
                               text);
 }
 
-/* Picks the version, doubts and the most useful last line out of the child's output. */
+/* Picks the binary's version, the reason why it was not tested, and the most useful last line out
+ * of the child's output. */
 static void on_output_line(void *owner, const char *text)
 {
     struct ready *ready = owner;
-    ready->plain |= strcmp(text, READY_PLAIN) == 0;
+    ready->lacks_preupgrade |= strcmp(text, READY_NO_PREUPGRADE) == 0;
     if (ready->is_confined && strncmp(text, READY_RUNS ": ", sizeof READY_RUNS + 1) == 0)
         snprintf(ready->version, sizeof ready->version, "%.99s", text + sizeof READY_RUNS + 1);
     else if (strncmp(text, READY_NOT_TRIED, strlen(READY_NOT_TRIED)) == 0)
-        snprintf(ready->doubt, sizeof ready->doubt, "%s", text + strlen(READY_NOT_TRIED));
-    else if (strcmp(text, READY_PLAIN) != 0 &&
-             !strstr(ready->line, "Error")) /* behind it comes where to find help */
+        snprintf(ready->untried_reason, sizeof ready->untried_reason, "%s",
+                 text + strlen(READY_NOT_TRIED));
+    else if (strcmp(text, READY_NO_PREUPGRADE) != 0 &&
+             !strstr(ready->line, "Error")) /* a hint to the help follows that line */
         text_fit(ready->line, sizeof ready->line, "%s", text);
 }
 
@@ -91,7 +93,7 @@ static bool start_child(struct ready *ready, char *const *argv, bool as_agent, i
         .owner = ready,
         .line = on_output_line,
         .done = done};
-    ready->line[0] = ready->doubt[0] = '\0';
+    ready->line[0] = ready->untried_reason[0] = '\0';
     ready->errand = errand_run(&config, fault);
     return ready->errand != NULL;
 }
@@ -130,12 +132,15 @@ static bool start_prepare_command(struct ready *ready, const struct fetch_source
     return start_child(ready, words.list, true, source ? FETCH_MS : DIGEST_MS, done, fault);
 }
 
+/* Sets the state to ready, with a text that gives the binary's path and version. */
 static void report_ready(struct ready *ready)
 {
-    set_state(ready, READY_THERE, "%.200s is in place and runs here%s%s", ready->path,
+    set_state(ready, READY_OK, "%.200s is in place and runs here%s%s", ready->path,
               *ready->version ? ": " : "", ready->version);
 }
 
+/* Sets the state to untried: the binary is in place, but is tested only once the operator accepts
+ * it. The text has the command for that, and the reason `why`. */
 static void report_untried(struct ready *ready, const char *why)
 {
     char line[SHELL_TEXT_MAX];
@@ -148,13 +153,15 @@ static void report_untried(struct ready *ready, const char *why)
               shell_write_line(&accept, line), why);
 }
 
+/* Sets the state to ready, untried or unfit from the output of the child that has checked and
+ * hashed the binary. */
 static void on_digest_computed(void *owner, bool ok, const char *text)
 {
     struct ready *ready = owner;
     const char *digits = ready->line + strlen("sha256 ");
     ready->errand = NULL;
-    if (ok && *ready->doubt)
-        report_untried(ready, ready->doubt);
+    if (ok && *ready->untried_reason)
+        report_untried(ready, ready->untried_reason);
     else if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
              hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
         report_ready(ready);
@@ -173,7 +180,8 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
     struct ready *ready = owner;
     struct fault fault;
     ready->errand = NULL;
-    /* The Engine's own status says that the image is missing; any other can come from the missing mounts. */
+    /* The Engine's own status says that the image is missing; any other can come from the missing
+     * mounts. */
     bool proves_nothing = !ok && ready->is_confined && strcmp(text, "ended with status 125") != 0;
     ready->wanted = !ok && !proves_nothing;
     snprintf(ready->version, sizeof ready->version, "%.99s", ready->line);
@@ -186,7 +194,7 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
     else if (!ok)
         set_state(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s",
                   ready->path, text, *ready->version ? "; it says: " : "", ready->version);
-    else if (ready->config.beside)
+    else if (ready->config.driver_command)
         report_ready(ready);
     else if (!start_prepare_command(ready, NULL, on_digest_computed, &fault))
         set_state(ready, READY_UNFIT, "%s", fault.text);
@@ -206,10 +214,10 @@ static void test_binary_if_changed(struct ready *ready)
     struct fault fault;
     char version[] = "version", name[SHELL_TEXT_MAX];
     char *argv[] = {ready->path, version, NULL};
-    if (stat(ready->path, &now) != 0 || is_same_file(&now, &ready->looked))
+    if (stat(ready->path, &now) != 0 || is_same_file(&now, &ready->tested_file))
         return;
-    ready->looked = now;
-    ready->plain = false;
+    ready->tested_file = now;
+    ready->lacks_preupgrade = false;
     ready->version[0] = '\0';
     ready->is_confined =
         !ready->is_confirmed && fetch_is_from_plan(ready->config.tree, ready->name);
@@ -218,7 +226,7 @@ static void test_binary_if_changed(struct ready *ready)
         (ready->is_confined
              ? start_prepare_command(ready, NULL, on_digest_computed, &fault)
              : start_child(ready, argv, false, VERSION_MS, on_version_command_ended, &fault)))
-        ready->state = READY_LOOKING;
+        ready->state = READY_TESTING;
     else
         set_state(ready, READY_UNFIT,
                   "%.250s; `stagger upgrade prepare --name %.90s --file FILE` replaces it",
@@ -227,7 +235,8 @@ static void test_binary_if_changed(struct ready *ready)
 
 /* --- a binary that is missing --- */
 
-/* Reports a failure, and doubles the pause before the next download. */
+/* Sets the time of the next download, with a pause that doubles, and reports the error if this one
+ * failed. */
 static void on_download_ended(void *owner, bool ok, const char *text)
 {
     struct ready *ready = owner;
@@ -257,7 +266,7 @@ static bool handle_outdated_binary(struct ready *ready, const struct fetch_sourc
 {
     const struct fetch wanted = {
         .tree = ready->config.tree, .name = ready->name, .source = *source};
-    if (*source->trouble || !fetch_outdated(&wanted))
+    if (*source->trouble || !fetch_is_binary_outdated(&wanted))
         return false;
     if (!ready->config.download)
         set_state(
@@ -275,33 +284,35 @@ static bool handle_outdated_binary(struct ready *ready, const struct fetch_sourc
 static void handle_missing_binary(struct ready *ready, const struct fetch_source *from,
                                   const char *missing)
 {
-    struct info_source source = {.url = ""};
+    struct plan_info_source source = {.url = ""};
     struct fault why;
-    enum info_kind kind =
-        from->url ? INFO_PROGRAM : info_read(from->info, info_platform(), &source, &why);
-    bool named = !*from->trouble && (kind == INFO_PROGRAM || kind == INFO_ELSEWHERE);
-    const char *line = strstr(missing, ": `"); /* to type, which the plan's trouble has as well */
-    ready->looked = (struct stat){0};
+    enum plan_info_kind kind =
+        from->url ? PLAN_INFO_BINARY
+                  : plan_info_find_binary(from->info, plan_info_get_platform(), &source, &why);
+    bool named = !*from->trouble && (kind == PLAN_INFO_BINARY || kind == PLAN_INFO_INDIRECT);
+    const char *line = strstr(missing, ": `"); /* a command, which from->trouble has as well */
+    ready->tested_file = (struct stat){0};
     if (named && ready->config.download && zclock_mono() >= ready->fetch_at_ms)
         start_download(ready, from);
     else if (named && ready->config.download && ready->state == READY_ABSENT)
-        return; /* what was said of the last try stays */
+        return; /* the error of the last download stays */
     else if (named)
         set_state(ready, READY_ABSENT,
                   "%s; or let the agent fetch it (process.download = yes): %.150s", missing,
-                  info_show_url(from->url ? from->url : source.url).text);
+                  plan_info_redact_url(from->url ? from->url : source.url).text);
     else if (*from->trouble)
         set_state(ready, READY_ABSENT, "%.*s; %s",
                   (int)(line ? (size_t)(line - missing) : strlen(missing)), missing, from->trouble);
     else
         set_state(ready, READY_ABSENT, "%s%s%.150s", missing,
-                  kind == INFO_WRONG ? "; it cannot be fetched, the plan's info is wrong: " : "",
-                  kind == INFO_WRONG ? why.text : "");
+                  kind == PLAN_INFO_INVALID ? "; it cannot be fetched, the plan's info is wrong: "
+                                            : "",
+                  kind == PLAN_INFO_INVALID ? why.text : "");
 }
 
 /* --- an image or command, which is not a file in the tree --- */
 
-/* Has a fetched image tested at once. */
+/* Handles the end of an image's pull or build, and after a success makes its test due at once. */
 static void on_image_fetched(void *owner, bool ok, const char *text)
 {
     on_download_ended(owner, ok, text);
@@ -325,7 +336,7 @@ static void fetch_image(struct ready *ready, const struct fetch_source *source)
 {
     const struct settings *settings = ready->config.settings;
     struct runtime_beside beside;
-    struct fault ignored; /* then it is the operator's to bring, as was said */
+    struct fault ignored; /* the state already asks the operator to supply it */
     if (!runtime_driver(settings)->takes_image)
         return;
     if (source->version && start_prepare_command(ready, source, on_image_fetched, &ignored))
@@ -345,12 +356,12 @@ static void test_driver_binary(struct ready *ready, const struct fetch_source *s
     if (!wanted && zclock_mono() < ready->fetch_at_ms)
         return;
     ready->wanted = false;
-    ready->fetch_at_ms = zclock_mono() + BESIDE_MS;
+    ready->fetch_at_ms = zclock_mono() + DRIVER_TEST_MS;
     if (wanted) {
         fetch_image(ready, source);
         return;
     }
-    bool good = ready->config.beside(ready->config.owner, ready->name, &beside, &fault);
+    bool good = ready->config.driver_command(ready->config.owner, ready->name, &beside, &fault);
     bool is_image = runtime_driver(ready->config.settings)->takes_image;
     ready->is_confined =
         !ready->is_confirmed &&
@@ -364,13 +375,14 @@ static void test_driver_binary(struct ready *ready, const struct fetch_source *s
         memcpy(beside.command, beside.confined, sizeof beside.command);
     if (good) {
         beside_text(&beside, "version");
-        good = run_driver_command(ready, &beside, BESIDE_MS, on_version_command_ended, &fault);
+        good = run_driver_command(ready, &beside, DRIVER_TEST_MS, on_version_command_ended, &fault);
     }
     if (!good)
         set_state(ready, READY_ABSENT, "%s", fault.text);
 }
 
-/* A try in the sandbox gets SIGTERM, so that it ends whatever the binary has started. */
+/* Stops the running child process, if any. One in the sandbox gets SIGTERM, so that it ends
+ * whatever the binary has started. */
 static void stop_child(struct ready *ready)
 {
     if (ready->errand && ready->is_confined) {
@@ -380,12 +392,12 @@ static void stop_child(struct ready *ready)
     errand_cancel(&ready->errand);
 }
 
-void ready_look(struct ready *ready, const char *name, const struct fetch_source *source,
-                bool is_confirmed)
+void ready_poll_binary(struct ready *ready, const char *name, const struct fetch_source *source,
+                       bool is_confirmed)
 {
     struct fault missing;
     bool tries_again =
-        is_confirmed && ready->is_confined && !ready->errand && ready->state != READY_THERE;
+        is_confirmed && ready->is_confined && !ready->errand && ready->state != READY_OK;
     ready->is_confirmed = is_confirmed;
     if (strcmp(name, ready->name) != 0 || tries_again) {
         stop_child(ready);
@@ -393,12 +405,12 @@ void ready_look(struct ready *ready, const char *name, const struct fetch_source
         snprintf(ready->name, sizeof ready->name, "%s", name);
         ready->state = READY_NOTHING;
         ready->text[0] = '\0';
-        ready->looked = (struct stat){0};
+        ready->tested_file = (struct stat){0};
         ready->fetch_at_ms = ready->pause_ms = 0;
     }
     if (!*name || ready->errand)
         return;
-    if (ready->config.beside)
+    if (ready->config.driver_command)
         test_driver_binary(ready, source);
     else if (!cosmovisor_binary(ready->config.tree, name, ready->path, &missing))
         handle_missing_binary(ready, source, missing.text);
@@ -406,7 +418,7 @@ void ready_look(struct ready *ready, const char *name, const struct fetch_source
         test_binary_if_changed(ready);
 }
 
-void ready_hurry(struct ready *ready)
+void ready_retry_download_soon(struct ready *ready)
 {
     int64_t soon_ms = zclock_mono() + HURRY_MS;
     if (ready->state == READY_ABSENT && ready->fetch_at_ms > soon_ms)
@@ -415,7 +427,8 @@ void ready_hurry(struct ready *ready)
 
 /* --- creation, destruction and accessors --- */
 
-bool ready_may_fetch(const struct settings *settings, bool *download, struct fault *fault)
+bool ready_read_download_setting(const struct settings *settings, bool *download,
+                                 struct fault *fault)
 {
     const char *variable = "DAEMON_ALLOW_DOWNLOAD_BINARIES", *text = getenv(variable);
     if (!settings_is_default(settings, SETTING_PROCESS_DOWNLOAD))
@@ -430,7 +443,7 @@ struct ready *ready_create(const struct ready_config *config, struct fault *faul
     struct ready *ready = calloc(1, sizeof *ready);
     assert(ready);
     ready->config = *config;
-    if (!ready_may_fetch(config->settings, &ready->config.download, fault))
+    if (!ready_read_download_setting(config->settings, &ready->config.download, fault))
         ready_destroy(&ready);
     return ready;
 }
@@ -444,7 +457,7 @@ void ready_destroy(struct ready **ready)
     *ready = NULL;
 }
 
-enum ready_state ready_state(const struct ready *ready)
+enum ready_state ready_get_state(const struct ready *ready)
 {
     return ready ? ready->state : READY_NOTHING;
 }
@@ -453,27 +466,28 @@ const char *ready_state_name(enum ready_state state)
 {
     static const char *const names[] = {
         [READY_NOTHING] = "unknown", [READY_ABSENT] = "absent", [READY_FETCHING] = "fetching",
-        [READY_LOOKING] = "looking", [READY_UNFIT] = "unfit",   [READY_UNTRIED] = "untried",
-        [READY_THERE] = "ready"};
+        [READY_TESTING] = "looking", [READY_UNFIT] = "unfit",   [READY_UNTRIED] = "untried",
+        [READY_OK] = "ready"};
     return names[state];
 }
 
-const char *ready_text(const struct ready *ready)
+const char *ready_get_text(const struct ready *ready)
 {
     return ready ? ready->text : "";
 }
 
-const uint8_t *ready_digest(const struct ready *ready)
+const uint8_t *ready_get_digest(const struct ready *ready)
 {
-    return ready_state(ready) == READY_THERE && !ready->config.beside ? ready->digest : NULL;
+    return ready_get_state(ready) == READY_OK && !ready->config.driver_command ? ready->digest
+                                                                               : NULL;
 }
 
-bool ready_is_plain(const struct ready *ready)
+bool ready_lacks_preupgrade(const struct ready *ready)
 {
-    return ready->state == READY_THERE && ready->plain;
+    return ready->state == READY_OK && ready->lacks_preupgrade;
 }
 
-bool ready_to_switch(const struct cosmovisor *tree, const char *name)
+bool ready_is_binary_installed(const struct cosmovisor *tree, const char *name)
 {
     char path[COSMOVISOR_PATH_MAX];
     return cosmovisor_binary(tree, name, path, NULL) && program_fits(path, NULL);

@@ -13,12 +13,10 @@
 /* --- the use of each resource --- */
 #include "node/base/shell.h"
 
-/* --- what each one is --- */
-
 static const char *const uses[] = {
     [RESOURCE_PROGRAM] = "program", [RESOURCE_SERVICE] = "service", [RESOURCE_IGNORED] = "ignored"};
 
-/* As public plans of KIRA and KIP_65 call them. */
+/* The resource ids that public plans of KIRA and KIP_65 use. */
 static const struct {
     const char *id;
     enum resource_use use;
@@ -56,7 +54,7 @@ static bool parse_next_pair(const char **at, struct pair *pair)
     else if (**at)
         return false;
     (void)text_trim(pair->way);
-    for (pair->use = RESOURCE_PROGRAM; pair->use < RESOURCE_BESIDE; pair->use++)
+    for (pair->use = RESOURCE_PROGRAM; pair->use < RESOURCE_MANAGED_SERVICE; pair->use++)
         if (strcmp(uses[pair->use], pair->way) == 0)
             return true;
     return is_install_method(pair->way);
@@ -86,8 +84,8 @@ enum resource_use resource_use(const struct settings *settings, const char *id)
     return find_resource_use(settings, id, way);
 }
 
-const char *resource_list(const struct query_plan *plan, const struct settings *settings,
-                          enum resource_use use, char text[FAULT_MAX])
+const char *resource_list_ids(const struct query_plan *plan, const struct settings *settings,
+                              enum resource_use use, char text[FAULT_MAX])
 {
     size_t used = 0;
     text[0] = '\0';
@@ -103,12 +101,14 @@ const char *resource_list(const struct query_plan *plan, const struct settings *
 /* Writes the checksum as "KIND:HEX" in lower case. Returns false if the text is not a checksum. */
 static bool normalize_checksum(const char *text, char out[RESOURCE_CHECKSUM_MAX])
 {
-    struct info_source source = {.url = ""};
-    bool good = info_checksum(text, &source, NULL);
+    struct plan_info_source source = {.url = ""};
+    bool good = plan_info_set_checksum(text, &source, NULL);
     snprintf(out, RESOURCE_CHECKSUM_MAX, "%s%s%s", source.kind, good ? ":" : "", source.checksum);
     return good;
 }
 
+/* Returns whether `own`, the value of upgrade.checksum, is "none", which accepts a binary without a
+ * checksum. */
 static bool is_checksum_waived(const char *own)
 {
     return own && strcasecmp(own, "none") == 0;
@@ -131,13 +131,13 @@ bool resource_settings_good(const struct settings *settings, struct fault *fault
                            "expected sha256: and 64 hex digits, the 40 of a commit, or none");
 }
 
-bool resource_ways_good(const struct settings *settings, struct fault *fault)
+bool resource_check_install_methods(const struct settings *settings, struct fault *fault)
 {
     const char *at = settings_text(settings, SETTING_UPGRADE_RESOURCES);
     const char *socket = settings_text(settings, SETTING_DOCKER_SOCKET);
     struct pair pair;
     while (at && parse_next_pair(&at, &pair)) {
-        if (pair.use != RESOURCE_BESIDE ||
+        if (pair.use != RESOURCE_MANAGED_SERVICE ||
             (services_way_good(pair.way, fault) &&
              (!compose_does(pair.way) || compose_find(pair.way, socket, fault))))
             continue;
@@ -178,7 +178,7 @@ static bool is_repository(const char *url)
            has_prefix(url, "github.com/") || has_prefix(url, "ssh://");
 }
 
-enum resource_form resource_form(const char *url)
+enum resource_form resource_classify_url(const char *url)
 {
     if (!*url)
         return RESOURCE_NOWHERE;
@@ -240,10 +240,10 @@ static bool pin_image_digest(const struct query_resource *from, const struct set
 
 /* Returns whether upgrade.build is usable. Any command can build a binary, but only the Docker
  * Engine an image (`contained`): access to it equals root, and sources are untrusted. */
-static bool can_build_sources(const struct settings *settings, bool contained)
+static bool can_build_sources(const struct settings *settings, bool uses_images)
 {
     const char *build = settings_text(settings, SETTING_UPGRADE_BUILD);
-    return build && (!contained || has_prefix(build, RESOURCE_DOCKER_BUILD));
+    return build && (!uses_images || has_prefix(build, RESOURCE_DOCKER_BUILD));
 }
 
 /* Fills `found` if the resource suits the driver and can be verified. Otherwise the fault ends
@@ -251,40 +251,41 @@ static bool can_build_sources(const struct settings *settings, bool contained)
 static bool accept_resource(const struct query_resource *from, const struct settings *settings,
                             const char *bring, struct resource *found, struct fault *fault)
 {
-    bool contained = runtime_driver(settings)->takes_image;
-    struct info_source source;
-    *found = (struct resource){.form = resource_form(from->url)};
+    bool uses_images = runtime_driver(settings)->takes_image;
+    struct plan_info_source source;
+    *found = (struct resource){.form = resource_classify_url(from->url)};
     if (text_is_cut(from->url, sizeof from->url))
         return fault_set(
             fault,
             "the plan's resource %.40s has a URL of more than %zu bytes, which is not supported: "
             "get it elsewhere, and pass it to `stagger upgrade prepare` with --%s",
-            from->id, sizeof from->url - 1, contained ? "image IMAGE" : "file FILE");
+            from->id, sizeof from->url - 1, uses_images ? "image IMAGE" : "file FILE");
     snprintf(found->url, sizeof found->url, "%s", from->url);
     snprintf(found->version, sizeof found->version, "%s", from->version);
-    if (found->form == RESOURCE_IMAGE && contained)
+    if (found->form == RESOURCE_IMAGE && uses_images)
         return pin_image_digest(from, settings, found, fault);
-    if (found->form == RESOURCE_FILE && !contained)
-        return (info_source(from->url, &source, fault) || fault_within(fault, from->id)) &&
+    if (found->form == RESOURCE_FILE && !uses_images)
+        return (plan_info_parse_address(from->url, &source, fault) ||
+                fault_within(fault, from->id)) &&
                choose_checksum(from, settings, found, fault);
-    if (found->form == RESOURCE_SOURCES && can_build_sources(settings, contained))
+    if (found->form == RESOURCE_SOURCES && can_build_sources(settings, uses_images))
         return choose_checksum(from, settings, found, fault);
     static const char *const forms[] = {
         [RESOURCE_NOWHERE] = "no URL: get it elsewhere",
         [RESOURCE_FILE] = "a binary and not an image: get the image elsewhere",
         [RESOURCE_SOURCES] = "sources: set upgrade.build, or build them",
         [RESOURCE_IMAGE] = "a container image and not a binary: get the binary elsewhere"};
-    bool built = found->form == RESOURCE_SOURCES && contained;
+    bool built = found->form == RESOURCE_SOURCES && uses_images;
     return fault_set(fault, "the plan's resource %.40s (%.120s) has %s, and %s", from->id,
-                     info_show_url(from->url).text,
+                     plan_info_redact_url(from->url).text,
                      built ? "sources: set upgrade.build = " RESOURCE_DOCKER_BUILD
                              ", or build the image"
                            : forms[found->form],
                      bring);
 }
 
-bool resource_find(const struct query_plan *plan, const struct settings *settings,
-                   struct resource *found, struct fault *fault)
+bool resource_find_binary(const struct query_plan *plan, const struct settings *settings,
+                          struct resource *found, struct fault *fault)
 {
     char unknown[FAULT_MAX], bring[160], name[SHELL_TEXT_MAX];
     bool named = false;
@@ -309,12 +310,12 @@ bool resource_find(const struct query_plan *plan, const struct settings *setting
     }
     if (named)
         return false;
-    resource_list(plan, settings, RESOURCE_UNKNOWN, unknown);
+    resource_list_ids(plan, settings, RESOURCE_UNKNOWN, unknown);
     return fault_set(fault, "the plan has no binary for the node: %s%s%.100s", bring,
                      *unknown ? "; if it is one of these, set upgrade.resources: " : "", unknown);
 }
 
-/* --- what runs beside the node --- */
+/* --- other services that are upgraded with the node --- */
 
 /* Writes the image's name, with its digest if the plan has one. Writes "" if the resource is not
  * a valid image. */
@@ -326,7 +327,7 @@ static void format_service_image(const struct query_resource *from, char image[S
     bool digest = normalize_checksum(from->checksum, checksum) && has_prefix(checksum, "sha256:") &&
                   !strchr(from->url, '@');
     *image = '\0';
-    if (resource_form(from->url) == RESOURCE_IMAGE && strlen(from->url) <= 180 &&
+    if (resource_classify_url(from->url) == RESOURCE_IMAGE && strlen(from->url) <= 180 &&
         from->url[strspn(from->url, legal)] == '\0')
         snprintf(image, SERVICE_WAY_MAX, "%.180s%s%.72s", from->url, digest ? "@" : "",
                  digest ? checksum : "");
@@ -340,7 +341,7 @@ static void choose_service_commit(const struct query_resource *from,
     const char *const words[] = {from->version, from->checksum};
     char checksum[RESOURCE_CHECKSUM_MAX] = "";
     bool sources =
-        resource_form(from->url) == RESOURCE_SOURCES && can_build_sources(settings, true);
+        resource_classify_url(from->url) == RESOURCE_SOURCES && can_build_sources(settings, true);
     service->built =
         sources && is_checksum_waived(settings_text(settings, SETTING_UPGRADE_CHECKSUM));
     service->commit[0] = '\0';
@@ -352,15 +353,16 @@ static void choose_service_commit(const struct query_resource *from,
         }
 }
 
-void resource_beside(const struct query_plan *plan, const struct query_plan *current,
-                     const struct settings *settings, struct services_plan *found)
+void resource_list_managed_services(const struct query_plan *plan, const struct query_plan *current,
+                                    const struct settings *settings, struct services_plan *found)
 {
     found->count = 0;
     for (uint32_t i = 0; i < plan->resource_count; i++) {
         struct service *service = &found->list[found->count];
         service->wanted = &plan->resources[i];
         service->before = NULL;
-        if (find_resource_use(settings, service->wanted->id, service->way) != RESOURCE_BESIDE)
+        if (find_resource_use(settings, service->wanted->id, service->way) !=
+            RESOURCE_MANAGED_SERVICE)
             continue;
         format_service_image(service->wanted, service->image);
         choose_service_commit(service->wanted, settings, service);
@@ -373,7 +375,7 @@ void resource_beside(const struct query_plan *plan, const struct query_plan *cur
 
 /* --- conversion to a source --- */
 
-struct fetch_source resource_source(const struct resource *program, const char *trouble)
+struct fetch_source resource_to_fetch_source(const struct resource *program, const char *trouble)
 {
     return (struct fetch_source){
         .info = "",

@@ -2,17 +2,18 @@
  * operator's settings.
  *
  *     {id, url, version, checksum}, one a resource --+
- *                                                    +--> resource_find() --> a file, sources or an image, and what vouches for it
+ *                                                    +--> resource_find_binary() --> a file, sources or an image, with its checksum
  *     [upgrade] resources, checksum, build ----------+                    --> or a sentence with the remedy
  *
- * Real plans are careless. They name the program beside other services, with empty checksums and branch names, with the address
- * of a repository where a file is meant, or no program at all:
+ * Real plans are careless. They list the binary among other services, with empty checksums and
+ * branch names, with the address of a repository instead of a file, or with no binary at all:
  *
  *     {"id": "sekai",  "url": "https://github.com/KiraCore/sekai", "version": "testnet-9", "checksum": ""}
  *     {"id": "interx", "url": "https://github.com/KiraCore/sekai", "version": "testnet-9", "checksum": ""}
  *     {"id": "kira-base", "url": "ghcr.io/kiracore/docker/kira-base:v0.11.4"}
  *
- * What nothing vouches for is not taken, unless the operator says so. Nothing here asks anybody.
+ * A resource that cannot be verified is not used, unless the operator allows it. Nothing here
+ * downloads anything.
  */
 #ifndef STAGGER_NODE_BINARY_RESOURCE_H
 #define STAGGER_NODE_BINARY_RESOURCE_H
@@ -23,21 +24,22 @@
 #include "node/runtime/services.h"
 #include "proto/query/query.h"
 
-#define RESOURCE_CHECKSUM_MAX (INFO_CHECKSUM_MAX + 8) /* with its kind: "sha256:..." */
+#define RESOURCE_CHECKSUM_MAX (PLAN_INFO_CHECKSUM_MAX + 8) /* with its kind: "sha256:..." */
 
-#define RESOURCE_DOCKER_BUILD "docker build" /* how upgrade.build begins that makes images */
+#define RESOURCE_DOCKER_BUILD                                                                      \
+    "docker build" /* upgrade.build starts with this if it builds images */
 
 enum resource_use {
     RESOURCE_PROGRAM, /* the node's */
-    RESOURCE_SERVICE, /* runs beside the node, and is the operator's to change */
+    RESOURCE_SERVICE, /* runs next to the node; the operator upgrades it */
     RESOURCE_IGNORED,
-    RESOURCE_BESIDE, /* likewise, and the operator has said how the agent installs it */
+    RESOURCE_MANAGED_SERVICE, /* likewise, but the agent installs it as the operator has configured */
     RESOURCE_UNKNOWN,
 };
 
 enum resource_form {
     RESOURCE_NOWHERE,
-    RESOURCE_FILE,    /* a program, or an archive with it */
+    RESOURCE_FILE,    /* a binary, or an archive with it */
     RESOURCE_SOURCES, /* a repository, at `version` */
     RESOURCE_IMAGE,   /* of a container */
 };
@@ -53,30 +55,31 @@ MUST_CHECK bool resource_settings_good(const struct settings *settings, struct f
 
 /* Checks that each command or container that upgrade.resources uses to install a service exists.
  * Waits for the Docker Engine. */
-MUST_CHECK bool resource_ways_good(const struct settings *settings, struct fault *fault);
+MUST_CHECK bool resource_check_install_methods(const struct settings *settings,
+                                               struct fault *fault);
 
 /* Tells from its form whether a URL refers to a file, a repository or an image. */
-enum resource_form resource_form(const char *url);
+enum resource_form resource_classify_url(const char *url);
 /* Returns what the resource with this id is, by upgrade.resources or else by the well-known ids. */
 enum resource_use resource_use(const struct settings *settings, const char *id);
 
 /* Finds the plan's resource for the node's binary. Fails if there is none or it must not be
  * used; *found then holds what is known of it. */
-MUST_CHECK bool resource_find(const struct query_plan *plan, const struct settings *settings,
-                              struct resource *found, struct fault *fault);
+MUST_CHECK bool resource_find_binary(const struct query_plan *plan, const struct settings *settings,
+                                     struct resource *found, struct fault *fault);
 
-/* Converts the resource into a source for ready_look(), which borrows its strings. `trouble` is
- * why it must not be used, or "". */
-struct fetch_source resource_source(const struct resource *program, const char *trouble);
+/* Converts the resource into a source for ready_poll_binary(), which borrows its strings. `trouble`
+ * is why it must not be used, or "". */
+struct fetch_source resource_to_fetch_source(const struct resource *program, const char *trouble);
 
 /* Fills the count and list of `found` with the other services that the agent installs for
  * `plan`. `current` is the chain's current plan, which shows what runs now. Borrows both plans. */
-void resource_beside(const struct query_plan *plan, const struct query_plan *current,
-                     const struct settings *settings, struct services_plan *found);
+void resource_list_managed_services(const struct query_plan *plan, const struct query_plan *current,
+                                    const struct settings *settings, struct services_plan *found);
 
 /* Lists the ids of the plan's resources with this use, as in "interx, frontend". Returns "" if
  * there are none. */
-const char *resource_list(const struct query_plan *plan, const struct settings *settings,
-                          enum resource_use use, char text[FAULT_MAX]);
+const char *resource_list_ids(const struct query_plan *plan, const struct settings *settings,
+                              enum resource_use use, char text[FAULT_MAX]);
 
 #endif

@@ -1,10 +1,11 @@
 /* Builds the binary of an upgrade from its sources, where the operator allows it
  * (upgrade.build).
  *
- *     git fetch VERSION --> the commit is the one that vouches --> upgrade.build --> out/NAME, NAME or build/NAME
+ *     git fetch VERSION --> the commit is verified --> upgrade.build --> out/NAME, NAME or build/NAME
  *
- * What is built is foreign, and so is whatever its makefile does. Both steps run in a world of their own, which Debian's `bubblewrap`
- * makes: /usr and /opt to read, one folder to write to, the network; no home, no key, no socket, no other process, no rights.
+ * The sources are untrusted, and so is whatever their makefile does. Both steps run in a sandbox of
+ * Debian's `bubblewrap`. It can read /usr and /opt, write to one folder and use the network; it has
+ * no home, no key, no socket, no other process and no privileges.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,8 +22,9 @@
 #define WORDS_MAX 200
 #define FOLDERS "/usr/local/go/bin:/usr/local/bin:/usr/bin:/bin"
 
-/* '@' is the folder. Certificates and names are what a download needs. */
-static const char world[] =
+/* The options of bwrap; '@' stands for the build folder. Downloads need the certificates and the
+ * files for name resolution. */
+static const char sandbox_options[] =
     "--unshare-user --unshare-all --share-net --die-with-parent --new-session --uid 65534 --gid 65534 "
     "--cap-drop ALL --ro-bind /usr /usr --ro-bind-try /opt /opt --symlink usr/bin /bin "
     "--symlink usr/sbin /sbin --symlink usr/lib /lib --symlink usr/lib64 /lib64 "
@@ -35,17 +37,19 @@ static const char world[] =
     "--unsetenv LD_LIBRARY_PATH --unsetenv TMPDIR --setenv PATH " FOLDERS
     " --setenv HOME /build/home --setenv GOBIN /build/out --setenv GOFLAGS -modcacherw";
 
-/* Build scripts read /etc/profile for functions of the host, as sekai's do; what is set above holds all the same. */
+/* The sandbox's /etc/profile. Build scripts, such as sekai's, read it for the host's functions; the
+ * variables above must still hold. */
 static const char profile[] =
     "[ ! -r /etc/profile.host ] || . /etc/profile.host\n"
     "unset GOPATH GOCACHE GOMODCACHE\n"
     "export PATH=" FOLDERS ":$PATH HOME=/build/home GOBIN=/build/out GOFLAGS=-modcacherw\n";
 
-/* Linux gives no new /proc to a process that sees a partly covered one, as in the agent's service. Then the host's is shown: its
- * processes can be listed, not looked into. */
+/* The ways to provide /proc. Linux gives no new one to a process that sees a partly covered one, as
+ * in the agent's service. Then the host's is used: its processes can be listed, but not
+ * inspected. */
 static const char *const proc[] = {"--proc", "--ro-bind /proc"};
 
-static const char unrestrict[] =
+static const char apparmor_advice[] =
     "Ubuntu's AppArmor keeps bwrap from working; as root: apt install apparmor-profiles && "
     "cp /usr/share/apparmor/extra-profiles/bwrap-userns-restrict /etc/apparmor.d && "
     "systemctl reload apparmor";
@@ -55,7 +59,7 @@ static const char *const proxies[] = {"http_proxy", "https_proxy", "all_proxy", 
 
 /* Runs the command `words` under bwrap with the options `around`, in which "@" stands for
  * `folder`. Its output goes to FOLDER/log. */
-static bool run_bwrap(const char *around, const char *const *words, const char *folder,
+static bool run_bwrap(const char *options, const char *const *words, const char *folder,
                       struct fault *fault)
 {
     const char *argv[WORDS_MAX];
@@ -64,7 +68,7 @@ static bool run_bwrap(const char *around, const char *const *words, const char *
     if (!program_find(SANDBOX, sandbox, fault))
         return fault_set(fault,
                          "sources are built in a world of their own: apt install bubblewrap");
-    char **list = settings_words(around, fault);
+    char **list = settings_words(options, fault);
     argv[count++] = sandbox;
     for (char **word = list; word && *word; word++)
         argv[count++] = strcmp(*word, "@") == 0 ? folder : *word;
@@ -79,13 +83,14 @@ static bool run_bwrap(const char *around, const char *const *words, const char *
         argv[count++] = *words++;
     argv[count] = NULL;
     snprintf(log, sizeof log, "%.4000s/log", folder);
-    (void)unlink(log); /* whose first line is the reason of a failure */
+    (void)unlink(log); /* its first line is reported as the reason of a failure */
     bool good = list && program_run_to(argv, folder, log, STEP_MS, fault);
     free(list);
     return good;
 }
 
-/* Ubuntu 24.04 lets only programs that it knows make namespaces. */
+/* Returns whether AppArmor keeps this user from creating namespaces. Ubuntu 24.04 allows that only
+ * to programs that it knows. */
 static bool are_namespaces_restricted(void)
 {
     char value[8];
@@ -98,13 +103,13 @@ static bool are_namespaces_restricted(void)
 static bool run_in_sandbox(const char *const *words, const char *folder, struct fault *fault)
 {
     static const char *const nothing[] = {"true", NULL};
-    char around[sizeof world + 50];
+    char options[sizeof sandbox_options + 50];
     for (size_t i = 0; i < sizeof proc / sizeof *proc; i++) {
-        snprintf(around, sizeof around, "%s %s /proc", world, proc[i]);
-        if (run_bwrap(around, nothing, folder, fault))
-            return run_bwrap(around, words, folder, fault);
+        snprintf(options, sizeof options, "%s %s /proc", sandbox_options, proc[i]);
+        if (run_bwrap(options, nothing, folder, fault))
+            return run_bwrap(options, words, folder, fault);
     }
-    return are_namespaces_restricted() ? fault_set(fault, "%s", unrestrict) : false;
+    return are_namespaces_restricted() ? fault_set(fault, "%s", apparmor_advice) : false;
 }
 
 /* Creates the sandbox's folders and its /etc/profile below `folder`. */
@@ -171,5 +176,5 @@ bool sources_build(const struct fetch *fetch, const char *folder, char path[COSM
                 run_in_sandbox((const char *const *)words, folder, fault) &&
                 find_built_binary(fetch->tree->name, folder, path, fault);
     free(words);
-    return good || fault_within(fault, info_show_url(fetch->source.url).text);
+    return good || fault_within(fault, plan_info_redact_url(fetch->source.url).text);
 }

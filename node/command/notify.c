@@ -16,47 +16,47 @@ struct notify_run {
     const char *to;      /* the name of the only receiver to use; NULL: all */
     bool failed, opened; /* opened: the test has opened a PagerDuty incident */
     struct receivers receivers;
-    struct carrier *carrier;
+    struct sender *sender;
     struct message message;
 };
 
 /* --- listing the receivers --- */
 
-/* Returns the kinds of alert that the receiver `shape` gets, separated by blanks in `out`, or
+/* Returns the kinds of alert that the receiver of this type gets, separated by blanks in `out`, or
  * "nothing". */
-static const char *list_alert_kinds(const struct notify_run *run, enum message_shape shape,
+static const char *list_alert_kinds(const struct notify_run *run, enum receiver_type type,
                                     char *out, size_t size)
 {
     size_t used = 0;
     out[0] = '\0';
     for (enum message_kind kind = 0; kind < MESSAGE_TEST; kind++)
-        if (run->receivers.hears[kind] >> shape & 1)
+        if (run->receivers.routes[kind] >> type & 1)
             used += (size_t)snprintf(out + used, size - used, "%s%s", used ? " " : "",
                                      message_kind_name(kind));
     return used ? out : "nothing";
 }
 
-/* Returns whether the receiver `shape` is configured and is not excluded by --to. */
-static bool is_receiver_selected(const struct notify_run *run, enum message_shape shape)
+/* Returns whether the receiver of this type is configured and is not excluded by --to. */
+static bool is_receiver_selected(const struct notify_run *run, enum receiver_type type)
 {
     const char *to = run->to;
-    return run->receivers.list[shape].url && (!to || strcmp(to, message_shapes[shape]) == 0);
+    return run->receivers.list[type].url && (!to || strcmp(to, receiver_type_names[type]) == 0);
 }
 
 /* Prints each selected receiver with its host and the kinds of alert that it gets. */
 static void print_receivers(const struct notify_run *run)
 {
     char kinds[200];
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
-        if (!is_receiver_selected(run, shape))
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
+        if (!is_receiver_selected(run, type))
             continue;
-        const char *name = message_shapes[shape], *host = run->receivers.list[shape].host;
+        const char *name = receiver_type_names[type], *host = run->receivers.list[type].host;
         if (run->json)
             json_print(json_pack("{s:s, s:o, s:s}", "receiver", name, "host", json_text(host),
-                                 "news", list_alert_kinds(run, shape, kinds, sizeof kinds)));
+                                 "news", list_alert_kinds(run, type, kinds, sizeof kinds)));
         else
             printf("%-10s %-28s %s\n", name, host,
-                   list_alert_kinds(run, shape, kinds, sizeof kinds));
+                   list_alert_kinds(run, type, kinds, sizeof kinds));
     }
 }
 
@@ -64,14 +64,14 @@ static void print_receivers(const struct notify_run *run)
 
 /* Prints whether a receiver has accepted the test message. PagerDuty's success is printed only
  * after the test incident is resolved too. */
-static void on_delivery_finished(void *owner, enum message_shape shape,
-                                 const struct carrier_answer *answer)
+static void on_delivery_finished(void *owner, enum receiver_type type,
+                                 const struct sender_result *answer)
 {
     struct notify_run *run = owner;
-    bool good = answer->carried == CARRIED;
-    const char *name = message_shapes[shape];
+    bool good = answer->outcome == SENDER_DELIVERED;
+    const char *name = receiver_type_names[type];
     run->failed |= !good;
-    if (shape == SHAPE_PAGERDUTY && good && !run->message.over) {
+    if (type == RECEIVER_PAGERDUTY && good && !run->message.over) {
         run->opened = true; /* and resolved next */
         return;
     }
@@ -85,14 +85,14 @@ static void on_delivery_finished(void *owner, enum message_shape shape,
 
 static void build_test_message(struct message *message)
 {
-    char host[MESSAGE_WHO_MAX - 12] = "";
+    char host[MESSAGE_MONIKER_MAX - 12] = "";
     (void)gethostname(host, sizeof host - 1);
     *message = (struct message){.kind = MESSAGE_TEST, .time_ms = zclock_time()};
     snprintf(message->id, sizeof message->id, "test-%lld", (long long)message->time_ms);
     memcpy(message->began, message->id, sizeof message->began);
     snprintf(message->who, sizeof message->who, "stagger on %s", host);
     snprintf(message->text, sizeof message->text, "messages of the agent reach you here");
-    message_clean(message);
+    message_sanitize(message);
 }
 
 /* Sends the test message to each selected receiver and waits for the answers. Then it resolves the
@@ -100,7 +100,7 @@ static void build_test_message(struct message *message)
 static void send_test_messages(struct notify_run *run, zloop_t *loop,
                                const struct settings *settings)
 {
-    const struct carrier_config config = {
+    const struct sender_config config = {
         .loop = loop,
         .receivers = &run->receivers,
         .ca_file = settings_text(settings, SETTING_NOTIFY_CA_FILE),
@@ -109,16 +109,16 @@ static void send_test_messages(struct notify_run *run, zloop_t *loop,
         .done = on_delivery_finished,
     };
     build_test_message(&run->message);
-    run->carrier = carrier_create(&config);
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
-        if (is_receiver_selected(run, shape))
-            carrier_send(run->carrier, shape, &run->message);
-    carrier_wait(run->carrier, DELIVERY_TIMEOUT_MS);
+    run->sender = sender_create(&config);
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+        if (is_receiver_selected(run, type))
+            sender_start_delivery(run->sender, type, &run->message);
+    sender_wait_until_idle(run->sender, DELIVERY_TIMEOUT_MS);
     run->message.over = true;
     if (run->opened)
-        carrier_send(run->carrier, SHAPE_PAGERDUTY, &run->message);
-    carrier_wait(run->carrier, DELIVERY_TIMEOUT_MS);
-    carrier_destroy(&run->carrier);
+        sender_start_delivery(run->sender, RECEIVER_PAGERDUTY, &run->message);
+    sender_wait_until_idle(run->sender, DELIVERY_TIMEOUT_MS);
+    sender_destroy(&run->sender);
 }
 
 static int run_notify(struct command_call *call)
@@ -130,8 +130,8 @@ static int run_notify(struct command_call *call)
         stderr_say(call->command->name, "%s", run->receivers.trouble);
     if (trouble && (!run->test || count == 0)) /* else the others are tried all the same */
         return COMMAND_USAGE;
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
-        meant += is_receiver_selected(run, shape);
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+        meant += is_receiver_selected(run, type);
     if (meant == 0)
         return command_fail(
             call, COMMAND_USAGE,
@@ -160,7 +160,7 @@ static const struct command_option options[] = {
     {"test", NULL, "send a test message to each receiver; exit status 4 if one does not accept it",
      .at = offsetof(struct notify_run, test)},
     {"to", "RECEIVER", "only this receiver, such as slack", offsetof(struct notify_run, to),
-     .rule = {VALUE_CHOICE, .words = message_shapes}},
+     .rule = {VALUE_CHOICE, .words = receiver_type_names}},
     {"json", NULL, "print JSON instead of a table, one object on each line",
      .at = offsetof(struct notify_run, json)},
     {0}};

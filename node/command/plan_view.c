@@ -42,10 +42,10 @@ static void add_binaries_from_info(struct query_plan *plan)
     const char *platform;
     json_object_foreach(json_object_get(info, "binaries"), platform, address)
     {
-        struct info_source source;
+        struct plan_info_source source;
         struct fault fault;
         const char *text = json_string_value(address);
-        if (text && info_source(text, &source, &fault))
+        if (text && plan_info_parse_address(text, &source, &fault))
             add_resource(plan, platform, "", source.list[0] ? source.list : source.checksum,
                          source.url);
         else
@@ -117,8 +117,9 @@ static bool is_checksum(const char *text)
     if (colon && (size_t)(colon - text) < sizeof kind)
         memcpy(kind, text, (size_t)(colon - text));
     const char *digits = colon ? colon + 1 : text;
-    return kind[0] ? info_checksum_fits(kind, digits)
-                   : info_checksum_fits("sha256", digits) || info_checksum_fits("sha512", digits);
+    return kind[0] ? plan_info_is_checksum_valid(kind, digits)
+                   : plan_info_is_checksum_valid("sha256", digits) ||
+                         plan_info_is_checksum_valid("sha512", digits);
 }
 
 /* Adds a warning if a file that is built from source has no commit hash as its version or checksum.
@@ -126,8 +127,8 @@ static bool is_checksum(const char *text)
 static void warn_of_missing_commit(const struct query_resource *file, json_t *warnings)
 {
     const char *colon = strchr(file->checksum, ':');
-    if (!info_checksum_fits("sha1", file->version) &&
-        !info_checksum_fits("sha1", colon ? colon + 1 : file->checksum))
+    if (!plan_info_is_checksum_valid("sha1", file->version) &&
+        !plan_info_is_checksum_valid("sha1", colon ? colon + 1 : file->checksum))
         add_warning(
             warnings,
             "file %s is built from source, so its checksum has to be the commit: 40 hex digits, as "
@@ -141,7 +142,7 @@ static void warn_of_bad_checksums(const struct query_plan *plan, json_t *warning
     for (uint32_t i = 0; i < plan->resource_count; i++) {
         const struct query_resource *file = &plan->resources[i];
         bool list = strncmp(file->checksum, "http", 4) == 0;
-        if (resource_form(file->url) == RESOURCE_SOURCES)
+        if (resource_classify_url(file->url) == RESOURCE_SOURCES)
             warn_of_missing_commit(file, warnings);
         else if (!file->checksum[0])
             add_warning(
@@ -185,12 +186,13 @@ static void warn_of_replaced_plan(const struct plan_scene *scene, json_t *warnin
 /* Adds a warning if the plan's `info` is malformed or lists no binary. */
 static void warn_of_bad_info(const struct query_plan *plan, json_t *warnings)
 {
-    struct info_source source;
+    struct plan_info_source source;
     struct fault fault = {""};
-    enum info_kind kind = info_read(plan->info, info_platform(), &source, &fault);
-    if (kind == INFO_WRONG)
+    enum plan_info_kind kind =
+        plan_info_find_binary(plan->info, plan_info_get_platform(), &source, &fault);
+    if (kind == PLAN_INFO_INVALID)
         add_warning(warnings, "info: %s", fault.text);
-    else if (kind == INFO_NOTHING)
+    else if (kind == PLAN_INFO_NONE)
         add_warning(warnings, "the plan's info has no binary: every operator has to provide it");
 }
 

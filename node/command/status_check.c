@@ -21,7 +21,7 @@ enum check_level check_level_of(enum message_level level)
 /* Returns the check level of one entry of the status's list of problems ("concerns"). */
 static enum check_level get_concern_level(const json_t *concern)
 {
-    return check_level_of(message_level_of(in_text(concern, "level")));
+    return check_level_of(message_parse_level(in_text(concern, "level")));
 }
 
 /* Prints text safely, with '/' for '|', which starts the performance data in a Nagios line. */

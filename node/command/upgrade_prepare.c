@@ -149,9 +149,9 @@ static bool choose_download_source(struct arguments *args, const struct settings
                                           .version = args->version};
     if (!url && !args->info && !args->name && settings_chain(settings)->plans_have_time) {
         bool there = cosmovisor_binary(fetch->tree, fetch->name, args->path, &missing);
-        if (!resource_find(&args->plan, settings, &args->resource, there ? &missing : fault))
+        if (!resource_find_binary(&args->plan, settings, &args->resource, there ? &missing : fault))
             return there;
-        fetch->source = resource_source(&args->resource, "");
+        fetch->source = resource_to_fetch_source(&args->resource, "");
     }
     if (checksum && strcmp(checksum, "none") != 0)
         fetch->source.checksum = checksum;
@@ -224,7 +224,7 @@ static int test_and_report_binary(struct command_call *call)
     }
     hex_encode(digest, HASH_SIZE, text);
     if (program_lacks(path, "pre-upgrade"))
-        puts(READY_PLAIN);
+        puts(READY_NO_PREUPGRADE);
     if (status == COMMAND_DONE)
         printf("sha256 %s\n", text);
     return status;
@@ -275,7 +275,7 @@ static int build_image_from_source(struct command_call *call, const char *folder
     struct fault fault;
     if (!fetch_sources(&args->sources, folder, &fault) || !run_docker_build(args, folder, &fault))
         return command_fail(call, COMMAND_FAILED, "%.200s: %s",
-                            info_show_url(args->sources.source.url).text, fault.text);
+                            plan_info_redact_url(args->sources.source.url).text, fault.text);
     printf("%s is in place\n", args->tag);
     return COMMAND_DONE;
 }
@@ -292,7 +292,7 @@ static void choose_image_sources(struct arguments *args, const struct settings *
         args->sources.source = (struct fetch_source){
             .url = args->url, .version = args->version, .checksum = vouched ? checksum : ""};
     else if (!args->image && args->resource.form == RESOURCE_SOURCES)
-        args->sources.source = resource_source(&args->resource, "");
+        args->sources.source = resource_to_fetch_source(&args->resource, "");
 }
 
 /* Pulls or builds the upgrade's container image, and tags it. Returns the exit status. */
@@ -306,7 +306,7 @@ static int prepare_image(struct command_call *call)
     if (!name)
         return status;
     if (!args->image && !args->url &&
-        !resource_find(&args->plan, settings, &args->resource, &call->fault))
+        !resource_find_binary(&args->plan, settings, &args->resource, &call->fault))
         return COMMAND_FAILED;
     choose_image_sources(args, settings);
     const char *source = args->sources.source.url, *words = args->sources.build;
@@ -314,7 +314,7 @@ static int prepare_image(struct command_call *call)
     if (source && (!words || strncmp(words, RESOURCE_DOCKER_BUILD, BUILD_LENGTH) != 0))
         return command_fail(call, COMMAND_FAILED,
                             "%.200s: an image is built by upgrade.build = " RESOURCE_DOCKER_BUILD,
-                            info_show_url(source).text);
+                            plan_info_redact_url(source).text);
     if (!source && (*args->from == '-' || !strstr(args->from, "sha256:")))
         return command_fail(call, COMMAND_FAILED,
                             "%.200s: a tag can be moved to a different image; expected "
@@ -359,7 +359,7 @@ static int run_upgrade_prepare(struct command_call *call)
         return status;
     memcpy(args->home, tree.home, sizeof args->home);
     if (choose_download_source(args, settings, &fetch, fault) &&
-        fetch_program(&fetch, args->path, fault)) {
+        fetch_install_binary(&fetch, args->path, fault)) {
         args->is_confined = settings_choice(settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
                             fetch_is_from_plan(&tree, fetch.name);
         return test_and_report_binary(call);

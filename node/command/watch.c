@@ -32,7 +32,7 @@ struct watch {
     struct wake *again; /* reconnects; none of the chain's timers is due when this closes it */
     struct web *web;
     struct page *page;
-    struct day day;
+    struct day_chart day;
     /* These belong to one chain; an upgrade can start a new one. */
     struct rpc *rpc;
     struct chain *chain;
@@ -51,7 +51,7 @@ struct watch {
 static void publish_agents(struct watch *watch)
 {
     json_t *state = json_pack("{s:o}", "agents", watch_agents_json(watch->agents));
-    page_show(watch->page, state, json_pack("{s:I}", "now", (json_int_t)zclock_time()));
+    page_publish_state(watch->page, state, json_pack("{s:I}", "now", (json_int_t)zclock_time()));
 }
 
 /* Prints the watched agents' state if all have been polled and it has changed. Returns false when
@@ -95,16 +95,17 @@ static void publish_page_state(void *owner)
     }
     json_t *state = watch->network ? json_copy(watch->network) : json_object();
     json_t *plan = watch->chain ? page_plan(watch->chain) : NULL;
-    bool still = watch->network && watch->chain &&
-                 day_is_still(&watch->day, zclock_mono() - watch->block_ms,
-                              page_silence_ms(chain_driver_of(watch->chain)->empty_blocks));
+    bool still =
+        watch->network && watch->chain &&
+        day_chart_is_chain_stalled(&watch->day, zclock_mono() - watch->block_ms,
+                                   page_silence_ms(chain_driver_of(watch->chain)->empty_blocks));
     if (plan)
         json_object_set_new(state, "plan", plan);
     if (watch->trouble[0])
         json_array_append_new(warnings, json_text(watch->trouble));
     json_object_set_new(state, "still", json_boolean(still));
     json_object_set_new(state, "warnings", warnings);
-    page_show(watch->page, state, page_once(&watch->day));
+    page_publish_state(watch->page, state, page_once(&watch->day));
 }
 
 /* --- following one chain --- */
@@ -242,7 +243,7 @@ static int on_refresh_timer(zloop_t *loop, int timer, void *owner)
     (void)timer;
     if (watch->text)
         return print_agents(watch) ? 0 : -1;
-    if (web_streams(watch->web) > 0)
+    if (web_count_streams(watch->web) > 0)
         publish_page_state(watch);
     if (++watch->beats % ASK_EVERY == 0 && watch->feed)
         query_chain(watch);
@@ -263,9 +264,9 @@ static bool open_page(struct watch *watch, struct fault *fault)
     if (!watch->web)
         return false;
     const char *listen = settings_text(watch->settings, SETTING_WEB_LISTEN);
-    if (*web_trouble(watch->web))
+    if (*web_get_listen_error(watch->web))
         return fault_set(fault, "%.80s: %.200s; pass a different address with --web-listen", listen,
-                         web_trouble(watch->web));
+                         web_get_listen_error(watch->web));
     watch->page = page_create(watch->web, publish_page_state, watch);
     printf("http://%s/\n", listen);
     (void)fflush(stdout);
@@ -279,7 +280,7 @@ static bool start_watching(struct watch *watch, struct fault *fault)
     if (!wake_open(&watch->again, watch->loop, on_retry_due, watch, fault) ||
         (!watch->text && !open_page(watch, fault)))
         return false;
-    day_begin(&watch->day);
+    day_chart_init(&watch->day);
     zloop_timer(watch->loop, REFRESH_MS, 0, on_refresh_timer, watch);
     if (watch->agents)
         return watch_agents_run(watch->agents, watch->loop,

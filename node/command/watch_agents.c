@@ -167,7 +167,7 @@ static const json_t *get_worst_concern(const struct watched *one)
 static enum message_level get_severity(const struct watched *one)
 {
     return *one->trouble ? MESSAGE_CRITICAL
-                         : message_level_of(in_text(get_worst_concern(one), "level"));
+                         : message_parse_level(in_text(get_worst_concern(one), "level"));
 }
 
 /* Orders agents for qsort(): the worst first, and then by URL. */

@@ -18,7 +18,7 @@
 #define NAME_PAGES 40      /* most pages of validator names */
 
 struct fetcher {
-    struct stretch_import *import;
+    struct history_import *import;
     struct rpc *rpc;
     struct signals *signals;
     bool interrupted;
@@ -58,15 +58,15 @@ static json_t *call_rpc(struct fetcher *fetcher, const char *method, json_t *par
     return asked.result;
 }
 
-/* Fetches all pages of the validator set at `height` and adds it to the stretch. Returns false on
+/* Fetches all pages of the validator set at `height` and adds it to the history. Returns false on
  * an error or an interruption. */
 static bool fetch_validator_set(struct fetcher *fetcher, int64_t height, struct fault *fault)
 {
-    const struct stretch *stretch = fetcher->import->stretch;
-    uint32_t before = stretch->set_count;
-    for (uint32_t page = 1; stretch->set_count == before && !fetcher->interrupted; page++) {
+    const struct block_history *history = fetcher->import->history;
+    uint32_t before = history->set_count;
+    for (uint32_t page = 1; history->set_count == before && !fetcher->interrupted; page++) {
         json_t *result = call_rpc(fetcher, "validators", params_page(height, page), RPC_ANY, fault);
-        bool ok = result && stretch_import_answer(fetcher->import, result, fault);
+        bool ok = result && history_import_answer(fetcher->import, result, fault);
         if (ok)
             save_answer(fetcher, result);
         json_decref(result);
@@ -76,13 +76,13 @@ static bool fetch_validator_set(struct fetcher *fetcher, int64_t height, struct 
     if (fetcher->interrupted)
         return false;
     fetcher->set_height = height;
-    fetcher->set_count = stretch->sets[stretch->set_count - 1].count;
+    fetcher->set_count = history->sets[history->set_count - 1].count;
     return true;
 }
 
 /* Fetches the validator set again if the block's header shows a different hash, since powers can
  * change while the members stay. A large set is fetched at most every SET_INTERVAL blocks. */
-static bool refresh_validator_set(struct fetcher *fetcher, const struct stretch_block *block,
+static bool refresh_validator_set(struct fetcher *fetcher, const struct history_block *block,
                                   struct fault *fault)
 {
     bool same = memcmp(block->set_hash, fetcher->set_hash, HASH_SIZE) == 0;
@@ -98,12 +98,12 @@ static bool refresh_validator_set(struct fetcher *fetcher, const struct stretch_
  * needs. */
 static bool resolve_signers(struct fetcher *fetcher, uint32_t from, struct fault *fault)
 {
-    struct stretch *stretch = fetcher->import->stretch;
+    struct block_history *history = fetcher->import->history;
     int64_t lacks;
-    for (uint32_t i = from; i < stretch->block_count; i++)
-        if (!refresh_validator_set(fetcher, &stretch->blocks[i], fault))
+    for (uint32_t i = from; i < history->block_count; i++)
+        if (!refresh_validator_set(fetcher, &history->blocks[i], fault))
             return false;
-    while (!stretch_settle(stretch, &lacks, fault)) {
+    while (!history_resolve_signers(history, &lacks, fault)) {
         if (lacks > 0 && lacks == fetcher->set_height)
             return fault_set(fault, "block %" PRId64 " was signed by others than its set", lacks);
         if (lacks == 0 || !fetch_validator_set(fetcher, lacks, fault))
@@ -119,20 +119,20 @@ static bool fetch_commits(struct fetcher *fetcher, int64_t first, uint32_t count
 {
     struct rpc_asked asked[BATCH];
     json_t *params[BATCH] = {NULL};
-    struct stretch *stretch = fetcher->import->stretch;
-    uint32_t before = stretch->block_count, i;
+    struct block_history *history = fetcher->import->history;
+    uint32_t before = history->block_count, i;
     bool ok = true;
     for (i = 0; i < count; i++)
         params[i] = params_height(first + i);
     rpc_ask(fetcher->rpc, "commit", params, asked, count, RPC_ANY, &fetcher->interrupted);
     for (i = 0; i < count && ok && asked[i].result; i++)
-        ok = stretch_import_answer(fetcher->import, asked[i].result, fault);
+        ok = history_import_answer(fetcher->import, asked[i].result, fault);
     if (ok && i < count && !fetcher->interrupted)
         ok = fault_set(fault, "%s%s", asked[i].fault.text,
                        asked[i].gone ? "; ask a node that keeps all blocks" : "");
     ok = ok && resolve_signers(fetcher, before, fault);
     for (i = 0; i < count; i++) {
-        if (before + i < stretch->settled)
+        if (before + i < history->settled)
             save_answer(fetcher, asked[i].result);
         json_decref(asked[i].result);
     }
@@ -144,7 +144,7 @@ static bool fetch_commits(struct fetcher *fetcher, int64_t first, uint32_t count
 static void on_validator_name(void *owner, const uint8_t consensus[ADDRESS_SIZE],
                               const char *moniker)
 {
-    stretch_take_name(owner, consensus, moniker);
+    history_add_name(owner, consensus, moniker);
 }
 
 struct next_page {
@@ -152,23 +152,23 @@ struct next_page {
     size_t size; /* 0: there are no more pages */
 };
 
-/* Adds the monikers in one page of x/staking's validators to the stretch, and sets the key of the
+/* Adds the monikers in one page of x/staking's validators to the history, and sets the key of the
  * next page. */
-static void read_staking_names(struct stretch *stretch, const struct reply_query *reply,
+static void read_staking_names(struct block_history *history, const struct reply_query *reply,
                                struct next_page *next)
 {
     struct query_operators page;
     struct fault unused;
-    if (!query_operators_read(reply->value, reply->value_size, NULL, on_validator_name, stretch,
+    if (!query_operators_read(reply->value, reply->value_size, NULL, on_validator_name, history,
                               &page, &unused))
         return;
     next->size = page.next_key_size;
     memcpy(next->key, page.next_key, page.next_key_size);
 }
 
-/* Adds the monikers in one page of the chain's validator records to the stretch, and sets the key
+/* Adds the monikers in one page of the chain's validator records to the history, and sets the key
  * of the next page. */
-static void read_record_names(struct stretch *stretch, const struct query_chain *chain,
+static void read_record_names(struct block_history *history, const struct query_chain *chain,
                               const struct reply_query *reply, struct next_page *next)
 {
     struct query_page page;
@@ -176,7 +176,7 @@ static void read_record_names(struct stretch *stretch, const struct query_chain 
     if (!query_records_read(chain, reply->value, reply->value_size, &page, &unused))
         return;
     for (uint32_t i = 0; i < page.count; i++)
-        stretch_take_name(stretch, page.records[i].consensus, page.records[i].moniker);
+        history_add_name(history, page.records[i].consensus, page.records[i].moniker);
     next->size = page.next_key_size;
     memcpy(next->key, page.next_key, page.next_key_size);
     query_page_destroy(&page);
@@ -198,16 +198,16 @@ static bool fetch_names_page(struct fetcher *fetcher, const struct chain_driver 
     next->size = 0;
     if (result && reply_query(result, &reply, &unused)) {
         if (driver->watches_only)
-            read_staking_names(fetcher->import->stretch, &reply, next);
+            read_staking_names(fetcher->import->history, &reply, next);
         else
-            read_record_names(fetcher->import->stretch, driver->query, &reply, next);
+            read_record_names(fetcher->import->history, driver->query, &reply, next);
         reply_query_destroy(&reply);
     }
     json_decref(result);
     return next->size > 0;
 }
 
-/* Stores the chain's min_validators property in the stretch, if the node reports it. */
+/* Stores the chain's min_validators property in the history, if the node reports it. */
 static void fetch_min_validators(struct fetcher *fetcher)
 {
     struct query query;
@@ -219,7 +219,7 @@ static void fetch_min_validators(struct fetcher *fetcher)
     json_t *result = call_rpc(fetcher, "abci_query", params, RPC_ANY, &unused);
     if (result && reply_query(result, &reply, &unused)) {
         if (query_properties_read(reply.value, reply.value_size, &properties, &unused))
-            fetcher->import->stretch->min_validators = properties.min_validators;
+            fetcher->import->history->min_validators = properties.min_validators;
         reply_query_destroy(&reply);
     }
     json_decref(result);
@@ -229,7 +229,7 @@ static void fetch_min_validators(struct fetcher *fetcher)
  * without names, validators are shown by address. */
 static void fetch_names_and_properties(struct fetcher *fetcher)
 {
-    struct stretch *stretch = fetcher->import->stretch;
+    struct block_history *history = fetcher->import->history;
     struct reply_abci_info info;
     struct next_page next = {.size = 0};
     struct fault unused;
@@ -237,7 +237,7 @@ static void fetch_names_and_properties(struct fetcher *fetcher)
     bool known = result && reply_abci_info(result, &info, &unused) && info.data[0];
     const struct chain_driver *driver = chain_driver_of_program(known ? info.data : "");
     if (known)
-        (void)snprintf(stretch->kind, sizeof stretch->kind, "%s", driver->name);
+        (void)snprintf(history->kind, sizeof history->kind, "%s", driver->name);
     json_decref(result);
     for (int page = 0; page < NAME_PAGES && !fetcher->interrupted; page++)
         if (!fetch_names_page(fetcher, driver, &next))
@@ -249,15 +249,15 @@ static void fetch_names_and_properties(struct fetcher *fetcher)
 /* Saves the kind of chain and the validators' monikers as one more answer. */
 static void save_names(const struct fetcher *fetcher)
 {
-    const struct stretch *stretch = fetcher->import->stretch;
+    const struct block_history *history = fetcher->import->history;
     json_t *names = json_object();
-    for (uint32_t i = 0; i < stretch->validator_count; i++) {
+    for (uint32_t i = 0; i < history->validator_count; i++) {
         char address[HEX_TEXT(ADDRESS_SIZE)];
-        hex_encode_upper(stretch->validators[i].address, ADDRESS_SIZE, address);
-        if (stretch->validators[i].name[0])
-            json_object_set_new(names, address, json_string(stretch->validators[i].name));
+        hex_encode_upper(history->validators[i].address, ADDRESS_SIZE, address);
+        if (history->validators[i].name[0])
+            json_object_set_new(names, address, json_string(history->validators[i].name));
     }
-    json_t *line = json_pack("{s:s, s:o}", "kind", stretch->kind, "names", names);
+    json_t *line = json_pack("{s:s, s:o}", "kind", history->kind, "names", names);
     save_answer(fetcher, line);
     json_decref(line);
 }
@@ -277,7 +277,7 @@ static bool fetch_node_status(struct fetcher *fetcher, struct reply_status *stat
 
 /* Sets the first and last height to fetch, from the request and the blocks that the node has. If
  * the request cannot be met, the fault suggests options that work. */
-static bool choose_range(const struct stretch_request *wanted, const struct reply_status *status,
+static bool choose_range(const struct history_request *wanted, const struct reply_status *status,
                          int64_t *from, int64_t *to, struct fault *fault)
 {
     int64_t latest = status->latest_height, earliest = status->earliest_height;
@@ -309,20 +309,20 @@ static bool choose_range(const struct stretch_request *wanted, const struct repl
                          "--from: this node has pruned all blocks below %" PRId64
                          "; use --from %" PRId64 ", or ask one that keeps all blocks",
                          earliest, earliest);
-    if (*to - *from >= STRETCH_BLOCKS_MAX)
+    if (*to - *from >= BLOCK_HISTORY_MAX)
         return fault_set(fault,
                          "%" PRId64
                          " blocks are too many for a public node; at most %d, use --from %" PRId64,
-                         *to - *from + 1, STRETCH_BLOCKS_MAX, *to - STRETCH_BLOCKS_MAX + 1);
+                         *to - *from + 1, BLOCK_HISTORY_MAX, *to - BLOCK_HISTORY_MAX + 1);
     return true;
 }
 
-/* Fetches the requested blocks in batches. Succeeds if at least one was read; stretch->ended then
+/* Fetches the requested blocks in batches. Succeeds if at least one was read; history->ended then
  * gives the reason for an early stop. */
 static bool fetch_block_range(struct fetcher *fetcher, struct fault *fault)
 {
-    const struct stretch_request *wanted = fetcher->import->request;
-    struct stretch *stretch = fetcher->import->stretch;
+    const struct history_request *wanted = fetcher->import->request;
+    struct block_history *history = fetcher->import->history;
     struct reply_status status;
     int64_t from, to;
     if (!fetch_node_status(fetcher, &status, fault) ||
@@ -337,18 +337,18 @@ static bool fetch_block_range(struct fetcher *fetcher, struct fault *fault)
             wanted->progress(wanted->owner, (uint64_t)(at - from) + count,
                              (uint64_t)(to - from) + 1);
     }
-    stretch_cut(stretch);
+    history_drop_unresolved(history);
     if (fetcher->interrupted)
         (void)fault_set(fault, "interrupted");
-    if (stretch->block_count == 0)
+    if (history->block_count == 0)
         return fault_within(fault, "no block was read");
     if (!ok)
-        (void)snprintf(stretch->ended, sizeof stretch->ended, "%s", fault->text);
+        (void)snprintf(history->ended, sizeof history->ended, "%s", fault->text);
     save_names(fetcher);
     return true;
 }
 
-bool stretch_fetch_from_node(struct stretch_import *import, struct fault *fault)
+bool history_download(struct history_import *import, struct fault *fault)
 {
     struct fetcher fetcher = {.import = import};
     const struct rpc_config config = {

@@ -15,18 +15,17 @@ static bool is_url(const char *source)
     return strstr(source, "://") || (strchr(source, ':') && access(source, F_OK) != 0);
 }
 
-bool stretch_read(const struct stretch_request *request, struct stretch *stretch,
-                  struct fault *fault)
+bool history_read_blocks(const struct history_request *request, struct block_history *history,
+                         struct fault *fault)
 {
     char url[URL_MAX];
-    struct stretch_request whole = *request;
-    struct stretch_import import = {.request = &whole, .stretch = stretch};
+    struct history_request whole = *request;
+    struct history_import import = {.request = &whole, .history = history};
     bool from_node = is_url(request->source);
     (void)snprintf(url, sizeof url, "%s%s", strstr(request->source, "://") ? "" : "http://",
                    request->source);
     whole.source = from_node ? url : request->source;
-    bool ok =
-        from_node ? stretch_fetch_from_node(&import, fault) : stretch_load_saved(&import, fault);
-    stretch_import_free(&import);
+    bool ok = from_node ? history_download(&import, fault) : history_load_saved(&import, fault);
+    history_import_free(&import);
     return ok;
 }

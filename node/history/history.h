@@ -1,8 +1,8 @@
-/* Reads a range of past blocks (a "stretch", proto/block/history.h) from a node or from saved RPC
+/* Reads a range of past blocks (proto/block/history.h) from a node or from saved RPC
  * answers.
  *
- *     http://..., https://..., tcp://..., HOST:PORT    download.c     commits, a set where one is needed, names from staking
- *     a file, a folder                                 saved.c   the same answers, as curl or stagger has saved them
+ *     http://..., https://..., tcp://..., HOST:PORT    download.c  commits, a set where one is needed, names from staking
+ *     a file, a folder                                 saved.c     the same answers, as curl or stagger has saved them
  *                                                        |
  *                                            parse.c  <---+  parses one answer, recognized by its keys
  *
@@ -13,9 +13,9 @@
 
 #include "proto/block/history.h"
 
-/* Reads the requested blocks from request->source, a URL or a path; it is a stretch_reader.
- * *stretch must be zeroed before, and needs stretch_destroy() even after a failure. */
-MUST_CHECK bool stretch_read(const struct stretch_request *request, struct stretch *stretch,
-                             struct fault *fault);
+/* Reads the requested blocks from request->source, a URL or a path; it is a history_reader.
+ * *history must be zeroed before, and needs history_destroy() even after a failure. */
+MUST_CHECK bool history_read_blocks(const struct history_request *request,
+                                    struct block_history *history, struct fault *fault);
 
 #endif

@@ -1,5 +1,5 @@
 /* Recognizes one RPC answer by its keys, and adds its headers, commits, validators or names to the
- * stretch. */
+ * history. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,28 +7,28 @@
 #include "node/history/internal.h"
 #include "proto/base/encoding.h"
 
-static bool is_height_requested(const struct stretch_import *import, int64_t height)
+static bool is_height_requested(const struct history_import *import, int64_t height)
 {
     return height >= import->request->from &&
            (import->request->to == 0 || height <= import->request->to);
 }
 
-static bool add_header_if_requested(struct stretch_import *import, const struct header *header,
+static bool add_header_if_requested(struct history_import *import, const struct header *header,
                                     struct fault *fault)
 {
     return !is_height_requested(import, header->height) ||
-           stretch_take_header(import->stretch, header, fault);
+           history_add_header(import->history, header, fault);
 }
 
-static bool add_commit_if_requested(struct stretch_import *import, const struct commit *commit,
+static bool add_commit_if_requested(struct history_import *import, const struct commit *commit,
                                     struct fault *fault)
 {
     return !is_height_requested(import, commit->height) ||
-           stretch_take_commit(import->stretch, commit, fault);
+           history_add_commit(import->history, commit, fault);
 }
 
 /* Adds the header and the commit in a result of /commit. */
-static bool import_commit_answer(struct stretch_import *import, const json_t *result,
+static bool import_commit_answer(struct history_import *import, const json_t *result,
                                  struct fault *fault)
 {
     struct reply_commit reply;
@@ -41,7 +41,7 @@ static bool import_commit_answer(struct stretch_import *import, const json_t *re
 }
 
 /* Adds the header in a result of /block, and the commit of the block before it. */
-static bool import_block_answer(struct stretch_import *import, const json_t *result,
+static bool import_block_answer(struct history_import *import, const json_t *result,
                                 struct fault *fault)
 {
     struct reply_block reply;
@@ -55,7 +55,7 @@ static bool import_block_answer(struct stretch_import *import, const json_t *res
 
 /* Returns the pages collected for the validator set at `height`, creating an empty entry if there
  * is none. */
-static struct set_pages *find_or_add_set_pages(struct stretch_import *import, int64_t height)
+static struct set_pages *find_or_add_set_pages(struct history_import *import, int64_t height)
 {
     for (uint32_t i = 0; i < import->page_count; i++)
         if (import->pages[i].height == height)
@@ -75,9 +75,9 @@ static bool has_member(const struct set_pages *pages, const struct member *membe
     return false;
 }
 
-/* Collects one page of /validators, and adds the set to the stretch once it is complete. A repeated
+/* Collects one page of /validators, and adds the set to the history once it is complete. A repeated
  * page adds nothing. */
-static bool import_validators_page(struct stretch_import *import, const json_t *result,
+static bool import_validators_page(struct history_import *import, const json_t *result,
                                    struct fault *fault)
 {
     struct reply_validators reply;
@@ -93,14 +93,14 @@ static bool import_validators_page(struct stretch_import *import, const json_t *
             pages->members[pages->count++] = reply.members[i];
     pages->total = reply.total;
     if (!was_whole && pages->count == pages->total)
-        ok = stretch_take_set(import->stretch, pages->height, pages->members, pages->count, fault);
+        ok = history_add_set(import->history, pages->height, pages->members, pages->count, fault);
     reply_validators_destroy(&reply);
     return ok;
 }
 
 /* Adds the monikers in {"CONSENSUS ADDRESS": "MONIKER"}. stagger saves names in this form, because
  * the staking query answers in protobuf. */
-static void import_saved_names(struct stretch_import *import, const json_t *names)
+static void import_saved_names(struct history_import *import, const json_t *names)
 {
     uint8_t address[ADDRESS_SIZE];
     const char *key;
@@ -108,12 +108,12 @@ static void import_saved_names(struct stretch_import *import, const json_t *name
     json_object_foreach((json_t *)names, key,
                         name) if (json_is_string(name) &&
                                   hex_decode(key, strlen(key), address, sizeof address))
-        stretch_take_name(import->stretch, address, json_string_value(name));
+        history_add_name(import->history, address, json_string_value(name));
 }
 
 /* Adds the monikers in the list that a node's REST server gives for
  * /cosmos/staking/v1beta1/validators. */
-static void import_staking_names(struct stretch_import *import, const json_t *list)
+static void import_staking_names(struct history_import *import, const json_t *list)
 {
     size_t i, size;
     json_t *one;
@@ -128,12 +128,12 @@ static void import_staking_names(struct stretch_import *import, const json_t *li
             !base64_decode(key, 44, bytes, sizeof bytes, &size) || size != ED25519_KEY_SIZE)
             continue;
         member_address(bytes, address);
-        stretch_take_name(import->stretch, address, name);
+        history_add_name(import->history, address, name);
     }
 }
 
 /* Keeps the text of a JSON-RPC error, unless an earlier one is already kept. */
-static void remember_first_error(struct stretch_import *import, const json_t *error)
+static void remember_first_error(struct history_import *import, const json_t *error)
 {
     const char *data = json_string_value(json_object_get(error, "data"));
     const char *message = json_string_value(json_object_get(error, "message"));
@@ -142,7 +142,7 @@ static void remember_first_error(struct stretch_import *import, const json_t *er
         (void)snprintf(import->first_error, sizeof import->first_error, "%s", text ? text : "");
 }
 
-bool stretch_import_answer(struct stretch_import *import, const json_t *answer, struct fault *fault)
+bool history_import_answer(struct history_import *import, const json_t *answer, struct fault *fault)
 {
     const json_t *result = json_object_get(answer, "result"),
                  *error = json_object_get(answer, "error");
@@ -162,11 +162,11 @@ bool stretch_import_answer(struct stretch_import *import, const json_t *answer, 
         import_saved_names(import, json_object_get(result, "names"));
     const char *kind = json_string_value(json_object_get(result, "kind"));
     if (kind)
-        (void)snprintf(import->stretch->kind, sizeof import->stretch->kind, "%s", kind);
+        (void)snprintf(import->history->kind, sizeof import->history->kind, "%s", kind);
     return true;
 }
 
-void stretch_import_free(struct stretch_import *import)
+void history_import_free(struct history_import *import)
 {
     for (uint32_t i = 0; i < import->page_count; i++)
         free(import->pages[i].members);

@@ -17,7 +17,7 @@
 
 /* Imports every JSON value in the file, and every element of an array, as an RPC answer. Blanks or
  * commas can separate the values. `name` is for messages. */
-static bool load_answers(struct stretch_import *import, FILE *file, const char *name,
+static bool load_answers(struct history_import *import, FILE *file, const char *name,
                          struct fault *fault)
 {
     char where[120];
@@ -37,9 +37,9 @@ static bool load_answers(struct stretch_import *import, FILE *file, const char *
         bool ok = true;
         if (json_is_array(value))
             for (size_t i = 0; ok && i < json_array_size(value); i++)
-                ok = stretch_import_answer(import, json_array_get(value, i), fault);
+                ok = history_import_answer(import, json_array_get(value, i), fault);
         else
-            ok = stretch_import_answer(import, value, fault);
+            ok = history_import_answer(import, value, fault);
         json_decref(value);
         if (!ok)
             return fault_within(fault, where);
@@ -48,7 +48,7 @@ static bool load_answers(struct stretch_import *import, FILE *file, const char *
 
 /* Imports a file that is not in UTF-8, as editors and shells of other systems save it, by
  * converting it in memory. */
-static bool load_utf16_file(struct stretch_import *import, const char *path, const char *name,
+static bool load_utf16_file(struct history_import *import, const char *path, const char *name,
                             struct fault *fault)
 {
     char *text, error[INPUT_ERROR_MAX];
@@ -66,7 +66,7 @@ static bool load_utf16_file(struct stretch_import *import, const char *path, con
 /* Returns whether a file's first bytes can be the start of JSON answers. Anything else, such as a
  * script or a gateway's error page, is noted as an error, which is shown later if blocks are
  * missing. */
-static bool check_starts_as_json(struct stretch_import *import, const char *name, const char *head,
+static bool check_starts_as_json(struct history_import *import, const char *name, const char *head,
                                  size_t size)
 {
     size_t at = 0;
@@ -82,7 +82,7 @@ static bool check_starts_as_json(struct stretch_import *import, const char *name
 
 /* Imports the saved answers in one file, after detecting its encoding. A text file that is not JSON
  * is skipped. */
-static bool load_file(struct stretch_import *import, const char *path, struct fault *fault)
+static bool load_file(struct history_import *import, const char *path, struct fault *fault)
 {
     char head[HEADER_BYTES];
     size_t mark;
@@ -110,7 +110,7 @@ static int is_not_hidden(const struct dirent *entry)
 }
 
 /* Imports each regular file in the folder in alphabetical order, and reports progress. */
-static bool load_folder(struct stretch_import *import, const char *path, struct fault *fault)
+static bool load_folder(struct history_import *import, const char *path, struct fault *fault)
 {
     struct dirent **entries;
     char inside[PATH_ROOM];
@@ -133,7 +133,7 @@ static bool load_folder(struct stretch_import *import, const char *path, struct 
 
 /* Sets a fault that says which answer is missing and gives the curl command to save it. `lacks` is
  * the height of a missing validator set, or 0. Always returns false. */
-static bool explain_missing_answer(const struct stretch_import *import, int64_t lacks,
+static bool explain_missing_answer(const struct history_import *import, int64_t lacks,
                                    struct fault *fault)
 {
     for (uint32_t i = 0; i < import->page_count; i++)
@@ -149,23 +149,23 @@ static bool explain_missing_answer(const struct stretch_import *import, int64_t 
                          "no set is there that has signed block %" PRId64 "; save it as well: curl "
                          "\"NODE/validators?height=%" PRId64 "&per_page=100\"",
                          lacks, lacks);
-    if (!import->stretch->missing)
+    if (!import->history->missing)
         return false;
     return fault_set(fault,
                      "block %" PRId64 " is missing%s%s%s; save it as well: curl "
                      "\"NODE/commit?height=%" PRId64 "\"",
-                     import->stretch->missing, import->first_error[0] ? " (" : "",
+                     import->history->missing, import->first_error[0] ? " (" : "",
                      import->first_error, import->first_error[0] ? ")" : "",
-                     import->stretch->missing);
+                     import->history->missing);
 }
 
 /* Checks that the saved blocks cover --from and --to. */
-static bool check_range(const struct stretch_import *import, struct fault *fault)
+static bool check_range(const struct history_import *import, struct fault *fault)
 {
-    const struct stretch_request *wanted = import->request;
-    const struct stretch *stretch = import->stretch;
-    int64_t first = stretch->blocks[0].height,
-            last = stretch->blocks[stretch->block_count - 1].height;
+    const struct history_request *wanted = import->request;
+    const struct block_history *history = import->history;
+    int64_t first = history->blocks[0].height,
+            last = history->blocks[history->block_count - 1].height;
     if (wanted->from > 0 && wanted->from < first)
         return fault_set(
             fault, "--from: the first block that was saved is %" PRId64 "; use --from %" PRId64,
@@ -177,7 +177,7 @@ static bool check_range(const struct stretch_import *import, struct fault *fault
     return true;
 }
 
-bool stretch_load_saved(struct stretch_import *import, struct fault *fault)
+bool history_load_saved(struct history_import *import, struct fault *fault)
 {
     const char *path = import->request->source;
     struct stat status;
@@ -190,9 +190,9 @@ bool stretch_load_saved(struct stretch_import *import, struct fault *fault)
     if (!(S_ISDIR(status.st_mode) ? load_folder(import, path, fault)
                                   : load_file(import, path, fault)))
         return false;
-    if (!stretch_settle(import->stretch, &lacks, fault))
+    if (!history_resolve_signers(import->history, &lacks, fault))
         return explain_missing_answer(import, lacks, fault);
-    if (import->stretch->block_count == 0)
+    if (import->history->block_count == 0)
         return fault_set(fault,
                          "%.150s holds no commit of a block%s%s; save some: curl "
                          "\"NODE/commit?height=...\"",

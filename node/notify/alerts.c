@@ -12,7 +12,7 @@
 #include "node/rpc/http.h"
 
 #define POLL_MS 15000
-#define POLL_HASTY_MS 2000
+#define POLL_FAST_MS 2000
 #define TIMEOUT_MS 10000
 #define REPLY_MAX ((size_t)1 << 20)
 #define NAME_MAX_BYTES 120
@@ -31,7 +31,7 @@ struct alerts {
     bool has_pattern, inverted, go_if_unreachable; /* inverted: names that match do not count */
     regex_t pattern;
     bool in_flight;
-    int64_t asked_ms, answered_ms; /* zclock_mono(); heard_ms 0: never */
+    int64_t asked_ms, answered_ms; /* zclock_mono(); answered_ms 0: never */
     uint32_t count;                /* of firing alerts that count */
     char name[NAME_MAX_BYTES];     /* of the first of them */
     char why[WHY_MAX];             /* why the latest poll failed */
@@ -148,10 +148,10 @@ static void on_poll_answered(void *owner, void *subject, const struct rpc_http_a
 
 /* --- the effect on turns --- */
 
-/* Returns whether the service has never answered, or not within ALERTS_AWAY_MS. */
+/* Returns whether the service has never answered, or not within ALERTS_UNREACHABLE_MS. */
 static bool is_service_unreachable(const struct alerts *alerts)
 {
-    return alerts->answered_ms == 0 || zclock_mono() - alerts->answered_ms > ALERTS_AWAY_MS;
+    return alerts->answered_ms == 0 || zclock_mono() - alerts->answered_ms > ALERTS_UNREACHABLE_MS;
 }
 
 bool alerts_block(const struct alerts *alerts)
@@ -160,7 +160,7 @@ bool alerts_block(const struct alerts *alerts)
            (is_service_unreachable(alerts) ? !alerts->go_if_unreachable : alerts->count > 0);
 }
 
-bool alerts_sentence(const struct alerts *alerts, char *text, size_t size)
+bool alerts_explain_block(const struct alerts *alerts, char *text, size_t size)
 {
     if (!alerts_block(alerts))
         return false;
@@ -182,13 +182,13 @@ bool alerts_sentence(const struct alerts *alerts, char *text, size_t size)
     return true;
 }
 
-void alerts_beat(struct alerts *alerts, bool hasty)
+void alerts_poll_if_due(struct alerts *alerts, bool wants_turn)
 {
     if (!alerts)
         return;
     notify_if_changed(alerts); /* the service might have become unreachable */
-    if (alerts->in_flight || (alerts->asked_ms != 0 &&
-                              zclock_mono() - alerts->asked_ms < (hasty ? POLL_HASTY_MS : POLL_MS)))
+    if (alerts->in_flight || (alerts->asked_ms != 0 && zclock_mono() - alerts->asked_ms <
+                                                           (wants_turn ? POLL_FAST_MS : POLL_MS)))
         return;
     const struct rpc_http_request request = {.url = &alerts->query_url, .method = "GET"};
     alerts->in_flight = true;
@@ -292,7 +292,7 @@ static bool init_from_settings(struct alerts *alerts, struct fault *fault)
     return true;
 }
 
-const char *alerts_doubt(const struct settings *settings)
+const char *alerts_find_settings_mistake(const struct settings *settings)
 {
     const char *names = settings_text(settings, SETTING_LIMITS_ALERTS);
     if (names && !settings_given(settings, SETTING_LIMITS_PROMETHEUS) &&

@@ -7,8 +7,8 @@
  * Prometheus does not know about silences, so if Alertmanager is set, only that is asked. An alert
  * counts if it is firing, not pending, and its name matches the pattern, or with a leading '!' does
  * not match. A partial answer of Thanos or VictoriaMetrics can prove that something fires, but not
- * that nothing does. After ALERTS_AWAY_MS without an answer the operator's choice applies: `wait`,
- * since an alert might be firing, or `go`.
+ * that nothing does. After ALERTS_UNREACHABLE_MS without an answer the operator's choice applies:
+ * `wait`, since an alert might be firing, or `go`.
  *
  * Alerts only delay new turns: a turn in progress continues, and a paused validator returns. */
 #ifndef STAGGER_NODE_NOTIFY_ALERTS_H
@@ -18,7 +18,7 @@
 
 #include "node/settings/settings.h"
 
-#define ALERTS_AWAY_MS 60000
+#define ALERTS_UNREACHABLE_MS 60000
 
 struct alerts;
 
@@ -30,7 +30,7 @@ struct alerts_config {
 };
 
 /* Returns a warning about alert settings that are probably a mistake, or NULL. */
-const char *alerts_doubt(const struct settings *settings);
+const char *alerts_find_settings_mistake(const struct settings *settings);
 
 /* Creates the poller of alerts; *alerts is NULL if neither service is set. Returns false with a
  * fault if the pattern or the URL is not valid. */
@@ -38,14 +38,14 @@ MUST_CHECK bool alerts_create(const struct alerts_config *config, struct alerts 
                               struct fault *fault);
 void alerts_destroy(struct alerts **alerts); /* not from within changed() */
 
-/* Polls for alerts when that is due; call it every second. `alerts` can be NULL. `hasty` means that
- * a turn is wanted, which shortens the interval. */
-void alerts_beat(struct alerts *alerts, bool hasty);
+/* Polls for alerts when that is due; call it every second. `alerts` can be NULL. While this
+ * validator wants a turn, the interval is shorter. */
+void alerts_poll_if_due(struct alerts *alerts, bool wants_turn);
 
 /* Returns whether alerts, or the lack of an answer, keep turns from starting. It is false for
  * NULL. */
 bool alerts_block(const struct alerts *alerts);
 /* Writes why alerts keep turns from starting into `text`. Returns false if they do not. */
-MUST_CHECK bool alerts_sentence(const struct alerts *alerts, char *text, size_t size);
+MUST_CHECK bool alerts_explain_block(const struct alerts *alerts, char *text, size_t size);
 
 #endif

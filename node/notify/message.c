@@ -10,7 +10,7 @@
 #include "proto/base/shown.h"
 #include "proto/base/utc.h"
 
-#define LINE_MAX_BYTES (MESSAGE_TEXT_MAX + 2 * MESSAGE_WHO_MAX + 100)
+#define LINE_MAX_BYTES (MESSAGE_TEXT_MAX + 2 * MESSAGE_MONIKER_MAX + 100)
 #define SUMMARY_MAX 1000 /* of PagerDuty's 1024 characters */
 
 static const struct {
@@ -50,10 +50,11 @@ static const char *const levels[] = {[MESSAGE_INFO] = "info",
                                      [MESSAGE_ERROR] = "error",
                                      [MESSAGE_CRITICAL] = "critical"};
 
-const char *const message_shapes[SHAPE_COUNT + 1] = {
-    [SHAPE_WEBHOOK] = "webhook", [SHAPE_SLACK] = "slack",       [SHAPE_DISCORD] = "discord",
-    [SHAPE_MATRIX] = "matrix",   [SHAPE_TELEGRAM] = "telegram", [SHAPE_PAGERDUTY] = "pagerduty",
-    [SHAPE_COMMAND] = "command",
+const char *const receiver_type_names[RECEIVER_TYPE_COUNT + 1] = {
+    [RECEIVER_WEBHOOK] = "webhook",   [RECEIVER_SLACK] = "slack",
+    [RECEIVER_DISCORD] = "discord",   [RECEIVER_MATRIX] = "matrix",
+    [RECEIVER_TELEGRAM] = "telegram", [RECEIVER_PAGERDUTY] = "pagerduty",
+    [RECEIVER_COMMAND] = "command",
 };
 
 const char *message_kind_name(enum message_kind kind)
@@ -62,7 +63,7 @@ const char *message_kind_name(enum message_kind kind)
     return kinds[kind].name;
 }
 
-enum message_kind message_kind_of(const char *name)
+enum message_kind message_parse_kind(const char *name)
 {
     enum message_kind kind = 0;
     while (kind < MESSAGE_KIND_COUNT && strcmp(kinds[kind].name, name) != 0)
@@ -75,7 +76,7 @@ const char *message_level_name(enum message_level level)
     return levels[level];
 }
 
-enum message_level message_level_of(const char *name)
+enum message_level message_parse_level(const char *name)
 {
     enum message_level level = MESSAGE_INFO;
     while (*name && level < MESSAGE_CRITICAL && strcmp(name, levels[level]) != 0)
@@ -92,13 +93,13 @@ static size_t length_without_urgency(const char *about)
     return length;
 }
 
-bool message_case_same(const char *about, const char *other)
+bool message_is_same_case(const char *about, const char *other)
 {
     size_t length = length_without_urgency(about);
     return length == length_without_urgency(other) && memcmp(about, other, length) == 0;
 }
 
-const char *message_headline(const struct message *message)
+const char *message_get_headline(const struct message *message)
 {
     const char *info = message->level == MESSAGE_INFO ? info_headlines[message->kind] : NULL;
     if (message->over)
@@ -119,7 +120,7 @@ static void sanitize_in_place(char *text, size_t size)
     memcpy(text, shown, strlen(shown) + 1);
 }
 
-void message_clean(struct message *message)
+void message_sanitize(struct message *message)
 {
     sanitize_in_place(message->id, sizeof message->id);
     sanitize_in_place(message->began, sizeof message->began);
@@ -128,12 +129,12 @@ void message_clean(struct message *message)
     sanitize_in_place(message->text, sizeof message->text);
 }
 
-const char *message_line(const struct message *message, char *out, size_t size)
+const char *message_format_line(const struct message *message, char *out, size_t size)
 {
     char line[LINE_MAX_BYTES];
     const char *who = *message->who ? message->who : "a validator";
     snprintf(line, sizeof line, "%s%s%s%s: %s%s%s", who, *message->chain_id ? " (" : "",
-             message->chain_id, *message->chain_id ? ")" : "", message_headline(message),
+             message->chain_id, *message->chain_id ? ")" : "", message_get_headline(message),
              *message->text ? ": " : "", message->text);
     return text_shown(line, out, size);
 }
@@ -190,8 +191,8 @@ static json_t *make_webhook_body(const struct message *message)
                      "id", message->id, "began", message->began, "kind", kinds[message->kind].name,
                      "state", message->over ? "over" : "begins", "level", levels[message->level],
                      "time", utc_text(message->time_ms, time), "moniker", message->who, "chain_id",
-                     message->chain_id, "headline", message_headline(message), "text",
-                     message->text, "line", message_line(message, line, sizeof line));
+                     message->chain_id, "headline", message_get_headline(message), "text",
+                     message->text, "line", message_format_line(message, line, sizeof line));
 }
 
 /* Returns an event for PagerDuty's Events API v2 that triggers an incident, or resolves it if the
@@ -203,42 +204,42 @@ static json_t *make_pagerduty_event(const struct message *message, const char *k
     return json_pack("{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:{s:s}}}",
                      "routing_key", key, "event_action", message->over ? "resolve" : "trigger",
                      "dedup_key", message->began, "client", "stagger", "payload", "summary",
-                     message_line(message, line, sizeof line), "source", source, "severity",
+                     message_format_line(message, line, sizeof line), "source", source, "severity",
                      levels[message->level], "timestamp", utc_text(message->time_ms, time),
                      "component", "validator", "group", message->chain_id, "class",
                      kinds[message->kind].name, "custom_details", "text", message->text);
 }
 
-/* Returns the JSON body for the service `shape`, or NULL for the command. */
-static json_t *make_request_body(const struct message *message, enum message_shape shape,
+/* Returns the JSON body for this type of receiver, or NULL for the command. */
+static json_t *make_request_body(const struct message *message, enum receiver_type type,
                                  const char *to)
 {
     char line[LINE_MAX_BYTES];
-    message_line(message, line, sizeof line);
-    switch (shape) {
-    case SHAPE_WEBHOOK:
+    message_format_line(message, line, sizeof line);
+    switch (type) {
+    case RECEIVER_WEBHOOK:
         return make_webhook_body(message);
-    case SHAPE_SLACK:
+    case RECEIVER_SLACK:
         return json_pack("{s:o, s:b, s:b}", "text", escape_for_slack(line), "mrkdwn", 0,
                          "unfurl_links", 0);
-    case SHAPE_DISCORD:
+    case RECEIVER_DISCORD:
         return json_pack("{s:o, s:{s:[]}}", "content", escape_for_discord(line), "allowed_mentions",
                          "parse");
-    case SHAPE_MATRIX:
+    case RECEIVER_MATRIX:
         return json_pack("{s:s, s:s, s:{}}", "msgtype", "m.text", "body", line, "m.mentions");
-    case SHAPE_TELEGRAM:
+    case RECEIVER_TELEGRAM:
         return json_pack("{s:s, s:o, s:{s:b}}", "chat_id", to, "text", escape_for_telegram(line),
                          "link_preview_options", "is_disabled", 1);
-    case SHAPE_PAGERDUTY:
+    case RECEIVER_PAGERDUTY:
         return make_pagerduty_event(message, to);
     default:
         return NULL;
     }
 }
 
-char *message_body(const struct message *message, enum message_shape shape, const char *to)
+char *message_format_body(const struct message *message, enum receiver_type type, const char *to)
 {
-    json_t *object = make_request_body(message, shape, to);
+    json_t *object = make_request_body(message, type, to);
     char *text = object ? json_dumps(object, JSON_COMPACT) : NULL;
     json_decref(object);
     assert(text);

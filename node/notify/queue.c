@@ -17,117 +17,118 @@
 #define FAILING_WARN_MS 60000 /* a receiver that fails for this long is worth a warning */
 
 /* These receivers recognize a repeated message by its id. */
-#define DEDUPLICATING (1u << SHAPE_PAGERDUTY | 1u << SHAPE_MATRIX)
+#define DEDUPLICATING (1u << RECEIVER_PAGERDUTY | 1u << RECEIVER_MATRIX)
 
 /* The delivery state of one receiver. Times are from zclock_mono(). */
 struct channel {
     struct queued_message *sent; /* in flight; NULL: none */
     int64_t pause_ms, retry_ms;
     int64_t failing_ms; /* since when deliveries fail; 0: they do not */
-    char why[CARRIER_TEXT_MAX];
+    char why[SENDER_TEXT_MAX];
 };
 
-struct messages {
-    struct messages_config config;
+struct message_queue {
+    struct message_queue_config config;
     const char *dir;
     char output[FILE_PATH_MAX];
-    const char *who, *chain_id; /* within messages_look() */
+    const char *who, *chain_id; /* within message_queue_report_changes() */
     struct receivers receivers;
-    struct carrier *carrier;
-    struct messages_file file;
-    struct channel channels[SHAPE_COUNT];
+    struct sender *sender;
+    struct queue_file file;
+    struct channel channels[RECEIVER_TYPE_COUNT];
     struct wake *wake;
     bool broken;  /* the file cannot be written, which is logged once */
     bool closing; /* nothing more is sent */
 };
 
-__attribute__((format(printf, 3, 4))) static void log_line(const struct messages *messages,
+__attribute__((format(printf, 3, 4))) static void log_line(const struct message_queue *queue,
                                                            enum coord_level level,
                                                            const char *format, ...)
 {
-    char text[FAULT_MAX + CARRIER_TEXT_MAX];
+    char text[FAULT_MAX + SENDER_TEXT_MAX];
     va_list list;
     va_start(list, format);
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
-    messages->config.say(messages->config.owner, level, text);
+    queue->config.say(queue->config.owner, level, text);
 }
 
 /* Writes the message file. A failure is only logged, once: a full disk must not stop
  * notifications. */
-static void save_queue(struct messages *messages)
+static void save_queue(struct message_queue *queue)
 {
     struct fault fault;
-    bool ok = messages_file_write(&messages->file, messages->dir, &fault);
-    if (!ok && !messages->broken)
-        log_line(messages, LEVEL_UNUSUAL,
-                 "%.200s/messages: %s; after a restart, alerts may be sent again", messages->dir,
+    bool ok = queue_file_write(&queue->file, queue->dir, &fault);
+    if (!ok && !queue->broken)
+        log_line(queue, LEVEL_UNUSUAL,
+                 "%.200s/messages: %s; after a restart, alerts may be sent again", queue->dir,
                  fault.text);
-    messages->broken = !ok;
+    queue->broken = !ok;
 }
 
 /* --- the queue --- */
 
-static void send_due_messages(struct messages *messages);
+static void send_due_messages(struct message_queue *queue);
 
-static bool is_in_flight(const struct messages *messages, const struct queued_message *queued)
+static bool is_in_flight(const struct message_queue *queue, const struct queued_message *queued)
 {
-    for (int i = 0; i < SHAPE_COUNT; i++)
-        if (messages->channels[i].sent == queued)
+    for (int i = 0; i < RECEIVER_TYPE_COUNT; i++)
+        if (queue->channels[i].sent == queued)
             return true;
     return false;
 }
 
 /* Makes room in a full queue by dropping the oldest message that is not in flight. */
-static void drop_oldest_if_full(struct messages *messages)
+static void drop_oldest_if_full(struct message_queue *queue)
 {
-    struct messages_file *file = &messages->file;
+    struct queue_file *file = &queue->file;
     uint32_t place = 0;
-    if (file->count < MESSAGES_MAX)
+    if (file->count < MESSAGE_QUEUE_MAX)
         return;
-    while (is_in_flight(messages, file->queue[place])) /* at most SHAPE_COUNT of them */
+    while (is_in_flight(queue, file->queue[place])) /* at most RECEIVER_TYPE_COUNT of them */
         place++;
-    log_line(messages, LEVEL_UNUSUAL,
+    log_line(queue, LEVEL_UNUSUAL,
              "%d messages are waiting for their receivers; the oldest is dropped: %.200s",
-             MESSAGES_MAX, file->queue[place]->message.text);
-    messages_file_remove(file, place);
+             MESSAGE_QUEUE_MAX, file->queue[place]->message.text);
+    queue_file_remove_message(file, place);
 }
 
 /* Gives a message its id, time and sender, and queues it for the receivers that get its kind. The
  * first message about a concern also gives that its id. */
-static void enqueue_message(struct messages *messages, struct message *message,
+static void enqueue_message(struct message_queue *queue, struct message *message,
                             struct reported_concern *reported)
 {
-    struct messages_file *file = &messages->file;
+    struct queue_file *file = &queue->file;
     message->time_ms = zclock_time();
     snprintf(message->id, sizeof message->id, "%s-%" PRIu64, file->name, file->next++);
     if (!*reported->id)
         memcpy(reported->id, message->id, sizeof reported->id);
     memcpy(message->began, reported->id, sizeof message->began);
-    snprintf(message->who, sizeof message->who, "%s", messages->who);
-    snprintf(message->chain_id, sizeof message->chain_id, "%s", messages->chain_id);
-    message_clean(message);
-    uint32_t due = receivers_of(&messages->receivers, message);
+    snprintf(message->who, sizeof message->who, "%s", queue->who);
+    snprintf(message->chain_id, sizeof message->chain_id, "%s", queue->chain_id);
+    message_sanitize(message);
+    uint32_t due = receivers_select_for_message(&queue->receivers, message);
     if (due == 0)
         return;
-    drop_oldest_if_full(messages);
+    drop_oldest_if_full(queue);
     struct queued_message *queued = file->queue[file->count++] = malloc(sizeof *queued);
     assert(queued);
     *queued = (struct queued_message){.message = *message, .due = due};
 }
 
-/* Returns the oldest message that this receiver is due now, or NULL. Lowers *wait_ms to the time
- * until quiet hours release a held message. */
-static struct queued_message *find_next_message(const struct messages *messages,
-                                                enum message_shape shape, int64_t *wait_ms)
+/* Returns the oldest queued message that can be sent to this receiver now, or NULL. Lowers *wait_ms
+ * to the time until quiet hours release a held message. */
+static struct queued_message *find_next_message(const struct message_queue *queue,
+                                                enum receiver_type type, int64_t *wait_ms)
 {
-    const struct messages_file *file = &messages->file;
+    const struct queue_file *file = &queue->file;
     int64_t now_ms = zclock_time();
     for (uint32_t i = 0; i < file->count; i++) {
         struct queued_message *queued = file->queue[i];
-        if (!((queued->due & ~queued->refused) >> shape & 1))
+        if (!((queued->due & ~queued->refused) >> type & 1))
             continue;
-        int64_t quiet_ms = receivers_quiet_ms(&messages->receivers, &queued->message, now_ms);
+        int64_t quiet_ms =
+            receivers_get_quiet_delay_ms(&queue->receivers, &queued->message, now_ms);
         if (quiet_ms == 0)
             return queued;
         if (quiet_ms < *wait_ms)
@@ -138,117 +139,117 @@ static struct queued_message *find_next_message(const struct messages *messages,
 
 /* Records durably that the receiver might have the message, so that a restart does not repeat
  * it. */
-static void on_message_leaves(void *owner, enum message_shape shape)
+static void on_sending_started(void *owner, enum receiver_type type)
 {
-    struct messages *messages = owner;
-    messages->channels[shape].sent->begun |= 1u << shape;
-    save_queue(messages);
+    struct message_queue *queue = owner;
+    queue->channels[type].sent->begun |= 1u << type;
+    save_queue(queue);
 }
 
-int64_t messages_wait_ms(int64_t *pause_ms, int64_t asked_ms)
+int64_t message_queue_next_backoff_ms(int64_t *pause_ms, int64_t asked_ms)
 {
-    *pause_ms = *pause_ms == 0 ? MESSAGES_RETRY_MS : 2 * *pause_ms;
-    if (*pause_ms > MESSAGES_RETRY_MAX_MS)
-        *pause_ms = MESSAGES_RETRY_MAX_MS;
+    *pause_ms = *pause_ms == 0 ? MESSAGE_RETRY_MS : 2 * *pause_ms;
+    if (*pause_ms > MESSAGE_RETRY_MAX_MS)
+        *pause_ms = MESSAGE_RETRY_MAX_MS;
     return asked_ms > *pause_ms ? asked_ms : *pause_ms;
 }
 
 /* Sets the time of the next try for a receiver that has failed, and logs the reason if it is
  * new. */
-static void schedule_retry(struct messages *messages, enum message_shape shape,
-                           const struct carrier_answer *answer)
+static void schedule_retry(struct message_queue *queue, enum receiver_type type,
+                           const struct sender_result *answer)
 {
-    struct channel *channel = &messages->channels[shape];
+    struct channel *channel = &queue->channels[type];
     int64_t now_ms = zclock_mono();
-    channel->retry_ms = now_ms + messages_wait_ms(&channel->pause_ms, answer->after_ms);
+    channel->retry_ms =
+        now_ms + message_queue_next_backoff_ms(&channel->pause_ms, answer->after_ms);
     if (channel->failing_ms == 0)
         channel->failing_ms = now_ms;
     if (strcmp(channel->why, answer->text) != 0)
-        log_line(messages, LEVEL_UNUSUAL, "notify.%s: %s accepts no messages, trying again: %s",
-                 message_shapes[shape], messages->receivers.list[shape].host, answer->text);
+        log_line(queue, LEVEL_UNUSUAL, "notify.%s: %s accepts no messages, trying again: %s",
+                 receiver_type_names[type], queue->receivers.list[type].host, answer->text);
     memcpy(channel->why, answer->text, sizeof channel->why);
 }
 
 /* Resets a receiver's backoff after a delivery, and logs its recovery or its remark. */
-static void mark_receiver_working(struct messages *messages, enum message_shape shape,
-                                  const struct carrier_answer *answer)
+static void mark_receiver_working(struct message_queue *queue, enum receiver_type type,
+                                  const struct sender_result *answer)
 {
-    struct channel *channel = &messages->channels[shape];
+    struct channel *channel = &queue->channels[type];
     if (channel->failing_ms != 0 || *answer->text)
-        log_line(messages, LEVEL_INFO, "notify.%s: %s accepts messages%s%s", message_shapes[shape],
-                 messages->receivers.list[shape].host, *answer->text ? ": " : " again",
-                 answer->text);
+        log_line(queue, LEVEL_INFO, "notify.%s: %s accepts messages%s%s", receiver_type_names[type],
+                 queue->receivers.list[type].host, *answer->text ? ": " : " again", answer->text);
     *channel = (struct channel){.sent = NULL};
 }
 
 /* Clears the marks on the messages that this receiver has refused, so that they are tried again
  * later. With `drop` they are dropped instead: it has just accepted a different one, so the URL and
  * key are right. */
-static void end_refusals(struct messages *messages, enum message_shape shape, bool drop)
+static void end_refusals(struct message_queue *queue, enum receiver_type type, bool drop)
 {
-    for (uint32_t i = 0; i < messages->file.count; i++) {
-        struct queued_message *queued = messages->file.queue[i];
-        bool dropped = drop && queued->refused >> shape & 1;
-        queued->refused &= ~(1u << shape);
+    for (uint32_t i = 0; i < queue->file.count; i++) {
+        struct queued_message *queued = queue->file.queue[i];
+        bool dropped = drop && queued->refused >> type & 1;
+        queued->refused &= ~(1u << type);
         if (!dropped)
             continue;
-        queued->due &= ~(1u << shape);
+        queued->due &= ~(1u << type);
         log_line(
-            messages, LEVEL_UNUSUAL,
+            queue, LEVEL_UNUSUAL,
             "notify.%s: %s accepts other messages but refuses this one, which is dropped: %.200s",
-            message_shapes[shape], messages->receivers.list[shape].host, queued->message.text);
+            receiver_type_names[type], queue->receivers.list[type].host, queued->message.text);
     }
 }
 
 /* Updates and saves the queue after a delivery has succeeded or failed, then sends the next message
  * or schedules a retry. */
-static void on_delivery_done(void *owner, enum message_shape shape,
-                             const struct carrier_answer *answer)
+static void on_delivery_done(void *owner, enum receiver_type type,
+                             const struct sender_result *answer)
 {
-    struct messages *messages = owner;
-    bool taken = answer->carried == CARRIED, next = false;
-    struct messages_file *file = &messages->file;
-    struct queued_message *queued = messages->channels[shape].sent;
+    struct message_queue *queue = owner;
+    bool taken = answer->outcome == SENDER_DELIVERED, next = false;
+    struct queue_file *file = &queue->file;
+    struct queued_message *queued = queue->channels[type].sent;
     int64_t unused = INT64_MAX;
-    queued->begun &= ~(1u << shape);
+    queued->begun &= ~(1u << type);
     if (taken)
-        queued->due &= ~(1u << shape);
-    messages->channels[shape].sent = NULL;
-    if (answer->carried == CARRY_REFUSED) {
-        queued->refused |= 1u << shape;
-        next = find_next_message(messages, shape, &unused) != NULL;
+        queued->due &= ~(1u << type);
+    queue->channels[type].sent = NULL;
+    if (answer->outcome == SENDER_REFUSED) {
+        queued->refused |= 1u << type;
+        next = find_next_message(queue, type, &unused) != NULL;
     }
     if (!next)
-        end_refusals(messages, shape, taken);
+        end_refusals(queue, type, taken);
     for (uint32_t i = 0; i < file->count; i++)
         if (file->queue[i]->due == 0)
-            messages_file_remove(file, i--);
-    save_queue(messages); /* first, since the file still marks it as begun */
+            queue_file_remove_message(file, i--);
+    save_queue(queue); /* first, since the file still marks it as begun */
     if (taken)
-        mark_receiver_working(messages, shape, answer);
+        mark_receiver_working(queue, type, answer);
     else if (!next)
-        schedule_retry(messages, shape, answer);
-    send_due_messages(messages);
+        schedule_retry(queue, type, answer);
+    send_due_messages(queue);
 }
 
 /* Sends the next message to each idle receiver that is not backing off, and sets the timer for the
  * earliest one that must wait. */
-static void send_due_messages(struct messages *messages)
+static void send_due_messages(struct message_queue *queue)
 {
     int64_t now_ms = zclock_mono(), wait_ms = INT64_MAX;
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT && !messages->closing; shape++) {
-        struct channel *channel = &messages->channels[shape];
-        if (channel->sent || !messages->receivers.list[shape].url)
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT && !queue->closing; type++) {
+        struct channel *channel = &queue->channels[type];
+        if (channel->sent || !queue->receivers.list[type].url)
             continue;
-        struct queued_message *queued = find_next_message(messages, shape, &wait_ms);
+        struct queued_message *queued = find_next_message(queue, type, &wait_ms);
         if (queued && channel->retry_ms <= now_ms) {
             channel->sent = queued;
-            carrier_send(messages->carrier, shape, &queued->message);
+            sender_start_delivery(queue->sender, type, &queued->message);
         } else if (queued && channel->retry_ms - now_ms < wait_ms)
             wait_ms = channel->retry_ms - now_ms;
     }
     if (wait_ms < INT64_MAX)
-        wake_set(messages->wake, wait_ms);
+        wake_set(queue->wake, wait_ms);
 }
 
 static void on_send_timer(void *owner)
@@ -259,23 +260,23 @@ static void on_send_timer(void *owner)
 /* --- comparing concerns with what was reported --- */
 
 /* Returns the entry for the same case as `concern` among those already reported, or NULL. */
-static struct reported_concern *find_reported(struct messages_file *file,
+static struct reported_concern *find_reported(struct queue_file *file,
                                               const struct concern *concern)
 {
     for (uint32_t i = 0; i < file->reported_count; i++)
         if (file->reported[i].kind == concern->kind &&
-            message_case_same(file->reported[i].about, concern->about))
+            message_is_same_case(file->reported[i].about, concern->about))
             return &file->reported[i];
     return NULL;
 }
 
 /* Queues a message for a concern that is new and has lasted long enough, or has become more urgent.
  * Returns whether it did. */
-static bool report_begin_if_due(struct messages *messages, const struct concern *concern)
+static bool report_begin_if_due(struct message_queue *queue, const struct concern *concern)
 {
-    struct messages_file *file = &messages->file;
+    struct queue_file *file = &queue->file;
     struct reported_concern *reported = find_reported(file, concern);
-    int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGES_SETTLE_MS;
+    int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
     if (reported)
         reported->gone_ms = 0;
     if (concern->returns || (reported && strlen(concern->about) <= strlen(reported->about)) ||
@@ -290,13 +291,13 @@ static bool report_begin_if_due(struct messages *messages, const struct concern 
     snprintf(reported->about, sizeof reported->about, "%s", concern->about);
     struct message message = {.kind = concern->kind, .level = concern->level};
     text_fit(message.text, sizeof message.text, "%s", concern->text);
-    enqueue_message(messages, &message, reported);
+    enqueue_message(queue, &message, reported);
     return true;
 }
 
-/* Queues the "over" message for a concern that has been absent for MESSAGES_SETTLE_MS. A single
+/* Queues the "over" message for a concern that has been absent for MESSAGE_SETTLE_MS. A single
  * event gets none. Returns true if the entry can be removed. */
-static bool report_end_if_due(struct messages *messages, struct reported_concern *reported)
+static bool report_end_if_due(struct message_queue *queue, struct reported_concern *reported)
 {
     struct message message = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
     int64_t now_ms = zclock_mono();
@@ -304,56 +305,55 @@ static bool report_end_if_due(struct messages *messages, struct reported_concern
         reported->gone_ms = now_ms;
     if (reported->once)
         return true;
-    if (now_ms - reported->gone_ms < MESSAGES_SETTLE_MS)
+    if (now_ms - reported->gone_ms < MESSAGE_SETTLE_MS)
         return false;
-    (void)messages->config.ended(messages->config.owner, reported->kind, reported->about,
-                                 message.text);
-    enqueue_message(messages, &message, reported);
+    (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, message.text);
+    enqueue_message(queue, &message, reported);
     return true;
 }
 
-void messages_look(struct messages *messages, const char *moniker, const char *chain_id,
-                   const struct concerns *all)
+void message_queue_report_changes(struct message_queue *queue, const char *moniker,
+                                  const char *chain_id, const struct concerns *all)
 {
-    struct messages_file *file = &messages->file;
+    struct queue_file *file = &queue->file;
     bool changed = false;
-    messages->who = moniker;
-    messages->chain_id = chain_id;
+    queue->who = moniker;
+    queue->chain_id = chain_id;
     for (uint32_t i = 0; i < file->reported_count; i++) {
         struct reported_concern *reported = &file->reported[i];
         bool present = !(all->known >> reported->kind & 1);
         for (uint32_t k = 0; k < all->count && !present; k++)
             present = all->list[k].kind == reported->kind &&
-                      message_case_same(all->list[k].about, reported->about);
-        if (present || !report_end_if_due(messages, reported))
+                      message_is_same_case(all->list[k].about, reported->about);
+        if (present || !report_end_if_due(queue, reported))
             continue;
         memmove(reported, reported + 1, (--file->reported_count - i) * sizeof *reported);
         i--;
         changed = true;
     }
     for (uint32_t i = 0; i < all->count; i++)
-        changed |= report_begin_if_due(messages, &all->list[i]);
+        changed |= report_begin_if_due(queue, &all->list[i]);
     if (changed) {
-        save_queue(messages);
-        send_due_messages(messages);
+        save_queue(queue);
+        send_due_messages(queue);
     } else
-        carrier_rest(messages->carrier); /* even between retries, as TLS keeps 3 MB */
+        sender_close_if_idle(queue->sender); /* even between retries, as TLS keeps 3 MB */
 }
 
-bool messages_trouble(const struct messages *messages, char *text, size_t size)
+bool message_queue_explain_failure(const struct message_queue *queue, char *text, size_t size)
 {
-    if (*messages->receivers.trouble) {
-        snprintf(text, size, "%s: no alerts are sent there", messages->receivers.trouble);
+    if (*queue->receivers.trouble) {
+        snprintf(text, size, "%s: no alerts are sent there", queue->receivers.trouble);
         return true;
     }
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
-        const struct channel *channel = &messages->channels[shape];
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
+        const struct channel *channel = &queue->channels[type];
         if (channel->failing_ms == 0 || zclock_mono() - channel->failing_ms < FAILING_WARN_MS)
             continue;
         snprintf(text, size,
                  "notify.%s: %s accepts no messages, and some are waiting: %.200s; `stagger notify "
                  "--test` tries it",
-                 message_shapes[shape], messages->receivers.list[shape].host, channel->why);
+                 receiver_type_names[type], queue->receivers.list[type].host, channel->why);
         return true;
     }
     return false;
@@ -363,77 +363,76 @@ bool messages_trouble(const struct messages *messages, char *text, size_t size)
 
 /* Cleans the queue after a restart. A message is not sent again to a receiver that might have it
  * and cannot deduplicate it, nor to one that is no longer configured. */
-static void prune_loaded_queue(struct messages *messages)
+static void prune_loaded_queue(struct message_queue *queue)
 {
-    struct messages_file *file = &messages->file;
+    struct queue_file *file = &queue->file;
     for (uint32_t i = file->count; i-- > 0;) {
         struct queued_message *queued = file->queue[i];
         uint32_t doubtful = queued->begun & ~DEDUPLICATING;
-        for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
-            if (!messages->receivers.list[shape].url) /* it is no longer in the settings */
-                queued->due &= ~(1u << shape);
-            if (doubtful >> shape & 1)
-                log_line(messages, LEVEL_UNUSUAL,
+        for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
+            if (!queue->receivers.list[type].url) /* it is no longer in the settings */
+                queued->due &= ~(1u << type);
+            if (doubtful >> type & 1)
+                log_line(queue, LEVEL_UNUSUAL,
                          "notify.%s: this one may have arrived, so it is not sent again: %.200s",
-                         message_shapes[shape], queued->message.text);
+                         receiver_type_names[type], queued->message.text);
         }
         queued->due &= ~doubtful;
         queued->begun = 0;
         if (queued->due == 0)
-            messages_file_remove(file, i);
+            queue_file_remove_message(file, i);
     }
 }
 
-struct messages *messages_create(const struct messages_config *config)
+struct message_queue *message_queue_create(const struct message_queue_config *config)
 {
-    struct messages *messages = calloc(1, sizeof *messages);
+    struct message_queue *queue = calloc(1, sizeof *queue);
     struct fault fault;
-    assert(messages);
-    messages->config = *config;
-    messages->dir = settings_text(config->settings, SETTING_AGENT_DIR);
-    uint32_t count = receivers_read(&messages->receivers, config->settings);
-    if (*messages->receivers.trouble)
-        log_line(messages, LEVEL_BROKEN, "%s", messages->receivers.trouble);
-    if (count == 0 && !*messages->receivers.trouble) {
-        free(messages);
+    assert(queue);
+    queue->config = *config;
+    queue->dir = settings_text(config->settings, SETTING_AGENT_DIR);
+    uint32_t count = receivers_read(&queue->receivers, config->settings);
+    if (*queue->receivers.trouble)
+        log_line(queue, LEVEL_BROKEN, "%s", queue->receivers.trouble);
+    if (count == 0 && !*queue->receivers.trouble) {
+        free(queue);
         return NULL;
     }
-    snprintf(messages->output, sizeof messages->output, "%s/notify.log", messages->dir);
-    const struct carrier_config carrier = {
+    snprintf(queue->output, sizeof queue->output, "%s/notify.log", queue->dir);
+    const struct sender_config sender = {
         .loop = config->loop,
-        .receivers = &messages->receivers,
+        .receivers = &queue->receivers,
         .ca_file = settings_text(config->settings, SETTING_NOTIFY_CA_FILE),
-        .output = messages->output,
-        .owner = messages,
-        .leaves = on_message_leaves,
+        .output = queue->output,
+        .owner = queue,
+        .leaves = on_sending_started,
         .done = on_delivery_done,
     };
-    messages->carrier = carrier_create(&carrier);
-    messages->wake = wake_create(config->loop, on_send_timer, messages);
-    assert(messages->wake);
-    if (!messages_file_read(&messages->file, messages->dir, &fault))
-        log_line(messages, LEVEL_UNUSUAL, "%s", fault.text);
-    prune_loaded_queue(messages);
-    wake_set(messages->wake, 0);
-    return messages;
+    queue->sender = sender_create(&sender);
+    queue->wake = wake_create(config->loop, on_send_timer, queue);
+    assert(queue->wake);
+    if (!queue_file_read(&queue->file, queue->dir, &fault))
+        log_line(queue, LEVEL_UNUSUAL, "%s", fault.text);
+    prune_loaded_queue(queue);
+    wake_set(queue->wake, 0);
+    return queue;
 }
 
-void messages_destroy(struct messages **messages_pointer)
+void message_queue_destroy(struct message_queue **queue_pointer)
 {
-    struct messages *messages = *messages_pointer;
+    struct message_queue *queue = *queue_pointer;
     bool left = false;
-    if (!messages)
+    if (!queue)
         return;
-    messages->closing = true;
-    for (int i = 0; i < SHAPE_COUNT; i++)
-        left |=
-            i != SHAPE_COMMAND && messages->channels[i].sent && messages->channels[i].sent->begun;
+    queue->closing = true;
+    for (int i = 0; i < RECEIVER_TYPE_COUNT; i++)
+        left |= i != RECEIVER_COMMAND && queue->channels[i].sent && queue->channels[i].sent->begun;
     if (left)
-        carrier_wait(messages->carrier, LAST_ANSWER_MS);
-    carrier_destroy(&messages->carrier);
-    wake_destroy(&messages->wake);
-    messages_file_clear(&messages->file);
-    receivers_clear(&messages->receivers);
-    free(messages);
-    *messages_pointer = NULL;
+        sender_wait_until_idle(queue->sender, LAST_ANSWER_MS);
+    sender_destroy(&queue->sender);
+    wake_destroy(&queue->wake);
+    queue_file_clear(&queue->file);
+    receivers_clear(&queue->receivers);
+    free(queue);
+    *queue_pointer = NULL;
 }

@@ -5,14 +5,14 @@
  *                                                            +------ DIR/messages, durable -----+
  *
  * The agent lists its current concerns. One message goes out when a concern has lasted a while, and
- * one when it is over. Anything shorter than MESSAGES_SETTLE_MS is not reported. A concern that the
+ * one when it is over. Anything shorter than MESSAGE_SETTLE_MS is not reported. A concern that the
  * agent cannot judge now, such as just after its start, stays as it was reported.
  *
  *   N1 A restart repeats no message: the file marks a request as begun before it leaves. If no
  *      answer was seen, it is sent again only to PagerDuty and Matrix, which know it by its id.
  *   N2 A receiver that fails gets its messages later, in order. The pauses grow from
- *      MESSAGES_RETRY_MS to MESSAGES_RETRY_MAX_MS, or are as long as it asks for. The queue holds
- *      MESSAGES_MAX, and the oldest makes room. A refused message is dropped only if the next one
+ *      MESSAGE_RETRY_MS to MESSAGE_RETRY_MAX_MS, or are as long as it asks for. The queue holds
+ *      MESSAGE_QUEUE_MAX, and the oldest makes room. A refused message is dropped only if the next one
  *      is accepted at once: until then the key or the URL might be wrong.
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
  *      less urgent is not.
@@ -26,12 +26,12 @@
 #include "coord/coord.h"
 #include "node/notify/receiver.h"
 
-#define MESSAGES_MAX 64
-#define MESSAGES_SETTLE_MS 5000
-#define MESSAGES_RETRY_MS 5000
-#define MESSAGES_RETRY_MAX_MS 600000
+#define MESSAGE_QUEUE_MAX 64
+#define MESSAGE_SETTLE_MS 5000
+#define MESSAGE_RETRY_MS 5000
+#define MESSAGE_RETRY_MAX_MS 600000
 
-struct messages_config {
+struct message_queue_config {
     zloop_t *loop; /* borrowed, as are the settings */
     const struct settings *settings;
     void *owner;
@@ -41,26 +41,27 @@ struct messages_config {
                          char text[MESSAGE_TEXT_MAX]);
 };
 
-struct messages;
+struct message_queue;
 
-/* Creates the notifier and loads its queue. Returns NULL if no receiver is configured. Mistakes in
- * [notify] are logged and are not fatal. */
-struct messages *messages_create(const struct messages_config *config);
-/* Waits up to two seconds for the answers to requests in flight, then frees the notifier. Must not
- * be called while the loop runs. */
-void messages_destroy(struct messages **messages);
+/* Creates the queue of notifications and loads it from its file. Returns NULL if no receiver is
+ * configured. Mistakes in [notify] are logged and are not fatal. */
+struct message_queue *message_queue_create(const struct message_queue_config *config);
+/* Waits up to two seconds for the answers to requests in flight, then frees the queue. Must not be
+ * called while the loop runs. */
+void message_queue_destroy(struct message_queue **queue);
 
 /* Compares the current concerns with those already reported, and sends a message for each that has
  * begun or ended. `moniker` and `chain_id` name the sender. */
-void messages_look(struct messages *messages, const char *moniker, const char *chain_id,
-                   const struct concerns *all);
+void message_queue_report_changes(struct message_queue *queue, const char *moniker,
+                                  const char *chain_id, const struct concerns *all);
 
 /* Returns the delay before a retry: the doubled backoff, or the receiver's `asked_ms` if that is
  * longer. *pause_ms holds the backoff, and is 0 at first. */
-int64_t messages_wait_ms(int64_t *pause_ms, int64_t asked_ms);
+int64_t message_queue_next_backoff_ms(int64_t *pause_ms, int64_t asked_ms);
 
 /* Writes into `text` which receiver is misconfigured or has been failing, and why. Returns false if
  * none is. */
-MUST_CHECK bool messages_trouble(const struct messages *messages, char *text, size_t size);
+MUST_CHECK bool message_queue_explain_failure(const struct message_queue *queue, char *text,
+                                              size_t size);
 
 #endif

@@ -15,14 +15,14 @@
 #define VERSION 1
 #define SIZE_MAX_BYTES ((size_t)1 << 20)
 
-void messages_file_clear(struct messages_file *file)
+void queue_file_clear(struct queue_file *file)
 {
     for (uint32_t i = 0; i < file->count; i++)
         free(file->queue[i]);
     file->count = 0;
 }
 
-void messages_file_remove(struct messages_file *file, uint32_t place)
+void queue_file_remove_message(struct queue_file *file, uint32_t place)
 {
     free(file->queue[place]);
     file->count--;
@@ -37,24 +37,25 @@ static void copy_string_member(const json_t *object, const char *key, char *out,
     snprintf(out, size, "%s", in_text(object, key));
 }
 
-/* Converts a JSON list of receiver names to a bit for each shape. Unknown names are ignored. */
-static uint32_t parse_shape_list(const json_t *list)
+/* Converts a JSON list of receiver names to a bit for each type of receiver. Unknown names are
+ * ignored. */
+static uint32_t parse_receiver_list(const json_t *list)
 {
     uint32_t bits = 0;
     for (size_t i = 0; i < json_array_size(list); i++)
-        for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
+        for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
             const char *name = json_string_value(json_array_get(list, i));
-            if (name && strcmp(name, message_shapes[shape]) == 0)
-                bits |= 1u << shape;
+            if (name && strcmp(name, receiver_type_names[type]) == 0)
+                bits |= 1u << type;
         }
     return bits;
 }
 
 /* Adds one stored entry to the reported concerns, unless its kind is unknown or the list is
  * full. */
-static void load_reported_concern(struct messages_file *file, const json_t *object)
+static void load_reported_concern(struct queue_file *file, const json_t *object)
 {
-    enum message_kind kind = message_kind_of(in_text(object, "kind"));
+    enum message_kind kind = message_parse_kind(in_text(object, "kind"));
     if (kind >= MESSAGE_TEST || file->reported_count == REPORTED_MAX)
         return;
     struct reported_concern *reported = &file->reported[file->reported_count++];
@@ -66,19 +67,19 @@ static void load_reported_concern(struct messages_file *file, const json_t *obje
 
 /* Adds one stored message to the queue, unless its kind is unknown, no receiver is due, or the
  * queue is full. */
-static void load_queued_message(struct messages_file *file, const json_t *object)
+static void load_queued_message(struct queue_file *file, const json_t *object)
 {
-    enum message_kind kind = message_kind_of(in_text(object, "kind"));
-    uint32_t due = parse_shape_list(json_object_get(object, "due"));
-    if (kind >= MESSAGE_TEST || due == 0 || file->count == MESSAGES_MAX)
+    enum message_kind kind = message_parse_kind(in_text(object, "kind"));
+    uint32_t due = parse_receiver_list(json_object_get(object, "due"));
+    if (kind >= MESSAGE_TEST || due == 0 || file->count == MESSAGE_QUEUE_MAX)
         return;
     struct queued_message *queued = file->queue[file->count++] = calloc(1, sizeof *queued);
     assert(queued);
     queued->due = due;
-    queued->begun = parse_shape_list(json_object_get(object, "begun")) & due;
+    queued->begun = parse_receiver_list(json_object_get(object, "begun")) & due;
     struct message *message = &queued->message;
     message->kind = kind;
-    message->level = message_level_of(in_text(object, "level"));
+    message->level = message_parse_level(in_text(object, "level"));
     message->over = in_bool(object, "over");
     message->time_ms = in_number(object, "time_ms");
     copy_string_member(object, "id", message->id, sizeof message->id);
@@ -86,11 +87,11 @@ static void load_queued_message(struct messages_file *file, const json_t *object
     copy_string_member(object, "who", message->who, sizeof message->who);
     copy_string_member(object, "chain_id", message->chain_id, sizeof message->chain_id);
     copy_string_member(object, "text", message->text, sizeof message->text);
-    message_clean(message);
+    message_sanitize(message);
 }
 
 /* Fills `file` from the stored JSON. Returns false if its version or structure is wrong. */
-static bool load_file_content(struct messages_file *file, const json_t *object)
+static bool load_file_content(struct queue_file *file, const json_t *object)
 {
     json_int_t next = in_number(object, "next");
     const json_t *reported = json_object_get(object, "told"),
@@ -108,16 +109,16 @@ static bool load_file_content(struct messages_file *file, const json_t *object)
 }
 
 /* Resets `file` to empty, with a new random name so that message ids do not repeat. */
-static void init_empty_file(struct messages_file *file)
+static void init_empty_file(struct queue_file *file)
 {
     uint8_t random_bytes[6];
-    *file = (struct messages_file){.next = 1};
+    *file = (struct queue_file){.next = 1};
     int ok = RAND_bytes(random_bytes, sizeof random_bytes);
     assert(ok == 1);
     hex_encode(random_bytes, sizeof random_bytes, file->name);
 }
 
-bool messages_file_read(struct messages_file *file, const char *dir, struct fault *fault)
+bool queue_file_read(struct queue_file *file, const char *dir, struct fault *fault)
 {
     bool missing = false;
     size_t size = 0;
@@ -133,20 +134,20 @@ bool messages_file_read(struct messages_file *file, const char *dir, struct faul
     json_decref(object);
     if (ok)
         return true;
-    messages_file_clear(file);
+    queue_file_clear(file);
     init_empty_file(file);
     return fault_set(fault, "%.200s/" FILE_NAME " is damaged: alerts may be sent again", dir);
 }
 
 /* --- writing --- */
 
-/* Converts a bit for each shape to a JSON list of receiver names. */
-static json_t *make_shape_list(uint32_t bits)
+/* Converts a bit for each type of receiver to a JSON list of receiver names. */
+static json_t *make_receiver_list(uint32_t bits)
 {
     json_t *list = json_array();
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
-        if (bits >> shape & 1)
-            json_array_append_new(list, json_string(message_shapes[shape]));
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+        if (bits >> type & 1)
+            json_array_append_new(list, json_string(receiver_type_names[type]));
     return list;
 }
 
@@ -157,11 +158,11 @@ static json_t *make_queued_message_json(const struct queued_message *queued)
                      message_kind_name(m->kind), "id", m->id, "began", m->began, "level",
                      message_level_name(m->level), "over", m->over, "time_ms",
                      (json_int_t)m->time_ms, "who", m->who, "chain_id", m->chain_id, "text",
-                     m->text, "due", make_shape_list(queued->due), "begun",
-                     make_shape_list(queued->begun));
+                     m->text, "due", make_receiver_list(queued->due), "begun",
+                     make_receiver_list(queued->begun));
 }
 
-static json_t *make_file_json(const struct messages_file *file)
+static json_t *make_file_json(const struct queue_file *file)
 {
     json_t *reported = json_array(), *queue = json_array();
     for (uint32_t i = 0; i < file->reported_count; i++) {
@@ -176,7 +177,7 @@ static json_t *make_file_json(const struct messages_file *file)
                      (json_int_t)file->next, "told", reported, "queue", queue);
 }
 
-bool messages_file_write(const struct messages_file *file, const char *dir, struct fault *fault)
+bool queue_file_write(const struct queue_file *file, const char *dir, struct fault *fault)
 {
     return json_save(dir, FILE_NAME, make_file_json(file), fault);
 }

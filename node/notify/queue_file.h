@@ -12,7 +12,7 @@ struct reported_concern {
     enum message_kind kind;
     bool once;
     int64_t gone_ms; /* since when it is absent; 0: it is present; not stored */
-    char id[MESSAGE_NAME_MAX];
+    char id[MESSAGE_ID_MAX];
     char about[MESSAGE_ABOUT_MAX];
 };
 
@@ -23,24 +23,23 @@ struct queued_message {
     uint32_t refused; /* those that refused it, and get the next one first; not stored */
 };
 
-struct messages_file {
+struct queue_file {
     char name[20]; /* random, chosen when the file is created; ids are NAME-NUMBER */
     uint64_t next;
     struct reported_concern reported[REPORTED_MAX];
     uint32_t reported_count;
-    struct queued_message *queue[MESSAGES_MAX]; /* owned, the oldest first */
+    struct queued_message *queue[MESSAGE_QUEUE_MAX]; /* owned, the oldest first */
     uint32_t count;
 };
 
 /* Loads the file, or starts an empty one if it is missing. If it cannot be read, it also starts an
  * empty one, but returns false with a fault. */
-MUST_CHECK bool messages_file_read(struct messages_file *file, const char *dir,
-                                   struct fault *fault);
-MUST_CHECK bool messages_file_write(const struct messages_file *file, const char *dir,
-                                    struct fault *fault);
+MUST_CHECK bool queue_file_read(struct queue_file *file, const char *dir, struct fault *fault);
+MUST_CHECK bool queue_file_write(const struct queue_file *file, const char *dir,
+                                 struct fault *fault);
 /* Frees all queued messages. */
-void messages_file_clear(struct messages_file *file);
+void queue_file_clear(struct queue_file *file);
 /* Removes and frees the queued message at the index `place`. */
-void messages_file_remove(struct messages_file *file, uint32_t place);
+void queue_file_remove_message(struct queue_file *file, uint32_t place);
 
 #endif

@@ -16,20 +16,20 @@
 #define SECRET_MAX 2000
 #define MINUTE_MS 60000
 #define DAY_MIN 1440
-#define EVERYBODY ((1u << SHAPE_COUNT) - 1)
+#define ALL_RECEIVERS ((1u << RECEIVER_TYPE_COUNT) - 1)
 #define WORD_MAX 24
 
 /* The setting that enables each receiver, and that of its separate secret, if it has one. */
 static const struct {
     enum setting setting, secret;
-} sources[SHAPE_COUNT] = {
-    [SHAPE_WEBHOOK] = {SETTING_NOTIFY_WEBHOOK, SETTING_NOTIFY_WEBHOOK_SECRET},
-    [SHAPE_SLACK] = {SETTING_NOTIFY_SLACK, SETTING_COUNT},
-    [SHAPE_DISCORD] = {SETTING_NOTIFY_DISCORD, SETTING_COUNT},
-    [SHAPE_MATRIX] = {SETTING_NOTIFY_MATRIX, SETTING_NOTIFY_MATRIX_TOKEN},
-    [SHAPE_TELEGRAM] = {SETTING_NOTIFY_TELEGRAM, SETTING_COUNT},
-    [SHAPE_PAGERDUTY] = {SETTING_NOTIFY_PAGERDUTY, SETTING_COUNT},
-    [SHAPE_COMMAND] = {SETTING_NOTIFY_COMMAND, SETTING_COUNT},
+} sources[RECEIVER_TYPE_COUNT] = {
+    [RECEIVER_WEBHOOK] = {SETTING_NOTIFY_WEBHOOK, SETTING_NOTIFY_WEBHOOK_SECRET},
+    [RECEIVER_SLACK] = {SETTING_NOTIFY_SLACK, SETTING_COUNT},
+    [RECEIVER_DISCORD] = {SETTING_NOTIFY_DISCORD, SETTING_COUNT},
+    [RECEIVER_MATRIX] = {SETTING_NOTIFY_MATRIX, SETTING_NOTIFY_MATRIX_TOKEN},
+    [RECEIVER_TELEGRAM] = {SETTING_NOTIFY_TELEGRAM, SETTING_COUNT},
+    [RECEIVER_PAGERDUTY] = {SETTING_NOTIFY_PAGERDUTY, SETTING_COUNT},
+    [RECEIVER_COMMAND] = {SETTING_NOTIFY_COMMAND, SETTING_COUNT},
 };
 
 static char *copy_string(const char *text)
@@ -58,7 +58,7 @@ static void clear_receiver(struct receiver *receiver)
 
 void receivers_clear(struct receivers *receivers)
 {
-    for (int i = 0; i < SHAPE_COUNT; i++)
+    for (int i = 0; i < RECEIVER_TYPE_COUNT; i++)
         clear_receiver(&receivers->list[i]);
 }
 
@@ -221,21 +221,21 @@ static bool configure_command(struct receiver *receiver, const char *text, struc
     return words != NULL;
 }
 
-/* Sets where the receiver of this shape is reached, from its main setting. */
-static bool configure_destination(struct receiver *receiver, enum message_shape shape,
+/* Sets where the receiver of this type is reached, from its main setting. */
+static bool configure_destination(struct receiver *receiver, enum receiver_type type,
                                   const struct settings *settings, struct fault *fault)
 {
-    if (shape == SHAPE_MATRIX)
+    if (type == RECEIVER_MATRIX)
         return configure_matrix(receiver, settings, fault);
-    if (shape == SHAPE_COMMAND)
+    if (type == RECEIVER_COMMAND)
         return configure_command(receiver, settings_text(settings, SETTING_NOTIFY_COMMAND), fault);
-    char *secret = read_secret_setting(settings, sources[shape].setting, fault);
+    char *secret = read_secret_setting(settings, sources[type].setting, fault);
     if (!secret)
         return false;
     bool ok;
-    if (shape == SHAPE_TELEGRAM)
+    if (type == RECEIVER_TELEGRAM)
         ok = configure_telegram(receiver, settings, secret, fault);
-    else if (shape == SHAPE_PAGERDUTY)
+    else if (type == RECEIVER_PAGERDUTY)
         ok = configure_pagerduty(receiver, settings, secret, fault);
     else
         ok = set_receiver_url(receiver, secret, fault);
@@ -245,20 +245,20 @@ static bool configure_destination(struct receiver *receiver, enum message_shape 
 
 /* Configures one receiver from the settings: its destination and its optional secret. The fault
  * names the setting that is wrong. */
-static bool configure_receiver(struct receiver *receiver, enum message_shape shape,
+static bool configure_receiver(struct receiver *receiver, enum receiver_type type,
                                const struct settings *settings, struct fault *fault)
 {
-    enum setting key = sources[shape].secret;
+    enum setting key = sources[type].secret;
     struct fault why;
-    bool ok = configure_destination(receiver, shape, settings, &why);
+    bool ok = configure_destination(receiver, type, settings, &why);
     if (ok && key < SETTING_COUNT && settings_given(settings, key)) {
         receiver->secret = read_secret_setting(settings, key, &why);
         ok = receiver->secret != NULL;
     }
-    if (!ok) /* the reason can already name a setting */
-        strstr(why.text, "notify.")
-            ? (void)fault_set(fault, "%s", why.text)
-            : (void)settings_refuse(settings, sources[shape].setting, fault, "%s", why.text);
+    if (!ok && strstr(why.text, "notify.")) /* the reason already names a setting */
+        (void)fault_set(fault, "%s", why.text);
+    else if (!ok)
+        (void)settings_refuse(settings, sources[type].setting, fault, "%s", why.text);
     return ok;
 }
 
@@ -302,18 +302,18 @@ static bool refuse_unknown_kind(const char *word, struct fault *fault)
 /* Adds the receiver `word`, or "all" or "none", to the bits in *hears. Fails if it is unknown or
  * not configured. */
 static bool parse_receiver_name(const struct receivers *receivers, const char *word,
-                                uint32_t *hears, struct fault *fault)
+                                uint32_t *routes, struct fault *fault)
 {
     if (strcmp(word, "none") == 0)
         return true;
     if (strcmp(word, "all") == 0) {
-        *hears = EVERYBODY;
+        *routes = ALL_RECEIVERS;
         return true;
     }
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
-        if (strcmp(message_shapes[shape], word) == 0) {
-            *hears |= 1u << shape;
-            return receivers->list[shape].url ||
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+        if (strcmp(receiver_type_names[type], word) == 0) {
+            *routes |= 1u << type;
+            return receivers->list[type].url ||
                    fault_set(fault, "%s is used, but notify.%s is not set", word, word);
         }
     return fault_set(
@@ -329,19 +329,19 @@ static bool parse_rule(struct receivers *receivers, const char **text, bool name
                        struct fault *fault)
 {
     char word[WORD_MAX];
-    uint32_t hears = 0;
+    uint32_t routes = 0;
     if (!read_next_word(text, word) || **text != ':')
         return fault_set(fault, "expected rules such as frozen: slack pagerduty, vote: none");
-    enum message_kind kind = message_kind_of(word);
+    enum message_kind kind = message_parse_kind(word);
     bool all = strcmp(word, "all") == 0;
     if (!all && kind >= MESSAGE_TEST)
         return refuse_unknown_kind(word, fault);
     for ((*text)++; read_next_word(text, word);)
-        if (!parse_receiver_name(receivers, word, &hears, fault))
+        if (!parse_receiver_name(receivers, word, &routes, fault))
             return false;
     for (enum message_kind k = 0; k < MESSAGE_TEST; k++)
         if (all ? !named[k] : k == kind)
-            receivers->hears[k] = hears;
+            receivers->routes[k] = routes;
     if (!all)
         named[kind] = true;
     return true;
@@ -373,9 +373,9 @@ static bool parse_urgent_kinds(struct receivers *receivers, const char *text, st
         if (strcmp(word, "all") == 0)
             receivers->urgent = UINT32_MAX;
         else if (strcmp(word, "none") != 0) {
-            if (message_kind_of(word) >= MESSAGE_TEST)
+            if (message_parse_kind(word) >= MESSAGE_TEST)
                 return refuse_unknown_kind(word, fault);
-            receivers->urgent |= 1u << message_kind_of(word);
+            receivers->urgent |= 1u << message_parse_kind(word);
         }
         text += *text == ',';
     }
@@ -384,8 +384,8 @@ static bool parse_urgent_kinds(struct receivers *receivers, const char *text, st
 
 /* --- the interface --- */
 
-/* Stores the fault as the receivers' trouble, unless there already is one. */
-static void keep_first_trouble(struct receivers *receivers, const struct fault *fault)
+/* Stores the fault as the error in the receivers' settings, unless there already is one. */
+static void keep_first_error(struct receivers *receivers, const struct fault *fault)
 {
     if (!*receivers->trouble)
         memcpy(receivers->trouble, fault->text, sizeof receivers->trouble);
@@ -397,48 +397,49 @@ uint32_t receivers_read(struct receivers *receivers, const struct settings *sett
     uint32_t count = 0;
     *receivers = (struct receivers){.urgent = 1u << MESSAGE_TEST,
                                     .by_level = !settings_given(settings, SETTING_NOTIFY_URGENT)};
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++) {
-        if (!settings_given(settings, sources[shape].setting))
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
+        if (!settings_given(settings, sources[type].setting))
             continue;
-        if (configure_receiver(&receivers->list[shape], shape, settings, &fault)) {
+        if (configure_receiver(&receivers->list[type], type, settings, &fault)) {
             count++;
             continue;
         }
-        keep_first_trouble(receivers, &fault);
-        clear_receiver(&receivers->list[shape]);
+        keep_first_error(receivers, &fault);
+        clear_receiver(&receivers->list[type]);
     }
     for (int i = 0; i < MESSAGE_KIND_COUNT; i++)
-        receivers->hears[i] = EVERYBODY;
+        receivers->routes[i] = ALL_RECEIVERS;
     if (!parse_rules(receivers, settings_text(settings, SETTING_NOTIFY_RULES), &why)) {
         settings_refuse(settings, SETTING_NOTIFY_RULES, &fault, "%s", why.text);
-        keep_first_trouble(receivers, &fault);
+        keep_first_error(receivers, &fault);
         for (int i = 0; i < MESSAGE_KIND_COUNT; i++)
-            receivers->hears[i] = EVERYBODY;
+            receivers->routes[i] = ALL_RECEIVERS;
     }
     if (!parse_urgent_kinds(receivers, settings_text(settings, SETTING_NOTIFY_URGENT), &why)) {
         settings_refuse(settings, SETTING_NOTIFY_URGENT, &fault, "%s", why.text);
-        keep_first_trouble(receivers, &fault);
+        keep_first_error(receivers, &fault);
     }
     if (!limits_hours(settings, SETTING_NOTIFY_QUIET, &receivers->quiet_from_min,
                       &receivers->quiet_to_min, &fault)) {
         receivers->quiet_from_min = receivers->quiet_to_min = 0;
-        keep_first_trouble(receivers, &fault);
+        keep_first_error(receivers, &fault);
     }
     return count;
 }
 
-uint32_t receivers_of(const struct receivers *receivers, const struct message *message)
+uint32_t receivers_select_for_message(const struct receivers *receivers,
+                                      const struct message *message)
 {
-    uint32_t hears = receivers->hears[message->kind];
-    for (int i = 0; i < SHAPE_COUNT; i++)
+    uint32_t routes = receivers->routes[message->kind];
+    for (int i = 0; i < RECEIVER_TYPE_COUNT; i++)
         if (!receivers->list[i].url)
-            hears &= ~(1u << i);
+            routes &= ~(1u << i);
     bool good_news = message->level == MESSAGE_INFO && !message->over;
-    return good_news ? hears & ~(1u << SHAPE_PAGERDUTY) : hears;
+    return good_news ? routes & ~(1u << RECEIVER_PAGERDUTY) : routes;
 }
 
-int64_t receivers_quiet_ms(const struct receivers *receivers, const struct message *message,
-                           int64_t now_ms)
+int64_t receivers_get_quiet_delay_ms(const struct receivers *receivers,
+                                     const struct message *message, int64_t now_ms)
 {
     int64_t from = receivers->quiet_from_min, to = receivers->quiet_to_min;
     int64_t minute = now_ms / MINUTE_MS % DAY_MIN;

@@ -26,12 +26,12 @@ struct receiver {
 };
 
 struct receivers {
-    struct receiver list[SHAPE_COUNT];    /* for SHAPE_COMMAND, `url` is the command line */
-    uint32_t hears[MESSAGE_KIND_COUNT];   /* a bit for each shape */
-    int32_t quiet_from_min, quiet_to_min; /* minutes of the day; equal: no quiet hours */
-    uint32_t urgent;                      /* a bit for each kind */
-    bool by_level;                        /* beginnings are urgent by their level instead */
-    char trouble[FAULT_MAX];              /* the first thing that is wrong; "" for nothing */
+    struct receiver list[RECEIVER_TYPE_COUNT]; /* for RECEIVER_COMMAND, `url` is the command line */
+    uint32_t routes[MESSAGE_KIND_COUNT];       /* a bit for each type of receiver */
+    int32_t quiet_from_min, quiet_to_min;      /* minutes of the day; equal: no quiet hours */
+    uint32_t urgent;                           /* a bit for each kind */
+    bool by_level;                             /* beginnings are urgent by their level instead */
+    char trouble[FAULT_MAX];                   /* the first thing that is wrong; "" for nothing */
 };
 
 /* Reads the receivers, rules and quiet hours from the settings, and returns the number of usable
@@ -40,12 +40,13 @@ uint32_t receivers_read(struct receivers *receivers, const struct settings *sett
 /* Wipes and frees the URLs and secrets of all receivers. */
 void receivers_clear(struct receivers *receivers);
 
-/* Returns the receivers that get this message, as a bit for each shape. */
-uint32_t receivers_of(const struct receivers *receivers, const struct message *message);
+/* Returns the receivers that get this message, as a bit for each type of receiver. */
+uint32_t receivers_select_for_message(const struct receivers *receivers,
+                                      const struct message *message);
 
 /* Returns how long the message must wait for the end of the quiet hours, or 0 if it can be sent at
  * the Unix time `now_ms`. */
-int64_t receivers_quiet_ms(const struct receivers *receivers, const struct message *message,
-                           int64_t now_ms);
+int64_t receivers_get_quiet_delay_ms(const struct receivers *receivers,
+                                     const struct message *message, int64_t now_ms);
 
 #endif

@@ -28,8 +28,8 @@
 
 /* The message that is in flight to one receiver. */
 struct delivery {
-    struct carrier *carrier;
-    enum message_shape shape;
+    struct sender *sender;
+    enum receiver_type type;
     bool busy, moved; /* moved: sent again, to the group's new id */
     char *body, *url; /* url: differs for each message to Matrix */
     char header[HEADER_MAX];
@@ -39,13 +39,13 @@ struct delivery {
     char line[ERRAND_LINE_MAX]; /* the last one that the command printed */
 };
 
-struct carrier {
-    struct carrier_config config;
+struct sender {
+    struct sender_config config;
     struct rpc_http *http;
-    struct delivery deliveries[SHAPE_COUNT];
+    struct delivery deliveries[RECEIVER_TYPE_COUNT];
     char chat[24];             /* the Telegram group's new id; "": the configured one */
     struct wake *failure_wake; /* reports a command that could not be started */
-    bool awaited;              /* carrier_wait() runs the loop */
+    bool awaited;              /* sender_wait_until_idle() runs the loop */
 };
 
 /* Frees a delivery's request, wipes its secret header and makes it idle. */
@@ -54,28 +54,28 @@ static void clear_delivery(struct delivery *delivery)
     free(delivery->body);
     free(delivery->url);
     OPENSSL_cleanse(delivery->header, sizeof delivery->header);
-    *delivery = (struct delivery){.carrier = delivery->carrier, .shape = delivery->shape};
+    *delivery = (struct delivery){.sender = delivery->sender, .type = delivery->type};
 }
 
 /* Returns whether no message is in flight to any receiver. */
-static bool are_all_idle(const struct carrier *carrier)
+static bool are_all_idle(const struct sender *sender)
 {
-    for (int i = 0; i < SHAPE_COUNT; i++)
-        if (carrier->deliveries[i].busy)
+    for (int i = 0; i < RECEIVER_TYPE_COUNT; i++)
+        if (sender->deliveries[i].busy)
             return false;
     return true;
 }
 
-/* Ends a delivery and reports its outcome to the owner. Stops the loop if carrier_wait() was
- * waiting for the last one. */
-static void finish_delivery(struct delivery *delivery, const struct carrier_answer *answer)
+/* Ends a delivery and reports its outcome to the owner. Stops the loop if sender_wait_until_idle()
+ * was waiting for the last one. */
+static void finish_delivery(struct delivery *delivery, const struct sender_result *answer)
 {
-    struct carrier *carrier = delivery->carrier;
-    enum message_shape shape = delivery->shape;
+    struct sender *sender = delivery->sender;
+    enum receiver_type type = delivery->type;
     clear_delivery(delivery);
-    carrier->config.done(carrier->config.owner, shape, answer);
-    if (carrier->awaited && are_all_idle(carrier))
-        zloop_timer(carrier->config.loop, 0, 1, loop_end, NULL);
+    sender->config.done(sender->config.owner, type, answer);
+    if (sender->awaited && are_all_idle(sender))
+        zloop_timer(sender->config.loop, 0, 1, loop_end, NULL);
 }
 
 /* --- interpreting answers --- */
@@ -145,65 +145,65 @@ static int64_t read_retry_after_ms(const json_t *object, const struct rpc_http_a
 
 /* Maps an HTTP status to delivered, refused or "try again". A redirect or a rejected key or URL is
  * tried again, since someone might fix it. */
-static enum carried classify_http_status(long status)
+static enum sender_outcome classify_http_status(long status)
 {
     if (status >= 200 && status < 300)
-        return CARRIED;
-    return status == 400 || status == 413 || status == 422 ? CARRY_REFUSED : CARRY_AGAIN;
+        return SENDER_DELIVERED;
+    return status == 400 || status == 413 || status == 422 ? SENDER_REFUSED : SENDER_RETRY;
 }
 
 /* Fills `out` with the outcome of an HTTP answer, the pause that it asks for, and a text for the
  * operator. */
-static void interpret_answer(const struct carrier *carrier, const struct delivery *delivery,
+static void interpret_answer(const struct sender *sender, const struct delivery *delivery,
                              const struct rpc_http_answer *answer, const json_t *object,
-                             struct carrier_answer *out)
+                             struct sender_result *out)
 {
-    const struct receiver *receiver = &carrier->config.receivers->list[delivery->shape];
-    struct carrier_answer outcome = {.carried = classify_http_status(answer->status)};
+    const struct receiver *receiver = &sender->config.receivers->list[delivery->type];
+    struct sender_result result = {.outcome = classify_http_status(answer->status)};
     char words[WORDS_MAX] = "", pause[INPUT_DURATION_MAX] = "";
-    if (outcome.carried != CARRIED)
-        outcome.after_ms = read_retry_after_ms(object, answer);
-    if (outcome.after_ms > 0)
-        input_duration_text(outcome.after_ms <= MINUTE_MS
-                                ? outcome.after_ms
-                                : (outcome.after_ms + MINUTE_MS - 1) / MINUTE_MS * MINUTE_MS,
+    if (result.outcome != SENDER_DELIVERED)
+        result.after_ms = read_retry_after_ms(object, answer);
+    if (result.after_ms > 0)
+        input_duration_text(result.after_ms <= MINUTE_MS
+                                ? result.after_ms
+                                : (result.after_ms + MINUTE_MS - 1) / MINUTE_MS * MINUTE_MS,
                             pause);
     if (answer->status == 0)
-        text_fit(outcome.text, sizeof outcome.text, "%s",
+        text_fit(result.text, sizeof result.text, "%s",
                  leaks_secret(receiver, answer->error) ? "it is unreachable" : answer->error);
     else if (answer->status >= 300 && answer->status < 400)
-        snprintf(outcome.text, sizeof outcome.text,
+        snprintf(result.text, sizeof result.text,
                  "HTTP %ld, a redirect, which is not followed: use the address that it points to",
                  answer->status);
-    else if (outcome.carried != CARRIED) {
+    else if (result.outcome != SENDER_DELIVERED) {
         extract_error_text(receiver, object, answer->body, answer->size, words);
-        snprintf(outcome.text, sizeof outcome.text, "HTTP %ld%s%s%s%s", answer->status,
+        snprintf(result.text, sizeof result.text, "HTTP %ld%s%s%s%s", answer->status,
                  *words ? ", " : "", words, *pause ? "; it asks for a pause of " : "", pause);
     } else if (delivery->moved)
-        snprintf(outcome.text, sizeof outcome.text,
-                 "the group has a new id, set telegram_chat = %s", carrier->chat);
-    *out = outcome;
+        snprintf(result.text, sizeof result.text, "the group has a new id, set telegram_chat = %s",
+                 sender->chat);
+    *out = result;
 }
 
-static void submit_request(struct carrier *carrier, struct delivery *delivery);
+static void submit_request(struct sender *sender, struct delivery *delivery);
 
 /* Sends the message again if Telegram answers that the group has a new id, as happens when it
  * grows. Returns whether it did. */
-static bool follow_telegram_migration(struct carrier *carrier, struct delivery *delivery,
+static bool follow_telegram_migration(struct sender *sender, struct delivery *delivery,
                                       const json_t *object)
 {
     json_int_t chat = in_number(json_object_get(object, "parameters"), "migrate_to_chat_id");
-    if (delivery->shape != SHAPE_TELEGRAM || chat == 0 || delivery->moved)
+    if (delivery->type != RECEIVER_TELEGRAM || chat == 0 || delivery->moved)
         return false;
-    snprintf(carrier->chat, sizeof carrier->chat, "%" JSON_INTEGER_FORMAT, chat);
+    snprintf(sender->chat, sizeof sender->chat, "%" JSON_INTEGER_FORMAT, chat);
     json_t *body = json_loads(delivery->body, 0, NULL);
-    int failed = json_object_set_new(body, "chat_id", json_string(carrier->chat));
+    int failed = json_object_set_new(body, "chat_id", json_string(sender->chat));
     free(delivery->body);
     delivery->body = json_dumps(body, JSON_COMPACT);
     assert(failed == 0 && delivery->body);
     json_decref(body);
     delivery->moved = true;
-    submit_request(carrier, delivery);
+    submit_request(sender, delivery);
     return true;
 }
 
@@ -212,15 +212,15 @@ static bool follow_telegram_migration(struct carrier *carrier, struct delivery *
 static void on_http_answer(void *owner, void *subject, const struct rpc_http_answer *answer)
 {
     struct delivery *delivery = subject;
-    struct carrier *carrier = owner;
-    struct carrier_answer outcome;
+    struct sender *sender = owner;
+    struct sender_result result;
     json_t *object = answer->status == 0 ? NULL : json_loadb(answer->body, answer->size, 0, NULL);
-    bool goes_on = follow_telegram_migration(carrier, delivery, object);
+    bool goes_on = follow_telegram_migration(sender, delivery, object);
     if (!goes_on)
-        interpret_answer(carrier, delivery, answer, object, &outcome);
+        interpret_answer(sender, delivery, answer, object, &result);
     json_decref(object);
     if (!goes_on)
-        finish_delivery(delivery, &outcome);
+        finish_delivery(delivery, &result);
 }
 
 /* --- HTTP requests --- */
@@ -239,12 +239,12 @@ static void add_signature_header(struct delivery *delivery, const char *key)
 }
 
 /* Tells the owner that the receiver might have the message from now on. */
-static void on_message_leaves(void *owner, void *subject)
+static void on_sending_started(void *owner, void *subject)
 {
-    const struct carrier *carrier = owner;
+    const struct sender *sender = owner;
     const struct delivery *delivery = subject;
-    if (carrier->config.leaves)
-        carrier->config.leaves(carrier->config.owner, delivery->shape);
+    if (sender->config.leaves)
+        sender->config.leaves(sender->config.owner, delivery->type);
 }
 
 /* Sets the delivery's URL and credentials. For Matrix it appends the message's id, by which the
@@ -256,48 +256,50 @@ static void set_request_url(struct delivery *delivery, const struct receiver *re
     delivery->url = malloc(room);
     assert(delivery->url);
     snprintf(delivery->url, room, "%s%s%s", receiver->url,
-             delivery->shape == SHAPE_MATRIX ? "/" : "", delivery->shape == SHAPE_MATRIX ? id : "");
+             delivery->type == RECEIVER_MATRIX ? "/" : "",
+             delivery->type == RECEIVER_MATRIX ? id : "");
     delivery->address = (struct rpc_url){
         .text = delivery->url, .user = receiver->user, .password = receiver->password};
 }
 
 /* Builds the body, URL and authentication header for the receiver's service, and sends the
  * request. */
-static void send_over_http(struct carrier *carrier, struct delivery *delivery,
+static void send_over_http(struct sender *sender, struct delivery *delivery,
                            const struct message *message)
 {
-    const struct receiver *receiver = &carrier->config.receivers->list[delivery->shape];
-    bool moved = delivery->shape == SHAPE_TELEGRAM && *carrier->chat;
-    delivery->body = message_body(message, delivery->shape, moved ? carrier->chat : receiver->to);
+    const struct receiver *receiver = &sender->config.receivers->list[delivery->type];
+    bool moved = delivery->type == RECEIVER_TELEGRAM && *sender->chat;
+    delivery->body =
+        message_format_body(message, delivery->type, moved ? sender->chat : receiver->to);
     set_request_url(delivery, receiver, message->id);
-    if (receiver->secret && delivery->shape == SHAPE_MATRIX)
+    if (receiver->secret && delivery->type == RECEIVER_MATRIX)
         snprintf(delivery->header, sizeof delivery->header, "Authorization: Bearer %s",
                  receiver->secret);
     else if (receiver->secret)
         add_signature_header(delivery, receiver->secret);
     delivery->headers[0] = *delivery->header ? delivery->header : NULL;
-    submit_request(carrier, delivery);
+    submit_request(sender, delivery);
 }
 
 /* Sends a delivery's prepared request, and creates the HTTP client first if there is none. */
-static void submit_request(struct carrier *carrier, struct delivery *delivery)
+static void submit_request(struct sender *sender, struct delivery *delivery)
 {
     const struct rpc_http_request request = {
         .url = &delivery->address,
-        .method = delivery->shape == SHAPE_MATRIX ? "PUT" : "POST",
+        .method = delivery->type == RECEIVER_MATRIX ? "PUT" : "POST",
         .body = delivery->body,
         .size = strlen(delivery->body),
         .headers = delivery->headers,
-        .leaves = on_message_leaves,
+        .leaves = on_sending_started,
     };
-    if (!carrier->http) {
-        const struct rpc_http_config config = {.ca_file = carrier->config.ca_file,
+    if (!sender->http) {
+        const struct rpc_http_config config = {.ca_file = sender->config.ca_file,
                                                .timeout_ms = TIMEOUT_MS,
-                                               .reply_max = CARRIER_REPLY_MAX,
-                                               .in_flight_max = SHAPE_COUNT};
-        carrier->http = rpc_http_create(carrier->config.loop, &config, on_http_answer, carrier);
+                                               .reply_max = SENDER_REPLY_MAX,
+                                               .in_flight_max = RECEIVER_TYPE_COUNT};
+        sender->http = rpc_http_create(sender->config.loop, &config, on_http_answer, sender);
     }
-    (void)rpc_http_send(carrier->http, &request, delivery);
+    (void)rpc_http_send(sender->http, &request, delivery);
 }
 
 /* --- the command --- */
@@ -307,7 +309,7 @@ static void submit_request(struct carrier *carrier, struct delivery *delivery)
 static void on_command_exited(void *owner, bool ok, const char *text)
 {
     struct delivery *delivery = owner;
-    struct carrier_answer answer = {.carried = ok ? CARRIED : CARRY_AGAIN};
+    struct sender_result answer = {.outcome = ok ? SENDER_DELIVERED : SENDER_RETRY};
     if (!ok)
         snprintf(answer.text, sizeof answer.text, "it %.100s%s%.150s", text,
                  *delivery->line ? ": " : "", delivery->line);
@@ -319,19 +321,19 @@ static void on_command_exited(void *owner, bool ok, const char *text)
  * or the program. */
 static void on_command_not_started(void *owner)
 {
-    struct carrier *carrier = owner;
-    struct delivery *delivery = &carrier->deliveries[SHAPE_COMMAND];
-    struct carrier_answer answer = {.carried = CARRY_AGAIN};
+    struct sender *sender = owner;
+    struct delivery *delivery = &sender->deliveries[RECEIVER_COMMAND];
+    struct sender_result answer = {.outcome = SENDER_RETRY};
     snprintf(answer.text, sizeof answer.text, "%.290s", delivery->line);
     finish_delivery(delivery, &answer);
 }
 
 /* Starts the notify command with the message in STAGGER_NEWS_* environment variables. */
-static void send_through_command(struct carrier *carrier, struct delivery *delivery,
+static void send_through_command(struct sender *sender, struct delivery *delivery,
                                  const struct message *message)
 {
-    char values[10][MESSAGE_TEXT_MAX + 2 * MESSAGE_WHO_MAX + 200], time[UTC_TEXT_MAX];
-    char line[MESSAGE_TEXT_MAX + 2 * MESSAGE_WHO_MAX + 100];
+    char values[10][MESSAGE_TEXT_MAX + 2 * MESSAGE_MONIKER_MAX + 200], time[UTC_TEXT_MAX];
+    char line[MESSAGE_TEXT_MAX + 2 * MESSAGE_MONIKER_MAX + 100];
     const char *const pairs[][2] = {
         {"KIND", message_kind_name(message->kind)},
         {"STATE", message->over ? "over" : "begins"},
@@ -342,7 +344,7 @@ static void send_through_command(struct carrier *carrier, struct delivery *deliv
         {"MONIKER", message->who},
         {"CHAIN", message->chain_id},
         {"TEXT", message->text},
-        {"LINE", message_line(message, line, sizeof line)},
+        {"LINE", message_format_line(message, line, sizeof line)},
     };
     char *environment[sizeof pairs / sizeof *pairs + 1] = {NULL};
     struct fault fault;
@@ -350,78 +352,79 @@ static void send_through_command(struct carrier *carrier, struct delivery *deliv
         snprintf(values[i], sizeof values[i], "STAGGER_NEWS_%s=%s", pairs[i][0], pairs[i][1]);
         environment[i] = values[i];
     }
-    char **words = settings_words(carrier->config.receivers->list[SHAPE_COMMAND].url, &fault);
-    const struct errand_config config = {.loop = carrier->config.loop,
+    char **words = settings_words(sender->config.receivers->list[RECEIVER_COMMAND].url, &fault);
+    const struct errand_config config = {.loop = sender->config.loop,
                                          .argv = words,
                                          .environment = environment,
                                          .timeout_ms = COMMAND_MS,
-                                         .output = carrier->config.output,
+                                         .output = sender->config.output,
                                          .as_agent = true,
                                          .owner = delivery,
                                          .last = delivery->line,
                                          .done = on_command_exited};
-    on_message_leaves(carrier, delivery);
+    on_sending_started(sender, delivery);
     delivery->errand = words ? errand_run(&config, &fault) : NULL;
     free(words);
     if (delivery->errand)
         return;
     text_fit(delivery->line, sizeof delivery->line, "%s", fault.text);
-    wake_set(carrier->failure_wake, 0);
+    wake_set(sender->failure_wake, 0);
 }
 
 /* --- the interface --- */
 
-void carrier_send(struct carrier *carrier, enum message_shape shape, const struct message *message)
+void sender_start_delivery(struct sender *sender, enum receiver_type type,
+                           const struct message *message)
 {
-    struct delivery *delivery = &carrier->deliveries[shape];
-    assert(!delivery->busy && carrier->config.receivers->list[shape].url);
+    struct delivery *delivery = &sender->deliveries[type];
+    assert(!delivery->busy && sender->config.receivers->list[type].url);
     delivery->busy = true;
-    if (shape == SHAPE_COMMAND)
-        send_through_command(carrier, delivery, message);
+    if (type == RECEIVER_COMMAND)
+        send_through_command(sender, delivery, message);
     else
-        send_over_http(carrier, delivery, message);
+        send_over_http(sender, delivery, message);
 }
 
-void carrier_rest(struct carrier *carrier)
+void sender_close_if_idle(struct sender *sender)
 {
-    if (carrier->http && are_all_idle(carrier))
-        rpc_http_destroy(&carrier->http);
+    if (sender->http && are_all_idle(sender))
+        rpc_http_destroy(&sender->http);
 }
 
-void carrier_wait(struct carrier *carrier, int64_t most_ms)
+void sender_wait_until_idle(struct sender *sender, int64_t most_ms)
 {
-    if (are_all_idle(carrier))
+    if (are_all_idle(sender))
         return;
-    int timer = zloop_timer(carrier->config.loop, (size_t)most_ms, 1, loop_end, NULL);
-    carrier->awaited = true;
-    (void)zloop_start(carrier->config.loop);
-    carrier->awaited = false;
-    zloop_timer_end(carrier->config.loop, timer);
+    int timer = zloop_timer(sender->config.loop, (size_t)most_ms, 1, loop_end, NULL);
+    sender->awaited = true;
+    (void)zloop_start(sender->config.loop);
+    sender->awaited = false;
+    zloop_timer_end(sender->config.loop, timer);
 }
 
-struct carrier *carrier_create(const struct carrier_config *config)
+struct sender *sender_create(const struct sender_config *config)
 {
-    struct carrier *carrier = calloc(1, sizeof *carrier);
-    assert(carrier);
-    carrier->config = *config;
-    carrier->failure_wake = wake_create(config->loop, on_command_not_started, carrier);
-    assert(carrier->failure_wake);
-    for (enum message_shape shape = 0; shape < SHAPE_COUNT; shape++)
-        carrier->deliveries[shape] = (struct delivery){.carrier = carrier, .shape = shape};
-    return carrier;
+    struct sender *sender = calloc(1, sizeof *sender);
+    assert(sender);
+    sender->config = *config;
+    sender->failure_wake = wake_create(config->loop, on_command_not_started, sender);
+    assert(sender->failure_wake);
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+        sender->deliveries[type] = (struct delivery){.sender = sender, .type = type};
+    return sender;
 }
 
-void carrier_destroy(struct carrier **carrier_pointer)
+void sender_destroy(struct sender **sender_pointer)
 {
-    struct carrier *carrier = *carrier_pointer;
-    if (!carrier)
+    struct sender *sender = *sender_pointer;
+    if (!sender)
         return;
-    rpc_http_destroy(&carrier->http);
-    for (int i = 0; i < SHAPE_COUNT; i++) {
-        errand_leave(&carrier->deliveries[i].errand);
-        clear_delivery(&carrier->deliveries[i]);
+    rpc_http_destroy(&sender->http);
+    for (int i = 0; i < RECEIVER_TYPE_COUNT; i++) {
+        errand_leave(&sender->deliveries[i].errand);
+        clear_delivery(&sender->deliveries[i]);
     }
-    wake_destroy(&carrier->failure_wake);
-    free(carrier);
-    *carrier_pointer = NULL;
+    wake_destroy(&sender->failure_wake);
+    free(sender);
+    *sender_pointer = NULL;
 }

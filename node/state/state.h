@@ -268,7 +268,7 @@ struct agent {
     struct agent_host *host; /* agent/host.h: requests to reboot this host */
     struct web *web;         /* NULL: no listener is configured */
     struct agent_page *page;
-    struct messages *messages;       /* notify/queue.h; NULL: no receiver is configured */
+    struct message_queue *messages;  /* notify/queue.h; NULL: no receiver is configured */
     struct concern_memory *concerns; /* status/concern.h */
 };
 

@@ -121,7 +121,7 @@ static struct advice explain_reason(const struct agent *agent, enum coord_reason
     if (reason == REASON_NOT_MEMBER && is_open &&
         (patience->who.found || patience->staked_elsewhere))
         return agent_outside_sentence(agent);
-    if ((reason == REASON_ALERT && alerts_sentence(agent->alerts, advice.text, FAULT_MAX)) ||
+    if ((reason == REASON_ALERT && alerts_explain_block(agent->alerts, advice.text, FAULT_MAX)) ||
         (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, advice.text, FAULT_MAX)) ||
         (reason == REASON_FUNDS && agent_funds_sentence(agent, &advice)) ||
         (reason == REASON_NO_YES_VOTE && agent_vote_sentence(agent, &advice)))

@@ -10,7 +10,7 @@
 struct concern *concern_add(struct concerns *all, enum message_kind kind, enum message_level level,
                             const char *about, int64_t since_ms, const char *format, ...)
 {
-    static const enum concern_whose whose[MESSAGE_KIND_COUNT] = {
+    static const enum concern_subject whose[MESSAGE_KIND_COUNT] = {
         [MESSAGE_VOTE] = CONCERN_UPGRADE,      [MESSAGE_UNREADY] = CONCERN_UPGRADE,
         [MESSAGE_FEW_READY] = CONCERN_UPGRADE, [MESSAGE_DIGEST] = CONCERN_UPGRADE,
         [MESSAGE_TRIAL] = CONCERN_UPGRADE,     [MESSAGE_VERDICT] = CONCERN_UPGRADE,

@@ -41,7 +41,7 @@ struct concern_memory {
 
 static bool is_same_concern(const struct known_concern *known, const struct concern *concern)
 {
-    return known->kind == concern->kind && message_case_same(known->about, concern->about);
+    return known->kind == concern->kind && message_is_same_case(known->about, concern->about);
 }
 
 static const struct known_concern *find_remembered_concern(const struct concern_memory *memory,
@@ -103,7 +103,7 @@ static bool is_upgrade_cancelled(const struct agent *agent, const struct known_c
 {
     const struct chain_facts *facts = agent_facts(agent);
     return known->due_ms > agent_now().ms && facts->plan_at.known &&
-           !(facts->next.present && message_case_same(known->about, facts->next.name));
+           !(facts->next.present && message_is_same_case(known->about, facts->next.name));
 }
 
 /* Puts the concern first in the list of ended ones, and drops the oldest. */
@@ -185,12 +185,12 @@ static bool parse_memory_entry(struct known_concern *known, const json_t *list, 
     int once = false;
     if (json_unpack(object, "{s:s, s:s, s:s}", "kind", &kind, "about", &about, "gist", &gist) !=
             0 ||
-        message_kind_of(kind) >= MESSAGE_TEST ||
+        message_parse_kind(kind) >= MESSAGE_TEST ||
         (ended ? json_unpack(object, "{s:I, s:I}", "ended_ms", &at_ms, "took_ms", &took_ms)
                : json_unpack(object, "{s:I, s:b}", "since_ms", &at_ms, "once", &once)) != 0)
         return false;
-    *known = (struct known_concern){.kind = message_kind_of(kind),
-                                    .level = message_level_of(in_text(object, "level")),
+    *known = (struct known_concern){.kind = message_parse_kind(kind),
+                                    .level = message_parse_level(in_text(object, "level")),
                                     .is_earlier = true,
                                     .once = once,
                                     .cancelled = in_bool(object, "cancelled"),
@@ -285,7 +285,7 @@ const char *concerns_end_of(void *owner, enum message_kind kind, const char *abo
     char stands[300];
     for (uint32_t i = 0; agent->concerns && i < CONCERNS_PAST; i++) {
         const struct known_concern *past = &agent->concerns->past[i];
-        if (past->kind == kind && message_case_same(past->about, about) &&
+        if (past->kind == kind && message_is_same_case(past->about, about) &&
             agent_now().ms - past->ended_ms < PAST_MS) {
             (void)describe_concern_end(past, text);
             concerns_stand(agent, stands, sizeof stands);
@@ -308,7 +308,7 @@ json_t *concerns_past_json(const struct agent *agent)
             json_array_append_new(
                 past, json_pack("{s:s, s:o, s:s, s:o}", "kind", message_kind_name(ended->kind),
                                 "ended", agent_time_json((struct instant){ended->ended_ms}),
-                                "headline", message_headline(&over), "text",
+                                "headline", message_get_headline(&over), "text",
                                 json_text(describe_concern_end(ended, text))));
     }
     return past;

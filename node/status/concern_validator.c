@@ -631,7 +631,7 @@ static void check_host_clock(const struct agent *agent, struct concerns *all)
  * funds. */
 static void check_minor_concerns(const struct agent *agent, struct concerns *all)
 {
-    const char *unseen = agent->web ? web_trouble(agent->web) : "";
+    const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
     struct advice funds;
     concern_known(all, MESSAGE_CARE, agent->turn.started && agent_node_answers(agent));
     if (agent->chain && !agent->life.rests) /* it is asked for nothing then */

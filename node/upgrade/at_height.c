@@ -228,7 +228,7 @@ static void gather_facts(struct agent *agent, bool ours)
     facts->skipped =
         facts->asked.height > 0 && halted_is_skipped(agent->settings, facts->asked.height);
     facts->off = is_upgrade_info_withdrawn(agent);
-    facts->there = facts->asked.height > 0 && ready_to_switch(tree, facts->asked.name);
+    facts->there = facts->asked.height > 0 && ready_is_binary_installed(tree, facts->asked.name);
     remember_early_upgrade_info(alone);
     check_halt_settings(agent, ours);
     recover_upgrade_info_from_log(agent);
@@ -251,7 +251,7 @@ static void gather_facts(struct agent *agent, bool ours)
         else
             alone->plan = facts->by_hand ? facts->asked : facts->planned;
     }
-    facts->there = alone->plan.height > 0 && ready_to_switch(tree, alone->plan.name);
+    facts->there = alone->plan.height > 0 && ready_is_binary_installed(tree, alone->plan.name);
     if (facts->asked.height > 0 || agent->node.halted || alone->fresh.plan.height > 0 ||
         (facts->planned.height > 0 && facts->head + 1 >= facts->planned.height))
         node_request_heights(agent);
@@ -290,7 +290,7 @@ static void start_node_step(struct agent *agent, enum coord_step_kind kind)
     const struct height_plan *plan = &agent->upgrade->alone.machine.plan;
     const struct node_step next = {.kind = kind,
                                    .version = plan->name,
-                                   .plain = ready_is_plain(agent->upgrade->program.ready)};
+                                   .plain = ready_lacks_preupgrade(agent->upgrade->program.ready)};
     if (agent->ways.node(agent, &next, &fault))
         return;
     agent_say(agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", plan->name, fault.text);
@@ -482,13 +482,13 @@ enum ready_state alone_ready(const struct agent *agent, const char **text)
 {
     const struct upgrade_alone *alone = &agent->upgrade->alone;
     const struct ready *ready = agent->upgrade->program.ready;
-    bool hindered = *alone->hindrance.text && ready_state(ready) == READY_THERE;
+    bool hindered = *alone->hindrance.text && ready_get_state(ready) == READY_OK;
     if (alone->fresh.plan.height > 0 && alone->plan.height == alone->fresh.plan.height) {
         *text = "it is installed, and this validator has not signed with it yet";
-        return READY_THERE;
+        return READY_OK;
     }
-    *text = hindered ? alone->hindrance.text : ready_text(ready);
-    return hindered ? READY_UNFIT : ready_state(ready);
+    *text = hindered ? alone->hindrance.text : ready_get_text(ready);
+    return hindered ? READY_UNFIT : ready_get_state(ready);
 }
 
 static const char *describe_current_step(const struct upgrade_alone *alone)
@@ -544,7 +544,7 @@ bool alone_sentence(const struct agent *agent, char *text, size_t size)
     else if (!works && plan->height == alone->fresh.plan.height)
         snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
                  program);
-    else if (stands && !works && ready_state(agent->upgrade->program.ready) == READY_ABSENT)
+    else if (stands && !works && ready_get_state(agent->upgrade->program.ready) == READY_ABSENT)
         snprintf(
             text, size,
             "the node has halted at height %" PRIu64 " for upgrade %.60s: it cannot continue "

@@ -342,7 +342,7 @@ static void check_node_home(struct halt *halt)
 static void report_if_prepared(struct halt *halt)
 {
     if (halt->core.memory.state == LADDER_PREPARING && !*halt->hindrance &&
-        ready_state(halt->program->ready) == READY_THERE)
+        ready_get_state(halt->program->ready) == READY_OK)
         dispatch_event(halt, (struct ladder_event){.kind = LADDER_PREPARED, .ok = true});
 }
 

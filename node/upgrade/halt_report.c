@@ -141,7 +141,7 @@ static bool get_voter_binary_digest(const struct halt *halt, uint32_t who,
     static const uint8_t none[STATEMENT_PROGRAM_SIZE];
     struct record record;
     struct statement statement;
-    const uint8_t *own = ready_digest(halt->program->ready);
+    const uint8_t *own = ready_get_digest(halt->program->ready);
     if (who == halt->voices.self) {
         memcpy(digest, own ? own : none, STATEMENT_PROGRAM_SIZE);
         return own;
@@ -209,7 +209,7 @@ static json_t *list_voter_binaries(const struct halt *halt)
         if (json_array_size(program->validators) < LISTED_MAX)
             (void)json_array_append_new(program->validators, build_voter_json(halt, i));
     }
-    return list_binaries_by_power(&programs, ready_digest(halt->program->ready));
+    return list_binaries_by_power(&programs, ready_get_digest(halt->program->ready));
 }
 
 /* --- this agent's record, and its status --- */
@@ -226,15 +226,15 @@ static bool is_restored_but_not_started(const struct halt *halt)
 static const char *describe_missing_needs(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    enum ready_state program = ready_state(halt->program->ready);
+    enum ready_state program = ready_get_state(halt->program->ready);
     bool absent = program == READY_ABSENT || program == READY_UNFIT;
     if (!halt_is_planned(halt))
         return absent && m->attempt == 0 && m->state < LADDER_AGREEING
-                   ? ready_text(halt->program->ready)
+                   ? ready_get_text(halt->program->ready)
                    : "";
     if (*halt->hindrance)
         return halt->hindrance;
-    return program != READY_THERE ? ready_text(halt->program->ready) : "";
+    return program != READY_OK ? ready_get_text(halt->program->ready) : "";
 }
 
 bool halt_is_ready(const struct halt *halt)
@@ -248,10 +248,10 @@ static struct statement build_own_statement(const struct halt *halt)
 {
     const struct upgrade_program *program = halt->program;
     struct statement statement = statement_of(&halt->core);
-    enum ready_state state = ready_state(halt->program->ready);
-    const uint8_t *digest = ready_digest(halt->program->ready);
+    enum ready_state state = ready_get_state(halt->program->ready);
+    const uint8_t *digest = ready_get_digest(halt->program->ready);
     unsigned missing = state == READY_UNFIT ? STATEMENT_UNFIT : STATEMENT_NO_PROGRAM;
-    if (state == READY_THERE || state == READY_UNTRIED)
+    if (state == READY_OK || state == READY_UNTRIED)
         missing = 0;
     missing |= (*program->source.checksum ? 0U : STATEMENT_UNVERIFIED) |
                (program->undecided ? STATEMENT_UNDECIDED : 0U);
@@ -328,7 +328,7 @@ void halt_sentence(const struct halt *halt, char *text, size_t size)
     char when[TURNS_TIME_MAX], network[160] = "", trial[100] = "", waiting[300] = "";
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
     const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
-                                                    : ready_text(halt->program->ready);
+                                                    : ready_get_text(halt->program->ready);
     const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
     if (find_wait(halt, &wait))
         ladder_sentence(&wait.say, waiting, sizeof waiting);
@@ -428,7 +428,7 @@ static json_t *build_readiness_json(const struct halt *halt)
     const struct query_plan *plan =
         halt_is_planned(halt) ? plan_next(halt->agent, WAY_TOGETHER) : NULL;
     const struct upgrade_program *program = halt->program;
-    const uint8_t *digest = ready_digest(halt->program->ready);
+    const uint8_t *digest = ready_get_digest(halt->program->ready);
     return json_pack(
         "{s:b, s:o, s:o, s:b, s:o, s:o, s:I, s:o, s:o}", "remote_signer", halt->remote, "needs",
         json_some(describe_missing_needs(halt)), "sha256",
@@ -459,7 +459,7 @@ static json_t *build_full_json(const struct halt *halt)
     char text[UPGRADE_TEXT_MAX];
     halt_sentence(halt, text, sizeof text);
     json_t *object =
-        build_state_json(halt, &halt->core.memory, ready_state(halt->program->ready), text);
+        build_state_json(halt, &halt->core.memory, ready_get_state(halt->program->ready), text);
     return told_merge_json(told_merge_json(told_merge_json(object, build_attempt_json(halt)),
                                            build_readiness_json(halt)),
                            build_deadline_json(halt));

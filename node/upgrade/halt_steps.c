@@ -124,9 +124,9 @@ static void get_previous_version(const struct halt *halt, char before[RUNTIME_TA
 static bool find_new_binary(const struct halt *halt, struct runtime_beside *program,
                             struct fault *fault)
 {
-    enum ready_state state = ready_state(halt->program->ready);
+    enum ready_state state = ready_get_state(halt->program->ready);
     if (state == READY_ABSENT || state == READY_FETCHING)
-        return fault_set(fault, "%s", ready_text(halt->program->ready));
+        return fault_set(fault, "%s", ready_get_text(halt->program->ready));
     return runtime_beside(halt->agent->runtime, halt->kept.name, program, fault);
 }
 

@@ -41,7 +41,7 @@ bool next_open(struct agent *agent, struct fault *fault)
                                         .settings = settings,
                                         .tree = found ? &program->tree : NULL,
                                         .asks = timed,
-                                        .beside = in_tree ? NULL : on_command_needed,
+                                        .driver_command = in_tree ? NULL : on_command_needed,
                                         .download = agent->upgrade->timed,
                                         .owner = agent,
                                         .changed = on_readiness_changed};
@@ -53,12 +53,12 @@ void next_read_plan(struct agent *agent, const struct query_plan *plan)
 {
     struct upgrade_program *program = &agent->upgrade->program;
     struct fault fault = {""};
-    bool named = resource_find(plan, agent->settings, &program->source, &fault);
+    bool named = resource_find_binary(plan, agent->settings, &program->source, &fault);
     beside_upgrade(agent->settings, plan->name, program->image, sizeof program->image);
     text_fit(program->trouble, sizeof program->trouble, "%s", named ? "" : fault.text);
-    resource_list(plan, agent->settings, RESOURCE_SERVICE, program->services);
+    resource_list_ids(plan, agent->settings, RESOURCE_SERVICE, program->services);
     program->undecided =
-        *resource_list(plan, agent->settings, RESOURCE_UNKNOWN, fault.text) != '\0';
+        *resource_list_ids(plan, agent->settings, RESOURCE_UNKNOWN, fault.text) != '\0';
     program->unneeded = plan_spares_node(agent, plan);
 }
 
@@ -81,6 +81,6 @@ void next_prepare_binary(struct agent *agent, const char *name, const char *info
     program->name = name;
     const struct fetch_source source =
         info ? (struct fetch_source){.info = info, .checksum = "", .trouble = ""}
-             : resource_source(&program->source, program->trouble);
-    ready_look(program->ready, name, &source, is_confirmed(agent, name, info));
+             : resource_to_fetch_source(&program->source, program->trouble);
+    ready_poll_binary(program->ready, name, &source, is_confirmed(agent, name, info));
 }

@@ -28,8 +28,8 @@ bool plan_spares_node(const struct agent *agent, const struct query_plan *plan)
 {
     char text[FAULT_MAX];
     return plan->resource_count > 0 &&
-           !*resource_list(plan, agent->settings, RESOURCE_PROGRAM, text) &&
-           !*resource_list(plan, agent->settings, RESOURCE_UNKNOWN, text);
+           !*resource_list_ids(plan, agent->settings, RESOURCE_PROGRAM, text) &&
+           !*resource_list_ids(plan, agent->settings, RESOURCE_UNKNOWN, text);
 }
 
 void plan_id(const struct query_plan *plan, uint8_t id[HASH_SIZE])

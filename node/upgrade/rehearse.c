@@ -66,7 +66,7 @@ void rehearse_if_due(struct halt *halt)
 {
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
     const struct ladder_memory *m = &halt->core.memory;
-    const uint8_t *program = ready_digest(halt->program->ready);
+    const uint8_t *program = ready_get_digest(halt->program->ready);
     bool forks = m->plan.kind == LADDER_FORK || m->plan.kind == LADDER_FORK_ID;
     if (m->state != LADDER_READY) {
         if (rehearsal->errand && !rehearsal->interrupted)

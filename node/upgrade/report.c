@@ -54,7 +54,7 @@ static json_t *build_rolling_json(const struct agent *agent)
     if (services_fetches(agent->node.services))
         binary = READY_FETCHING;
     else if (rolling_needs_binary(agent))
-        binary = ready_state(agent->upgrade->program.ready);
+        binary = ready_get_state(agent->upgrade->program.ready);
     return told_merge_json(told_build_common_json(rolling->name, json_null(), binary, false, text),
                            json_pack("{s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "time", when,
                                      "left_ms",
@@ -91,8 +91,8 @@ static json_t *build_settled_json(const struct agent *agent)
     else
         return NULL;
     return told_merge_json(told_build_common_json(plan->name, json_null(),
-                                                  ready_state(agent->upgrade->program.ready), false,
-                                                  text),
+                                                  ready_get_state(agent->upgrade->program.ready),
+                                                  false, text),
                            json_pack("{s:s, s:s, s:n}", "kind", "rolling", "time", when, "needs"));
 }
 
@@ -110,12 +110,12 @@ static json_t *build_proposed_json(const struct agent *agent)
             plan = &facts->ballots[i].plan;
     if (!plan || !runtime_driver(agent->settings)->starts)
         return NULL;
-    bool good = resource_find(plan, agent->settings, &program, &fault);
+    bool good = resource_find_binary(plan, agent->settings, &program, &fault);
     json_t *beside = beside_json(agent, plan);
     turns_time(chain_upgrade_time(plan), when);
     snprintf(text, sizeof text, "upgrade %.60s is being voted on, for %s: %s%.400s", plan->name,
              when, good ? "its binary will be downloaded from " : "",
-             good ? info_show_url(program.url).text : fault.text);
+             good ? plan_info_redact_url(program.url).text : fault.text);
     return told_merge_json(
         told_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
         json_pack("{s:s, s:s, s:o, s:o}", "kind", "proposed", "time", when, "needs",
@@ -140,8 +140,8 @@ static json_t *build_upgrade_json(const struct agent *agent)
     if (proposed)
         return proposed;
     if (reopen_sentence(&agent->upgrade->halt, text, sizeof text))
-        return told_build_common_json(runtime_version(agent->runtime), json_null(), READY_THERE,
-                                      false, text);
+        return told_build_common_json(runtime_version(agent->runtime), json_null(), READY_OK, false,
+                                      text);
     if (!alone_sentence(agent, text, sizeof text))
         return json_null();
     return told_build_common_json(plan->name, json_number(plan->height),
@@ -151,7 +151,7 @@ static json_t *build_upgrade_json(const struct agent *agent)
 static bool lacks_binary(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    enum ready_state state = ready_state(upgrade->program.ready);
+    enum ready_state state = ready_get_state(upgrade->program.ready);
     bool has_failed =
         alone_fails(agent) && upgrade->alone.plan.height == upgrade->alone.fresh.plan.height;
     return has_failed || state == READY_ABSENT || state == READY_UNFIT;

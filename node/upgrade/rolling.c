@@ -153,12 +153,12 @@ bool rolling_ready(const struct agent *agent, const char **needs)
     const char *beside = services_trouble(agent->node.services), *room = agent->upgrade->room.text;
     bool fetched = driver->takes_image && !program->unneeded && !rolling_needs_binary(agent);
     bool there =
-        !rolling_needs_binary(agent) || ready_state(agent->upgrade->program.ready) == READY_THERE;
+        !rolling_needs_binary(agent) || ready_get_state(agent->upgrade->program.ready) == READY_OK;
     bool installs = fetched ? !*program->trouble && *program->source.url : driver->starts;
     if (*beside)
         *needs = beside;
     else if (!there)
-        *needs = ready_text(agent->upgrade->program.ready);
+        *needs = ready_get_text(agent->upgrade->program.ready);
     else if (*room)
         *needs = room;
     else if (installs)

@@ -64,7 +64,8 @@ static bool needs_host_reboot(const struct agent *agent, const struct query_plan
 bool beside_has_work(const struct agent *agent, const struct query_plan *plan)
 {
     struct services_plan found;
-    resource_beside(plan, &chain_facts(agent->chain)->current, agent->settings, &found);
+    resource_list_managed_services(plan, &chain_facts(agent->chain)->current, agent->settings,
+                                   &found);
     return found.count > 0 ||
            (needs_host_reboot(agent, plan) && services_may_boot(agent->settings));
 }
@@ -80,7 +81,8 @@ void beside_look(struct agent *agent)
         agent->life.rests)
         return;
     if (plan) {
-        resource_beside(plan, &chain_facts(agent->chain)->current, agent->settings, &found);
+        resource_list_managed_services(plan, &chain_facts(agent->chain)->current, agent->settings,
+                                       &found);
         found.name = plan->name;
         if (turns)
             found.target = rolling_target(agent);
@@ -104,7 +106,8 @@ static json_t *list_proposed_services(const struct agent *agent, const struct qu
 {
     struct services_plan found;
     json_t *list = json_array();
-    resource_beside(plan, &chain_facts(agent->chain)->current, agent->settings, &found);
+    resource_list_managed_services(plan, &chain_facts(agent->chain)->current, agent->settings,
+                                   &found);
     for (uint32_t i = 0; i < found.count; i++) {
         const struct service *service = &found.list[i];
         struct fault fault = {""};

@@ -19,8 +19,8 @@ static void prepare_next_binary(struct agent *agent)
     bool late = halt->core.memory.state > LADDER_READY &&
                 halt->core.memory.state != LADDER_PROVEN && halt_attempt(halt).new_program;
     if (late) {
-        ready_hurry(program->ready);
-        if (ready_state(program->ready) == READY_THERE)
+        ready_retry_download_soon(program->ready);
+        if (ready_get_state(program->ready) == READY_OK)
             return;
     }
     if (late || halt_is_planned(halt))
@@ -81,7 +81,7 @@ static bool confirm_upgrade(struct agent *agent, struct fault *fault)
     if (!confirmed_save_plan(agent, fault) ||
         !(rolls ? rolling_go(agent, fault) : halt_go(&agent->upgrade->halt, fault)))
         return false;
-    if (ready_state(upgrade->program.ready) == READY_UNTRIED)
+    if (ready_get_state(upgrade->program.ready) == READY_UNTRIED)
         prepare_next_binary(agent);
     agent_say(agent, LEVEL_INFO, "upgrade %.60s: the operator confirms it",
               rolls ? upgrade->rolling.name : upgrade->halt.kept.name);

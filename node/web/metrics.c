@@ -49,7 +49,7 @@ struct metrics *metrics_begin(const char *accept)
     return metrics;
 }
 
-const char *metrics_type(const struct metrics *metrics)
+const char *metrics_get_content_type(const struct metrics *metrics)
 {
     return metrics->open ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
                          : "text/plain; version=0.0.4; charset=utf-8";
@@ -76,8 +76,8 @@ static const char *get_name_suffix(enum metric_type type)
     return type == METRIC_INFO ? "_info" : "";
 }
 
-void metrics_family(struct metrics *metrics, const char *name, enum metric_type type,
-                    const char *help)
+void metrics_begin_family(struct metrics *metrics, const char *name, enum metric_type type,
+                          const char *help)
 {
     static const char *const open[] = {"gauge", "counter", "info"};
     static const char *const plain[] = {"gauge", "counter", "gauge"};
@@ -109,7 +109,8 @@ static void write_sample_name(struct metrics *metrics)
     fprintf(metrics->out, "%s%s", metrics->name, get_name_suffix(metrics->type));
 }
 
-void metrics_number(struct metrics *metrics, const char *label, const char *value, int64_t number)
+void metrics_write_sample(struct metrics *metrics, const char *label, const char *value,
+                          int64_t number)
 {
     write_sample_name(metrics);
     if (label)
@@ -117,14 +118,15 @@ void metrics_number(struct metrics *metrics, const char *label, const char *valu
     fprintf(metrics->out, " %" PRId64 "\n", number);
 }
 
-void metrics_ms(struct metrics *metrics, int64_t ms)
+void metrics_write_duration(struct metrics *metrics, int64_t ms)
 {
     write_sample_name(metrics);
     fprintf(metrics->out, " %" PRId64 ".%03d\n", ms / THOUSAND, (int)(ms % THOUSAND));
 }
 
-void metrics_gauge(struct metrics *metrics, const char *name, const char *help, int64_t number)
+void metrics_write_gauge(struct metrics *metrics, const char *name, const char *help,
+                         int64_t number)
 {
-    metrics_family(metrics, name, METRIC_GAUGE, help);
-    metrics_number(metrics, NULL, NULL, number);
+    metrics_begin_family(metrics, name, METRIC_GAUGE, help);
+    metrics_write_sample(metrics, NULL, NULL, number);
 }

@@ -13,7 +13,7 @@
 
 struct page {
     struct web *web;
-    struct board *board;
+    struct page_state *page_state;
     page_opened *opened;
     void *owner;
     char *text;
@@ -59,13 +59,13 @@ static void on_events_requested(void *owner, struct web_exchange *exchange)
 {
     const struct page *page = owner;
     page->opened(page->owner);
-    web_stream(exchange, page->board);
+    web_answer_stream(exchange, page->page_state);
 }
 
-void page_show(struct page *page, json_t *state, json_t *once)
+void page_publish_state(struct page *page, json_t *state, json_t *once)
 {
-    if (board_show(page->board, state, once))
-        web_wake(page->web);
+    if (page_state_publish(page->page_state, state, once))
+        web_wake_streams(page->web);
 }
 
 struct page *page_create(struct web *web, page_opened *opened, void *owner)
@@ -74,7 +74,7 @@ struct page *page_create(struct web *web, page_opened *opened, void *owner)
     struct page *page = malloc(sizeof *page);
     assert(page);
     *page = (struct page){.web = web,
-                          .board = board_create(),
+                          .page_state = page_state_create(),
                           .opened = opened,
                           .owner = owner,
                           .text = join_page_lines()};
@@ -85,8 +85,8 @@ struct page *page_create(struct web *web, page_opened *opened, void *owner)
         "default-src 'none'; script-src 'sha256-%s'; style-src 'sha256-%s'; connect-src 'self'; "
         "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
         script, style);
-    web_add(web, &(struct web_route){"/", WEB_GET, on_page_requested, page});
-    web_add(web, &(struct web_route){"/events", WEB_GET, on_events_requested, page});
+    web_add_route(web, &(struct web_route){"/", WEB_GET, on_page_requested, page});
+    web_add_route(web, &(struct web_route){"/events", WEB_GET, on_events_requested, page});
     return page;
 }
 
@@ -94,7 +94,7 @@ void page_destroy(struct page **slot)
 {
     if (!*slot)
         return;
-    board_destroy(&(*slot)->board);
+    page_state_destroy(&(*slot)->page_state);
     free((*slot)->text);
     free(*slot);
     *slot = NULL;

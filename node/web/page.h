@@ -3,7 +3,7 @@
  *
  *     GET /         the file, from memory. Its Content-Security-Policy allows this one script and this one style, by their
  *                   hashes, and connections to this listener only
- *     GET /events   the board (page_state.h) as server-sent events
+ *     GET /events   the page's state (page_state.h) as server-sent events
  *
  * The page is the same for an agent and for `stagger watch`. node/agent/page.c describes the
  * state. */
@@ -24,7 +24,8 @@ typedef void page_opened(void *owner);
 struct page *page_create(struct web *web, page_opened *opened, void *owner);
 void page_destroy(struct page **page);
 
-/* Publishes a new state as board_show() does, and wakes the open streams if it has changed. */
-void page_show(struct page *page, json_t *state, json_t *once);
+/* Publishes a new state as page_state_publish() does, and wakes the open streams if it has
+ * changed. */
+void page_publish_state(struct page *page, json_t *state, json_t *once);
 
 #endif

@@ -6,29 +6,29 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct board {
+struct page_state {
     json_t *state, *once;
-    uint64_t version;                  /* from 1 on */
-    char *patches[BOARD_PATCHES_KEPT]; /* by version; events as they are sent */
+    uint64_t version;                       /* from 1 on */
+    char *patches[PAGE_STATE_PATCHES_KEPT]; /* by version; events as they are sent */
 };
 
-struct board *board_create(void)
+struct page_state *page_state_create(void)
 {
-    struct board *board = calloc(1, sizeof *board);
-    assert(board);
-    return board;
+    struct page_state *page_state = calloc(1, sizeof *page_state);
+    assert(page_state);
+    return page_state;
 }
 
-void board_destroy(struct board **slot)
+void page_state_destroy(struct page_state **slot)
 {
-    struct board *board = *slot;
-    if (!board)
+    struct page_state *page_state = *slot;
+    if (!page_state)
         return;
-    for (int i = 0; i < BOARD_PATCHES_KEPT; i++)
-        free(board->patches[i]);
-    json_decref(board->state);
-    json_decref(board->once);
-    free(board);
+    for (int i = 0; i < PAGE_STATE_PATCHES_KEPT; i++)
+        free(page_state->patches[i]);
+    json_decref(page_state->state);
+    json_decref(page_state->once);
+    free(page_state);
     *slot = NULL;
 }
 
@@ -73,47 +73,48 @@ static char *format_event(const char *head, json_t *object)
     return text;
 }
 
-bool board_show(struct board *board, json_t *state, json_t *once)
+bool page_state_publish(struct page_state *page_state, json_t *state, json_t *once)
 {
-    json_t *patch = make_merge_patch(board->state ? board->state : state, state);
-    bool changed = !board->state || json_object_size(patch) > 0;
-    json_decref(board->state);
-    board->state = state;
+    json_t *patch = make_merge_patch(page_state->state ? page_state->state : state, state);
+    bool changed = !page_state->state || json_object_size(patch) > 0;
+    json_decref(page_state->state);
+    page_state->state = state;
     if (once) {
-        json_decref(board->once);
-        board->once = once;
+        json_decref(page_state->once);
+        page_state->once = once;
     }
     if (!changed) {
         json_decref(patch);
         return false;
     }
-    board->version++;
-    char **place = &board->patches[board->version % BOARD_PATCHES_KEPT];
+    page_state->version++;
+    char **place = &page_state->patches[page_state->version % PAGE_STATE_PATCHES_KEPT];
     free(*place);
     *place = format_event("", patch);
     return true;
 }
 
 /* Returns the event that carries the full state, with the members that are sent only once. */
-static char *format_full_state(const struct board *board)
+static char *format_full_state(const struct page_state *page_state)
 {
-    json_t *all = json_copy(board->state);
-    if (board->once)
-        (void)json_object_update(all, board->once);
+    json_t *all = json_copy(page_state->state);
+    if (page_state->once)
+        (void)json_object_update(all, page_state->once);
     return format_event("event: whole\n", all);
 }
 
-char *board_source(const struct board *board, uint64_t *mark)
+char *page_state_next_event(const struct page_state *page_state, uint64_t *seen_version)
 {
-    if (*mark == board->version)
+    if (*seen_version == page_state->version)
         return NULL;
-    if (*mark > 0 && *mark < board->version && board->version - *mark <= BOARD_PATCHES_KEPT) {
-        const char *patch = board->patches[(*mark + 1) % BOARD_PATCHES_KEPT];
+    if (*seen_version > 0 && *seen_version < page_state->version &&
+        page_state->version - *seen_version <= PAGE_STATE_PATCHES_KEPT) {
+        const char *patch = page_state->patches[(*seen_version + 1) % PAGE_STATE_PATCHES_KEPT];
         if (patch) {
-            ++*mark;
+            ++*seen_version;
             return strdup(patch);
         }
     }
-    *mark = board->version;
-    return format_full_state(board);
+    *seen_version = page_state->version;
+    return format_full_state(page_state);
 }

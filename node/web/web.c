@@ -20,7 +20,7 @@
 #define BACKLOG 128
 #define ACCEPTED_PER_PASS 16
 #define PASSES_MAX 8 /* of the daemon, before the loop serves others */
-#define BEAT_MS 1000
+#define TICK_MS 1000
 #define CONNECTION_MEMORY ((size_t)64 << 10) /* bounds address and headers; touched when used */
 #define SPARE_CONNECTIONS 16                 /* those that are being closed */
 
@@ -43,7 +43,7 @@ static int on_daemon_ready(zloop_t *loop, zmq_pollitem_t *item, void *context)
     return 0;
 }
 
-void web_run_within(struct web *web, uint64_t ms)
+void web_schedule_daemon(struct web *web, uint64_t ms)
 {
     int64_t due_ms = zclock_mono() + (int64_t)ms;
     if (web->soon_ms > 0 && web->soon_ms <= due_ms)
@@ -64,7 +64,7 @@ static void run_daemon(struct web *web)
         if (ms > 0)
             break;
     }
-    web_run_within(web, ms);
+    web_schedule_daemon(web, ms);
 }
 
 /* --- clients --- */
@@ -83,7 +83,7 @@ void web_client_unlink(struct web *web, struct web_client *client)
     *(client->next ? &client->next->before : &web->last) = client->before;
 }
 
-struct web_client *web_client_of(struct MHD_Connection *connection)
+struct web_client *web_get_client(struct MHD_Connection *connection)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
@@ -126,7 +126,7 @@ static void evict_idlest_client(struct web *web)
 /* --- the listening socket --- */
 
 /* Accepts a bounded number of new connections and hands them to the daemon. If descriptors or
- * memory run out, it closes the listener until the next beat. */
+ * memory run out, it closes the listener until the next tick. */
 static int on_listener_ready(zloop_t *loop, zmq_pollitem_t *item, void *context)
 {
     struct web *web = context;
@@ -139,7 +139,7 @@ static int on_listener_ready(zloop_t *loop, zmq_pollitem_t *item, void *context)
                                          SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (descriptor < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
             text_fit(web->trouble, sizeof web->trouble, "%s", strerror(errno));
-            loop_close(web->loop, &web->listener); /* the next beat opens it again */
+            loop_close(web->loop, &web->listener); /* the next tick opens it again */
             return 0;
         }
         if (descriptor < 0)
@@ -173,15 +173,16 @@ static void open_listener(struct web *web)
         (void)close(descriptor);
 }
 
-/* Runs every second: opens the listener again if it is closed, and tends the streams. */
-static void on_beat(void *context)
+/* Runs every second: opens the listener again if it is closed, drops dead streams and sends
+ * keep-alives. */
+static void on_tick(void *context)
 {
     struct web *web = context;
-    wake_set(web->beat, BEAT_MS);
+    wake_set(web->tick, TICK_MS);
     if (web->listener < 0)
         open_listener(web);
     web->beats++;
-    web_tend_streams(web);
+    web_maintain_streams(web);
 }
 
 /* --- creation and destruction --- */
@@ -201,7 +202,7 @@ static bool start_daemon(struct web *web, struct fault *fault)
         web_on_request, web, MHD_OPTION_NOTIFY_COMPLETED, web_on_request_ended, web,
         MHD_OPTION_NOTIFY_CONNECTION, on_connection_changed, web, MHD_OPTION_CONNECTION_LIMIT,
         (unsigned)WEB_CLIENTS_MAX + SPARE_CONNECTIONS, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)WEB_PATIENCE_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_MEMORY,
+        (unsigned)WEB_IDLE_TIMEOUT_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_MEMORY,
         MHD_OPTION_END);
     if (!web->daemon)
         return fault_set(fault, "web.listen: out of memory, or of file descriptors (ulimit -n)");
@@ -222,12 +223,12 @@ struct web *web_create(zloop_t *loop, const struct settings *settings, struct fa
     web->loop = loop;
     web->listener = -1;
     if (!web_gate_open(&web->gate, settings, fault) ||
-        !wake_open(&web->beat, loop, on_beat, web, fault) ||
+        !wake_open(&web->tick, loop, on_tick, web, fault) ||
         !wake_open(&web->soon, loop, on_daemon_timer, web, fault) || !start_daemon(web, fault)) {
         web_destroy(&web);
         return NULL;
     }
-    wake_set(web->beat, BEAT_MS);
+    wake_set(web->tick, TICK_MS);
     open_listener(web);
     return web;
 }
@@ -238,10 +239,10 @@ void web_destroy(struct web **slot)
     if (!web)
         return;
     loop_close(web->loop, &web->listener);
-    wake_destroy(&web->beat);
+    wake_destroy(&web->tick);
     wake_destroy(&web->soon);
     for (struct web_stream *stream = web->streams; stream; stream = stream->next)
-        if (stream->asleep)
+        if (stream->suspended)
             MHD_resume_connection(stream->connection);
     if (web->daemon) {
         zloop_poller_end(web->loop, &web->poll);
@@ -252,13 +253,13 @@ void web_destroy(struct web **slot)
     *slot = NULL;
 }
 
-void web_add(struct web *web, const struct web_route *route)
+void web_add_route(struct web *web, const struct web_route *route)
 {
     assert(web->route_count < WEB_ROUTES_MAX);
     web->routes[web->route_count++] = *route;
 }
 
-const char *web_trouble(const struct web *web)
+const char *web_get_listen_error(const struct web *web)
 {
     return web->trouble;
 }

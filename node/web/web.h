@@ -7,25 +7,25 @@
  *
  *     static void on_lock(void *owner, struct web_exchange *exchange)
  *     {
- *         if (!web_header(exchange, "fleet-lock-protocol")) ...
+ *         if (!web_get_header(exchange, "fleet-lock-protocol")) ...
  *         web_answer(exchange, 200, "application/json", strdup("{}"));
  *     }
- *     web_add(web, &(struct web_route){"/v1/pre-reboot", WEB_POST, on_lock, owner});
+ *     web_add_route(web, &(struct web_route){"/v1/pre-reboot", WEB_POST, on_lock, owner});
  *
- * A handler answers before it returns, or holds the request with web_hold(). GET includes HEAD. A
- * POST from a browser page, which gives its origin, is refused before it reaches a route: pages are
- * read-only.
+ * A handler answers before it returns, or holds the request with web_hold_request(). GET includes
+ * HEAD. A POST from a browser page, which gives its origin, is refused before it reaches a route:
+ * pages are read-only.
  *
- * A stream is pulled, never pushed: once the client has taken what was written, the board is asked
- * for what is new for it. So a slow client skips steps and costs no memory. web_wake() signals a
- * change.
+ * A stream is pulled, never pushed: once the client has taken what was written, the page state is
+ * asked for what is new for it. So a slow client skips steps and costs no memory.
+ * web_wake_streams() signals a change.
  *
  *   W1 nothing here blocks, and one pass of the loop serves a bounded share of what is ready.
  *   W2 at most WEB_CLIENTS_MAX connections: a new one replaces the one that has been idle longest. So
  *      hundreds of idle ones neither keep a probe out nor use up the agent's file descriptors.
  *   W3 a request is read to its end, and kept up to WEB_BODY_MAX bytes; a client that takes or sends nothing for
- *      WEB_PATIENCE_S is dropped.
- *   W4 a port that is in use is not fatal: it is tried again, and web_trouble() reports it.
+ *      WEB_IDLE_TIMEOUT_S is dropped.
+ *   W4 a port that is in use is not fatal: it is tried again, and web_get_listen_error() reports it.
  */
 #ifndef STAGGER_NODE_WEB_WEB_H
 #define STAGGER_NODE_WEB_WEB_H
@@ -39,7 +39,7 @@
 #define WEB_STREAMS_MAX 16
 #define WEB_HELD_MAX 8
 #define WEB_BODY_MAX ((size_t)16 << 10)
-#define WEB_PATIENCE_S 20
+#define WEB_IDLE_TIMEOUT_S 20
 #define WEB_ROUTES_MAX 16
 
 struct web;
@@ -66,17 +66,17 @@ struct web *web_create(zloop_t *loop, const struct settings *settings, struct fa
 void web_destroy(struct web **web); /* not from within a handler */
 
 /* Adds a route, which is copied. */
-void web_add(struct web *web, const struct web_route *route);
+void web_add_route(struct web *web, const struct web_route *route);
 /* Returns why the listener's port is not open, or "" if it is. */
-const char *web_trouble(const struct web *web);
+const char *web_get_listen_error(const struct web *web);
 
 /* --- for handlers --- */
 
 /* Returns the value of a request header, or NULL. */
-const char *web_header(const struct web_exchange *exchange, const char *name);
+const char *web_get_header(const struct web_exchange *exchange, const char *name);
 
 /* Returns the body of a POST, zero-terminated, and its *size. It is "" if there is none. */
-const char *web_body(const struct web_exchange *exchange, size_t *size);
+const char *web_get_body(const struct web_exchange *exchange, size_t *size);
 
 /* Returns whether the request comes from this host: over a loopback address, and not through a
  * proxy. */
@@ -92,22 +92,22 @@ void web_answer_line(struct web_exchange *exchange, unsigned status, const char 
 /* Postpones the answer: the handler is called again within seconds with the same request, until it
  * answers. Returns false if too many are held or the client has gone; the handler must then answer
  * now. */
-MUST_CHECK bool web_hold(struct web_exchange *exchange);
+MUST_CHECK bool web_hold_request(struct web_exchange *exchange);
 /* Returns the time since the request was first held, or 0 if it never was. */
-int64_t web_held_ms(const struct web_exchange *exchange);
+int64_t web_get_held_ms(const struct web_exchange *exchange);
 /* Returns whether the client of a held request has hung up. Any answer will then do. */
-bool web_gone(const struct web_exchange *exchange);
+bool web_has_client_hung_up(const struct web_exchange *exchange);
 
 /* Answers with an HTML page and its Content-Security-Policy. `page` is not copied, and must live as
  * long as the program. */
 void web_answer_page(struct web_exchange *exchange, const char *page, const char *policy);
 
-/* Answers with a stream of the board's changes as server-sent events, or with 503 if
- * WEB_STREAMS_MAX are open. The board must live as long as the listener. */
-void web_stream(struct web_exchange *exchange, const struct board *board);
+/* Answers with a stream of the page state's changes as server-sent events, or with 503 if
+ * WEB_STREAMS_MAX are open. The state must live as long as the listener. */
+void web_answer_stream(struct web_exchange *exchange, const struct page_state *page_state);
 /* Returns the number of open event streams. While it is 0, no page is open. */
-uint32_t web_streams(const struct web *web);
-/* Resumes all event streams, because a board has changed. */
-void web_wake(struct web *web);
+uint32_t web_count_streams(const struct web *web);
+/* Resumes all event streams, because a page's state has changed. */
+void web_wake_streams(struct web *web);
 
 #endif

@@ -9,7 +9,7 @@
 
 #define FLOOD_MIN ((uint64_t)16 << 20) /* a longer request is not read to its end */
 #define STREAM_BLOCK 4096
-#define KEEP_ALIVE_BEATS 15 /* between two keep-alives */
+#define KEEP_ALIVE_TICKS 15 /* between two keep-alives */
 
 static const char strict_policy[] = "default-src 'none'; frame-ancestors 'none'";
 
@@ -102,7 +102,7 @@ static ssize_t on_stream_writable(void *context, uint64_t at, char *into, size_t
     struct web_stream *stream = context;
     (void)at;
     if (!stream->text) {
-        stream->text = board_source(stream->board, &stream->mark);
+        stream->text = page_state_next_event(stream->page_state, &stream->seen_version);
         if (!stream->text && stream->beats)
             stream->text = strdup(keep_alive);
         stream->beats = false;
@@ -110,7 +110,7 @@ static ssize_t on_stream_writable(void *context, uint64_t at, char *into, size_t
         stream->sent = 0;
     }
     if (!stream->text) {
-        stream->asleep = true;
+        stream->suspended = true;
         MHD_suspend_connection(stream->connection);
         return 0;
     }
@@ -127,27 +127,27 @@ static ssize_t on_stream_writable(void *context, uint64_t at, char *into, size_t
 /* Resumes the stream's connection if it is suspended. */
 static void resume_stream(struct web_stream *stream)
 {
-    if (!stream->asleep)
+    if (!stream->suspended)
         return;
-    stream->asleep = false;
+    stream->suspended = false;
     MHD_resume_connection(stream->connection);
-    web_run_within(stream->web, 0);
+    web_schedule_daemon(stream->web, 0);
 }
 
-void web_wake(struct web *web)
+void web_wake_streams(struct web *web)
 {
     for (struct web_stream *stream = web->streams; stream; stream = stream->next)
-        if (stream->board)
+        if (stream->page_state)
             resume_stream(stream);
 }
 
 /* Returns the listener's counter for this kind of stream: event streams or held requests. */
 static uint32_t *get_stream_counter(const struct web_stream *stream)
 {
-    return stream->board ? &stream->web->stream_count : &stream->web->held_count;
+    return stream->page_state ? &stream->web->stream_count : &stream->web->held_count;
 }
 
-uint32_t web_streams(const struct web *web)
+uint32_t web_count_streams(const struct web *web)
 {
     return web->stream_count;
 }
@@ -172,11 +172,11 @@ static void drop_hung_up_streams(struct web *web)
     }
 }
 
-void web_tend_streams(struct web *web)
+void web_maintain_streams(struct web *web)
 {
     drop_hung_up_streams(web);
     for (struct web_stream *stream = web->streams; stream; stream = stream->next) {
-        stream->beats |= !stream->board || web->beats % KEEP_ALIVE_BEATS == 0;
+        stream->beats |= !stream->page_state || web->beats % KEEP_ALIVE_TICKS == 0;
         if (stream->beats)
             resume_stream(stream);
     }
@@ -196,13 +196,13 @@ static void destroy_stream(struct web_stream *stream)
     free(stream);
 }
 
-/* Turns the exchange into a stream modelled on `as`, whose client no new connection can displace.
- * Returns NULL if there are already `most` of that kind. */
+/* Turns the exchange into a long-lived stream, initialized from `as`, whose client no new
+ * connection can displace. Returns NULL if there are already `most` of that kind. */
 static struct web_stream *create_stream(struct web_exchange *exchange, const struct web_stream *as,
                                         uint32_t most)
 {
     struct web *web = exchange->web;
-    struct web_client *client = web_client_of(exchange->connection);
+    struct web_client *client = web_get_client(exchange->connection);
     if (*get_stream_counter(as) >= most)
         drop_hung_up_streams(web);
     struct web_stream *stream =
@@ -220,9 +220,9 @@ static struct web_stream *create_stream(struct web_exchange *exchange, const str
     return stream;
 }
 
-void web_stream(struct web_exchange *exchange, const struct board *board)
+void web_answer_stream(struct web_exchange *exchange, const struct page_state *page_state)
 {
-    const struct web_stream as = {.web = exchange->web, .board = board};
+    const struct web_stream as = {.web = exchange->web, .page_state = page_state};
     struct web_stream *stream = create_stream(exchange, &as, WEB_STREAMS_MAX);
     if (!stream) {
         web_answer_line(exchange, MHD_HTTP_SERVICE_UNAVAILABLE,
@@ -236,23 +236,23 @@ void web_stream(struct web_exchange *exchange, const struct board *board)
         add_header(exchange->response, "X-Accel-Buffering", "no"); /* nginx would keep it back */
 }
 
-bool web_hold(struct web_exchange *exchange)
+bool web_hold_request(struct web_exchange *exchange)
 {
     const struct web_stream as = {.web = exchange->web};
     if (exchange->stream ? exchange->stream->gone : !create_stream(exchange, &as, WEB_HELD_MAX))
         return false;
     exchange->handled = exchange->stream->beats = false;
-    exchange->stream->asleep = true;
+    exchange->stream->suspended = true;
     MHD_suspend_connection(exchange->connection);
     return true;
 }
 
-bool web_gone(const struct web_exchange *exchange)
+bool web_has_client_hung_up(const struct web_exchange *exchange)
 {
     return exchange->stream && exchange->stream->gone;
 }
 
-int64_t web_held_ms(const struct web_exchange *exchange)
+int64_t web_get_held_ms(const struct web_exchange *exchange)
 {
     return exchange->stream ? zclock_mono() - exchange->stream->since_ms + 1 : 0;
 }
@@ -315,12 +315,12 @@ bool web_is_local(const struct web_exchange *exchange)
     return address && web_gate_is_loopback(address) && !is_forwarded(exchange);
 }
 
-const char *web_header(const struct web_exchange *exchange, const char *name)
+const char *web_get_header(const struct web_exchange *exchange, const char *name)
 {
     return MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, name);
 }
 
-const char *web_body(const struct web_exchange *exchange, size_t *size)
+const char *web_get_body(const struct web_exchange *exchange, size_t *size)
 {
     *size = exchange->size;
     return exchange->body ? exchange->body : "";
@@ -351,24 +351,24 @@ static void mark_refused(struct web_exchange *exchange, unsigned status, const c
     }
 }
 
-/* Decides all that the headers allow: checks Host, token and origin, and finds the route. A failure
- * is stored as the exchange's refusal. */
+/* Checks a request's Host, token and origin, and finds its route. A failure is stored as the
+ * exchange's refusal. */
 static void authorize_and_route(struct web_exchange *exchange, const char *path, const char *method)
 {
     const struct web_gate *gate = &exchange->web->gate;
     bool posts = strcmp(method, MHD_HTTP_METHOD_POST) == 0, other_method = false;
     bool looks =
         strcmp(method, MHD_HTTP_METHOD_GET) == 0 || strcmp(method, MHD_HTTP_METHOD_HEAD) == 0;
-    if (!web_gate_allows_host(gate, web_header(exchange, MHD_HTTP_HEADER_HOST)))
+    if (!web_gate_allows_host(gate, web_get_header(exchange, MHD_HTTP_HEADER_HOST)))
         mark_refused(exchange, MHD_HTTP_FORBIDDEN,
                      "without a token, this page is shown only at a number or localhost: open "
                      "http://127.0.0.1:PORT/, or set web.token_file");
-    if (!web_gate_accepts_token(gate, web_header(exchange, MHD_HTTP_HEADER_AUTHORIZATION)))
+    if (!web_gate_accepts_token(gate, web_get_header(exchange, MHD_HTTP_HEADER_AUTHORIZATION)))
         mark_refused(
             exchange, MHD_HTTP_UNAUTHORIZED,
             "the token of web.token_file is missing or wrong: it is the password of any user, or "
             "\"Authorization: Bearer TOKEN\"");
-    if (posts && (web_header(exchange, "Origin") || web_header(exchange, "Sec-Fetch-Site")))
+    if (posts && (web_get_header(exchange, "Origin") || web_get_header(exchange, "Sec-Fetch-Site")))
         mark_refused(exchange, MHD_HTTP_FORBIDDEN,
                      "pages only show things: they accept no commands");
     if (looks || posts)
@@ -388,7 +388,7 @@ static struct web_exchange *create_exchange(struct web *web, struct MHD_Connecti
                                             const char *path, const char *method)
 {
     struct web_exchange *exchange = calloc(1, sizeof *exchange);
-    struct web_client *client = web_client_of(connection);
+    struct web_client *client = web_get_client(connection);
     if (!exchange || !client) {
         free(exchange);
         return NULL;
@@ -440,7 +440,7 @@ static enum MHD_Result dispatch_request(struct web_exchange *exchange)
  * their end, because a client that is still sending would miss the answer. */
 static bool announces_huge_body(const struct web_exchange *exchange)
 {
-    const char *length = web_header(exchange, MHD_HTTP_HEADER_CONTENT_LENGTH);
+    const char *length = web_get_header(exchange, MHD_HTTP_HEADER_CONTENT_LENGTH);
     return length && strtoull(length, NULL, 10) > FLOOD_MIN;
 }
 

@@ -60,14 +60,14 @@ struct web_stream {
     struct MHD_Connection *connection;
     struct web_client *client;
     struct web_stream *next;
-    const struct board *board; /* NULL: it is held */
-    uint64_t mark;             /* the version of the board that the client has */
+    const struct page_state *page_state; /* NULL: it is held */
+    uint64_t seen_version;               /* the version of the page state that the client has */
     int64_t since_ms;
     char *text; /* being written; owned */
     size_t size, sent;
-    bool asleep; /* the connection is suspended */
-    bool gone;   /* its client has hung up */
-    bool beats;  /* a keep-alive is due, so that no proxy closes the stream */
+    bool suspended; /* the connection is suspended */
+    bool gone;      /* its client has hung up */
+    bool beats;     /* a keep-alive is due, so that no proxy closes the stream */
 };
 
 struct web {
@@ -76,7 +76,7 @@ struct web {
     struct MHD_Daemon *daemon;
     zmq_pollitem_t poll; /* the daemon's epoll descriptor */
     int listener;        /* -1: it does not listen */
-    struct wake *beat, *soon;
+    struct wake *tick, *soon;
     int64_t soon_ms; /* zclock_mono() at which the daemon has something to do, 0: not yet known */
     uint32_t beats;
     char trouble[FAULT_MAX];
@@ -92,9 +92,9 @@ struct web {
 /* --- web.c --- */
 
 /* Makes sure that the HTTP daemon runs again within `ms`. */
-void web_run_within(struct web *web, uint64_t ms);
+void web_schedule_daemon(struct web *web, uint64_t ms);
 /* Returns the client that belongs to a connection, or NULL. */
-struct web_client *web_client_of(struct MHD_Connection *connection);
+struct web_client *web_get_client(struct MHD_Connection *connection);
 /* Appends a client to the list, as the most recently active one. */
 void web_client_link(struct web *web, struct web_client *client);
 /* Takes a client out of the list, so that no new connection can displace it. */
@@ -112,6 +112,6 @@ void web_on_request_ended(void *context, struct MHD_Connection *connection, void
                           enum MHD_RequestTerminationCode code);
 /* Drops the streams whose clients have gone, and wakes held requests and the streams that are due a
  * keep-alive. It runs once a second. */
-void web_tend_streams(struct web *web);
+void web_maintain_streams(struct web *web);
 
 #endif

@@ -1,10 +1,10 @@
-/* A stretch is a range of a real chain's past blocks: who was in the validator set, who signed, and
- * when.
+/* A block history is a range of a real chain's past blocks: who was in the validator set, who
+ * signed, and when.
  *
- *     headers, commits, sets, names, in any order --> stretch_settle() --> a mark for each validator and block
+ *     headers, commits, sets, names, in any order --> history_resolve_signers() --> a mark for each validator and block
  *
- * It is all that the code that reads blocks (node/stretch) and the code that shows them
- * (sim/stretch) share.
+ * It is all that the code that reads blocks (node/history) and the code that shows them
+ * (sim/history) share.
  *
  * Time. A header's time is when the previous block was voted for, so a chain that stops after block
  * 9 shows the gap between headers 10 and 11. The time at which a block was made, `made_ms`, is the
@@ -23,63 +23,63 @@
 
 #include "proto/block/header.h"
 
-#define STRETCH_BLOCKS_MAX 20000
-#define STRETCH_VALIDATORS_MAX 16384
-#define STRETCH_NAME_MAX 80
+#define BLOCK_HISTORY_MAX 20000
+#define BLOCK_HISTORY_VALIDATORS_MAX 16384
+#define BLOCK_HISTORY_NAME_MAX 80
 
-enum stretch_mark { STRETCH_OUT, STRETCH_MISSED, STRETCH_SIGNED, STRETCH_NIL };
+enum history_participation { HISTORY_NOT_IN_SET, HISTORY_MISSED, HISTORY_SIGNED, HISTORY_NIL };
 
-struct stretch_validator {
+struct history_validator {
     uint8_t address[ADDRESS_SIZE];
-    char name[STRETCH_NAME_MAX]; /* "": none is known */
-    int64_t power;               /* when it was last seen in a set */
+    char name[BLOCK_HISTORY_NAME_MAX]; /* "": none is known */
+    int64_t power;                     /* when it was last seen in a set */
 };
 
-struct stretch_vote {
+struct history_vote {
     uint8_t address[ADDRESS_SIZE];
     bool nil;
     int64_t time_ms;
 };
 
-struct stretch_block {
+struct history_block {
     int64_t height;
     bool has_header, has_commit;
     int64_t header_ms;
     uint8_t hash[HASH_SIZE], set_hash[HASH_SIZE];
     int32_t round;
-    struct stretch_vote *votes; /* of members that were not absent; owned, freed once settled */
+    struct history_vote *votes; /* of members that were not absent; owned, freed once settled */
     uint32_t vote_count, members;
     /* The fields below are set once the block is settled. */
-    uint8_t *marks; /* enum stretch_mark for each validator below mark_count; owned */
+    uint8_t *marks; /* enum history_participation for each validator below mark_count; owned */
     uint32_t mark_count, missed;
     int64_t made_ms, power, missed_power;
 };
 
-struct stretch_set {
+struct history_set {
     int64_t height;
     struct member *members; /* by address, ascending; owned */
-    uint32_t *numbers;      /* each member's index in stretch.validators; owned */
+    uint32_t *numbers;      /* each member's index in history.validators; owned */
     uint32_t count;
 };
 
-struct stretch {
+struct block_history {
     char chain_id[HEADER_CHAIN_ID_MAX];
     char kind[8];                 /* "kira", "dcl", "cosmos"; "": not known */
     uint64_t min_validators;      /* KIRA's property; 0: not known */
-    struct stretch_block *blocks; /* ascending, without a gap, once settled */
+    struct history_block *blocks; /* ascending, without a gap, once settled */
     uint32_t block_count, block_room, settled;
-    struct stretch_validator *validators; /* in order of first appearance */
+    struct history_validator *validators; /* in order of first appearance */
     uint32_t validator_count, validator_room;
-    struct stretch_set *sets;
+    struct history_set *sets;
     uint32_t set_count, set_room, set_now;
-    struct stretch_validator *names; /* all known names, even of validators in no set */
+    struct history_validator *names; /* all known names, even of validators in no set */
     uint32_t name_count, name_room;
     int64_t missing;       /* the height of a gap that stopped the settling; 0: none */
     char ended[FAULT_MAX]; /* why there are fewer blocks than requested; "": all are there */
 };
 
 /* Which blocks to read, and from where. */
-struct stretch_request {
+struct history_request {
     const char *source; /* the URL of a node, a file, or a folder of files */
     int64_t from, to;   /* heights; 0: as the source has it */
     int64_t most;       /* limit for a node if from and to are open; 0: the default */
@@ -87,32 +87,34 @@ struct stretch_request {
     void (*progress)(void *owner, uint64_t done, uint64_t total);
     void *owner;
 };
-typedef bool stretch_reader(const struct stretch_request *request, struct stretch *stretch,
+typedef bool history_reader(const struct history_request *request, struct block_history *history,
                             struct fault *fault);
 
-void stretch_destroy(struct stretch *stretch); /* a struct stretch starts as zeros */
+void history_destroy(struct block_history *history); /* a struct block_history starts as zeros */
 
 /* Each of these adds a copy of its argument. They return false with a fault for blocks of two
  * chains, or for too many blocks or validators. */
-MUST_CHECK bool stretch_take_header(struct stretch *stretch, const struct header *header,
-                                    struct fault *fault);
-MUST_CHECK bool stretch_take_commit(struct stretch *stretch, const struct commit *commit,
-                                    struct fault *fault);
-MUST_CHECK bool stretch_take_set(struct stretch *stretch, int64_t height,
-                                 const struct member *members, uint32_t count, struct fault *fault);
-void stretch_take_name(struct stretch *stretch, const uint8_t address[ADDRESS_SIZE],
-                       const char *name);
+MUST_CHECK bool history_add_header(struct block_history *history, const struct header *header,
+                                   struct fault *fault);
+MUST_CHECK bool history_add_commit(struct block_history *history, const struct commit *commit,
+                                   struct fault *fault);
+MUST_CHECK bool history_add_set(struct block_history *history, int64_t height,
+                                const struct member *members, uint32_t count, struct fault *fault);
+void history_add_name(struct block_history *history, const uint8_t address[ADDRESS_SIZE],
+                      const char *name);
 
-/* Works out who signed each block that was added since the last call. Drops a block at either
- * end that lacks its header or commit. Returns false if the caller must first add the validator
- * set of height *lacks, or, with *lacks 0, with a fault. */
-MUST_CHECK bool stretch_settle(struct stretch *stretch, int64_t *lacks, struct fault *fault);
+/* Works out who signed each block that was added since the last call, which settles it. Drops a
+ * block at either end that lacks its header or commit. Returns false if the caller must first add
+ * the validator set of height *lacks, or, with *lacks 0, with a fault. */
+MUST_CHECK bool history_resolve_signers(struct block_history *history, int64_t *lacks,
+                                        struct fault *fault);
 
-/* Drops the blocks that are not settled. */
-void stretch_cut(struct stretch *stretch);
+/* Drops the blocks whose signers have not been resolved. */
+void history_drop_unresolved(struct block_history *history);
 
 /* Returns whether the validator with this index signed the block, voted nil, missed it or was
  * out of the set. */
-enum stretch_mark stretch_mark(const struct stretch_block *block, uint32_t validator);
+enum history_participation history_get_participation(const struct history_block *block,
+                                                     uint32_t validator);
 
 #endif

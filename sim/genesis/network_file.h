@@ -26,7 +26,7 @@ bool network_from_file(const char *path, struct genesis *genesis, char error[INP
 
 /* Reads a network like network_from_file(), but from the latest blocks of the node whose RPC is at
  * `url`. Also sets *block_ms to the mean block time. */
-bool network_from_node(const char *url, stretch_reader *read, struct genesis *genesis,
+bool network_from_node(const char *url, history_reader *read, struct genesis *genesis,
                        int64_t *block_ms, char error[INPUT_ERROR_MAX]);
 
 #endif

@@ -1,10 +1,10 @@
-/* `stagger sim --replay`: shows a range of a real chain's blocks (a stretch) like a simulated run,
+/* `stagger sim --replay`: shows a range of a real chain's blocks like a simulated run,
  * next to a simulation of the same restarts with agents.
  *
- *     stretch_reader --> struct stretch --> analyse.c   finds who was down when, and any halt
- *                                       --> simulate.c   simulates the same network with agents
- *                                       --> report.c   writes the trace and the list of absences
- *                                       --> run.c    runs these, and writes table, rows and page
+ *     history_reader --> block_history --> analyse.c   finds who was down when, and any halt
+ *                                      --> simulate.c  simulates the same network with agents
+ *                                      --> report.c    writes the trace and the list of absences
+ *                                      --> run.c       runs these, and writes table, rows and page
  *
  * The terms:
  *
@@ -25,12 +25,12 @@
 
 struct replay {
     const struct sim_config *config;
-    stretch_reader *read;
+    history_reader *read;
     const char *command;                       /* the command that repeats it */
     FILE *people, *save, *json, *trace, *html; /* NULL: not wanted; people: the text report */
 };
 
 /* Runs the whole replay and writes its outputs. Returns false with one line in `error`. */
-bool stretch_run(const struct replay *replay, char error[CONFIG_ERROR_MAX]);
+bool history_run_replay(const struct replay *replay, char error[CONFIG_ERROR_MAX]);
 
 #endif

@@ -5,7 +5,7 @@
 #include "sim/report/report.h"
 #include "sim/history/history.h"
 
-#define STRETCH_ROWS 3
+#define REPLAY_ROWS 3
 #define RESTART_LOST (-1)
 
 /* A period in which a validator did not sign, or was out of the set. */
@@ -35,34 +35,35 @@ struct simulated_run {
 };
 
 /* Returns the kind of chain that the blocks are from, or CHAIN_OPEN if that is not known. */
-enum chain_kind stretch_find_chain_kind(const struct stretch *stretch);
+enum chain_kind history_find_chain_kind(const struct block_history *history);
 
 /* Analyses the blocks: the block time, the halt, the absences and the restart times. Free the
- * analysis with stretch_clear_analysis(). */
-void stretch_analyse(const struct stretch *stretch, struct replay_analysis *analysis);
-void stretch_clear_analysis(struct replay_analysis *analysis);
+ * analysis with history_clear_analysis(). */
+void history_analyse_blocks(const struct block_history *history, struct replay_analysis *analysis);
+void history_clear_analysis(struct replay_analysis *analysis);
 
 /* Returns a chart point with the live, the required and the total amount: in members, or with
  * by_power in thousandths of the power. live_power is a fraction from 0 to 1. */
-struct report_point stretch_make_point(bool by_power, uint32_t members, uint32_t live,
-                                       double live_power);
+struct report_point history_make_chart_point(bool by_power, uint32_t members, uint32_t live,
+                                             double live_power);
 
 /* Returns the seconds by which the gaps between blocks exceed three times slow_ms, summed. */
-double stretch_sum_halted_s(const struct report_history *history, int64_t slow_ms);
+double history_sum_halted_s(const struct report_history *history, int64_t slow_ms);
 
 /* Simulates the same network with agents. If `together`, all stop at one block, as for an upgrade
  * at a height; otherwise they take turns. With restart_ms 0, each restart takes as long as it
  * really did. Returns NULL, or the reason why the network cannot be simulated. */
-const char *stretch_simulate(const struct stretch *stretch, const struct replay_analysis *analysis,
-                             bool together, int64_t restart_ms, uint64_t seed,
-                             struct simulated_run *played);
+const char *history_simulate_restarts(const struct block_history *history,
+                                      const struct replay_analysis *analysis, bool together,
+                                      int64_t restart_ms, uint64_t seed,
+                                      struct simulated_run *played);
 
 /* Writes the real blocks as a trace in the simulator's format. Returns false if writing fails. */
-bool stretch_write_trace(const struct stretch *stretch, const struct replay_analysis *analysis,
-                         FILE *out);
+bool history_write_trace(const struct block_history *history,
+                         const struct replay_analysis *analysis, FILE *out);
 
 /* Prints the halt, if there was one, and the longest absences. */
-void stretch_print_absences(FILE *out, const struct stretch *stretch,
+void history_print_absences(FILE *out, const struct block_history *history,
                             const struct replay_analysis *analysis);
 
 #endif

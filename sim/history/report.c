@@ -18,27 +18,29 @@
 /* --- the trace --- */
 
 /* Writes the chain and its validators to the trace. */
-static void write_trace_header(struct trace *trace, const struct stretch *stretch)
+static void write_trace_header(struct trace *trace, const struct block_history *history)
 {
-    trace_chain(trace, stretch_find_chain_kind(stretch), stretch->chain_id, NULL);
-    for (uint32_t v = 0; v < stretch->validator_count; v++) {
+    trace_chain(trace, history_find_chain_kind(history), history->chain_id, NULL);
+    for (uint32_t v = 0; v < history->validator_count; v++) {
         struct genesis_record record = {0};
-        memcpy(record.address, stretch->validators[v].address, ADDRESS_SIZE);
-        memcpy(record.moniker, stretch->validators[v].name, sizeof record.moniker);
-        trace_member(trace, v, &record, stretch_mark(&stretch->blocks[0], v) != STRETCH_OUT, false);
+        memcpy(record.address, history->validators[v].address, ADDRESS_SIZE);
+        memcpy(record.moniker, history->validators[v].name, sizeof record.moniker);
+        trace_member(trace, v, &record,
+                     history_get_participation(&history->blocks[0], v) != HISTORY_NOT_IN_SET,
+                     false);
     }
     trace_members_end(trace);
 }
 
 /* Writes blocks[i] and its changes of the validator set to the trace. Its missing signatures are
  * those of the previous block, whose commit it carries. `missing` is scratch space. */
-static void write_trace_block(struct trace *trace, const struct stretch *stretch, uint32_t i,
+static void write_trace_block(struct trace *trace, const struct block_history *history, uint32_t i,
                               uint32_t *missing)
 {
-    const struct stretch_block *b = &stretch->blocks[i];
+    const struct history_block *b = &history->blocks[i];
     uint32_t count = 0;
-    for (uint32_t v = 0; i > 0 && v < stretch->validator_count; v++)
-        if (stretch_mark(&b[-1], v) == STRETCH_MISSED)
+    for (uint32_t v = 0; i > 0 && v < history->validator_count; v++)
+        if (history_get_participation(&b[-1], v) == HISTORY_MISSED)
             missing[count++] = v;
     trace_block(trace,
                 &(struct view_block){.height = height_at((uint64_t)b->height),
@@ -47,8 +49,9 @@ static void write_trace_block(struct trace *trace, const struct stretch *stretch
                                      .missing = missing,
                                      .missing_count = count},
                 b->members, b->members);
-    for (uint32_t v = 0; i > 0 && v < stretch->validator_count; v++) {
-        bool was = stretch_mark(&b[-1], v) != STRETCH_OUT, is = stretch_mark(b, v) != STRETCH_OUT;
+    for (uint32_t v = 0; i > 0 && v < history->validator_count; v++) {
+        bool was = history_get_participation(&b[-1], v) != HISTORY_NOT_IN_SET,
+             is = history_get_participation(b, v) != HISTORY_NOT_IN_SET;
         if (was != is)
             trace_set(trace, (uint64_t)b->height,
                       &(struct model_change){.validator = v, .enters = is, .why = "chain"});
@@ -87,19 +90,19 @@ static struct node_change *list_node_changes(const struct replay_analysis *analy
     return list;
 }
 
-bool stretch_write_trace(const struct stretch *stretch, const struct replay_analysis *analysis,
-                         FILE *out)
+bool history_write_trace(const struct block_history *history,
+                         const struct replay_analysis *analysis, FILE *out)
 {
     char ignored[65];
     uint32_t count, written = 0;
     struct trace *trace = trace_create(out);
-    uint32_t *missing = array_new(stretch->validator_count, sizeof *missing);
+    uint32_t *missing = array_new(history->validator_count, sizeof *missing);
     struct node_change *changes = list_node_changes(analysis, &count);
-    write_trace_header(trace, stretch);
-    for (uint32_t i = 0; i < stretch->block_count; i++) {
-        write_trace_block(trace, stretch, i, missing);
-        for (; written < count && (changes[written].time_ms <= stretch->blocks[i].made_ms ||
-                                   i + 1 == stretch->block_count);
+    write_trace_header(trace, history);
+    for (uint32_t i = 0; i < history->block_count; i++) {
+        write_trace_block(trace, history, i, missing);
+        for (; written < count && (changes[written].time_ms <= history->blocks[i].made_ms ||
+                                   i + 1 == history->block_count);
              written++)
             trace_host(trace, changes[written].time_ms, changes[written].validator,
                        changes[written].up, false);
@@ -122,23 +125,23 @@ static int compare_absences_longest_first(const void *a, const void *b)
 }
 
 /* Prints the validator's name, or else the start of its address, in a column of fixed width. */
-static void print_validator_name(FILE *out, const struct stretch *stretch, uint32_t v)
+static void print_validator_name(FILE *out, const struct block_history *history, uint32_t v)
 {
     char address[HEX_TEXT(ADDRESS_SIZE)], name[4 * NAME_COLUMNS + 1];
-    hex_encode_upper(stretch->validators[v].address, ADDRESS_SIZE, address);
+    hex_encode_upper(history->validators[v].address, ADDRESS_SIZE, address);
     address[12] = '\0';
-    const char *shown = stretch->validators[v].name[0] ? stretch->validators[v].name : address;
+    const char *shown = history->validators[v].name[0] ? history->validators[v].name : address;
     int width = (int)text_columns(shown, NAME_COLUMNS, name, sizeof name);
     fprintf(out, "%s%*s", name, NAME_COLUMNS - width, "");
 }
 
 /* Prints one line: who was absent, since when, for how long, and how many blocks it missed. */
-static void print_absence(FILE *out, const struct stretch *stretch, const struct absence *a)
+static void print_absence(FILE *out, const struct block_history *history, const struct absence *a)
 {
     char from[UTC_TEXT_MAX], length[WORDS_MAX], missed[WORDS_MAX];
     bool open = a->to_ms == INT64_MAX;
     fputs("  ", out);
-    print_validator_name(out, stretch, a->validator);
+    print_validator_name(out, history, a->validator);
     fprintf(out, "  %-22s  %-9s  ",
             a->before ? "before the first block" : utc_text_whole(a->from_ms, from),
             open ? "not back" : words_duration(length, a->to_ms - a->from_ms));
@@ -148,13 +151,13 @@ static void print_absence(FILE *out, const struct stretch *stretch, const struct
         fprintf(out, "%s missed\n", words_number(missed, a->missed));
 }
 
-void stretch_print_absences(FILE *out, const struct stretch *stretch,
+void history_print_absences(FILE *out, const struct block_history *history,
                             const struct replay_analysis *analysis)
 {
     char time[UTC_TEXT_MAX], length[WORDS_MAX], count[WORDS_MAX];
     struct absence *list = array_new(analysis->absence_count, sizeof *list);
     if (analysis->halt) {
-        const struct stretch_block *next = &stretch->blocks[analysis->halt];
+        const struct history_block *next = &history->blocks[analysis->halt];
         fprintf(out, "\nBlock %" PRId64 " came %s after block %" PRId64 ", of %s.\n", next->height,
                 words_duration(length, next->made_ms - next[-1].made_ms), next[-1].height,
                 utc_text_whole(next[-1].made_ms, time));
@@ -169,7 +172,7 @@ void stretch_print_absences(FILE *out, const struct stretch *stretch,
     else
         fputs("\nNo validator was down.\n", out);
     for (uint32_t i = 0; i < analysis->absence_count && i < LISTED_MAX; i++)
-        print_absence(out, stretch, &list[i]);
+        print_absence(out, history, &list[i]);
     if (analysis->absence_count > LISTED_MAX)
         fprintf(out, "  and %s more; --html and --trace have all\n",
                 words_number(count, analysis->absence_count - LISTED_MAX));

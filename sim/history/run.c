@@ -14,10 +14,10 @@
 
 struct replay_job {
     const struct replay *replay;
-    struct stretch stretch;
+    struct block_history history;
     struct replay_analysis analysis;
-    struct simulated_run played[STRETCH_ROWS - 1];
-    struct result rows[STRETCH_ROWS];
+    struct simulated_run played[REPLAY_ROWS - 1];
+    struct result rows[REPLAY_ROWS];
     uint32_t row_count;
     struct progress *progress;
     char note[SENTENCE_MAX];
@@ -36,11 +36,11 @@ static void on_blocks_read(void *owner, uint64_t done, uint64_t total)
 /* --- verdicts --- */
 
 /* Returns the largest share of the voting power that any block lacked, in thousandths. */
-static int find_peak_missed_permille(const struct stretch *stretch)
+static int find_peak_missed_permille(const struct block_history *history)
 {
     double most = 0;
-    for (uint32_t i = 0; i < stretch->block_count; i++) {
-        double part = (double)stretch->blocks[i].missed_power / (double)stretch->blocks[i].power;
+    for (uint32_t i = 0; i < history->block_count; i++) {
+        double part = (double)history->blocks[i].missed_power / (double)history->blocks[i].power;
         most = part > most ? part : most;
     }
     return (int)(most * 1000 + 0.5);
@@ -51,10 +51,10 @@ static void write_real_verdict(struct replay_job *job)
 {
     struct result *row = &job->rows[0];
     char length[WORDS_MAX], last[WORDS_MAX];
-    int part = find_peak_missed_permille(&job->stretch), used = 0;
+    int part = find_peak_missed_permille(&job->history), used = 0;
     size_t room = sizeof row->verdict;
     if (job->analysis.halt) {
-        const struct stretch_block *next = &job->stretch.blocks[job->analysis.halt];
+        const struct history_block *next = &job->history.blocks[job->analysis.halt];
         int64_t halt_ms = next->made_ms - next[-1].made_ms;
         used = snprintf(row->verdict, room, "no block for %s", words_duration(length, halt_ms));
         if (row->makespan_s > (double)halt_ms / 1000)
@@ -103,9 +103,9 @@ static void run_simulations(struct replay_job *job)
     for (uint32_t i = 0; i < ways; i++) {
         struct simulated_run *played = &job->played[job->row_count - 1];
         bool together = ways == 2 && i == 0;
-        const char *why =
-            stretch_simulate(&job->stretch, &job->analysis, together,
-                             reboot ? config->reboot.median_ms : 0, config->seed_first, played);
+        const char *why = history_simulate_restarts(&job->history, &job->analysis, together,
+                                                    reboot ? config->reboot.median_ms : 0,
+                                                    config->seed_first, played);
         if (why) {
             (void)snprintf(job->note, sizeof job->note, "Not simulated: %s.", why);
             return;
@@ -126,26 +126,26 @@ static void run_simulations(struct replay_job *job)
 /* Writes the HTML page, with the real history and the first simulated one. */
 static void write_html_page(struct replay_job *job, FILE *out)
 {
-    struct stretch *stretch = &job->stretch;
+    struct block_history *history = &job->history;
     char sentence[SENTENCE_MAX];
-    struct genesis_record *records = array_new(stretch->validator_count, sizeof *records);
-    for (uint32_t v = 0; v < stretch->validator_count; v++) {
-        memcpy(records[v].moniker, stretch->validators[v].name, sizeof records[v].moniker);
-        records[v].power = stretch->validators[v].power;
+    struct genesis_record *records = array_new(history->validator_count, sizeof *records);
+    for (uint32_t v = 0; v < history->validator_count; v++) {
+        memcpy(records[v].moniker, history->validators[v].name, sizeof records[v].moniker);
+        records[v].power = history->validators[v].power;
     }
     (void)snprintf(sentence, sizeof sentence, "blocks %" PRId64 " to %" PRId64,
-                   stretch->blocks[0].height, stretch->blocks[stretch->block_count - 1].height);
+                   history->blocks[0].height, history->blocks[history->block_count - 1].height);
     struct report simulated = {.records = records,
-                               .record_count = stretch->validator_count,
+                               .record_count = history->validator_count,
                                .rows = &job->rows[1],
                                .row_count = job->row_count - 1,
                                .history = job->played[0].history};
-    struct report report = {.chain_id = stretch->chain_id,
+    struct report report = {.chain_id = history->chain_id,
                             .source = job->note,
                             .command = job->replay->command,
                             .charter = "",
                             .records = records,
-                            .record_count = stretch->validator_count,
+                            .record_count = history->validator_count,
                             .rows = job->rows,
                             .row_count = job->row_count,
                             .history = job->analysis.history,
@@ -164,7 +164,7 @@ static bool write_output_files(struct replay_job *job, char error[CONFIG_ERROR_M
         report_json(to->json, &job->rows[i]);
     if (to->html)
         write_html_page(job, to->html);
-    return !to->trace || stretch_write_trace(&job->stretch, &job->analysis, to->trace) ||
+    return !to->trace || history_write_trace(&job->history, &job->analysis, to->trace) ||
            input_fail(error, "--trace: %.200s: could not be written in full; " OUTPUT_REMEDY,
                       to->config->trace);
 }
@@ -172,19 +172,19 @@ static bool write_output_files(struct replay_job *job, char error[CONFIG_ERROR_M
 /* Prints the report for people: the range of blocks, the table of results and the absences. */
 static void print_text_report(const struct replay_job *job)
 {
-    const struct stretch *stretch = &job->stretch;
+    const struct block_history *history = &job->history;
     FILE *out = job->replay->people;
     char length[WORDS_MAX], time[WORDS_MAX];
-    int64_t first = stretch->blocks[0].height,
-            last = stretch->blocks[stretch->block_count - 1].height;
-    words_plain(out, stretch->chain_id);
+    int64_t first = history->blocks[0].height,
+            last = history->blocks[history->block_count - 1].height;
+    words_plain(out, history->chain_id);
     fprintf(out, ", blocks %" PRId64 " to %" PRId64 " in %s, one every %s\n\n", first, last,
-            words_duration(length, stretch->blocks[stretch->block_count - 1].made_ms -
-                                       stretch->blocks[0].made_ms),
+            words_duration(length, history->blocks[history->block_count - 1].made_ms -
+                                       history->blocks[0].made_ms),
             words_duration(time, job->analysis.block_ms));
     report_table(out, job->rows, job->row_count);
     fprintf(out, "\n%s\n", job->note);
-    stretch_print_absences(out, stretch, &job->analysis);
+    history_print_absences(out, history, &job->analysis);
 }
 
 /* Reads the requested blocks from a node or a saved file. If reading ends early, it prints a note
@@ -192,28 +192,28 @@ static void print_text_report(const struct replay_job *job)
 static bool read_blocks(struct replay_job *job, char error[CONFIG_ERROR_MAX])
 {
     const struct sim_config *config = job->replay->config;
-    const struct stretch_request request = {.source = config->replay,
+    const struct history_request request = {.source = config->replay,
                                             .from = config->from,
                                             .to = config->to,
                                             .save = job->replay->save,
                                             .progress = on_blocks_read,
                                             .owner = job};
     struct fault fault;
-    bool good = job->replay->read(&request, &job->stretch, &fault);
+    bool good = job->replay->read(&request, &job->history, &fault);
     progress_end(&job->progress);
-    if (good && job->stretch.ended[0])
+    if (good && job->history.ended[0])
         fprintf(stderr, "stagger sim: note: %s; what was read up to block %" PRId64 " is shown\n",
-                job->stretch.ended, job->stretch.blocks[job->stretch.block_count - 1].height);
+                job->history.ended, job->history.blocks[job->history.block_count - 1].height);
     return good || input_fail(error, "%s", fault.text);
 }
 
-bool stretch_run(const struct replay *replay, char error[CONFIG_ERROR_MAX])
+bool history_run_replay(const struct replay *replay, char error[CONFIG_ERROR_MAX])
 {
     struct replay_job *job = array_new(1, sizeof *job);
     job->replay = replay;
     bool good = read_blocks(job, error);
     if (good) {
-        stretch_analyse(&job->stretch, &job->analysis);
+        history_analyse_blocks(&job->history, &job->analysis);
         job->analysis.row.seed = replay->config->seed_first; /* the seed of the simulated runs */
         job->rows[job->row_count++] = job->analysis.row;
         write_real_verdict(job);
@@ -222,9 +222,9 @@ bool stretch_run(const struct replay *replay, char error[CONFIG_ERROR_MAX])
     }
     if (good && replay->people)
         print_text_report(job);
-    stretch_destroy(&job->stretch);
-    stretch_clear_analysis(&job->analysis);
-    for (uint32_t i = 0; i + 1 < STRETCH_ROWS; i++)
+    history_destroy(&job->history);
+    history_clear_analysis(&job->analysis);
+    for (uint32_t i = 0; i + 1 < REPLAY_ROWS; i++)
         history_clear(&job->played[i].history);
     free(job);
     return good;

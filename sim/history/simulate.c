@@ -17,7 +17,7 @@
 
 /* The members at the start of the replay, as input for the simulator. */
 struct participants {
-    uint32_t numbers[COSMOS_VALIDATORS_MAX]; /* each one's index in the stretch */
+    uint32_t numbers[COSMOS_VALIDATORS_MAX]; /* each one's index in the history */
     struct cosmos_plan plans[COSMOS_VALIDATORS_MAX];
     uint32_t count;
     struct simulated_run *played;
@@ -26,10 +26,10 @@ struct participants {
 
 /* Returns the block whose validator set is simulated: the last before the halt, or else the
  * first. */
-static const struct stretch_block *get_start_block(const struct stretch *stretch,
+static const struct history_block *get_start_block(const struct block_history *history,
                                                    const struct replay_analysis *analysis)
 {
-    return &stretch->blocks[analysis->halt ? analysis->halt - 1 : 0];
+    return &history->blocks[analysis->halt ? analysis->halt - 1 : 0];
 }
 
 /* Scales the powers, whatever their unit, so that they are large enough to be divided and too small
@@ -50,11 +50,12 @@ static void scale_powers(struct participants *participants)
 /* Lists the members with their powers and restart times. A restart_ms other than 0 replaces the
  * observed times, and applies to all if none restarted. Returns false if there are too many
  * members. */
-static bool list_participants(struct participants *participants, const struct stretch *stretch,
+static bool list_participants(struct participants *participants,
+                              const struct block_history *history,
                               const struct replay_analysis *analysis, int64_t restart_ms)
 {
-    for (uint32_t v = 0; v < stretch->validator_count; v++) {
-        if (stretch_mark(get_start_block(stretch, analysis), v) == STRETCH_OUT)
+    for (uint32_t v = 0; v < history->validator_count; v++) {
+        if (history_get_participation(get_start_block(history, analysis), v) == HISTORY_NOT_IN_SET)
             continue;
         if (participants->count == COSMOS_VALIDATORS_MAX)
             return false;
@@ -63,7 +64,7 @@ static bool list_participants(struct participants *participants, const struct st
                               : restart_ms;
         participants->numbers[participants->count] = v;
         participants->plans[participants->count++] =
-            (struct cosmos_plan){.power = stretch->validators[v].power,
+            (struct cosmos_plan){.power = history->validators[v].power,
                                  .reboot = seen_ms > 0 && restart_ms ? restart_ms : seen_ms,
                                  .by_hand = -1};
     }
@@ -73,14 +74,14 @@ static bool list_participants(struct participants *participants, const struct st
 
 /* Returns the mean time that a failed round has cost on this chain, or a default if there was
  * none. */
-static int64_t measure_round_cost_ms(const struct stretch *stretch,
+static int64_t measure_round_cost_ms(const struct block_history *history,
                                      const struct replay_analysis *analysis)
 {
     int64_t sum = 0, rounds = 0;
-    for (uint32_t i = 1; i < stretch->block_count; i++)
-        if (stretch->blocks[i].round > 0 && i != analysis->halt) {
-            sum += stretch->blocks[i].made_ms - stretch->blocks[i - 1].made_ms - analysis->block_ms;
-            rounds += stretch->blocks[i].round;
+    for (uint32_t i = 1; i < history->block_count; i++)
+        if (history->blocks[i].round > 0 && i != analysis->halt) {
+            sum += history->blocks[i].made_ms - history->blocks[i - 1].made_ms - analysis->block_ms;
+            rounds += history->blocks[i].round;
         }
     return rounds > 0 && sum > 0 ? sum / rounds : ROUND_MS;
 }
@@ -107,7 +108,7 @@ static void on_block_simulated(void *owner, const struct cosmos_world *w)
         participants->has_bar[i] = true;
     }
     struct report_point point =
-        stretch_make_point(p->row.by_power, w->count, live, (double)power / (double)w->total);
+        history_make_chart_point(p->row.by_power, w->count, live, (double)power / (double)w->total);
     point.height = w->height;
     point.time_ms = w->time;
     p->row.missed_blocks_in_set += w->count - live;
@@ -118,13 +119,13 @@ static void on_block_simulated(void *owner, const struct cosmos_world *w)
 }
 
 /* Fills in the parts of a simulated result that are known before the run. */
-static void init_simulated_row(struct result *row, const struct stretch *stretch,
+static void init_simulated_row(struct result *row, const struct block_history *history,
                                const struct replay_analysis *analysis,
                                const struct participants *participants, uint64_t seed)
 {
     *row = (struct result){.strategy = "simulated",
                            .seed = seed,
-                           .validators = stretch->validator_count,
+                           .validators = history->validator_count,
                            .members = participants->count,
                            .min_live = UINT64_MAX,
                            .by_power = analysis->row.by_power};
@@ -150,14 +151,14 @@ static int64_t find_longest_gap_ms(const struct report_history *h)
 /* Simulates the restarts with no validator paused: all at one block if `together`, otherwise in the
  * turns of the open draw. */
 static void simulate_without_pauses(struct participants *participants,
-                                    const struct stretch *stretch,
+                                    const struct block_history *history,
                                     const struct replay_analysis *analysis, bool together,
                                     uint64_t seed)
 {
-    const struct cosmos_config config = {.name = stretch->chain_id,
+    const struct cosmos_config config = {.name = history->chain_id,
                                          .validators = participants->count,
                                          .block_ms = analysis->block_ms,
-                                         .round_ms = measure_round_cost_ms(stretch, analysis),
+                                         .round_ms = measure_round_cost_ms(history, analysis),
                                          .strategy =
                                              together ? STRATEGY_ALL_AT_ONCE : STRATEGY_DRAW,
                                          .plans = participants->plans,
@@ -168,20 +169,21 @@ static void simulate_without_pauses(struct participants *participants,
                                          .owner = participants};
     struct result result = {0};
     struct result *row = &participants->played->row;
-    const struct report_history *history = &participants->played->history;
+    const struct report_history *chart = &participants->played->history;
     cosmos_simulate(&config, &result);
-    row->done = history->bar_count;
+    row->done = chart->bar_count;
     row->undone = result.undone;
-    row->halted_s = stretch_sum_halted_s(history, analysis->slow_ms);
+    row->halted_s = history_sum_halted_s(chart, analysis->slow_ms);
     if (together)
-        row->upgrade.standstill_s = (double)find_longest_gap_ms(history) / 1000;
+        row->upgrade.standstill_s = (double)find_longest_gap_ms(chart) / 1000;
 }
 
 /* --- a chain that pauses validators --- */
 
 /* Simulates the restarts in turns on a chain that pauses a validator for its turn. Returns false if
  * the simulator refuses the network. */
-static bool simulate_with_pauses(struct participants *participants, const struct stretch *stretch,
+static bool simulate_with_pauses(struct participants *participants,
+                                 const struct block_history *history,
                                  const struct replay_analysis *analysis, enum chain_kind kind,
                                  uint64_t seed)
 {
@@ -191,12 +193,12 @@ static bool simulate_with_pauses(struct participants *participants, const struct
     char ignored[CONFIG_ERROR_MAX];
     uint8_t roles[COSMOS_VALIDATORS_MAX];
     int64_t restarts_ms[COSMOS_VALIDATORS_MAX];
-    genesis_synthetic(&genesis, stretch->chain_id, participants->count, 0, 0, 0, 0);
+    genesis_synthetic(&genesis, history->chain_id, participants->count, 0, 0, 0, 0);
     genesis.kind = kind;
     for (uint32_t i = 0; i < participants->count; i++) {
-        memcpy(genesis.records[i].address, stretch->validators[participants->numbers[i]].address,
+        memcpy(genesis.records[i].address, history->validators[participants->numbers[i]].address,
                ADDRESS_SIZE);
-        genesis.records[i].power = stretch->validators[participants->numbers[i]].power;
+        genesis.records[i].power = history->validators[participants->numbers[i]].power;
         bool restarts = participants->plans[i].reboot > 0;
         roles[i] = restarts ? ROLE_AGENT : ROLE_BYSTANDER;
         restarts_ms[i] = restarts ? participants->plans[i].reboot : 0;
@@ -237,28 +239,29 @@ static double measure_makespan_s(const struct report_history *h)
     return to_ms > from_ms && to_ms != INT64_MAX ? (double)(to_ms - from_ms) / 1000 : -1;
 }
 
-const char *stretch_simulate(const struct stretch *stretch, const struct replay_analysis *analysis,
-                             bool together, int64_t restart_ms, uint64_t seed,
-                             struct simulated_run *played)
+const char *history_simulate_restarts(const struct block_history *history,
+                                      const struct replay_analysis *analysis, bool together,
+                                      int64_t restart_ms, uint64_t seed,
+                                      struct simulated_run *played)
 {
     struct participants *participants = array_new(1, sizeof *participants);
-    enum chain_kind kind = stretch_find_chain_kind(stretch);
+    enum chain_kind kind = history_find_chain_kind(history);
     const char *why = NULL;
     participants->played = played;
-    if (list_participants(participants, stretch, analysis, restart_ms))
-        init_simulated_row(&played->row, stretch, analysis, participants, seed);
+    if (list_participants(participants, history, analysis, restart_ms))
+        init_simulated_row(&played->row, history, analysis, participants, seed);
     else
         why = "more validators than an open draw can have";
     if (!why && played->row.agents == 0)
         why = "no validator restarted";
     else if (!why && !together && kind != CHAIN_OPEN)
-        why = simulate_with_pauses(participants, stretch, analysis, kind, seed)
+        why = simulate_with_pauses(participants, history, analysis, kind, seed)
                   ? NULL
                   : "no validator restarted";
     else if (!why && !together && analysis->block_ms > SLOWEST_MS)
         why = "blocks are too rare for turns";
     else if (!why)
-        simulate_without_pauses(participants, stretch, analysis, together, seed);
+        simulate_without_pauses(participants, history, analysis, together, seed);
     played->row.makespan_s = played->row.undone ? -1 : measure_makespan_s(&played->history);
     free(participants);
     return why;

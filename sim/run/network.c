@@ -93,7 +93,7 @@ static bool check_options_fit_network(const struct sim_config *config,
 
 /* Loads the network from --genesis or --node, fills in the options that follow from it, and checks
  * the others against it. */
-static bool load_network(struct sim_config *config, stretch_reader *reader, struct genesis *genesis,
+static bool load_network(struct sim_config *config, history_reader *reader, struct genesis *genesis,
                          char error[CONFIG_ERROR_MAX])
 {
     int64_t block_ms = 0;
@@ -241,7 +241,7 @@ static bool check_cosmos_options(const struct sim_config *config, const struct g
     return true;
 }
 
-bool network_choose(struct sim_config *config, stretch_reader *reader, struct genesis *genesis,
+bool network_choose(struct sim_config *config, history_reader *reader, struct genesis *genesis,
                     char error[CONFIG_ERROR_MAX])
 {
     bool good = wants_synthetic_network(config) ? create_synthetic_network(config, genesis, error)

@@ -10,7 +10,7 @@
 /* Reads or creates the network of this configuration, and adds the kind of chain and the faults of
  * --late to the configuration. `reader` serves --node. Returns false with one line in `error`. Call
  * genesis_clear() in either case. */
-bool network_choose(struct sim_config *config, stretch_reader *reader, struct genesis *genesis,
+bool network_choose(struct sim_config *config, history_reader *reader, struct genesis *genesis,
                     char error[CONFIG_ERROR_MAX]);
 
 #endif

@@ -41,7 +41,7 @@ struct job {
     uint32_t row_count;
     int status;
     bool within;          /* it plays a version of another scenario */
-    stretch_reader *read; /* of a real chain's blocks */
+    history_reader *read; /* of a real chain's blocks */
     struct job *among;    /* it is one cell of this one's grid; NULL: none */
     struct summary summary;
     char varied[2][80], label[32]; /* label: "3 of 8" */
@@ -337,7 +337,7 @@ static bool replay_job(struct job *job)
                                   .json = o[OUTPUT_JSON].file,
                                   .trace = o[OUTPUT_TRACE].file,
                                   .html = o[OUTPUT_HTML].file};
-    return stretch_run(&replay, job->error);
+    return history_run_replay(&replay, job->error);
 }
 
 /* A descriptor that is closed would be given to the next file that is opened, and what is meant for
@@ -581,7 +581,7 @@ static int sim_act(struct job *job, int argc, char **argv)
     return RUN_WELL;
 }
 
-int sim_main(int argc, char **argv, stretch_reader *read)
+int sim_main(int argc, char **argv, history_reader *read)
 {
     struct job *job = array_new(1, sizeof *job);
     job->read = read;

@@ -36,7 +36,7 @@ static zloop_t *loop;
 static struct settings *settings;
 static struct query_record records[MEMBERS];
 static struct feed_validator seen[MEMBERS];
-static struct carrier_config carrier;
+static struct sender_config carrier;
 static bool is_sending; /* a message awaits its answer */
 static json_t *page;
 static char *body;          /* the body of the latest HTTP answer */
@@ -171,19 +171,19 @@ STAND_IN(const char *, services_trouble, const struct services *services)
 
 /* --- the binary of an upgrade --- */
 
-STAND_IN(enum ready_state, ready_state, const struct ready *ready)
+STAND_IN(enum ready_state, ready_get_state, const struct ready *ready)
 {
     (void)ready;
     return night.ready;
 }
 
-STAND_IN(const char *, ready_text, const struct ready *ready)
+STAND_IN(const char *, ready_get_text, const struct ready *ready)
 {
     (void)ready;
     return night.ready_text;
 }
 
-STAND_IN(const uint8_t *, ready_digest, const struct ready *ready)
+STAND_IN(const uint8_t *, ready_get_digest, const struct ready *ready)
 {
     (void)ready;
     return NULL;
@@ -250,33 +250,33 @@ STAND_IN(enum gossip_double, gossip_double, const struct gossip *gossip)
 
 /* --- the receiver of messages --- */
 
-STAND_IN(struct carrier *, carrier_create, const struct carrier_config *config)
+STAND_IN(struct sender *, sender_create, const struct sender_config *config)
 {
     carrier = *config;
-    return (struct carrier *)placeholder;
+    return (struct sender *)placeholder;
 }
 
-STAND_IN(void, carrier_destroy, struct carrier **own)
+STAND_IN(void, sender_destroy, struct sender **own)
 {
     is_sending = false;
     *own = NULL;
 }
 
-STAND_IN(void, carrier_rest, struct carrier *own)
+STAND_IN(void, sender_close_if_idle, struct sender *own)
 {
     (void)own;
 }
 
-STAND_IN(void, carrier_wait, struct carrier *own, int64_t most_ms)
+STAND_IN(void, sender_wait_until_idle, struct sender *own, int64_t most_ms)
 {
     (void)own, (void)most_ms;
 }
 
-STAND_IN(void, carrier_send, struct carrier *own, enum message_shape shape,
+STAND_IN(void, sender_start_delivery, struct sender *own, enum receiver_type shape,
          const struct message *message)
 {
     (void)own;
-    assert_int_equal(shape, SHAPE_WEBHOOK);
+    assert_int_equal(shape, RECEIVER_WEBHOOK);
     carrier.leaves(carrier.owner, shape);
     is_sending = true;
     if (night.receiver_refuses)
@@ -289,12 +289,12 @@ STAND_IN(void, carrier_send, struct carrier *own, enum message_shape shape,
  * refuses. */
 static void answer_messages(void)
 {
-    struct carrier_answer answer = {.carried = CARRIED};
+    struct sender_result answer = {.outcome = SENDER_DELIVERED};
     if (night.receiver_refuses)
-        answer = (struct carrier_answer){.carried = CARRY_AGAIN, .text = "HTTP 503"};
+        answer = (struct sender_result){.outcome = SENDER_RETRY, .text = "HTTP 503"};
     for (; is_sending;) {
         is_sending = false;
-        carrier.done(carrier.owner, SHAPE_WEBHOOK, &answer);
+        carrier.done(carrier.owner, RECEIVER_WEBHOOK, &answer);
     }
 }
 
@@ -311,13 +311,13 @@ STAND_IN(void, page_destroy, struct page **own)
     *own = NULL;
 }
 
-STAND_IN(uint32_t, web_streams, const struct web *web)
+STAND_IN(uint32_t, web_count_streams, const struct web *web)
 {
     (void)web;
     return 1;
 }
 
-STAND_IN(void, page_show, struct page *own, json_t *state, json_t *once)
+STAND_IN(void, page_publish_state, struct page *own, json_t *state, json_t *once)
 {
     (void)own;
     json_decref(page);
@@ -325,7 +325,7 @@ STAND_IN(void, page_show, struct page *own, json_t *state, json_t *once)
     page = state;
 }
 
-STAND_IN(const char *, web_header, const struct web_exchange *exchange, const char *name)
+STAND_IN(const char *, web_get_header, const struct web_exchange *exchange, const char *name)
 {
     (void)exchange, (void)name;
     return NULL;
@@ -570,7 +570,7 @@ static void stop_agent(struct agent *agent)
     struct halt_voices *voices = &agent->upgrade->halt.voices;
     agent->page->day.count = 0;
     agent_page_stop(agent);
-    messages_destroy(&agent->messages);
+    message_queue_destroy(&agent->messages);
     concerns_destroy(agent);
     chain_destroy(&agent->chain);
     rpc_destroy(&agent->rpc);
@@ -587,7 +587,7 @@ void night_begin(void)
     struct fault fault;
     night.journal_error = night.ready_text = night.target = "";
     night.installed = "v1";
-    night.ready = READY_THERE;
+    night.ready = READY_OK;
     night.reachable = true;
     night.gossip = (struct gossip_stats){.peers = 9, .bound = 3, .members = MEMBERS, .known = 9};
     snprintf(dir, sizeof dir, "%s/stagger-night-XXXXXX", tmp ? tmp : "/tmp");

@@ -82,12 +82,12 @@ static void halt_without_binary(void)
 
 static void provide_binary(void)
 {
-    set_binary_readiness(READY_THERE, "");
+    set_binary_readiness(READY_OK, "");
 }
 
 static void make_upgrade_ready(void)
 {
-    set_binary_readiness(READY_THERE, "");
+    set_binary_readiness(READY_OK, "");
     night_set_upgrade(LADDER_READY, 0);
 }
 

@@ -41,9 +41,9 @@ static void apply_merge_patch(json_t *into, json_t *patch)
 
 /* Takes the next server-sent event after *mark and applies it to a client's copy of the state.
  * Returns false if there is none. */
-static bool receive_board_event(struct board *board, uint64_t *mark, json_t **page)
+static bool receive_board_event(struct page_state *board, uint64_t *mark, json_t **page)
 {
-    char *event = board_source(board, mark);
+    char *event = page_state_next_event(board, mark);
     if (!event)
         return false;
     json_t *data =
@@ -71,18 +71,18 @@ static void test_patches_add_up(void **unused)
         "{\"head\":7,\"out\":{\"1\":{\"since\":4}}}",
         "{\"head\":{\"height\":9},\"out\":{}}",
     };
-    struct board *board = board_create();
+    struct page_state *board = page_state_create();
     json_t *quick = NULL, *slow = NULL;
     uint64_t quick_mark = 0, slow_mark = 0;
     (void)unused;
-    for (int round = 0; round < 3 * BOARD_PATCHES_KEPT; round++) {
+    for (int round = 0; round < 3 * PAGE_STATE_PATCHES_KEPT; round++) {
         json_t *state = parse_json_state(states[(size_t)round % (sizeof states / sizeof *states)]);
-        assert_true(board_show(board, json_incref(state), NULL));
-        assert_false(board_show(board, json_deep_copy(state), NULL));
+        assert_true(page_state_publish(board, json_incref(state), NULL));
+        assert_false(page_state_publish(board, json_deep_copy(state), NULL));
         while (receive_board_event(board, &quick_mark, &quick))
             ;
         assert_true(json_equal(quick, state));
-        if (round % 7 == 0 || round == 2 * BOARD_PATCHES_KEPT + 3) {
+        if (round % 7 == 0 || round == 2 * PAGE_STATE_PATCHES_KEPT + 3) {
             while (receive_board_event(board, &slow_mark, &slow))
                 ;
             assert_true(json_equal(slow, state));
@@ -91,7 +91,7 @@ static void test_patches_add_up(void **unused)
     }
     json_decref(quick);
     json_decref(slow);
-    board_destroy(&board);
+    page_state_destroy(&board);
 }
 
 /* --- the last day --- */
@@ -100,20 +100,20 @@ static void test_patches_add_up(void **unused)
  * the time without blocks. */
 static void test_day_keeps_the_worst(void **unused)
 {
-    struct day day;
+    struct day_chart day;
     int64_t least = INT64_MAX, still = 0;
     (void)unused;
-    day_begin(&day);
+    day_chart_init(&day);
     for (uint64_t h = 1; h <= 10000; h++) {
-        struct day_block block = {.time = {(int64_t)h * 6000 + (h > 5000 ? 600000 : 0)},
-                                  .height = {h},
-                                  .live = h == 7777 ? 3 : 90 + (int64_t)(h % 7),
-                                  .floor = 67,
-                                  .members = 100};
-        day_add(&day, &block, 5000);
-        day_add(&day, &block, 5000); /* read again */
+        struct day_chart_block block = {.time = {(int64_t)h * 6000 + (h > 5000 ? 600000 : 0)},
+                                        .height = {h},
+                                        .live = h == 7777 ? 3 : 90 + (int64_t)(h % 7),
+                                        .floor = 67,
+                                        .members = 100};
+        day_chart_add_block(&day, &block, 5000);
+        day_chart_add_block(&day, &block, 5000); /* read again */
     }
-    assert_in_range(day.count, DAY_POINTS_MAX / 4, DAY_POINTS_MAX);
+    assert_in_range(day.count, DAY_CHART_POINTS_MAX / 4, DAY_CHART_POINTS_MAX);
     for (uint32_t i = 0; i < day.count; i++) {
         least = day.points[i].worst.live < least ? day.points[i].worst.live : least;
         still += day.points[i].still_ms;
@@ -130,7 +130,7 @@ static void assert_content_type(const char *accept, const char *type)
 {
     struct metrics *metrics = metrics_begin(accept);
     assert_non_null(metrics);
-    assert_memory_equal(metrics_type(metrics), type, strlen(type));
+    assert_memory_equal(metrics_get_content_type(metrics), type, strlen(type));
     free(metrics_end(&metrics));
 }
 
@@ -144,8 +144,8 @@ static void test_metrics_format_and_escaping(void **unused)
     assert_content_type("text/plain, application/openmetrics-text;q=0.2", "text/plain");
     assert_content_type("application/openmetrics-text;q=0", "text/plain");
     struct metrics *metrics = metrics_begin(NULL);
-    metrics_family(metrics, "a", METRIC_INFO, "b");
-    metrics_number(metrics, "c", "\"\\\n\xff", 1);
+    metrics_begin_family(metrics, "a", METRIC_INFO, "b");
+    metrics_write_sample(metrics, "c", "\"\\\n\xff", 1);
     char *text = metrics_end(&metrics);
     assert_string_equal(
         text, "# HELP a_info b\n# TYPE a_info gauge\na_info{c=\"\\\"\\\\\\n\xef\xbf\xbd\"} 1\n");

@@ -33,7 +33,7 @@ static void print_outputs(FILE *out, const struct night_outputs *outputs)
     char line[MESSAGE_TEXT_MAX];
     fprintf(out, "%s%s", outputs->text, outputs->check);
     for (uint32_t i = 0; i < night.sent_count; i++)
-        fprintf(out, "sent       %s\n", message_line(&night.sent[i], line, sizeof line));
+        fprintf(out, "sent       %s\n", message_format_line(&night.sent[i], line, sizeof line));
     fputc('\n', out);
 }
 

@@ -22,16 +22,16 @@ static struct message make_message(const char *who, const char *text)
     snprintf(message.began, sizeof message.began, "a-1");
     snprintf(message.who, sizeof message.who, "%s", who);
     snprintf(message.text, sizeof message.text, "%s", text);
-    message_clean(&message);
+    message_sanitize(&message);
     return message;
 }
 
 /* Formats the message for this kind of receiver, and asserts the string at `key` of the JSON
  * body. */
-static void assert_body_field(const struct message *message, enum message_shape shape,
+static void assert_body_field(const struct message *message, enum receiver_type shape,
                               const char *key, const char *expected)
 {
-    char *body = message_body(message, shape, "to");
+    char *body = message_format_body(message, shape, "to");
     json_t *object = json_loads(body, 0, NULL);
     assert_non_null(object);
     assert_string_equal(json_string_value(json_object_get(object, key)), expected);
@@ -44,12 +44,12 @@ static void markup_and_control_characters_are_neutralized(void **state)
     (void)state;
     const struct message message =
         make_message("a\x1b[2J\xff<b>", "x\ny & `z` \xe2\x80\xae \xd0\x96 <!channel>");
-    assert_body_field(&message, SHAPE_MATRIX, "body",
+    assert_body_field(&message, RECEIVER_MATRIX, "body",
                       "a?[2J?<b>: its turn has failed: x?y & `z` ? \xd0\x96 <!channel>");
     assert_body_field(
-        &message, SHAPE_SLACK, "text",
+        &message, RECEIVER_SLACK, "text",
         "a?[2J?&lt;b&gt;: its turn has failed: x?y &amp; `z` ? \xd0\x96 &lt;!channel&gt;");
-    assert_body_field(&message, SHAPE_DISCORD, "content",
+    assert_body_field(&message, RECEIVER_DISCORD, "content",
                       "```\na?[2J?<b>: its turn has failed: x?y & 'z' ? \xd0\x96 <!channel>\n```");
 }
 
@@ -59,7 +59,7 @@ static void nobody_is_mentioned(void **state)
 {
     (void)state;
     const struct message message = make_message("@all", "(@bob) a/b@sha256:ab x@y.org");
-    assert_body_field(&message, SHAPE_TELEGRAM, "text",
+    assert_body_field(&message, RECEIVER_TELEGRAM, "text",
                       "@\xe2\x81\xa0"
                       "all: its turn has failed: (@\xe2\x81\xa0"
                       "bob) a/b@sha256:ab x@y.org");
@@ -70,12 +70,12 @@ static void retry_delay_doubles_up_to_limit(void **state)
 {
     int64_t pause_ms = 0;
     (void)state;
-    assert_int_equal(messages_wait_ms(&pause_ms, 0), MESSAGES_RETRY_MS);
-    assert_int_equal(messages_wait_ms(&pause_ms, 60 * MINUTE), 60 * MINUTE);
-    assert_int_equal(messages_wait_ms(&pause_ms, 1), 4 * MESSAGES_RETRY_MS);
+    assert_int_equal(message_queue_next_backoff_ms(&pause_ms, 0), MESSAGE_RETRY_MS);
+    assert_int_equal(message_queue_next_backoff_ms(&pause_ms, 60 * MINUTE), 60 * MINUTE);
+    assert_int_equal(message_queue_next_backoff_ms(&pause_ms, 1), 4 * MESSAGE_RETRY_MS);
     for (int i = 0; i < 10; i++)
-        (void)messages_wait_ms(&pause_ms, 0);
-    assert_int_equal(messages_wait_ms(&pause_ms, 0), MESSAGES_RETRY_MAX_MS);
+        (void)message_queue_next_backoff_ms(&pause_ms, 0);
+    assert_int_equal(message_queue_next_backoff_ms(&pause_ms, 0), MESSAGE_RETRY_MAX_MS);
 }
 
 /* A text of the maximum length, cut inside a character, still gives valid JSON within each
@@ -87,13 +87,13 @@ static void long_text_fits(void **state)
     for (size_t i = 1; i + 2 < sizeof text; i += 2)
         memcpy(text + i, "\xd0\x96", 3);
     const struct message message = make_message(text, text);
-    for (enum message_shape shape = 0; shape < SHAPE_COMMAND; shape++) {
-        char *body = message_body(&message, shape, "to");
+    for (enum receiver_type shape = 0; shape < RECEIVER_COMMAND; shape++) {
+        char *body = message_format_body(&message, shape, "to");
         json_t *object = json_loads(body, 0, NULL);
         assert_non_null(object);
-        if (shape == SHAPE_DISCORD)
+        if (shape == RECEIVER_DISCORD)
             assert_true(json_string_length(json_object_get(object, "content")) <= 2000);
-        if (shape == SHAPE_PAGERDUTY)
+        if (shape == RECEIVER_PAGERDUTY)
             assert_true(json_string_length(json_object_get(json_object_get(object, "payload"),
                                                            "summary")) <= 1024);
         json_decref(object);
@@ -119,12 +119,14 @@ static void quiet_hours_delay_only_non_urgent_messages(void **state)
         int64_t now_ms = cases[i].minute * MINUTE + 30 * 1440 * MINUTE;
         const struct message vote = {.kind = MESSAGE_VOTE, .level = MESSAGE_ERROR},
                              away = {.kind = MESSAGE_AWAY};
-        assert_int_equal(receivers_quiet_ms(&receivers, &vote, now_ms), cases[i].left * MINUTE);
-        assert_int_equal(receivers_quiet_ms(&receivers, &away, now_ms), 0);
+        assert_int_equal(receivers_get_quiet_delay_ms(&receivers, &vote, now_ms),
+                         cases[i].left * MINUTE);
+        assert_int_equal(receivers_get_quiet_delay_ms(&receivers, &away, now_ms), 0);
         struct receivers by_level = receivers;
         by_level.by_level = true;
-        assert_int_equal(receivers_quiet_ms(&by_level, &vote, now_ms), 0);
-        assert_int_equal(receivers_quiet_ms(&by_level, &away, now_ms), cases[i].left * MINUTE);
+        assert_int_equal(receivers_get_quiet_delay_ms(&by_level, &vote, now_ms), 0);
+        assert_int_equal(receivers_get_quiet_delay_ms(&by_level, &away, now_ms),
+                         cases[i].left * MINUTE);
     }
 }
 
@@ -146,32 +148,32 @@ static void write_messages_file(const char *text)
 
 static void file_survives_write_and_read(void **state)
 {
-    struct messages_file file, again;
+    struct queue_file file, again;
     struct fault fault;
     (void)state;
-    assert_true(messages_file_read(&file, folder, &fault)); /* there is none */
+    assert_true(queue_file_read(&file, folder, &fault)); /* there is none */
     file.next = 7;
     file.reported[file.reported_count++] =
         (struct reported_concern){.kind = MESSAGE_FROZEN, .id = "a-3", .about = "x \"y\""};
     file.queue[file.count++] = malloc(sizeof **file.queue);
     *file.queue[0] = (struct queued_message){.message = make_message("<m>", "text"),
-                                             .due = 1u << SHAPE_SLACK | 1u << SHAPE_MATRIX,
-                                             .begun = 1u << SHAPE_SLACK};
-    assert_true(messages_file_write(&file, folder, &fault));
-    assert_true(messages_file_read(&again, folder, &fault));
+                                             .due = 1u << RECEIVER_SLACK | 1u << RECEIVER_MATRIX,
+                                             .begun = 1u << RECEIVER_SLACK};
+    assert_true(queue_file_write(&file, folder, &fault));
+    assert_true(queue_file_read(&again, folder, &fault));
     assert_string_equal(again.name, file.name);
     assert_int_equal(again.next, 7);
     assert_memory_equal(again.reported, file.reported, sizeof file.reported);
     assert_int_equal(again.count, 1);
     assert_memory_equal(again.queue[0], file.queue[0], sizeof **file.queue);
-    messages_file_clear(&file);
-    messages_file_clear(&again);
+    queue_file_clear(&file);
+    queue_file_clear(&again);
 }
 
 /* A file of version 1 is read as it was released, and with what a later release might add. */
 static void file_with_unknown_fields_is_read(void **state)
 {
-    struct messages_file file;
+    struct queue_file file;
     struct fault fault;
     (void)state;
     write_messages_file(
@@ -179,14 +181,14 @@ static void file_with_unknown_fields_is_read(void **state)
         "\"once\":false},{\"kind\":\"flood\"}],\"queue\":[{\"kind\":\"halted\",\"id\":\"n-2\",\"began\":\"n-2\",\"level\":"
         "\"warning\",\"over\":false,\"time_ms\":5,\"who\":\"a\",\"chain_id\":\"c\",\"text\":\"t\",\"due\":[\"pigeon\",\"slack\"],"
         "\"begun\":[]},{\"kind\":\"halted\",\"due\":[\"pigeon\"]},7]}");
-    assert_true(messages_file_read(&file, folder, &fault));
+    assert_true(queue_file_read(&file, folder, &fault));
     assert_int_equal(file.reported_count, 1);
     assert_int_equal(file.reported[0].kind, MESSAGE_HALTED);
     assert_string_equal(file.reported[0].about, "v2");
     assert_int_equal(file.count, 1);
-    assert_int_equal(file.queue[0]->due, 1u << SHAPE_SLACK);
+    assert_int_equal(file.queue[0]->due, 1u << RECEIVER_SLACK);
     assert_int_equal(file.queue[0]->message.level, MESSAGE_WARNING);
-    messages_file_clear(&file);
+    queue_file_clear(&file);
 }
 
 static void damaged_file_is_replaced_by_empty_state(void **state)
@@ -202,10 +204,10 @@ static void damaged_file_is_replaced_by_empty_state(void **state)
     };
     (void)state;
     for (size_t i = 0; i < LISTED(texts); i++) {
-        struct messages_file file;
+        struct queue_file file;
         struct fault fault;
         write_messages_file(texts[i]);
-        assert_false(messages_file_read(&file, folder, &fault));
+        assert_false(queue_file_read(&file, folder, &fault));
         assert_int_equal(file.next, 1); /* a new one */
         assert_int_equal(file.count, 0);
         assert_int_equal(strlen(file.name), 12);

@@ -19,58 +19,61 @@
 
 struct row {
     const char *info;
-    enum info_kind kind;
+    enum plan_info_kind kind;
     const char *url, *checksum; /* "sha256:...", "" for none */
     const char *says;           /* part of the fault */
 };
 
 static const struct row rows[] = {
     /* DCL and the documents of Cosmos SDK */
-    {"{\"binaries\":{\"linux/amd64\":\"" BIN "?checksum=sha256:" SUM "\"}}", INFO_PROGRAM, BIN,
+    {"{\"binaries\":{\"linux/amd64\":\"" BIN "?checksum=sha256:" SUM "\"}}", PLAN_INFO_BINARY, BIN,
      "sha256:" SUM, ""},
     {"{\"binaries\":{\"linux/arm64\":\"https://a.org/arm\",\"linux/amd64\":\"" BIN "\",\"any\":"
      "\"https://a.org/any\"}}",
-     INFO_PROGRAM, BIN, "", ""},
-    {"{\"binaries\":{\"darwin/arm64\":\"https://a.org/mac\",\"any\":\"" BIN "\"}}", INFO_PROGRAM,
-     BIN, "", ""},
-    {"\n  { \"binaries\" : { \"linux/amd64\" : \"" BIN "\" } }\r\n", INFO_PROGRAM, BIN, "", ""},
-    {"{\"Binaries\":{\"any\":\"" BIN "\"},\"notes\":\"x\"}", INFO_PROGRAM, BIN, "", ""},
+     PLAN_INFO_BINARY, BIN, "", ""},
+    {"{\"binaries\":{\"darwin/arm64\":\"https://a.org/mac\",\"any\":\"" BIN "\"}}",
+     PLAN_INFO_BINARY, BIN, "", ""},
+    {"\n  { \"binaries\" : { \"linux/amd64\" : \"" BIN "\" } }\r\n", PLAN_INFO_BINARY, BIN, "", ""},
+    {"{\"Binaries\":{\"any\":\"" BIN "\"},\"notes\":\"x\"}", PLAN_INFO_BINARY, BIN, "", ""},
     /* checksums */
-    {"{\"binaries\":{\"any\":\"" BIN "?checksum=" SUM "\"}}", INFO_PROGRAM, BIN, "sha256:" SUM, ""},
-    {"{\"binaries\":{\"any\":\"" BIN "?checksum=sha512%3A" SHA512 "\"}}", INFO_PROGRAM, BIN,
+    {"{\"binaries\":{\"any\":\"" BIN "?checksum=" SUM "\"}}", PLAN_INFO_BINARY, BIN, "sha256:" SUM,
+     ""},
+    {"{\"binaries\":{\"any\":\"" BIN "?checksum=sha512%3A" SHA512 "\"}}", PLAN_INFO_BINARY, BIN,
      "sha512:" SHA512, ""},
     {"{\"binaries\":{\"any\":\"" BIN "?checksum=md5:D41D8CD98F00B204E9800998ECF8427E\"}}",
-     INFO_PROGRAM, BIN, "md5:d41d8cd98f00b204e9800998ecf8427e", ""},
-    {"{\"binaries\":{\"any\":\"" BIN "?checksum=sha256:1234\"}}", INFO_WRONG, "", "",
+     PLAN_INFO_BINARY, BIN, "md5:d41d8cd98f00b204e9800998ecf8427e", ""},
+    {"{\"binaries\":{\"any\":\"" BIN "?checksum=sha256:1234\"}}", PLAN_INFO_INVALID, "", "",
      "expected sha256: and 64 hex digits"},
-    {"{\"binaries\":{\"any\":\"" BIN "?checksum=\"}}", INFO_WRONG, "", "", "expected sha256:"},
-    {"{\"binaries\":{\"any\":\"" BIN "?checksum=sha256:%zz\"}}", INFO_WRONG, "", "",
+    {"{\"binaries\":{\"any\":\"" BIN "?checksum=\"}}", PLAN_INFO_INVALID, "", "",
+     "expected sha256:"},
+    {"{\"binaries\":{\"any\":\"" BIN "?checksum=sha256:%zz\"}}", PLAN_INFO_INVALID, "", "",
      "cannot be read"},
     /* the server's parameters stay, and go-getter's are removed */
     {"{\"binaries\":{\"any\":\"" BIN "?token=a&archive=false&checksum=" SUM "&part=2#top\"}}",
-     INFO_PROGRAM, BIN "?token=a&part=2", "sha256:" SUM, ""},
-    {"{\"binaries\":{\"any\":\"https://a.org/x.tar.gz//bin/sub?checksum=" SUM "\"}}", INFO_PROGRAM,
-     "https://a.org/x.tar.gz", "sha256:" SUM, ""},
+     PLAN_INFO_BINARY, BIN "?token=a&part=2", "sha256:" SUM, ""},
+    {"{\"binaries\":{\"any\":\"https://a.org/x.tar.gz//bin/sub?checksum=" SUM "\"}}",
+     PLAN_INFO_BINARY, "https://a.org/x.tar.gz", "sha256:" SUM, ""},
     /* a URL of the JSON object */
-    {" https://example.org/plan.json?checksum=sha256:" SUM "\n", INFO_ELSEWHERE,
+    {" https://example.org/plan.json?checksum=sha256:" SUM "\n", PLAN_INFO_INDIRECT,
      "https://example.org/plan.json", "sha256:" SUM, ""},
     /* plain text for people */
-    {"", INFO_NOTHING, "", "", ""},
-    {" \n", INFO_NOTHING, "", "", ""},
-    {"Upgrade to v1.6.0", INFO_NOTHING, "", "", ""},
-    {"https://example.org/notes has what is new", INFO_NOTHING, "", "", ""},
-    {"{}", INFO_NOTHING, "", "", "binaries"},
-    {"{\"binaries\":{}}", INFO_NOTHING, "", "", "binaries"},
+    {"", PLAN_INFO_NONE, "", "", ""},
+    {" \n", PLAN_INFO_NONE, "", "", ""},
+    {"Upgrade to v1.6.0", PLAN_INFO_NONE, "", "", ""},
+    {"https://example.org/notes has what is new", PLAN_INFO_NONE, "", "", ""},
+    {"{}", PLAN_INFO_NONE, "", "", "binaries"},
+    {"{\"binaries\":{}}", PLAN_INFO_NONE, "", "", "binaries"},
     /* failed attempts to specify a binary */
-    {"{\"binaries\":{\"linux/arm64\":\"https://a.org/arm\"}}", INFO_WRONG, "", "",
+    {"{\"binaries\":{\"linux/arm64\":\"https://a.org/arm\"}}", PLAN_INFO_INVALID, "", "",
      "neither linux/amd64 nor any"},
-    {"{\"binaries\":{\"any\":7}}", INFO_WRONG, "", "", "neither"},
-    {"{'binaries':{'any':'" BIN "'}}", INFO_WRONG, "", "", "not JSON"},
-    {"{\\\"binaries\\\":{}}", INFO_WRONG, "", "", "not JSON"},
-    {"{\"binaries\":{\"any\":\"git::https://github.com/a/b.git\"}}", INFO_WRONG, "", "",
+    {"{\"binaries\":{\"any\":7}}", PLAN_INFO_INVALID, "", "", "neither"},
+    {"{'binaries':{'any':'" BIN "'}}", PLAN_INFO_INVALID, "", "", "not JSON"},
+    {"{\\\"binaries\\\":{}}", PLAN_INFO_INVALID, "", "", "not JSON"},
+    {"{\"binaries\":{\"any\":\"git::https://github.com/a/b.git\"}}", PLAN_INFO_INVALID, "", "",
      "only http:// and https://"},
-    {"{\"binaries\":{\"any\":\"/usr/bin/dcld\"}}", INFO_WRONG, "", "", "only http://"},
-    {"{\"binaries\":{\"any\":\"https://a.org/a b\"}}", INFO_WRONG, "", "", "no such characters"},
+    {"{\"binaries\":{\"any\":\"/usr/bin/dcld\"}}", PLAN_INFO_INVALID, "", "", "only http://"},
+    {"{\"binaries\":{\"any\":\"https://a.org/a b\"}}", PLAN_INFO_INVALID, "", "",
+     "no such characters"},
 };
 
 /* Each `info` in the table gives the expected kind, URL and checksum, or the expected error. */
@@ -79,16 +82,16 @@ static void test_forms(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         const struct row *row = &rows[i];
-        struct info_source source;
+        struct plan_info_source source;
         struct fault fault = {""};
-        char checksum[INFO_CHECKSUM_MAX + 10] = "";
-        enum info_kind kind = info_read(row->info, "linux/amd64", &source, &fault);
+        char checksum[PLAN_INFO_CHECKSUM_MAX + 10] = "";
+        enum plan_info_kind kind = plan_info_find_binary(row->info, "linux/amd64", &source, &fault);
         if (kind != row->kind)
             fail_msg("%s: kind %d, expected %d: %s", row->info, (int)kind, (int)row->kind,
                      fault.text);
         if (*row->says)
             assert_non_null(strstr(fault.text, row->says));
-        if (kind != INFO_PROGRAM && kind != INFO_ELSEWHERE)
+        if (kind != PLAN_INFO_BINARY && kind != PLAN_INFO_INDIRECT)
             continue;
         if (*source.kind)
             snprintf(checksum, sizeof checksum, "%s:%s", source.kind, source.checksum);
@@ -99,32 +102,33 @@ static void test_forms(void **state)
 
 static void test_url_options_are_parsed(void **state)
 {
-    struct info_source source;
+    struct plan_info_source source;
     struct fault fault;
     (void)state;
-    assert_true(info_source("https://a.org/x.zip//bin/sub/?archive=false", &source, &fault));
+    assert_true(
+        plan_info_parse_address("https://a.org/x.zip//bin/sub/?archive=false", &source, &fault));
     assert_string_equal(source.folder, "bin/sub");
     assert_true(source.plain);
-    assert_true(info_source("HTTPS://a.org/x?archive=zip&checksum=file:https://a.org/sums", &source,
-                            &fault));
+    assert_true(plan_info_parse_address(
+        "HTTPS://a.org/x?archive=zip&checksum=file:https://a.org/sums", &source, &fault));
     assert_string_equal(source.list, "https://a.org/sums");
     assert_false(source.plain);
     assert_string_equal(source.kind, "");
-    assert_false(info_source("https://a.org/x?checksum=file:/a/list", &source, &fault));
+    assert_false(plan_info_parse_address("https://a.org/x?checksum=file:/a/list", &source, &fault));
 }
 
 static void test_url_length_limit_is_exact(void **state)
 {
-    static char text[3 * INFO_URL_MAX];
-    struct info_source source;
+    static char text[3 * PLAN_INFO_URL_MAX];
+    struct plan_info_source source;
     struct fault fault;
     (void)state;
-    for (size_t length = INFO_URL_MAX - 40; length < INFO_URL_MAX + 40; length++) {
+    for (size_t length = PLAN_INFO_URL_MAX - 40; length < PLAN_INFO_URL_MAX + 40; length++) {
         memset(text, 'a', length);
         text[length] = '\0';
         memcpy(text, "https://a/", 10);
-        enum info_kind kind = info_read(text, "linux/amd64", &source, &fault);
-        assert_int_equal(kind, length < INFO_URL_MAX ? INFO_ELSEWHERE : INFO_WRONG);
+        enum plan_info_kind kind = plan_info_find_binary(text, "linux/amd64", &source, &fault);
+        assert_int_equal(kind, length < PLAN_INFO_URL_MAX ? PLAN_INFO_INDIRECT : PLAN_INFO_INVALID);
     }
 }
 
@@ -132,16 +136,17 @@ static void test_url_length_limit_is_exact(void **state)
 static void test_long_info_is_read_up_to_limit(void **state)
 {
     static char text[QUERY_INFO_MAX];
-    struct info_source source;
+    struct plan_info_source source;
     struct fault fault;
     (void)state;
     size_t size =
         (size_t)snprintf(text, sizeof text, "{\"binaries\":{\"any\":\"" BIN "\"},\"x\":\"");
     memset(text + size, 'x', sizeof text - size);
     memcpy(text + sizeof text - 20, "\"}", 3);
-    assert_int_equal(info_read(text, "linux/amd64", &source, &fault), INFO_PROGRAM);
+    assert_int_equal(plan_info_find_binary(text, "linux/amd64", &source, &fault), PLAN_INFO_BINARY);
     memcpy(text + sizeof text - 20, "xxxxxxxxxxxxxxxx...", 20);
-    assert_int_equal(info_read(text, "linux/amd64", &source, &fault), INFO_WRONG);
+    assert_int_equal(plan_info_find_binary(text, "linux/amd64", &source, &fault),
+                     PLAN_INFO_INVALID);
     assert_non_null(strstr(fault.text, "longer than 16383 bytes"));
 }
 

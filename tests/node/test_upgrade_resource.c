@@ -140,7 +140,7 @@ static void each_plan_gives_its_binary_or_error(void **state)
             plan.resources[plan.resource_count] = row->named[plan.resource_count];
             plan.resource_count++;
         }
-        bool good = resource_find(&plan, settings, &found, &fault);
+        bool good = resource_find_binary(&plan, settings, &found, &fault);
         if (good != !row->says ||
             (good &&
              (strcmp(found.url, row->url) != 0 || strcmp(found.checksum, row->vouched) != 0)) ||
@@ -162,9 +162,9 @@ static void other_resources_are_listed_by_role(void **state)
                                                   {"x", "", "", ""}},
                                     .resource_count = 5};
     char text[FAULT_MAX];
-    assert_string_equal(resource_list(&plan, settings, RESOURCE_SERVICE, text), "interx, kira");
-    assert_string_equal(resource_list(&plan, settings, RESOURCE_IGNORED, text), "frontend");
-    assert_string_equal(resource_list(&plan, settings, RESOURCE_UNKNOWN, text), "x");
+    assert_string_equal(resource_list_ids(&plan, settings, RESOURCE_SERVICE, text), "interx, kira");
+    assert_string_equal(resource_list_ids(&plan, settings, RESOURCE_IGNORED, text), "frontend");
+    assert_string_equal(resource_list_ids(&plan, settings, RESOURCE_UNKNOWN, text), "x");
     settings_destroy(&settings);
 }
 
@@ -194,7 +194,7 @@ static void configured_services_are_planned(void **state)
                                    "frontend: /usr/bin/front, explorer: container x",
                                    &fault));
     assert_true(resource_settings_good(settings, &fault));
-    resource_beside(&plan, &before, settings, &found);
+    resource_list_managed_services(&plan, &before, settings, &found);
     assert_int_equal(found.count, 4);
     for (uint32_t i = 0; i < found.count; i++) {
         assert_string_equal(found.list[i].way, expected[i][0]);
@@ -231,7 +231,8 @@ static void infra_from_sources(void **state)
                  cases[i].version);
         snprintf(plan.resources[0].checksum, sizeof plan.resources[0].checksum, "%s",
                  cases[i].checksum);
-        resource_beside(&plan, &(struct query_plan){.present = false}, settings, &found);
+        resource_list_managed_services(&plan, &(struct query_plan){.present = false}, settings,
+                                       &found);
         assert_int_equal(found.count, 1);
         assert_int_equal(found.list[0].built, cases[i].commit != NULL);
         assert_string_equal(found.list[0].commit, cases[i].commit ? cases[i].commit : "");
