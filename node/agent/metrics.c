@@ -69,9 +69,10 @@ static void write_network_metrics(struct metrics *metrics, const struct agent *a
     write_seconds_gauge(metrics, "stagger_chain_block_timestamp_seconds", "Its time, since 1970.",
                         view_pulse(view, view_head(view))->time.ms);
     metrics_write_gauge(metrics, "stagger_validators", "Validators in the set.",
-                        onlooker_members(view));
+                        observer_count_members(view));
     metrics_write_gauge(metrics, "stagger_live_validators",
-                        "Validators that the latest commits show signing.", onlooker_live(view));
+                        "Validators that the latest commits show signing.",
+                        observer_count_live(view));
     if (agent_draw(agent))
         write_draw_metrics(metrics, agent_draw(agent));
     write_absence_metrics(metrics, agent->feed);

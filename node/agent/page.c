@@ -197,7 +197,8 @@ json_t *page_plan(const struct chain *chain)
 void agent_page_keep(struct agent *agent)
 {
     struct agent_page *page = agent->page;
-    json_t *now = page && agent->feed && agent->follow.ready ? onlooker_json(agent->feed) : NULL;
+    json_t *now =
+        page && agent->feed && agent->follow.ready ? observer_make_summary(agent->feed) : NULL;
     if (now) {
         json_decref(page->network);
         page->network = now;
@@ -253,15 +254,15 @@ int64_t page_silence_ms(bool empty_blocks)
 
 void page_block(struct day_chart *day, const struct view *view)
 {
-    const struct draw *draw = onlooker_draw(view);
+    const struct draw *draw = observer_get_current_draw(view);
     if (view_head(view).n == view_first(view).n)
         return; /* no commit shows yet who is live */
     const struct day_chart_block block = {
         .time = view_pulse(view, view_head(view))->time,
         .height = view_head(view),
-        .live = onlooker_live(view),
+        .live = observer_count_live(view),
         .floor = draw ? draw->floor : 0,
-        .members = onlooker_members(view),
+        .members = observer_count_members(view),
     };
     day_chart_add_block(day, &block, page_silence_ms(view_empty_blocks(view)));
 }

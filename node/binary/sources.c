@@ -84,7 +84,7 @@ static bool run_bwrap(const char *options, const char *const *words, const char 
     argv[count] = NULL;
     snprintf(log, sizeof log, "%.4000s/log", folder);
     (void)unlink(log); /* its first line is reported as the reason of a failure */
-    bool good = list && program_run_to(argv, folder, log, STEP_MS, fault);
+    bool good = list && program_run_logged(argv, folder, log, STEP_MS, fault);
     free(list);
     return good;
 }

@@ -9,9 +9,9 @@
 #include "node/chain/internal.h"
 
 /* The queries, in order. The last two values end the sequence. */
-enum question { LIMIT, PREFIX, COUNTER, OPERATORS, PROGRAM, ALL_KNOWN, FAILED };
+enum slashing_query { LIMIT, PREFIX, COUNTER, OPERATORS, PROGRAM, ALL_KNOWN, FAILED };
 
-static void send_slashing_query(struct ask *ask, enum question question);
+static void send_slashing_query(struct ask *ask, enum slashing_query slashing_query);
 
 /* Ends the queries, and stores their result if it is `known`. Membership comes from the validator
  * set, which is already there; if memory runs out, it stays as it was. */
@@ -26,10 +26,10 @@ static void finish_slashing_query(struct ask *ask, bool known)
     ask_end(ask, CHAIN_SELF, NULL);
 }
 
-/* --- each reads its answer, absent if the chain lacks the module, and returns the next query --- */
+/* --- reading the answers, which are absent if the chain lacks the module --- */
 
 /* Resets the search for this validator in x/staking's list, and returns that as the next query. */
-static enum question restart_validator_search(struct ask *ask)
+static enum slashing_query restart_validator_search(struct ask *ask)
 {
     ask->patience.who = (struct query_operators){0};
     return OPERATORS;
@@ -37,7 +37,7 @@ static enum question restart_validator_search(struct ask *ask)
 
 /* Reads the slashing parameters and returns the next query. Without the module it skips to the list
  * of validators. */
-static enum question read_slashing_params(struct ask *ask, struct told *told)
+static enum slashing_query read_slashing_params(struct ask *ask, struct told *told)
 {
     ask->patience.limit = (struct query_slashing){0};
     if (!told->good)
@@ -49,7 +49,7 @@ static enum question read_slashing_params(struct ask *ask, struct told *told)
 
 /* Takes the bech32 prefix of consensus addresses from any signing info, or else derives it from the
  * account prefix. Returns the next query. */
-static enum question read_address_prefix(struct ask *ask, struct told *told)
+static enum slashing_query read_address_prefix(struct ask *ask, struct told *told)
 {
     struct chain_patience *patience = &ask->patience;
     if (!told->good ||
@@ -60,7 +60,7 @@ static enum question read_address_prefix(struct ask *ask, struct told *told)
 
 /* Reads this validator's count of missed blocks; no answer means that none has been counted yet.
  * Returns the next query, which is none for a known validator in the set. */
-static enum question read_missed_counter(struct ask *ask, struct told *told)
+static enum slashing_query read_missed_counter(struct ask *ask, struct told *told)
 {
     if (told->good && !query_missed_read(told->value, told->size, &ask->patience.own, &told->fault))
         return FAILED;
@@ -72,7 +72,7 @@ static enum question read_missed_counter(struct ask *ask, struct told *told)
 
 /* Searches a page of x/staking's validators for this one, and returns the next query. If it is out
  * of the set, the name of the node's binary is queried too, for advice on how to return. */
-static enum question read_validators_page(struct ask *ask, struct told *told)
+static enum slashing_query read_validators_page(struct ask *ask, struct told *told)
 {
     struct query_operators *who = &ask->patience.who;
     ask->patience.staked_elsewhere = !told->good;
@@ -86,7 +86,7 @@ static enum question read_validators_page(struct ask *ask, struct told *told)
 }
 
 /* Reads the name of the node's binary. This is the last query. */
-static enum question read_binary_name(struct ask *ask, struct told *told)
+static enum slashing_query read_binary_name(struct ask *ask, struct told *told)
 {
     if (told->good)
         (void)!query_program_read(told->value, told->size, ask->patience.program, &told->fault);
@@ -96,17 +96,17 @@ static enum question read_binary_name(struct ask *ask, struct told *told)
 /* --- running the queries one after another --- */
 
 /* Passes an answer to the reader for its query, then sends the next query or finishes. */
-static void on_query_answered(struct job *job, uint32_t question, struct told *told)
+static void on_query_answered(struct job *job, uint32_t slashing_query, struct told *told)
 {
-    static enum question (*const takes[])(struct ask *, struct told *) = {
+    static enum slashing_query (*const readers[])(struct ask *, struct told *) = {
         [LIMIT] = read_slashing_params,  [PREFIX] = read_address_prefix,
         [COUNTER] = read_missed_counter, [OPERATORS] = read_validators_page,
         [PROGRAM] = read_binary_name,
     };
     struct ask *ask = (struct ask *)job;
-    enum question next = FAILED;
+    enum slashing_query next = FAILED;
     if (told->good || told->missing || told->unknown)
-        next = takes[question](ask, told);
+        next = readers[slashing_query](ask, told);
     if (next == ALL_KNOWN || next == FAILED)
         finish_slashing_query(ask, next == ALL_KNOWN);
     else
@@ -114,24 +114,24 @@ static void on_query_answered(struct job *job, uint32_t question, struct told *t
 }
 
 /* Sends the ABCI query for one step of the sequence. */
-static void send_slashing_query(struct ask *ask, enum question question)
+static void send_slashing_query(struct ask *ask, enum slashing_query slashing_query)
 {
     const struct chain_patience *patience = &ask->patience;
     struct query query;
     char address[BECH32_TEXT_MAX];
-    if (question == LIMIT) {
+    if (slashing_query == LIMIT) {
         query_slashing(&query);
-    } else if (question == PREFIX) {
+    } else if (slashing_query == PREFIX) {
         query_missed_any(&query);
-    } else if (question == COUNTER) {
+    } else if (slashing_query == COUNTER) {
         (void)!bech32_encode(patience->prefix, ask->account, ADDRESS_SIZE, address);
         query_missed(address, &query);
-    } else if (question == OPERATORS) {
+    } else if (slashing_query == OPERATORS) {
         query_operators(patience->who.next_key, patience->who.next_key_size, &query);
     } else {
         query_program(&query);
     }
-    job_query(&ask->job, "patience", &query, 0, ask->endpoint, on_query_answered, question);
+    job_query(&ask->job, "patience", &query, 0, ask->endpoint, on_query_answered, slashing_query);
 }
 
 /* Starts the queries for this validator's slashing state, beginning from the facts known so far. */

@@ -12,8 +12,8 @@
 
 static void search_next_block(struct submit *submit);
 
-/* Ends this check without a result because the endpoint is unusable. The next check asks a
- * different one. */
+/* Ends this check for the transaction's inclusion without a result, because the endpoint is
+ * unusable. The next check asks a different one. */
 static void abandon_check(struct submit *submit, const char *why)
 {
     fault_set(&submit->trouble, "%s", why);
@@ -23,8 +23,8 @@ static void abandon_check(struct submit *submit, const char *why)
 
 /* --- asking one node after another --- */
 
-/* Sends the current question to the next usable endpoint that has not had it, or calls
- * submit->unanswered() if none is left. */
+/* Sends the current query about the submitted transaction to the next usable endpoint that has not
+ * had it, or calls submit->unanswered() if none is left. */
 static void ask_next_endpoint(struct submit *submit)
 {
     uint32_t count = rpc_endpoint_count(submit->job.chain->rpc);
@@ -39,8 +39,8 @@ static void ask_next_endpoint(struct submit *submit)
     submit->unanswered(submit);
 }
 
-/* Starts a new question, which `question` sends to one endpoint after another. `unanswered` is
- * called if none answers it. */
+/* Starts a new query, which the callback `question` sends to one endpoint after another.
+ * `unanswered` is called if none answers it. */
 static void ask_endpoints_in_order(struct submit *submit,
                                    void (*question)(struct submit *submit, uint32_t endpoint),
                                    void (*unanswered)(struct submit *submit))
@@ -70,8 +70,8 @@ static bool accept_or_ask_next(struct submit *submit, const struct rpc_answer *a
     return false;
 }
 
-/* Records why an endpoint's answer is unusable, leaves the question open and asks the next
- * endpoint. */
+/* Records why an endpoint's answer is unusable, notes that a later try might succeed, and asks the
+ * next endpoint. */
 static void skip_bad_answer(struct submit *submit, uint32_t endpoint, const char *text)
 {
     submit->open = true;

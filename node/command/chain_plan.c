@@ -16,7 +16,7 @@ static json_t *doubts_of(const struct chain_look *look, const struct query_plan 
                          const struct query_plan *whole)
 {
     const struct chain_facts *facts = look->facts;
-    const struct plan_scene scene = {
+    const struct plan_view_context scene = {
         .chain = look->driver,
         .scheduled =
             plan == &facts->next ||
@@ -24,10 +24,11 @@ static json_t *doubts_of(const struct chain_look *look, const struct query_plan 
         .chain_id = facts->status.chain_id,
         .height = facts->status.latest_height,
         .now_s = now_ms() / MS_PER_S,
-        .enacted_s = plan_enacted_s(look->session, plan->enacted_s, plan->enacted_height),
+        .enacted_s =
+            plan_view_estimate_enactment_s(look->session, plan->enacted_s, plan->enacted_height),
         .home = place_home(look->settings),
         .next = &facts->next};
-    return plan == &facts->current ? json_array() : plan_doubts(whole, &scene);
+    return plan == &facts->current ? json_array() : plan_view_list_warnings(whole, &scene);
 }
 
 /* --- for programs --- */
@@ -37,7 +38,7 @@ static json_t *timed_json(const struct query_plan *plan)
     char moment[UTC_TEXT_MAX];
     return json_pack("{s:I, s:s, s:I, s:I, s:o, s:o, s:o, s:b, s:b, s:b, s:b, s:I, s:o}",
                      "upgrade_time", (json_int_t)plan->upgrade_time_s, "upgrade_time_utc",
-                     plan_moment(plan->upgrade_time_s, moment), "seconds_left",
+                     plan_view_format_time(plan->upgrade_time_s, moment), "seconds_left",
                      (json_int_t)(plan->upgrade_time_s - now_ms() / MS_PER_S),
                      "max_enrolment_duration", (json_int_t)plan->max_enrolment_s, "old_chain_id",
                      json_text(plan->old_chain_id), "new_chain_id", json_text(plan->new_chain_id),
@@ -53,10 +54,10 @@ static json_t *plan_json(const struct chain_look *look, const struct query_plan 
     if (!plan->present)
         return json_null();
     int64_t left = plan->height - look->facts->status.latest_height;
-    const struct query_plan whole = plan_whole(look->driver, plan);
+    const struct query_plan whole = plan_view_add_info_binaries(look->driver, plan);
     json_t *object = json_pack("{s:o, s:s, s:o, s:o}", "name", json_text(plan->name), "kind",
-                               chain_upgrade_kind(plan), "files", plan_files_json(&whole), "doubts",
-                               doubts_of(look, plan, &whole));
+                               chain_upgrade_kind(plan), "files", plan_view_list_files(&whole),
+                               "doubts", doubts_of(look, plan, &whole));
     (void)json_object_update_new(object, look->driver->plans_have_time
                                              ? timed_json(plan)
                                              : json_pack("{s:I, s:I, s:o}", "height",
@@ -86,9 +87,9 @@ static json_t *ballot_json(const struct chain_look *look, const struct chain_bal
     return json_pack("{s:o, s:I, s:o*, s:i, s:i, s:o*, s:o*, s:o*, s:o, s:o, s:o}", "name",
                      json_text(plan->name), "proposal", (json_int_t)plan->proposal, "scheduled",
                      cancels ? NULL : json_boolean(ballot->scheduled), "votes",
-                     (int)ballot->vote_count, "yes", (int)plan_votes_yes(ballot), "not_yes",
-                     cancels ? NULL : plan_votes_json(look->chain, ballot), "plan",
-                     cancels ? NULL : plan_json(look, plan), "given",
+                     (int)ballot->vote_count, "yes", (int)plan_view_count_yes_votes(ballot),
+                     "not_yes", cancels ? NULL : plan_view_list_missing_votes(look->chain, ballot),
+                     "plan", cancels ? NULL : plan_json(look, plan), "given",
                      given ? given_json(look, ballot) : NULL, "title", json_text(plan->title),
                      "description", json_text(plan->description), "memo", json_text(plan->memo));
 }
@@ -126,8 +127,9 @@ static void plan_timed_lines(const struct query_plan *plan)
 {
     char moment[UTC_TEXT_MAX], span[SPAN_TEXT_MAX];
     span_text(chain_upgrade_time(plan).ms - now_ms(), span);
-    printf("  %-19s %s, %s\n", "upgrade time", plan_moment(plan->upgrade_time_s, moment), span);
-    printf("  %-19s the chain %s\n", "kind", plan_effect(chain_upgrade_kind(plan)));
+    printf("  %-19s %s, %s\n", "upgrade time", plan_view_format_time(plan->upgrade_time_s, moment),
+           span);
+    printf("  %-19s the chain %s\n", "kind", plan_view_describe_effect(chain_upgrade_kind(plan)));
     printf("  %-19s %s\n", "reboot required", plan->reboot_required ? "yes" : "no");
     printf("  %-19s %" PRId64 " s\n", "enrolment at most", plan->max_enrolment_s);
     field_line("old chain id", plan->old_chain_id);
@@ -138,7 +140,7 @@ static void plan_timed_lines(const struct query_plan *plan)
 /* The files, each with its whole checksum on a line of its own, and what looks wrong about the plan. */
 static void files_lines(const struct chain_look *look, const struct query_plan *plan)
 {
-    const struct query_plan whole = plan_whole(look->driver, plan);
+    const struct query_plan whole = plan_view_add_info_binaries(look->driver, plan);
     char name[sizeof whole.resources[0].id + sizeof whole.resources[0].version + 2];
     if (whole.resource_count == 0)
         field_line("info", plan->info);
@@ -165,7 +167,7 @@ static void word_line(void *owner, const char *label, const char *text)
 static void content_lines(const struct chain_look *look, const struct query_plan *plan)
 {
     int64_t latest = look->facts->status.latest_height;
-    plan_words(plan, word_line, NULL);
+    plan_view_list_texts(plan, word_line, NULL);
     if (look->driver->plans_have_time) {
         plan_timed_lines(plan);
     } else {
@@ -225,18 +227,18 @@ static void ballot_lines(const struct chain_look *look, const struct chain_decid
     if (look->driver->validators_vote) /* what `stagger tx vote` wants to know */
         printf("proposal %" PRIu64 ", ", ballot->plan.proposal);
     printf("%s): %u, of these %u %s\n", ballot->scheduled ? "scheduled" : "proposed",
-           ballot->vote_count, plan_votes_yes(ballot),
+           ballot->vote_count, plan_view_count_yes_votes(ballot),
            look->driver->validators_vote ? "YES" : "approve");
     if (!ballot->scheduled) /* else it stands above */
         content_lines(look, &ballot->plan);
     if (!look->driver->validators_vote)
         given_lines(look, decided, ballot);
-    json_t *missing = plan_votes_json(look->chain, ballot);
+    json_t *missing = plan_view_list_missing_votes(look->chain, ballot);
     if (json_array_size(missing) > 0)
         table_list("NOT_YES ACCOUNT STATUS", missing, "moniker account status", stdout);
     else if (look->driver->validators_vote)
         puts("All validators that can vote have voted YES.");
-    plan_votes_danger(missing, ballot->scheduled, stdout);
+    plan_view_warn_of_fatal_votes(missing, ballot->scheduled, stdout);
     json_decref(missing);
 }
 
@@ -245,9 +247,10 @@ static void cancel_lines(const struct chain_ballot *ballot)
 {
     putchar('\n');
     print_line(stdout, "Proposal %" PRIu64 " cancels %s: %u votes, of these %u YES%s",
-               ballot->plan.proposal, ballot->plan.name, ballot->vote_count, plan_votes_yes(ballot),
+               ballot->plan.proposal, ballot->plan.name, ballot->vote_count,
+               plan_view_count_yes_votes(ballot),
                ballot->plan.vote_over ? "; accepted, and not in effect yet" : "");
-    plan_words(&ballot->plan, word_line, NULL);
+    plan_view_list_texts(&ballot->plan, word_line, NULL);
 }
 
 static void look_plan_lines(const struct chain_look *look, const struct chain_decided *decided)

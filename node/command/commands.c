@@ -149,8 +149,9 @@ int command_scratch(struct command_call *call,
 {
     struct scratch scratch = {call, work};
     int status;
-    return scratch_work(on_scratch_folder_ready, &scratch, &status, &call->fault) ? status
-                                                                                  : (int)lacking;
+    return scratch_run_worker(on_scratch_folder_ready, &scratch, &status, &call->fault)
+               ? status
+               : (int)lacking;
 }
 
 int command_fail(struct command_call *call, enum command_status status, const char *format, ...)

@@ -115,7 +115,7 @@ static int agent_open(const struct settings *settings, const char *command, json
     int descriptor = control_ask_agent(settings, path, request, fault);
     if (descriptor < 0) {
         int why = errno;
-        absent_explain(settings, command, why, fault);
+        no_agent_explain_error(settings, command, why, fault);
         errno = why;
     }
     return descriptor;

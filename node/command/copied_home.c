@@ -96,7 +96,7 @@ static bool refuse_second_signer(const char *mark, struct fault *fault)
                      mark);
 }
 
-bool elsewhere_may_start(const struct settings *settings, struct fault *fault)
+bool copied_home_allows_start(const struct settings *settings, struct fault *fault)
 {
     const char *home = place_home(settings), *dir = settings_text(settings, SETTING_AGENT_DIR);
     uint8_t address[ADDRESS_SIZE];

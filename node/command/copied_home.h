@@ -11,6 +11,6 @@
  * different host. The refusal stays until the operator removes its marker file, because the other
  * signer might only be restarting. Returns true if there is no way to tell. The check is made only
  * until HOME/stagger.pid shows that an agent of this host has run the node. */
-MUST_CHECK bool elsewhere_may_start(const struct settings *settings, struct fault *fault);
+MUST_CHECK bool copied_home_allows_start(const struct settings *settings, struct fault *fault);
 
 #endif

@@ -27,7 +27,7 @@ struct state *genesis_open_named(const char *path, struct fault *fault)
 bool genesis_read_named_plan(const char *path, struct genesis_plan_file *plan, struct fault *fault)
 {
     RIGHTS_FOR(path);
-    return plan_read(path, plan, fault);
+    return genesis_plan_read_file(path, plan, fault);
 }
 
 bool genesis_load_named_rules(struct rules *rules, const char *folder, struct fault *fault)

@@ -9,8 +9,8 @@
 
 extern const struct command genesis_check, genesis_diff, genesis_digest, genesis_rehearse;
 
-/* Parses a value of --drop into the struct update_wishes at `at`. */
-bool genesis_take_drop(void *at, const char *value, struct fault *fault);
+/* Parses a value of --drop into the struct update_options at `at`. */
+bool genesis_parse_drop_option(void *at, const char *value, struct fault *fault);
 
 /* These read a state, a plan or rules from a path on the command line, with the rights of the user
  * who controls that path. */

@@ -16,7 +16,7 @@ struct arguments {
     const char *program, *rules;
     bool sandbox;
     uint64_t validators; /* 0: not given */
-    struct update_wishes update;
+    struct update_options update;
 };
 
 /* Converts the exported state to the format of the `example` genesis, and writes it to `path` with
@@ -26,8 +26,9 @@ static bool write_updated_genesis(const char *path, const struct arguments *args
 {
     struct rules rules = {0};
     uint8_t hash[HASH_SIZE];
-    bool good = genesis_load_named_rules(&rules, args->rules, fault) &&
-                update_save(export, example, &rules, &args->update, path, NULL, hash, fault);
+    bool good =
+        genesis_load_named_rules(&rules, args->rules, fault) &&
+        update_save_genesis(export, example, &rules, &args->update, path, NULL, hash, fault);
     rules_clear(&rules);
     return good;
 }
@@ -42,7 +43,7 @@ static struct state *convert_export_to_genesis(struct command_call *call, const 
     struct state *export = genesis_open_named(call->words[0], &call->fault), *example = NULL,
                  *genesis = NULL;
     if (export && program_find(args->program, program, &call->fault) &&
-        program_example(words, REHEARSAL_ID, scratch, file, &call->fault))
+        program_generate_default_genesis(words, REHEARSAL_ID, scratch, file, &call->fault))
         example = state_open(file, &call->fault);
     if (example && write_updated_genesis(file, args, export, example, &call->fault))
         genesis = state_open(file, &call->fault);
@@ -65,7 +66,7 @@ static bool print_blocks_until_signal(struct trial *trial, struct fault *fault)
     do {
         printf("block %" PRIu64 "\n", trial->height);
         (void)fflush(stdout);
-    } while (trial_wait(trial, WAIT_MS, fault));
+    } while (trial_wait_for_block(trial, WAIT_MS, fault));
     return false;
 }
 
@@ -81,9 +82,10 @@ static int run_local_nodes(struct command_call *call, const char *scratch)
         validators = (unsigned)args->validators;
     struct state *genesis = rehearse ? convert_export_to_genesis(call, scratch)
                                      : genesis_open_named(call->words[0], &call->fault);
-    bool good = genesis &&
-                trial_begin(&trial, scratch, genesis, args->program, validators, &call->fault) &&
-                trial_wait(&trial, WAIT_MS, &call->fault);
+    bool good =
+        genesis &&
+        trial_start_nodes(&trial, scratch, genesis, args->program, validators, &call->fault) &&
+        trial_wait_for_block(&trial, WAIT_MS, &call->fault);
     state_close(&genesis);
     if (!good || (rehearse && !print_blocks_until_signal(&trial, &call->fault)))
         return COMMAND_FAILED;
@@ -119,7 +121,7 @@ static const struct command_option options[] = {
     {"rules", "FOLDER", "as for `genesis update`", offsetof(struct arguments, rules),
      .only = REHEARSE},
     {"drop", "PLACE", "as for `genesis update`", offsetof(struct arguments, update),
-     genesis_take_drop, REHEARSE, .many = true},
+     genesis_parse_drop_option, REHEARSE, .many = true},
     {0}};
 static struct command_needs list_needs(const struct command_call *call)
 {

@@ -17,9 +17,9 @@ static bool hash_canonical_json(const char *path, int fd, uint8_t hash[HASH_SIZE
 {
     struct state *state = state_open_file(path, fd, fault);
     struct output *output = state ? output_begin(NULL, fault) : NULL;
-    const struct state_sink sink = output_sink(output);
-    bool good =
-        output && state_write(state, state_root(state), &sink, fault) && output_text(output, "\n");
+    const struct state_sink sink = output_get_sink(output);
+    bool good = output && state_write(state, state_root(state), &sink, fault) &&
+                output_write_text(output, "\n");
     good = output_end(&output, good, hash, NULL, fault);
     state_close(&state);
     return good;

@@ -28,8 +28,8 @@ static bool write_rollback_genesis(struct arguments *args, const char *from, con
     uint8_t hash[HASH_SIZE];
     struct state *state = genesis_open_named(from, fault);
     struct output *output = state ? output_begin(path, fault) : NULL;
-    const struct state_sink sink = output_sink(output);
-    bool good = output && rollback_write(state, &args->rollback, &sink, fault);
+    const struct state_sink sink = output_get_sink(output);
+    bool good = output && rollback_write_genesis(state, &args->rollback, &sink, fault);
     good = output_end(&output, good, hash, NULL, fault);
     state_close(&state);
     if (good)
@@ -55,7 +55,7 @@ static int run_genesis_rollback(struct command_call *call)
     RIGHTS_OF(out ? rights_find_writer(out) : rights_find_controller(args->announce));
     if ((args->plan_path && !genesis_read_named_plan(args->plan_path, &args->plan, &call->fault)) ||
         !(export ? write_rollback_genesis(args, export, target, hash, &call->fault)
-                 : rollback_checksum(args->announce, &args->plan, out, hash, &call->fault)))
+                 : rollback_compute_checksum(args->announce, &args->plan, out, hash, &call->fault)))
         return COMMAND_USAGE;
     if (export)
         fprintf(out ? stdout : stderr, "first height %" PRIu64 "\n  sha256 0x%s\n",
@@ -70,7 +70,7 @@ static int run_genesis_rollback(struct command_call *call)
 static bool parse_version_option(void *at, const char *value, struct fault *fault)
 {
     *(const char **)at = value;
-    return update_id_good(value, fault);
+    return update_check_chain_id(value, fault);
 }
 
 /* Parses Unix seconds or a UTC time into the uint64_t at `at`. */

@@ -14,7 +14,7 @@ struct arguments {
     const char *program, *example, *plan_path, *rules, *out, *report_path;
     bool json;
     bool sandbox;
-    struct update_wishes update;
+    struct update_options update;
     struct genesis_plan_file plan;
 };
 
@@ -31,7 +31,7 @@ static struct state *open_default_genesis(const struct arguments *args, const ch
     if (args->sandbox)
         program_confine_binary(args->program);
     return program_find(args->program, program, fault) &&
-                   program_example(words, chain_id, scratch, path, fault)
+                   program_generate_default_genesis(words, chain_id, scratch, path, fault)
                ? state_open(path, fault)
                : NULL;
 }
@@ -46,12 +46,12 @@ static bool save_report(const struct arguments *args, const struct changes *repo
     uint8_t hash[HASH_SIZE];
     FILE *memory = open_memstream(&text, &size);
     if (memory && args->json)
-        changes_json(report, memory);
+        changes_print_json(report, memory);
     else if (memory)
         changes_print(report, true, memory);
     struct output *output =
         memory && fclose(memory) == 0 && text ? output_begin(args->report_path, fault) : NULL;
-    bool good = output && output_text(output, text);
+    bool good = output && output_write_text(output, text);
     free(text);
     return output_end(&output, good, hash, NULL, fault);
 }
@@ -63,7 +63,7 @@ static bool output_report(const struct arguments *args, const struct changes *re
     if (args->report_path && !save_report(args, report, fault))
         return *fault->text ? false : fault_set(fault, "out of memory");
     if (args->json && !args->report_path)
-        changes_json(report, stdout);
+        changes_print_json(report, stdout);
     else
         changes_print(report, false, args->out ? stdout : stderr);
     return true;
@@ -92,8 +92,8 @@ static bool write_genesis_and_report(const struct arguments *args, struct state 
     uint8_t hash[HASH_SIZE];
     char text[HEX_TEXT(HASH_SIZE)];
     warn_of_unused_rules(rules, example);
-    bool good = update_save(export, example, rules, &args->update, args->out ? args->out : "-",
-                            &report, hash, fault);
+    bool good = update_save_genesis(export, example, rules, &args->update,
+                                    args->out ? args->out : "-", &report, hash, fault);
     if (good) {
         hex_encode(hash, HASH_SIZE, text);
         snprintf(report.sha256, sizeof report.sha256, "%s", text);
@@ -117,7 +117,7 @@ static int convert_export(struct command_call *call, const char *scratch)
     args->update.plan = args->plan_path ? &args->plan : NULL;
     bool good = genesis_load_named_rules(&rules, args->rules, &call->fault) &&
                 (export = genesis_open_named(call->words[0], &call->fault)) &&
-                update_chain(export, &args->update, &chain, &call->fault) &&
+                update_choose_chain(export, &args->update, &chain, &call->fault) &&
                 (example = open_default_genesis(args, chain.id, scratch, &call->fault)) &&
                 write_genesis_and_report(args, export, example, &rules, &call->fault);
     state_close(&example);
@@ -144,9 +144,9 @@ static int run_genesis_update(struct command_call *call)
 
 /* --- the command line --- */
 
-bool genesis_take_drop(void *at, const char *value, struct fault *fault)
+bool genesis_parse_drop_option(void *at, const char *value, struct fault *fault)
 {
-    return update_drop_add(at, value, fault);
+    return update_allow_drop(at, value, fault);
 }
 
 static const struct command_option options[] = {
@@ -166,7 +166,7 @@ static const struct command_option options[] = {
     {"rules", "FOLDER", "more rules, MODULE.jq; a file named like a built-in rule replaces it",
      .at = offsetof(struct arguments, rules)},
     {"drop", "PLACE", "drop this although it holds accounts or money, such as claims.records",
-     offsetof(struct arguments, update), genesis_take_drop, .many = true},
+     offsetof(struct arguments, update), genesis_parse_drop_option, .many = true},
     {"out", "FILE", "where to write the genesis; default standard output",
      .at = offsetof(struct arguments, out)},
     {"report", "FILE", "write to FILE what was carried over, filled in and dropped",

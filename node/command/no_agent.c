@@ -87,9 +87,9 @@ static bool query_service(struct service *service)
 
 /* --- advice for the operator --- */
 
-/* Returns whether the command is addressed to an installed service, and writes that service's name
- * and the installed configuration's path. It is if no other folder or configuration was specified,
- * and ./stagger has no agent. `why` is the errno of the failed connection. */
+/* Returns whether the command is meant for an installed systemd service, and writes that service's
+ * name and the installed configuration's path. That is so if no other folder or configuration was
+ * specified, and ./stagger has no agent. `why` is the errno of the failed connection. */
 static bool targets_service(const struct settings *settings, const char *file,
                             char installed[SETTINGS_PATH_MAX], int why,
                             char service[SETTINGS_SERVICE_MAX])
@@ -205,8 +205,8 @@ static void explain_connect_error(const struct settings *settings, const char *c
             why == ECONNREFUSED ? "" : ", or pass --dir, --control or --config to say where it is");
 }
 
-void absent_explain(const struct settings *settings, const char *command, int why,
-                    struct fault *fault)
+void no_agent_explain_error(const struct settings *settings, const char *command, int why,
+                            struct fault *fault)
 {
     struct advice left = {.text = ""};
     explain_connect_error(settings, command, why, fault);
@@ -217,7 +217,8 @@ void absent_explain(const struct settings *settings, const char *command, int wh
                  "; %.380s", left.text);
 }
 
-bool absent_may_run(const struct settings *settings, const char *command, struct fault *fault)
+bool no_agent_check_user_may_run(const struct settings *settings, const char *command,
+                                 struct fault *fault)
 {
     bool unnamed;
     const char *file = settings_file(settings, &unnamed);

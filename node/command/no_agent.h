@@ -15,13 +15,13 @@
 
 /* Adds the likely cause and advice to `fault`, which holds the error of control_ask(). `why` is the
  * errno of that call. */
-void absent_explain(const struct settings *settings, const char *command, int why,
-                    struct fault *fault);
+void no_agent_explain_error(const struct settings *settings, const char *command, int why,
+                            struct fault *fault);
 
 /* Returns whether this process is allowed to run the agent of these settings. Root is refused if
  * the configuration was not specified and agent.dir belongs to a different user, because the
  * service could not read the files that root leaves there. */
-MUST_CHECK bool absent_may_run(const struct settings *settings, const char *command,
-                               struct fault *fault);
+MUST_CHECK bool no_agent_check_user_may_run(const struct settings *settings, const char *command,
+                                            struct fault *fault);
 
 #endif

@@ -128,7 +128,7 @@ static int run_notify(struct command_call *call)
     bool trouble = *run->receivers.trouble != '\0';
     if (trouble)
         stderr_say(call->command->name, "%s", run->receivers.trouble);
-    if (trouble && (!run->test || count == 0)) /* else the others are tried all the same */
+    if (trouble && (!run->test || count == 0)) /* a test still tries the usable receivers */
         return COMMAND_USAGE;
     for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
         meant += is_receiver_selected(run, type);

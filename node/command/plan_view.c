@@ -54,7 +54,8 @@ static void add_binaries_from_info(struct query_plan *plan)
     json_decref(info);
 }
 
-struct query_plan plan_whole(const struct chain_driver *chain, const struct query_plan *plan)
+struct query_plan plan_view_add_info_binaries(const struct chain_driver *chain,
+                                              const struct query_plan *plan)
 {
     struct query_plan whole = *plan;
     if (!chain->plans_have_time)
@@ -62,7 +63,8 @@ struct query_plan plan_whole(const struct chain_driver *chain, const struct quer
     return whole;
 }
 
-struct query_plan plan_of_request(const struct chain_driver *chain, const struct tx_plan *plan)
+struct query_plan plan_view_from_request(const struct chain_driver *chain,
+                                         const struct tx_plan *plan)
 {
     struct query_plan same = {.upgrade_time_s = plan->upgrade_time,
                               .max_enrolment_s = plan->max_enrolment_s,
@@ -78,10 +80,10 @@ struct query_plan plan_of_request(const struct chain_driver *chain, const struct
         const struct tx_resource *r = &plan->resources[i];
         add_resource(&same, r->id, r->version, r->checksum, r->url);
     }
-    return plan_whole(chain, &same);
+    return plan_view_add_info_binaries(chain, &same);
 }
 
-json_t *plan_files_json(const struct query_plan *plan)
+json_t *plan_view_list_files(const struct query_plan *plan)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < plan->resource_count; i++) {
@@ -100,7 +102,7 @@ json_t *plan_files_json(const struct query_plan *plan)
 __attribute__((format(printf, 2, 3))) static void add_warning(json_t *warnings, const char *format,
                                                               ...)
 {
-    char line[PLAN_LINE_MAX], shown[PLAN_LINE_MAX];
+    char line[PLAN_VIEW_LINE_MAX], shown[PLAN_VIEW_LINE_MAX];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(line, sizeof line, format, arguments);
@@ -174,13 +176,13 @@ static void warn_of_short_enrolment(const struct query_plan *plan, json_t *warni
 
 /* Adds a warning if the proposal would replace a scheduled upgrade: the chain holds one plan at a
  * time. */
-static void warn_of_replaced_plan(const struct plan_scene *scene, json_t *warnings)
+static void warn_of_replaced_plan(const struct plan_view_context *context, json_t *warnings)
 {
-    const struct query_plan *next = scene->next;
+    const struct query_plan *next = context->next;
     char moment[UTC_TEXT_MAX];
-    if (!scene->scheduled && next && next->present)
+    if (!context->scheduled && next && next->present)
         add_warning(warnings, "if accepted, it replaces the upgrade \"%s\", scheduled for %s",
-                    next->name, plan_moment(next->upgrade_time_s, moment));
+                    next->name, plan_view_format_time(next->upgrade_time_s, moment));
 }
 
 /* Adds a warning if the plan's `info` is malformed or lists no binary. */
@@ -196,7 +198,7 @@ static void warn_of_bad_info(const struct query_plan *plan, json_t *warnings)
         add_warning(warnings, "the plan's info has no binary: every operator has to provide it");
 }
 
-int64_t plan_enacted_s(struct session *session, int64_t time_s, int64_t height)
+int64_t plan_view_estimate_enactment_s(struct session *session, int64_t time_s, int64_t height)
 {
     int64_t by_height_s = height > 0 ? session_time_s(session, height) : time_s;
     return by_height_s > time_s ? by_height_s : time_s;
@@ -204,58 +206,61 @@ int64_t plan_enacted_s(struct session *session, int64_t time_s, int64_t height)
 
 /* Adds a warning if the upgrade's time never comes, has passed, or is too early for the vote to
  * take effect. */
-static void warn_of_bad_time(const struct query_plan *plan, const struct plan_scene *scene,
+static void warn_of_bad_time(const struct query_plan *plan, const struct plan_view_context *context,
                              json_t *warnings)
 {
     char span[SPAN_TEXT_MAX], text[CHAIN_DOUBT_MAX];
     if (plan->upgrade_time_s > LAST_S) {
         add_warning(warnings, "its upgrade time never comes");
-    } else if (!scene->scheduled && plan->upgrade_time_s <= scene->now_s) {
-        span_text((plan->upgrade_time_s - scene->now_s) * MS_PER_S, span);
+    } else if (!context->scheduled && plan->upgrade_time_s <= context->now_s) {
+        span_text((plan->upgrade_time_s - context->now_s) * MS_PER_S, span);
         add_warning(warnings, "its upgrade time has passed, %s", span);
-    } else if (!scene->scheduled &&
-               *chain_doubt_time(plan->upgrade_time_s, scene->enacted_s, text)) {
+    } else if (!context->scheduled &&
+               *chain_doubt_time(plan->upgrade_time_s, context->enacted_s, text)) {
         add_warning(warnings, "%s", text);
     }
 }
 
-bool plan_rollback(const char *home, int64_t time_s, char digits[HEX_TEXT(HASH_SIZE)])
+bool plan_view_compute_rollback_checksum(const char *home, int64_t time_s,
+                                         char digits[HEX_TEXT(HASH_SIZE)])
 {
     const struct genesis_plan_file plan = {.time = (uint64_t)time_s};
     char genesis[PATH_MAX];
     struct fault fault;
     snprintf(genesis, sizeof genesis, "%.4000s/config/genesis.json", home ? home : "");
     return home && time_s > 0 && disk_allows(genesis, R_OK) &&
-           rollback_checksum(genesis, &plan, NULL, digits, &fault);
+           rollback_compute_checksum(genesis, &plan, NULL, digits, &fault);
 }
 
 /* Adds a warning if the plan's rollback_checksum differs from the one computed from this node's
  * genesis. */
-static void warn_of_rollback_mismatch(const struct query_plan *plan, const struct plan_scene *scene,
-                                      json_t *warnings)
+static void warn_of_rollback_mismatch(const struct query_plan *plan,
+                                      const struct plan_view_context *context, json_t *warnings)
 {
     char ours[HEX_TEXT(HASH_SIZE)];
-    if (*plan->rollback_checksum && plan_rollback(scene->home, plan->upgrade_time_s, ours) &&
-        !rollback_agrees(plan->rollback_checksum, ours))
+    if (*plan->rollback_checksum &&
+        plan_view_compute_rollback_checksum(context->home, plan->upgrade_time_s, ours) &&
+        !rollback_checksums_match(plan->rollback_checksum, ours))
         add_warning(warnings, "rollback_checksum is not that of this node's genesis, which is %s",
                     ours);
 }
 
-json_t *plan_doubts(const struct query_plan *plan, const struct plan_scene *scene)
+json_t *plan_view_list_warnings(const struct query_plan *plan,
+                                const struct plan_view_context *context)
 {
     json_t *warnings = json_array();
     char text[CHAIN_DOUBT_MAX];
-    if (scene->chain->plans_have_time) {
-        warn_of_bad_time(plan, scene, warnings);
-        if (*chain_doubt_id(plan->old_chain_id, scene->chain_id, text))
+    if (context->chain->plans_have_time) {
+        warn_of_bad_time(plan, context, warnings);
+        if (*chain_doubt_id(plan->old_chain_id, context->chain_id, text))
             add_warning(warnings, "%s", text);
-        warn_of_rollback_mismatch(plan, scene, warnings);
+        warn_of_rollback_mismatch(plan, context, warnings);
         warn_of_short_enrolment(plan, warnings);
-        warn_of_replaced_plan(scene, warnings);
+        warn_of_replaced_plan(context, warnings);
     } else {
-        if (!scene->scheduled && scene->height > 0 && plan->height <= scene->height)
+        if (!context->scheduled && context->height > 0 && plan->height <= context->height)
             add_warning(warnings, "its height %" PRId64 " has passed: the chain is at %" PRId64,
-                        plan->height, scene->height);
+                        plan->height, context->height);
         warn_of_bad_info(plan, warnings);
     }
     warn_of_bad_checksums(plan, warnings);
@@ -264,7 +269,7 @@ json_t *plan_doubts(const struct query_plan *plan, const struct plan_scene *scen
 
 /* --- the proposal's title, description and memo --- */
 
-void plan_words(const struct query_plan *plan, plan_word *tell, void *owner)
+void plan_view_list_texts(const struct query_plan *plan, plan_view_text_handler *tell, void *owner)
 {
     if (*plan->title)
         tell(owner, "title", plan->title);
@@ -276,7 +281,7 @@ void plan_words(const struct query_plan *plan, plan_word *tell, void *owner)
 
 /* --- the summary in three lines --- */
 
-const char *plan_moment(int64_t time_s, char text[UTC_TEXT_MAX])
+const char *plan_view_format_time(int64_t time_s, char text[UTC_TEXT_MAX])
 {
     if (time_s >= 0 && time_s <= LAST_S)
         return utc_text_whole(time_s * MS_PER_S, text);
@@ -284,7 +289,7 @@ const char *plan_moment(int64_t time_s, char text[UTC_TEXT_MAX])
     return text;
 }
 
-const char *plan_effect(const char *kind)
+const char *plan_view_describe_effect(const char *kind)
 {
     if (strcmp(kind, "fork") == 0)
         return "halts, and starts again from a new genesis with the new version";
@@ -293,61 +298,62 @@ const char *plan_effect(const char *kind)
     return "halts until its nodes run the new version";
 }
 
-/* Writes the summary's line on when the upgrade is due. `line` has PLAN_LINE_MAX bytes. */
-static void format_schedule_line(const struct query_plan *plan, const struct plan_scene *scene,
-                                 char *line)
+/* Writes the summary's line on when the upgrade is due. `line` has PLAN_VIEW_LINE_MAX bytes. */
+static void format_schedule_line(const struct query_plan *plan,
+                                 const struct plan_view_context *context, char *line)
 {
     char moment[UTC_TEXT_MAX], span[SPAN_TEXT_MAX];
-    int64_t left = plan->height - scene->height;
-    if (!scene->chain->plans_have_time) {
-        snprintf(line, PLAN_LINE_MAX,
+    int64_t left = plan->height - context->height;
+    if (!context->chain->plans_have_time) {
+        snprintf(line, PLAN_VIEW_LINE_MAX,
                  "the upgrade \"%s\" at height %" PRId64 ", %" PRId64 " blocks %s", plan->name,
                  plan->height, left < 0 ? -left : left, left < 0 ? "ago" : "ahead");
         return;
     }
-    span_text((plan->upgrade_time_s > LAST_S ? LAST_S : plan->upgrade_time_s - scene->now_s) *
+    span_text((plan->upgrade_time_s > LAST_S ? LAST_S : plan->upgrade_time_s - context->now_s) *
                   MS_PER_S,
               span);
-    snprintf(line, PLAN_LINE_MAX, "the upgrade \"%s\" at %s, %s; the chain %s", plan->name,
-             plan_moment(plan->upgrade_time_s, moment), span,
-             plan_effect(chain_upgrade_kind(plan)));
+    snprintf(line, PLAN_VIEW_LINE_MAX, "the upgrade \"%s\" at %s, %s; the chain %s", plan->name,
+             plan_view_format_time(plan->upgrade_time_s, moment), span,
+             plan_view_describe_effect(chain_upgrade_kind(plan)));
 }
 
-/* Writes the summary's line with the plan's files, checksums and URLs. `line` has PLAN_LINE_MAX
- * bytes. */
+/* Writes the summary's line with the plan's files, checksums and URLs. `line` has
+ * PLAN_VIEW_LINE_MAX bytes. */
 static void format_files_line(const struct query_plan *plan, char *line)
 {
     size_t used =
-        (size_t)snprintf(line, PLAN_LINE_MAX, "files: %s", plan->resource_count ? "" : "none");
-    for (uint32_t i = 0; i < plan->resource_count && used < PLAN_LINE_MAX; i++) {
+        (size_t)snprintf(line, PLAN_VIEW_LINE_MAX, "files: %s", plan->resource_count ? "" : "none");
+    for (uint32_t i = 0; i < plan->resource_count && used < PLAN_VIEW_LINE_MAX; i++) {
         const struct query_resource *file = &plan->resources[i];
         used +=
-            (size_t)snprintf(line + used, PLAN_LINE_MAX - used, "%s%s%s%s, checksum %s, %s",
+            (size_t)snprintf(line + used, PLAN_VIEW_LINE_MAX - used, "%s%s%s%s, checksum %s, %s",
                              i ? "; " : "", file->id, file->version[0] ? " " : "", file->version,
                              file->checksum[0] ? file->checksum : "none", file->url);
     }
 }
 
-void plan_summary(const struct query_plan *plan, const struct plan_scene *scene,
-                  char lines[PLAN_LINES][PLAN_LINE_MAX])
+void plan_view_format_summary(const struct query_plan *plan,
+                              const struct plan_view_context *context,
+                              char lines[PLAN_VIEW_LINES][PLAN_VIEW_LINE_MAX])
 {
-    char plain[PLAN_LINES][PLAN_LINE_MAX];
-    format_schedule_line(plan, scene, plain[0]);
+    char plain[PLAN_VIEW_LINES][PLAN_VIEW_LINE_MAX];
+    format_schedule_line(plan, context, plain[0]);
     format_files_line(plan, plain[1]);
-    if (!scene->chain->plans_have_time)
-        snprintf(plain[2], PLAN_LINE_MAX, "the chain id stays");
+    if (!context->chain->plans_have_time)
+        snprintf(plain[2], PLAN_VIEW_LINE_MAX, "the chain id stays");
     else if (strcmp(plan->old_chain_id, plan->new_chain_id) == 0)
-        snprintf(plain[2], PLAN_LINE_MAX, "the chain id stays %s", plan->old_chain_id);
+        snprintf(plain[2], PLAN_VIEW_LINE_MAX, "the chain id stays %s", plan->old_chain_id);
     else
-        snprintf(plain[2], PLAN_LINE_MAX, "the chain id %s becomes %s", plan->old_chain_id,
+        snprintf(plain[2], PLAN_VIEW_LINE_MAX, "the chain id %s becomes %s", plan->old_chain_id,
                  plan->new_chain_id);
-    for (uint32_t i = 0; i < PLAN_LINES; i++)
-        text_shown(plain[i], lines[i], PLAN_LINE_MAX);
+    for (uint32_t i = 0; i < PLAN_VIEW_LINES; i++)
+        text_shown(plain[i], lines[i], PLAN_VIEW_LINE_MAX);
 }
 
 /* --- votes --- */
 
-uint32_t plan_votes_yes(const struct chain_ballot *ballot)
+uint32_t plan_view_count_yes_votes(const struct chain_ballot *ballot)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < ballot->vote_count; i++)
@@ -355,7 +361,7 @@ uint32_t plan_votes_yes(const struct chain_ballot *ballot)
     return count;
 }
 
-json_t *plan_votes_json(const struct chain *chain, const struct chain_ballot *ballot)
+json_t *plan_view_list_missing_votes(const struct chain *chain, const struct chain_ballot *ballot)
 {
     const struct chain_facts *facts = chain_facts(chain);
     json_t *missing = json_array();
@@ -375,7 +381,7 @@ json_t *plan_votes_json(const struct chain *chain, const struct chain_ballot *ba
     return missing;
 }
 
-void plan_votes_danger(const json_t *missing, bool over, FILE *out)
+void plan_view_warn_of_fatal_votes(const json_t *missing, bool over, FILE *out)
 {
     uint32_t fatal = 0;
     for (size_t i = 0; i < json_array_size(missing); i++)

@@ -12,12 +12,15 @@
 #include "proto/base/utc.h"
 
 /* Returns a copy of the plan whose resources also include the binaries in DCL's `info`. */
-struct query_plan plan_whole(const struct chain_driver *chain, const struct query_plan *plan);
-/* Converts the plan of an unsent proposal to the form that plan_whole() returns. */
-struct query_plan plan_of_request(const struct chain_driver *chain, const struct tx_plan *plan);
+struct query_plan plan_view_add_info_binaries(const struct chain_driver *chain,
+                                              const struct query_plan *plan);
+/* Converts the plan of an unsent proposal to the form that plan_view_add_info_binaries()
+ * returns. */
+struct query_plan plan_view_from_request(const struct chain_driver *chain,
+                                         const struct tx_plan *plan);
 
 /* The chain's state against which a plan is checked. Unknown values are 0 or "". */
-struct plan_scene {
+struct plan_view_context {
     const struct chain_driver *chain;
     bool scheduled; /* the plan was accepted, so it stays due until the chain halts for it */
     const char *chain_id;
@@ -29,49 +32,53 @@ struct plan_scene {
 
 /* Returns the earliest Unix time at which a proposal takes effect: the later of `time_s` and the
  * time of the block at `height`. */
-int64_t plan_enacted_s(struct session *session, int64_t time_s, int64_t height);
+int64_t plan_view_estimate_enactment_s(struct session *session, int64_t time_s, int64_t height);
 
 /* Computes the rollback_checksum for a plan with this upgrade time from the genesis in `home`.
  * Returns false if no genesis can be read. */
-bool plan_rollback(const char *home, int64_t time_s, char digits[HEX_TEXT(HASH_SIZE)]);
+bool plan_view_compute_rollback_checksum(const char *home, int64_t time_s,
+                                         char digits[HEX_TEXT(HASH_SIZE)]);
 
 /* Returns a new JSON array with one sentence for each thing that looks wrong in the plan. */
-json_t *plan_doubts(const struct query_plan *plan, const struct plan_scene *scene);
+json_t *plan_view_list_warnings(const struct query_plan *plan,
+                                const struct plan_view_context *context);
 
 /* Returns what an upgrade of this kind (chain_upgrade_kind()) does to the chain, as the rest of a
  * sentence that begins "the chain". */
-const char *plan_effect(const char *kind);
+const char *plan_view_describe_effect(const char *kind);
 
-/* Calls `tell` for the proposal's title, description and memo, unless they are empty. */
-typedef void plan_word(void *owner, const char *label, const char *text);
-void plan_words(const struct query_plan *plan, plan_word *tell, void *owner);
+/* Calls `tell` with a label and the text for each of the proposal's title, description and memo
+ * that is not empty. */
+typedef void plan_view_text_handler(void *owner, const char *label, const char *text);
+void plan_view_list_texts(const struct query_plan *plan, plan_view_text_handler *tell, void *owner);
 
 /* Writes the three lines that are shown before a vote: the time, the files and the chain ids. */
-#define PLAN_LINES 3
-#define PLAN_LINE_MAX 1024
-void plan_summary(const struct query_plan *plan, const struct plan_scene *scene,
-                  char lines[PLAN_LINES][PLAN_LINE_MAX]);
+#define PLAN_VIEW_LINES 3
+#define PLAN_VIEW_LINE_MAX 1024
+void plan_view_format_summary(const struct query_plan *plan,
+                              const struct plan_view_context *context,
+                              char lines[PLAN_VIEW_LINES][PLAN_VIEW_LINE_MAX]);
 
 /* Formats a Unix time as "2026-12-24T18:00:00Z", or as "a time that never comes" if it is out of
  * range. Returns `text`. */
-const char *plan_moment(int64_t time_s, char text[UTC_TEXT_MAX]);
+const char *plan_view_format_time(int64_t time_s, char text[UTC_TEXT_MAX]);
 
 /* Returns a new JSON array of the plan's files: id, version, full checksum and url. */
-json_t *plan_files_json(const struct query_plan *plan);
+json_t *plan_view_list_files(const struct query_plan *plan);
 
 /* --- missing YES votes --- */
 
 /* Counts the YES votes on a proposal. */
-uint32_t plan_votes_yes(const struct chain_ballot *ballot);
+uint32_t plan_view_count_yes_votes(const struct chain_ballot *ballot);
 
 /* Returns a new JSON array of the validators that can vote and have not voted YES: moniker,
  * account, status and fatal. At the upgrade KIRA removes them all from the set, and removing one
  * that is not in the set stops the chain for good: `fatal` marks those. The array is empty on DCL,
  * where trustees vote, who need not run a validator. */
-json_t *plan_votes_json(const struct chain *chain, const struct chain_ballot *ballot);
+json_t *plan_view_list_missing_votes(const struct chain *chain, const struct chain_ballot *ballot);
 
-/* Prints a DANGER warning if any validator in `missing`, from plan_votes_json(), is fatal. `over`
- * means that voting has ended. */
-void plan_votes_danger(const json_t *missing, bool over, FILE *out);
+/* Prints a DANGER warning if any validator in `missing`, from plan_view_list_missing_votes(), is
+ * fatal. `over` means that voting has ended. */
+void plan_view_warn_of_fatal_votes(const json_t *missing, bool over, FILE *out);
 
 #endif

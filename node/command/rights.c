@@ -20,8 +20,8 @@ static bool drop_to_config_writer(const struct settings *settings, struct fault 
     return settings_find_writer(settings, &writer, fault) && rights_drop(writer, fault);
 }
 
-/* Allows root's access to the backup folder if only root can create and remove backups there.
- * Returns whether it did. */
+/* Lets this process keep root's access to the backup folder, if only root can create and remove
+ * backups there. Returns whether it did. */
 static bool admit_backup_folder(const struct settings *settings, struct rights_owner owner)
 {
     const char *folder = backup_named_folder(settings);

@@ -244,9 +244,9 @@ int run_agent(struct command_call *call, const struct run_way *way)
     run->call = call;
     run->settings[0] = call->settings;
     if (is_settled(run, call->settings, &call->fault) &&
-        absent_may_run(call->settings, call->command->name, &call->fault) &&
+        no_agent_check_user_may_run(call->settings, call->command->name, &call->fault) &&
         is_set_up(call->settings, &call->fault) &&
-        elsewhere_may_start(call->settings, &call->fault))
+        copied_home_allows_start(call->settings, &call->fault))
         status = serve(run, &call->fault);
     for (uint32_t i = 1; i <= run->version; i++)
         settings_destroy(&run->settings[i]);

@@ -7,13 +7,13 @@
 #include "node/agent/agent.h"
 #include "node/command/commands.h"
 
-/* Hooks that adapt the agent to a command. Their `owner` is the call's `wishes`. */
+/* Callbacks that adapt the agent to a command. Their `owner` is the call's `wishes`. */
 struct run_way {
     /* Overrides or rejects settings, each time they are read. */
     bool (*settle)(void *owner, struct settings *settings, struct fault *fault);
     void (*begin)(void *owner,
                   struct agent_config
-                      *config); /* can replace the callbacks; the owner only with all of them */
+                      *config); /* can replace callbacks; `owner` only together with all of them */
     void (*begun)(void *owner, struct agent *agent);
     enum command_status (*ended)(void *owner);
 };

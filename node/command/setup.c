@@ -106,7 +106,7 @@ static bool choose_node(struct setup *setup, struct fault *fault)
     setup->node_home = setup->before ? settings_text(setup->before, SETTING_PROCESS_HOME) : NULL;
     if (setup->node_home && select_node_by_home(setup, fault))
         return true;
-    if (geteuid() != 0) /* most homes can be read by their own user alone */
+    if (geteuid() != 0) /* most homes are readable only by their owner */
         return fault_set(
             fault,
             "this user can see no node here: `sudo stagger setup`, or name it with --node-home "
@@ -348,7 +348,7 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     if (!choose_config_file(setup, fault))
         return false;
     probe_node_rpc(setup);
-    setup_print_found(setup);
+    setup_print_detected_node(setup);
     if (!setup_ask_settings(setup, fault))
         return false;
     setup_choose_paths(setup);
@@ -356,12 +356,12 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         !setup_ask_key(setup, fault))
         return false;
     setup_print_config(setup);
-    if (write && !setup_ask_write(setup, &write, fault))
+    if (write && !setup_ask_to_write(setup, &write, fault))
         return false;
-    if (write && !setup_write(setup, fault))
+    if (write && !setup_write_files(setup, fault))
         return false;
     if (write)
-        setup_check(setup);
+        setup_check_config(setup);
     else
         setup_preview_service(setup);
     setup_print_result(setup);

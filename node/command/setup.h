@@ -3,7 +3,7 @@
  *     setup.c        the options, the choice of the node, and the order of the steps
  *     setup_ask.c    questions to the person at the terminal
  *     setup_write.c  writes the files, and checks them as the agent's user
- *     setup_output.c    the output, as text or JSON, and the next commands to run
+ *     setup_output.c the output, as text or JSON, and the next commands to run
  */
 #ifndef STAGGER_NODE_COMMAND_SETUP_H
 #define STAGGER_NODE_COMMAND_SETUP_H
@@ -60,7 +60,7 @@ MUST_CHECK bool setup_ask_settings(struct setup *setup, struct fault *fault);
 /* Asks where to import the account's key from, if it is missing. */
 MUST_CHECK bool setup_ask_key(struct setup *setup, struct fault *fault);
 /* Asks whether to write the configuration, and stores the answer in `go`. */
-MUST_CHECK bool setup_ask_write(struct setup *setup, bool *go, struct fault *fault);
+MUST_CHECK bool setup_ask_to_write(struct setup *setup, bool *go, struct fault *fault);
 
 /* --- setup_write.c --- */
 
@@ -72,26 +72,28 @@ MUST_CHECK bool setup_choose_user(struct setup *setup, struct fault *fault);
 bool setup_lacks_key(const struct setup *setup);
 /* Creates the agent's user, folders, key, configuration and service files, and cosmovisor's
  * folders. */
-MUST_CHECK bool setup_write(struct setup *setup, struct fault *fault);
-/* Returns what the service's files are made from. */
+MUST_CHECK bool setup_write_files(struct setup *setup, struct fault *fault);
+/* Returns the inputs from which the files of the agent's systemd service are generated. */
 struct service_plan setup_plan_service(const struct setup *setup);
-/* Adds the notes that writing the service's files would add. */
+/* Adds the notes that writing the systemd service's files would add, without writing them. It is
+ * for a dry run. */
 void setup_preview_service(struct setup *setup);
 /* Checks the written configuration in a child process with the rights of the agent's user, and adds
  * its faults and notes to `setup`. */
-void setup_check(struct setup *setup);
+void setup_check_config(struct setup *setup);
 
 /* --- setup_output.c --- */
 
 /* Prints one line on the node: its binary, what runs it, its home and its chain. */
 void setup_print_node(const struct host_node *node, FILE *out);
-/* Prints the chosen node and what its RPC has answered. */
-void setup_print_found(const struct setup *setup);
+/* Prints which node `stagger setup` has found on this host, and the chain and validator status that
+ * the node's RPC reports. With --json it prints only a note if Docker could not be checked. */
+void setup_print_detected_node(const struct setup *setup);
 /* Prints the new configuration and how it differs from the old one. */
 void setup_print_config(const struct setup *setup);
 /* Prints the changes, the notes and the commands to run next, as text or JSON. */
 void setup_print_result(struct setup *setup);
-/* Explains why no node was chosen: lists the candidates, or where it has searched. */
+/* Explains why no node was chosen: lists the candidates, or the places that were searched. */
 void setup_print_search_notes(const struct setup *setup);
 /* Formats a line, makes it safe to print, and appends it to the JSON array. */
 __attribute__((format(printf, 2, 3))) void setup_add_line(json_t *list, const char *format, ...);

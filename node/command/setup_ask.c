@@ -153,7 +153,7 @@ bool setup_ask_key(struct setup *setup, struct fault *fault)
     return true;
 }
 
-bool setup_ask_write(struct setup *setup, bool *go, struct fault *fault)
+bool setup_ask_to_write(struct setup *setup, bool *go, struct fault *fault)
 {
     char answer[SETUP_ANSWER_MAX] = "";
     if (setup->yes || json_array_size(setup->differences) == 0)

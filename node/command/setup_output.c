@@ -62,7 +62,7 @@ void setup_print_node(const struct host_node *node, FILE *out)
     fputc('\n', out);
 }
 
-void setup_print_found(const struct setup *setup)
+void setup_print_detected_node(const struct setup *setup)
 {
     const struct network *network = &setup->network;
     if (*setup->nodes.docker)
@@ -117,8 +117,8 @@ void setup_print_config(const struct setup *setup)
 
 /* --- what comes next --- */
 
-/* Returns whether the agent will start a node that something else has run so far, and which that
- * has to release. */
+/* Returns whether the agent will start a node that a different supervisor has run so far, which
+ * must then release it. */
 static bool agent_takes_over(const struct setup *setup)
 {
     return runtime_driver(setup->after)->is_parent && setup->node && !setup->node->by_agent;

@@ -131,8 +131,9 @@ bool setup_choose_user(struct setup *setup, struct fault *fault)
         if (driver->starts && !driver->is_parent && settings_chain(setup->after)->plans_have_time)
             get_folder_owner(setup, settings_text(setup->after, SETTING_PROCESS_HOME), user);
         if (driver->runs_commands && setup->node && *setup->node->stop)
-            snprintf(user, sizeof user, "%u",
-                     (unsigned)setup->node->supervisor); /* it obeys no one else */
+            snprintf(
+                user, sizeof user, "%u",
+                (unsigned)setup->node->supervisor); /* the supervisor obeys only its own user */
         if (strcmp(user, "0") == 0)
             snprintf(user, sizeof user, "root");
         if (driver->is_parent)
@@ -150,8 +151,8 @@ static struct conf_owner make_agent_ownership(const struct setup *setup, mode_t 
 
 /* --- who owns the configuration --- */
 
-/* Returns whether root can obey this setting without giving `user`, who might have written it, more
- * rights. */
+/* Returns whether root can use this setting's value without giving more rights to `user`, who might
+ * have written it. */
 static bool is_setting_harmless(const struct setup *setup, enum setting setting, uid_t user)
 {
     enum setting_kind kind = setting_row(setting)->kind;
@@ -183,9 +184,10 @@ static struct rights_owner find_config_user(const struct setup *setup)
     return returns ? root : user;
 }
 
-/* Returns the host with the rights to use for a configured path. A path other than the `usual` one
- * gets the rights of the user who might have written it. */
-static struct host view_host_for(const struct setup *setup, const char *path, const char *usual)
+/* Returns a copy of the host whose files are read with the rights that suit a configured path. A
+ * path other than the `usual` one gets the rights of the user who might have written it. */
+static struct host get_host_with_path_rights(const struct setup *setup, const char *path,
+                                             const char *usual)
 {
     struct host host = setup->host;
     if (strcmp(path, usual) != 0)
@@ -206,8 +208,9 @@ static bool locate_account_key(const struct setup *setup, struct key_place *plac
         return false;
     place->directory = directory ? directory : setup->keys;
     place->passphrase_file = file ? file : setup->passphrase;
-    place->directory_host = view_host_for(setup, place->directory, setup->keys);
-    place->passphrase_host = view_host_for(setup, place->passphrase_file, setup->passphrase);
+    place->directory_host = get_host_with_path_rights(setup, place->directory, setup->keys);
+    place->passphrase_host =
+        get_host_with_path_rights(setup, place->passphrase_file, setup->passphrase);
     place->name = settings_text(after, SETTING_ACCOUNT_KEY);
     place->owner = make_agent_ownership(setup, 0600);
     return true;
@@ -257,7 +260,8 @@ static struct conf_owner choose_config_rights(const struct setup *setup)
     return owner;
 }
 
-/* Returns whether a configuration whose text stays needs other rights. */
+/* Returns whether the existing configuration file has a wrong owner or mode, and so must be fixed
+ * although its text stays. */
 static bool has_wrong_rights(const struct setup *setup, const struct conf_owner *owner)
 {
     char path[HOST_PATH_MAX];
@@ -433,11 +437,11 @@ static bool make_agent_folder(struct setup *setup, struct fault *fault)
                        "place with --config",
                        setup->user.name, setup->folder);
     get_manual_agent_dir(setup, folder);
-    const struct host host = view_host_for(setup, folder, "");
+    const struct host host = get_host_with_path_rights(setup, folder, "");
     return install_folder(&host, folder, &owner, fault);
 }
 
-bool setup_write(struct setup *setup, struct fault *fault)
+bool setup_write_files(struct setup *setup, struct fault *fault)
 {
     const struct conf_owner plain = {.mode = 0755};
     if (setup->service && setup->host.root_fd < 0 && geteuid() != 0)
@@ -512,7 +516,8 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
     struct host_user user = setup->user;
     assert(settings);
     if (user.uid == 0 &&
-        setup->config_user.uid != 0) /* it is obeyed as the user who can write it */
+        setup->config_user.uid !=
+            0) /* its settings apply with the rights of the user who can write it */
         user = (struct host_user){.uid = setup->config_user.uid, .gid = setup->config_user.gid};
     if (!install_become(&setup->host, &user, setup->after))
         on_check_result(out, false, "the files in it were not checked: only root can do that");
@@ -536,7 +541,7 @@ static void record_check_line(struct setup *setup, const char *line)
     setup_add_line(setup->notes, "%s%s", *line == 'F' ? "fault: " : "", line + 1);
 }
 
-void setup_check(struct setup *setup)
+void setup_check_config(struct setup *setup)
 {
     char *line = NULL;
     size_t room = 0;

@@ -27,7 +27,7 @@ static void keep_news(struct watch *watch, const json_t *said)
     for (size_t i = 0; i < json_array_size(said); i++) {
         const json_t *entry = json_array_get(said, i);
         char *text = watch->news[watch->count++ % NEWS_KEPT];
-        snprintf(text, SHOWN_MAX, "%s %s", status_clock(in_text(entry, "time"), clock),
+        snprintf(text, SHOWN_MAX, "%s %s", status_page_format_clock(in_text(entry, "time"), clock),
                  in_text(entry, "text"));
         if (!watch->terminal)
             print_line(stdout, "%s", text);
@@ -59,7 +59,7 @@ static void draw_page(const struct watch *watch, const json_t *object)
     if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col < 20 || size.ws_row < 5)
         size = (struct winsize){.ws_col = 80,
                                 .ws_row = 24}; /* what every one has that does not tell */
-    if (text && !status_fit(stdout, text, size.ws_col - 1, size.ws_row - 2))
+    if (text && !status_page_fit_terminal(stdout, text, size.ws_col - 1, size.ws_row - 2))
         fputs("... `stagger status | less` shows everything\n", stdout);
     free(text);
 }

@@ -11,7 +11,7 @@
 #define SHOWN_MAX 3
 #define SPARE_MS 60000
 
-enum check_level check_level_of(enum message_level level)
+enum check_level status_check_convert_level(enum message_level level)
 {
     if (level == MESSAGE_CRITICAL)
         return CHECK_CRITICAL;
@@ -21,7 +21,7 @@ enum check_level check_level_of(enum message_level level)
 /* Returns the check level of one entry of the status's list of problems ("concerns"). */
 static enum check_level get_concern_level(const json_t *concern)
 {
-    return check_level_of(message_parse_level(in_text(concern, "level")));
+    return status_check_convert_level(message_parse_level(in_text(concern, "level")));
 }
 
 /* Prints text safely, with '/' for '|', which starts the performance data in a Nagios line. */

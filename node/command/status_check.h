@@ -1,4 +1,5 @@
-/* `stagger status --check`: one line and an exit status, as Nagios, Icinga, Zabbix and Sensu expect.
+/* `stagger status --check`: one line and an exit status, as Nagios, Icinga, Zabbix and Sensu
+ * expect.
  *
  *     CRITICAL: out of the set, and no turn is under way; 262 of 263 live | live=262;;201:;0;263 height=8123
  */
@@ -18,7 +19,7 @@ enum check_level {
 };
 
 /* Maps an alert's level to the exit status of a check. */
-enum check_level check_level_of(enum message_level level);
+enum check_level status_check_convert_level(enum message_level level);
 
 /* Prints the check's line for the agent's answer to "status", and returns its level. */
 enum check_level status_check(FILE *out, const json_t *status);

@@ -42,7 +42,7 @@ static const char *get_validator_name(const json_t *validator, char text[16])
     return *moniker ? moniker : text;
 }
 
-const char *status_clock(const char *time, char text[16])
+const char *status_page_format_clock(const char *time, char text[16])
 {
     snprintf(text, 16, "%.8s", strlen(time) > 19 ? time + 11 : "");
     return text;
@@ -71,7 +71,7 @@ static void print_concern(FILE *out, const json_t *concern, bool first)
     bool planned = strcmp(level, "info") == 0;
     char clock[16];
     print_labeled_line(out, planned ? "note" : level, "%s%s%s",
-                       planned ? "" : status_clock(in_text(concern, "since"), clock),
+                       planned ? "" : status_page_format_clock(in_text(concern, "since"), clock),
                        planned ? "" : " ", in_text(concern, "text"));
     if (first && !planned)
         print_field_if_set(out, "to type", concern, "remedy");
@@ -87,7 +87,8 @@ static void print_concerns(FILE *out, const json_t *status_json)
         print_concern(out, json_array_get(list, i), i == 0);
     for (size_t i = 0; i < json_array_size(past); i++) {
         const json_t *ended = json_array_get(past, i);
-        print_labeled_line(out, "over", "%s %s: %s", status_clock(in_text(ended, "ended"), clock),
+        print_labeled_line(out, "over", "%s %s: %s",
+                           status_page_format_clock(in_text(ended, "ended"), clock),
                            in_text(ended, "headline"), in_text(ended, "text"));
     }
 }
@@ -206,7 +207,7 @@ static void format_down_validator(const json_t *v, char *text, size_t size)
     if (json_is_integer(json_object_get(v, "since")))
         snprintf(since, sizeof since, " since block %" PRId64 "%s%s", in_number(v, "since"),
                  *in_text(v, "since_time") ? " " : "",
-                 status_clock(in_text(v, "since_time"), clock));
+                 status_page_format_clock(in_text(v, "since_time"), clock));
     snprintf(text, size, "%s%s %s%s%s", get_validator_name(v, address),
              in_bool(v, "me") ? " (this validator)" : "", in_text(v, "why"), since,
              in_bool(v, "turn") ? " on a turn" : "");
@@ -269,9 +270,9 @@ static void print_chain(FILE *out, const json_t *status_json)
     print_labeled_line(
         out, "chain",
         "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64 " validators %s live%s",
-        in_number(status_json, "head"), status_clock(in_text(status_json, "head_time"), clock),
-        pace, in_number(status_json, "live"), in_number(status_json, "members"),
-        still ? "were" : "are",
+        in_number(status_json, "head"),
+        status_page_format_clock(in_text(status_json, "head_time"), clock), pace,
+        in_number(status_json, "live"), in_number(status_json, "members"), still ? "were" : "are",
         in_bool(status_json, "in_set") ? "" : "; this validator is not in the set");
     if (!still || in_number(status_json, "down_count") > 0)
         print_validator_list(out, "down", json_object_get(status_json, "down"),
@@ -393,7 +394,7 @@ static int print_wrapped_line(FILE *out, const char *text, int length, int colum
     return row;
 }
 
-bool status_fit(FILE *out, const char *text, int columns, int rows)
+bool status_page_fit_terminal(FILE *out, const char *text, int columns, int rows)
 {
     for (int count = 0; *text && rows > 0; count++) {
         int length = (int)strcspn(text, "\n"), most = count < LINES_FIRST ? ROWS_FIRST : ROWS_MAX;

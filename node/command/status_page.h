@@ -14,10 +14,10 @@ void status_page(FILE *out, const json_t *status);
 
 /* Copies the time of day, "19:15:18", from a timestamp such as "2026-11-21T19:15:18.298Z". Returns
  * `text`. */
-const char *status_clock(const char *time, char text[16]);
+const char *status_page_format_clock(const char *time, char text[16]);
 
 /* Prints the text to fit a terminal of this size. Lines wrap between words, and are cut after a few
  * rows. Returns false if some lines did not fit. */
-bool status_fit(FILE *out, const char *text, int columns, int rows);
+bool status_page_fit_terminal(FILE *out, const char *text, int columns, int rows);
 
 #endif

@@ -34,7 +34,7 @@ static enum command_status offline(struct tx_wish *wish, struct signer *signer, 
 {
     struct tx_made made = {0};
     (void)tx_plan_complete(wish);
-    const struct plan_scene scene = {
+    const struct plan_view_context scene = {
         .chain = wish->chain, .chain_id = wish->request.chain_id, .now_s = (int64_t)time(NULL)};
     bool good = offline_check(wish, fault) &&
                 tx_make(&wish->request, wish->dry_run ? NULL : signer, &made, fault);

@@ -74,8 +74,8 @@ json_t *tx_plan_back(const struct tx_wish *wish, const struct settings *settings
 
 /* Notes on what looks wrong about an upgrade; and about the one that is to be proposed, if one is. */
 void tx_doubts(const struct tx_wish *wish, const struct query_plan *plan,
-               const struct plan_scene *scene);
-void tx_plan_notes(const struct tx_wish *wish, const struct plan_scene *scene);
+               const struct plan_view_context *scene);
+void tx_plan_notes(const struct tx_wish *wish, const struct plan_view_context *scene);
 
 /* --- command/tx_request.c --- */
 

@@ -287,7 +287,7 @@ static void plan_complete(struct online *online)
     struct tx_plan *plan = &online->wish->plan;
     if (!tx_plan_complete(online->wish))
         return;
-    online->enacted_s = plan_enacted_s(
+    online->enacted_s = plan_view_estimate_enactment_s(
         online->session,
         (int64_t)time(NULL) + sum(p->minimum_proposal_end_time_s, p->proposal_enactment_time_s),
         online->facts->status.latest_height +
@@ -295,7 +295,8 @@ static void plan_complete(struct online *online)
     if (!online->wish->upgrade_time.given)
         plan->upgrade_time = online->enacted_s + BACK_S;
     if (!plan->rollback_checksum &&
-        plan_rollback(place_home(online->settings), plan->upgrade_time, online->rollback))
+        plan_view_compute_rollback_checksum(place_home(online->settings), plan->upgrade_time,
+                                            online->rollback))
         plan->rollback_checksum = online->rollback;
 }
 
@@ -359,28 +360,30 @@ static void word_note(void *owner, const char *label, const char *text)
     stderr_say(online->wish->command, "note: %s: %s", label, text);
 }
 
-static struct plan_scene scene_of(const struct online *online, int64_t enacted_s)
+static struct plan_view_context scene_of(const struct online *online, int64_t enacted_s)
 {
-    return (struct plan_scene){.chain = online->wish->chain,
-                               .chain_id = online->facts->status.chain_id,
-                               .height = online->facts->status.latest_height,
-                               .now_s = (int64_t)time(NULL),
-                               .enacted_s = enacted_s,
-                               .home = place_home(online->settings),
-                               .next = online->facts->plan_at.known ? &online->facts->next : NULL};
+    return (struct plan_view_context){.chain = online->wish->chain,
+                                      .chain_id = online->facts->status.chain_id,
+                                      .height = online->facts->status.latest_height,
+                                      .now_s = (int64_t)time(NULL),
+                                      .enacted_s = enacted_s,
+                                      .home = place_home(online->settings),
+                                      .next = online->facts->plan_at.known ? &online->facts->next
+                                                                           : NULL};
 }
 
 static void upgrade_notes(struct online *online, const struct chain_ballot *ballot)
 {
-    const struct query_plan plan = plan_whole(online->wish->chain, &ballot->plan);
-    struct plan_scene scene =
-        scene_of(online, plan_enacted_s(online->session, plan.enacted_s, plan.enacted_height));
-    char lines[PLAN_LINES][PLAN_LINE_MAX];
+    const struct query_plan plan = plan_view_add_info_binaries(online->wish->chain, &ballot->plan);
+    struct plan_view_context scene =
+        scene_of(online, plan_view_estimate_enactment_s(online->session, plan.enacted_s,
+                                                        plan.enacted_height));
+    char lines[PLAN_VIEW_LINES][PLAN_VIEW_LINE_MAX];
     scene.scheduled = ballot->scheduled;
-    plan_summary(&plan, &scene, lines);
-    for (uint32_t i = 0; i < PLAN_LINES; i++)
+    plan_view_format_summary(&plan, &scene, lines);
+    for (uint32_t i = 0; i < PLAN_VIEW_LINES; i++)
         note(online, lines[i]);
-    plan_words(&plan, word_note, online);
+    plan_view_list_texts(&plan, word_note, online);
     tx_doubts(online->wish, &plan, &scene);
 }
 
@@ -395,7 +398,7 @@ static void vote_notes(struct online *online)
     } else if (ballot) {
         stderr_say(online->wish->command, "note: YES cancels the upgrade \"%s\"",
                    ballot->plan.name);
-        plan_words(&ballot->plan, word_note, online);
+        plan_view_list_texts(&ballot->plan, word_note, online);
     } else if (online->request->action != TX_DO_VOTE) {
         note(online,
              "no upgrade of this name is proposed; `stagger chain plan` lists those that are");
@@ -404,7 +407,7 @@ static void vote_notes(struct online *online)
              "the chain has no proposal with this number; `stagger chain plan` lists the upgrades "
              "that are voted on");
     } else {
-        plan_words(&other, word_note, online);
+        plan_view_list_texts(&other, word_note, online);
     }
 }
 
@@ -416,7 +419,7 @@ static void notes_tell(struct online *online)
                    online->request->timeout_height);
     if (is_vote(online->request->action))
         vote_notes(online);
-    const struct plan_scene scene = scene_of(online, online->enacted_s);
+    const struct plan_view_context scene = scene_of(online, online->enacted_s);
     tx_plan_notes(online->wish, &scene);
 }
 

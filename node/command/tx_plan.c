@@ -232,18 +232,18 @@ bool tx_plan_read(struct command_call *call)
 /* --- what looks wrong --- */
 
 void tx_doubts(const struct tx_wish *wish, const struct query_plan *plan,
-               const struct plan_scene *scene)
+               const struct plan_view_context *scene)
 {
-    json_t *doubts = plan_doubts(plan, scene);
+    json_t *doubts = plan_view_list_warnings(plan, scene);
     for (size_t i = 0; i < json_array_size(doubts); i++)
         stderr_say(wish->command, "note: %s", json_string_value(json_array_get(doubts, i)));
     json_decref(doubts);
 }
 
-void tx_plan_notes(const struct tx_wish *wish, const struct plan_scene *scene)
+void tx_plan_notes(const struct tx_wish *wish, const struct plan_view_context *scene)
 {
     if (wish->request.action != TX_DO_SUBMIT_UPGRADE)
         return;
-    const struct query_plan plan = plan_of_request(wish->chain, wish->request.plan);
+    const struct query_plan plan = plan_view_from_request(wish->chain, wish->request.plan);
     tx_doubts(wish, &plan, scene);
 }

@@ -100,8 +100,8 @@ static json_t *plan_json(const struct tx_request *request)
         plan->name, "kind", chain_upgrade_kind(&same), "title", request->title, "description",
         request->description, "resources", resources, "upgrade_time",
         (json_int_t)plan->upgrade_time, "upgrade_time_utc",
-        plan->upgrade_time > 0 ? plan_moment(plan->upgrade_time, moment) : NULL, "old_chain_id",
-        plan->old_chain_id, "new_chain_id", plan->new_chain_id, "rollback_checksum",
+        plan->upgrade_time > 0 ? plan_view_format_time(plan->upgrade_time, moment) : NULL,
+        "old_chain_id", plan->old_chain_id, "new_chain_id", plan->new_chain_id, "rollback_checksum",
         plan->rollback_checksum, "max_enrolment_duration", (json_int_t)plan->max_enrolment_s,
         "memo", plan->memo, "instate", plan->instate, "reboot_required", plan->reboot_required,
         "skip_handler", plan->skip_handler, "height", (json_int_t)plan->height, "info", plan->info);

@@ -10,9 +10,9 @@
 
 #define COMMAND "upgrade status"
 #define HOUR_MS 3600000
-#define STILL_MS 60000
-#define RESTING_MS (11 * 60000) /* without empty blocks, one still comes every ten minutes */
-#define TRIAL_MS (24 * HOUR_MS) /* a trial ends within this time after the plan's */
+#define STALL_MS 60000
+#define IDLE_STALL_MS (11 * 60000) /* without empty blocks, one still comes every ten minutes */
+#define TRIAL_MS (24 * HOUR_MS)    /* a trial ends within this time after the plan's */
 
 /* --- choosing the node to query --- */
 
@@ -78,39 +78,39 @@ struct node_view {
     struct reply_abci_info application;
 };
 
-/* Fetches the application's version and last executed height into `look->application`; zeros on an
+/* Fetches the application's version and last executed height into `view->application`; zeros on an
  * error. */
-static void query_abci_info(struct node_view *look)
+static void query_abci_info(struct node_view *view)
 {
     struct fault ignored;
-    json_t *result = session_call(look->session, "abci_info", NULL, 0, NULL, &ignored);
-    if (!result || !reply_abci_info(result, &look->application, &ignored))
-        look->application = (struct reply_abci_info){.last_height = 0};
+    json_t *result = session_call(view->session, "abci_info", NULL, 0, NULL, &ignored);
+    if (!result || !reply_abci_info(result, &view->application, &ignored))
+        view->application = (struct reply_abci_info){.last_height = 0};
     json_decref(result);
 }
 
 /* Returns whether the chain has halted for the scheduled upgrade. A binary executes the first block
  * that is due and never the next, so its state stays one block behind its block store. */
-static bool is_halted(const struct node_view *look)
+static bool is_halted(const struct node_view *view)
 {
-    const struct query_plan *next = &look->facts->next;
+    const struct query_plan *next = &view->facts->next;
     const struct ladder_plan plan = {.height = height_at((uint64_t)next->height),
                                      .time = {next->upgrade_time_s * 1000}};
-    int64_t stored = look->facts->status.latest_height, applied = look->application.last_height;
+    int64_t stored = view->facts->status.latest_height, applied = view->application.last_height;
     if (!next->present || applied < 1)
         return false;
     return ladder_stands(
         &plan, height_at((uint64_t)stored), height_at((uint64_t)applied),
-        (struct instant){look->by_height ? 0 : session_time_s(look->session, applied) * 1000});
+        (struct instant){view->by_height ? 0 : session_time_s(view->session, applied) * 1000});
 }
 
 /* Writes a sentence on when the upgrade is due, or, if `halted`, on what the chain waits for. */
-static void format_upgrade_sentence(const struct node_view *look, bool halted, char *text,
+static void format_upgrade_sentence(const struct node_view *view, bool halted, char *text,
                                     size_t size)
 {
-    const struct query_plan *plan = &look->facts->next;
-    const char *chain = look->facts->status.chain_id;
-    int64_t head = look->facts->status.latest_height;
+    const struct query_plan *plan = &view->facts->next;
+    const char *chain = view->facts->status.chain_id;
+    int64_t head = view->facts->status.latest_height;
     bool renamed = *plan->new_chain_id && strcmp(plan->new_chain_id, chain) != 0;
     char when[UTC_TEXT_MAX];
     if (halted)
@@ -119,58 +119,58 @@ static void format_upgrade_sentence(const struct node_view *look, bool halted, c
                  " for it; %s%s when more than two thirds have the new version%s",
                  plan->name, chain, head, renamed ? plan->new_chain_id : "it",
                  renamed ? " begins" : " continues",
-                 plan->instate || look->by_height ? "" : " and the same genesis");
-    else if (look->by_height)
+                 plan->instate || view->by_height ? "" : " and the same genesis");
+    else if (view->by_height)
         snprintf(text, size, "upgrade %.60s comes at height %" PRId64 ", in %" PRId64 " blocks",
                  plan->name, plan->height, plan->height - head);
     else
         snprintf(text, size, "upgrade %.60s comes at %s", plan->name,
-                 plan_moment(plan->upgrade_time_s, when));
+                 plan_view_format_time(plan->upgrade_time_s, when));
 }
 
 /* Returns the votes on the scheduled plan, which is first among the ballots, as new JSON; null if
  * there are none. */
-static json_t *describe_votes(const struct node_view *look)
+static json_t *describe_votes(const struct node_view *view)
 {
-    const struct chain_ballot *ballot = look->facts->ballots;
-    if (look->by_height || look->facts->ballot_count == 0 || !ballot->scheduled)
+    const struct chain_ballot *ballot = view->facts->ballots;
+    if (view->by_height || view->facts->ballot_count == 0 || !ballot->scheduled)
         return json_null();
-    return json_pack("{s:i, s:o, s:b}", "yes", (int)plan_votes_yes(ballot), "not_yes",
-                     plan_votes_json(session_chain(look->session), ballot), "over",
+    return json_pack("{s:i, s:o, s:b}", "yes", (int)plan_view_count_yes_votes(ballot), "not_yes",
+                     plan_view_list_missing_votes(session_chain(view->session), ballot), "over",
                      ballot->plan.vote_over);
 }
 
 /* Returns the status's `upgrade` object for the scheduled plan, or JSON null if there is none. */
-static json_t *describe_next_upgrade(const struct node_view *look, bool halted)
+static json_t *describe_next_upgrade(const struct node_view *view, bool halted)
 {
-    const struct query_plan *plan = &look->facts->next;
+    const struct query_plan *plan = &view->facts->next;
     char text[400], when[UTC_TEXT_MAX], doubt[CHAIN_DOUBT_MAX];
     if (!plan->present)
         return json_null();
-    format_upgrade_sentence(look, halted, text, sizeof text);
-    int64_t height = halted ? look->facts->status.latest_height : plan->height;
+    format_upgrade_sentence(view, halted, text, sizeof text);
+    int64_t height = halted ? view->facts->status.latest_height : plan->height;
     json_t *upgrade =
         json_pack("{s:o, s:s, s:s, s:b, s:o, s:o, s:o, s:o}", "name", json_text(plan->name), "kind",
                   chain_upgrade_kind(plan), "program", "unknown", "stands", halted, "text",
                   json_text(text), "next_chain_id", json_some(plan->new_chain_id), "votes",
-                  describe_votes(look), "height", height > 0 ? json_integer(height) : json_null());
-    if (!look->by_height) {
+                  describe_votes(view), "height", height > 0 ? json_integer(height) : json_null());
+    if (!view->by_height) {
         int64_t left_ms = chain_upgrade_time(plan).ms - now_ms();
         (void)json_object_set_new(upgrade, "time",
-                                  json_string(plan_moment(plan->upgrade_time_s, when)));
+                                  json_string(plan_view_format_time(plan->upgrade_time_s, when)));
         (void)json_object_set_new(upgrade, "left_ms", json_integer(left_ms));
         (void)json_object_set_new(upgrade, "doubt",
-                                  json_some(chain_doubt(session_chain(look->session), doubt)));
+                                  json_some(chain_doubt(session_chain(view->session), doubt)));
     }
     return upgrade;
 }
 
 /* Returns the name of the upgrade that the chain runs, and as `proof` the height at which it
  * becomes final if it is still on trial. Returns JSON null if there was none. */
-static json_t *describe_current_upgrade(const struct node_view *look)
+static json_t *describe_current_upgrade(const struct node_view *view)
 {
-    const struct query_plan *plan = &look->facts->current;
-    const struct reply_status *status = &look->facts->status;
+    const struct query_plan *plan = &view->facts->current;
+    const struct reply_status *status = &view->facts->status;
     int64_t proof = status->earliest_height + LADDER_TRIAL;
     bool young = status->latest_time_ms - plan->upgrade_time_s * 1000 < TRIAL_MS;
     bool tried = young && !plan->instate && status->latest_height < proof;
@@ -182,27 +182,27 @@ static json_t *describe_current_upgrade(const struct node_view *look)
 
 /* Queries the chosen node, and adds the chain's state and its current and next upgrade to
  * `object`. */
-static bool add_chain_status(struct node_view *look, json_t *object, struct fault *fault)
+static bool add_chain_status(struct node_view *view, json_t *object, struct fault *fault)
 {
     char time[UTC_TEXT_MAX];
-    if (!session_ask(look->session, CHAIN_STATUS | CHAIN_RECORDS | CHAIN_PLAN | CHAIN_VOTES, NULL,
+    if (!session_ask(view->session, CHAIN_STATUS | CHAIN_RECORDS | CHAIN_PLAN | CHAIN_VOTES, NULL,
                      fault))
         return false;
-    query_abci_info(look);
-    const struct chain_driver *driver = chain_driver_of(session_chain(look->session));
-    const struct chain_facts *facts = look->facts = session_facts(look->session);
+    query_abci_info(view);
+    const struct chain_driver *driver = chain_driver_of(session_chain(view->session));
+    const struct chain_facts *facts = view->facts = session_facts(view->session);
     const struct reply_status *status = &facts->status;
-    look->by_height = !driver->plans_have_time;
-    bool halted = is_halted(look), voted_upon = facts->ballot_count > 0 && !facts->next.present;
+    view->by_height = !driver->plans_have_time;
+    bool halted = is_halted(view), voted_upon = facts->ballot_count > 0 && !facts->next.present;
     /* The chain has produced no block for too long, and not because of the plan. */
-    bool still = !halted &&
-                 now_ms() - status->latest_time_ms > (driver->empty_blocks ? STILL_MS : RESTING_MS);
+    bool still = !halted && now_ms() - status->latest_time_ms >
+                                (driver->empty_blocks ? STALL_MS : IDLE_STALL_MS);
     json_t *told = json_pack(
         "{s:b, s:b, s:o, s:I, s:s, s:o, s:o, s:o, s:o}", "ok", 1, "still", still, "chain_id",
         json_text(status->chain_id), "head", (json_int_t)status->latest_height, "head_time",
         utc_text_whole(status->latest_time_ms, time), "version",
-        json_some(look->application.version), "current", describe_current_upgrade(look), "plan",
-        voted_upon ? json_object() : json_null(), "upgrade", describe_next_upgrade(look, halted));
+        json_some(view->application.version), "current", describe_current_upgrade(view), "plan",
+        voted_upon ? json_object() : json_null(), "upgrade", describe_next_upgrade(view, halted));
     (void)json_object_update(object, told);
     json_decref(told);
     return true;
@@ -221,11 +221,11 @@ json_t *upgrade_query_nodes(const struct settings *settings, const char *const *
         one = make_settings_for_nodes(settings, &urls[best], 1, fault);
     if (one)
         session_learn_kind(one);
-    struct node_view look = {.session = one ? session_open_any(COMMAND, one, fault) : NULL};
-    if (object && !(look.session && add_chain_status(&look, object, fault)))
+    struct node_view view = {.session = one ? session_open_any(COMMAND, one, fault) : NULL};
+    if (object && !(view.session && add_chain_status(&view, object, fault)))
         (void)json_object_set_new(object, "text",
                                   json_text(best == RPC_ANY ? "no node answers" : fault->text));
-    session_close(&look.session);
+    session_close(&view.session);
     settings_destroy(&one);
     settings_destroy(&all);
     return object;

@@ -160,7 +160,8 @@ static bool choose_download_source(struct arguments *args, const struct settings
 
 /* --- testing the installed binary --- */
 
-/* Returns whether a failure in the sandbox would be one outside too: the binary is for another processor, or needs a newer C library. */
+/* Returns whether a binary that has failed in the sandbox would fail outside it too: it is for a
+ * different processor, or needs a newer C library. */
 static bool is_failure_certain(int status, const char *words)
 {
     return (status > 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGILL) ||
@@ -203,7 +204,7 @@ static int test_binary(struct command_call *call, const char *folder)
         return command_fail(call, COMMAND_FAILED, "it is in place, but does not run here: %s",
                             fault.text);
     disk_line(log, line, sizeof line);
-    (void)fault_set(&fault, "%s", line); /* without what a terminal should not get */
+    (void)fault_set(&fault, "%s", line); /* removes characters that are unsafe for a terminal */
     stranger_disarm_text(fault.text);
     printf(READY_RUNS "%s%s\n", *line ? ": " : "", fault.text);
     return COMMAND_DONE;

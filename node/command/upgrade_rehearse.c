@@ -96,7 +96,7 @@ static bool export_state_from_copy(const struct rehearsal *rehearsal, const char
         (void)unlink(out);
         if (create_scratch_home(rehearsal, home, fault) &&
             copy_application_data(rehearsal, home, fault) &&
-            program_run_to(argv, home, out, STEP_MS, fault))
+            program_run_logged(argv, home, out, STEP_MS, fault))
             return true;
     }
     return false;
@@ -118,7 +118,7 @@ static bool run_stagger_subcommand(const char *const *argv, const char *folder, 
 {
     char log[SCRATCH_MAX + 16];
     snprintf(log, sizeof log, "%s/%s.log", folder, name);
-    if (program_run_to(argv, folder, log, STEP_MS, fault))
+    if (program_run_logged(argv, folder, log, STEP_MS, fault))
         return true;
     const char *words = strstr(fault->text, "stagger genesis ");
     if (words)
@@ -126,8 +126,8 @@ static bool run_stagger_subcommand(const char *const *argv, const char *folder, 
     return false;
 }
 
-/* Returns COMMAND_FAILED. If the new binary ran in the sandbox, the error says so, because the
- * sandbox might be the cause. */
+/* Returns COMMAND_FAILED for a rehearsal whose new binary has failed. If that ran in the sandbox,
+ * the error says so, because the sandbox might be the cause. */
 static int fail_with_new_version(struct command_call *call)
 {
     const struct rehearsal *rehearsal = call->wishes;

@@ -190,7 +190,7 @@ static void print_effect_and_votes(FILE *out, const json_t *upgrade)
     const json_t *missing = json_object_get(votes, "not_yes");
     const char *kind = in_text(upgrade, "kind");
     size_t i;
-    print_labeled_line(out, "then", "the chain %s", plan_effect(kind));
+    print_labeled_line(out, "then", "the chain %s", plan_view_describe_effect(kind));
     if (strcmp(kind, "fork") == 0)
         print_labeled_line(out, "new chain", "%s", in_text(upgrade, "next_chain_id"));
     if (!json_is_object(votes))
@@ -203,7 +203,7 @@ static void print_effect_and_votes(FILE *out, const json_t *upgrade)
             print_labeled_line(out, "not YES", "%s, %s", get_validator_name(who),
                                in_text(who, "status"));
     }
-    plan_votes_danger(missing, in_bool(votes, "over"), out);
+    plan_view_warn_of_fatal_votes(missing, in_bool(votes, "over"), out);
 }
 
 /* Prints until when the running version can be rolled back, whether the chain has stopped, and the

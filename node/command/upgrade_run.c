@@ -328,10 +328,10 @@ static void on_agent_started(void *owner, struct agent *agent)
 
 static int run_upgrade_in_foreground(struct command_call *call)
 {
-    static const struct run_way way = {on_settings_read, on_agent_configured, on_agent_started,
-                                       on_agent_stopped};
+    static const struct run_way callbacks = {on_settings_read, on_agent_configured,
+                                             on_agent_started, on_agent_stopped};
     lean_begin();
-    return run_agent(call, &way);
+    return run_agent(call, &callbacks);
 }
 
 static const struct command_option options[] = {

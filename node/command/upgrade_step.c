@@ -10,8 +10,8 @@
 #include "proto/base/encoding.h"
 #include "node/genesis/program.h"
 
-#define HOME_MAX 200         /* scratch.h */
-#define GENESIS_TIMEOUT "5m" /* for 16 MB of it, which another node sends */
+#define HOME_MAX 200         /* the length of TMPDIR that scratch.c keeps */
+#define GENESIS_TIMEOUT "5m" /* a different node sends up to 16 MB of genesis */
 #define NUMBER                                                                                     \
     {                                                                                              \
         VALUE_WHOLE, 0, UINT64_MAX, NULL                                                           \
@@ -62,7 +62,7 @@ static int run_upgrade_step(struct command_call *call)
         args->kind >= LADDER_KIND_COUNT || args->number >= ROLL_ATTEMPTS_MAX)
         return command_fail(call, COMMAND_USAGE,
                             "this command is for the agent; see `stagger upgrade --help`");
-    /* only others can be asked, since our own node is down */
+    /* Only other nodes can be asked, since this one is down. */
     bool alone = settings_list(call->settings, SETTING_CHAIN_OTHERS, others) == 0;
     if (!settings_read_flag(call->settings, SETTING_CHAIN_TIMEOUT, GENESIS_TIMEOUT, &call->fault) ||
         !(alone || settings_read_flag(call->settings, SETTING_CHAIN_NODE, others[0], &call->fault)))

@@ -19,7 +19,7 @@
 #define COMMAND "watch"
 #define USUAL_LISTEN "127.0.0.1:26680"
 #define REFRESH_MS 1000
-#define ASK_EVERY 15 /* timer ticks between queries for names, votes and the chain id */
+#define QUERY_EVERY_TICKS 15 /* timer ticks between queries for names, votes and the chain id */
 #define RETRY_MS 3000
 
 struct watch {
@@ -29,7 +29,8 @@ struct watch {
     int status;  /* of --text */
     char *shown; /* the text that is on the terminal */
     zloop_t *loop;
-    struct wake *again; /* reconnects; none of the chain's timers is due when this closes it */
+    struct wake *
+        reconnect_timer; /* timer for reconnecting, which closes the chain outside of its callbacks */
     struct web *web;
     struct page *page;
     struct day_chart day;
@@ -39,7 +40,7 @@ struct watch {
     struct feed *feed;
     char chain_id[CHAIN_ID_MAX];
     uint64_t ticket;
-    uint32_t beats;
+    uint32_t ticks;
     int64_t block_ms; /* zclock_mono() of the latest block */
     json_t *network;
     char trouble[FAULT_MAX];
@@ -50,7 +51,7 @@ struct watch {
 /* Sends the watched agents' state to the web page. */
 static void publish_agents(struct watch *watch)
 {
-    json_t *state = json_pack("{s:o}", "agents", watch_agents_json(watch->agents));
+    json_t *state = json_pack("{s:o}", "agents", watch_agents_to_json(watch->agents));
     page_publish_state(watch->page, state, json_pack("{s:I}", "now", (json_int_t)zclock_time()));
 }
 
@@ -61,7 +62,7 @@ static bool print_agents(struct watch *watch)
     bool terminal = isatty(STDOUT_FILENO);
     char *text = NULL;
     size_t size;
-    FILE *out = watch_agents_heard(watch->agents) ? open_memstream(&text, &size) : NULL;
+    FILE *out = watch_agents_are_all_polled(watch->agents) ? open_memstream(&text, &size) : NULL;
     if (!out)
         return true;
     watch->status = watch_agents_print(watch->agents, out);
@@ -84,7 +85,7 @@ static void publish_page_state(void *owner)
         publish_agents(watch);
         return;
     }
-    json_t *now = watch->feed ? onlooker_json(watch->feed) : NULL, *warnings = json_array();
+    json_t *now = watch->feed ? observer_make_summary(watch->feed) : NULL, *warnings = json_array();
     struct boundary latest;
     if (now) {
         const struct boundaries *boundaries = feed_boundaries(watch->feed);
@@ -132,7 +133,7 @@ static void schedule_reconnect(struct watch *watch, const char *why)
     if (strcmp(why, watch->trouble) != 0)
         stderr_say(COMMAND, "note: %s", why);
     text_fit(watch->trouble, sizeof watch->trouble, "%s", why);
-    wake_set(watch->again, RETRY_MS);
+    wake_set(watch->reconnect_timer, RETRY_MS);
 }
 
 /* Records a new block's time and validators for the page. */
@@ -245,7 +246,7 @@ static int on_refresh_timer(zloop_t *loop, int timer, void *owner)
         return print_agents(watch) ? 0 : -1;
     if (web_count_streams(watch->web) > 0)
         publish_page_state(watch);
-    if (++watch->beats % ASK_EVERY == 0 && watch->feed)
+    if (++watch->ticks % QUERY_EVERY_TICKS == 0 && watch->feed)
         query_chain(watch);
     return 0;
 }
@@ -277,14 +278,15 @@ static bool open_page(struct watch *watch, struct fault *fault)
  * following the chain. */
 static bool start_watching(struct watch *watch, struct fault *fault)
 {
-    if (!wake_open(&watch->again, watch->loop, on_retry_due, watch, fault) ||
+    if (!wake_open(&watch->reconnect_timer, watch->loop, on_retry_due, watch, fault) ||
         (!watch->text && !open_page(watch, fault)))
         return false;
     day_chart_init(&watch->day);
     zloop_timer(watch->loop, REFRESH_MS, 0, on_refresh_timer, watch);
     if (watch->agents)
-        return watch_agents_run(watch->agents, watch->loop,
-                                settings_text(watch->settings, SETTING_CHAIN_CA_FILE), fault);
+        return watch_agents_start_polling(watch->agents, watch->loop,
+                                          settings_text(watch->settings, SETTING_CHAIN_CA_FILE),
+                                          fault);
     connect_to_chain(watch);
     return true;
 }
@@ -302,7 +304,7 @@ static int run_event_loop(struct command_call *call)
     if (good)
         (void)zloop_start(watch->loop);
     disconnect_from_chain(watch);
-    wake_destroy(&watch->again);
+    wake_destroy(&watch->reconnect_timer);
     watch_agents_destroy(&watch->agents);
     free(watch->shown);
     web_destroy(&watch->web);

@@ -80,8 +80,8 @@ static int on_poll_timer(zloop_t *loop, int timer, void *owner)
     return 0;
 }
 
-bool watch_agents_run(struct watch_agents *agents, zloop_t *loop, const char *ca_file,
-                      struct fault *fault)
+bool watch_agents_start_polling(struct watch_agents *agents, zloop_t *loop, const char *ca_file,
+                                struct fault *fault)
 {
     const struct rpc_http_config config = {.ca_file = ca_file,
                                            .timeout_ms = ANSWER_MS,
@@ -96,7 +96,7 @@ bool watch_agents_run(struct watch_agents *agents, zloop_t *loop, const char *ca
     return true;
 }
 
-bool watch_agents_heard(const struct watch_agents *agents)
+bool watch_agents_are_all_polled(const struct watch_agents *agents)
 {
     for (uint32_t i = 0; i < agents->count; i++)
         if (!agents->list[i].was_polled)
@@ -194,7 +194,7 @@ static const char *get_headline(const struct watched *one)
     return one->was_polled ? in_text(one->last_answer, "headline") : "asked";
 }
 
-json_t *watch_agents_json(struct watch_agents *agents)
+json_t *watch_agents_to_json(struct watch_agents *agents)
 {
     struct watched *sorted[WATCH_AGENTS_MAX];
     json_t *list = json_array();
@@ -229,5 +229,6 @@ int watch_agents_print(struct watch_agents *agents, FILE *out)
         if (bad && *in_text(first, "remedy"))
             print_line(out, "%-8s %s", "", in_text(first, "remedy"));
     }
-    return agents->count > 0 ? (int)check_level_of(get_severity(sorted[0])) : CHECK_UNKNOWN;
+    return agents->count > 0 ? (int)status_check_convert_level(get_severity(sorted[0]))
+                             : CHECK_UNKNOWN;
 }

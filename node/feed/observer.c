@@ -6,14 +6,14 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 
-const struct draw *onlooker_draw(const struct view *view)
+const struct draw *observer_get_current_draw(const struct view *view)
 {
     if (view_chain(view) == CHAIN_OPEN)
         return NULL;
     return view_draw(view, charter_boundary(view_charter(view), view_head(view)));
 }
 
-int64_t onlooker_live(const struct view *view)
+int64_t observer_count_live(const struct view *view)
 {
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
     if (!pulse)
@@ -21,7 +21,7 @@ int64_t onlooker_live(const struct view *view)
     return view_by_power(view) ? pulse->live_weight : pulse->live;
 }
 
-int64_t onlooker_members(const struct view *view)
+int64_t observer_count_members(const struct view *view)
 {
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
     if (!pulse)
@@ -33,14 +33,14 @@ int64_t onlooker_members(const struct view *view)
  * draw if there is one. */
 static json_t *make_head_json(const struct view *view)
 {
-    const struct draw *draw = onlooker_draw(view);
+    const struct draw *draw = observer_get_current_draw(view);
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
     json_t *head = json_object();
     json_set(head, "height", json_number(pulse->height.n));
     json_set(head, "time", json_integer(pulse->time.ms));
     json_set(head, "pace", json_integer(view_block_ms(view, view_head(view))));
-    json_set(head, "live", json_integer(onlooker_live(view)));
-    json_set(head, "members", json_integer(onlooker_members(view)));
+    json_set(head, "live", json_integer(observer_count_live(view)));
+    json_set(head, "members", json_integer(observer_count_members(view)));
     json_set(head, "power", json_boolean(view_by_power(view)));
     if (!draw)
         return head;
@@ -128,9 +128,10 @@ static void add_validator_fields(const struct feed *feed, json_t *object)
  * queue, and the number that wait. */
 static json_t *make_queue_json(const struct view *view)
 {
-    const struct draw *draw = onlooker_draw(view);
+    const struct draw *draw = observer_get_current_draw(view);
     json_t *line = json_object(), *permits = json_array(), *next = json_array();
-    for (uint32_t r = 0; draw && r < draw->candidates && r < draw->permits + ONLOOKER_LINE_MAX; r++)
+    for (uint32_t r = 0; draw && r < draw->candidates && r < draw->permits + OBSERVER_QUEUE_MAX;
+         r++)
         json_array_append_new(r < draw->permits ? permits : next, json_integer(draw->order[r]));
     json_set(line, "permits", permits);
     json_set(line, "next", next);
@@ -138,7 +139,7 @@ static json_t *make_queue_json(const struct view *view)
     return line;
 }
 
-json_t *onlooker_json(const struct feed *feed)
+json_t *observer_make_summary(const struct feed *feed)
 {
     const struct view *view = feed_view(feed);
     if (!view || !view_pulse(view, view_head(view)))

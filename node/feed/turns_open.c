@@ -46,7 +46,7 @@ json_t *turns_open_page(const struct boundary *boundary, const struct view *view
 {
     const struct open_draw *d = boundary->draw;
     json_t *permits = json_array(), *next = json_array();
-    for (uint32_t i = 0; i < d->listed && i < d->permits + ONLOOKER_LINE_MAX; i++)
+    for (uint32_t i = 0; i < d->listed && i < d->permits + OBSERVER_QUEUE_MAX; i++)
         json_array_append_new(
             i < d->permits ? permits : next,
             json_integer(view_find(view, boundary->at->members[d->order[i]].address)));

@@ -69,7 +69,7 @@ void changes_print(const struct changes *report, bool all, FILE *out)
             report->chain_id, report->initial_height, report->size, report->sha256);
 }
 
-void changes_json(const struct changes *report, FILE *out)
+void changes_print_json(const struct changes *report, FILE *out)
 {
     json_t *object = json_pack("{s:s, s:o, s:o, s:s}", "chain_id", report->chain_id,
                                "initial_height", json_number(report->initial_height), "size",

@@ -43,6 +43,6 @@ void changes_clear(struct changes *report);
  * the rest. */
 void changes_print(const struct changes *report, bool all, FILE *out);
 /* Prints the whole report as one line of JSON. */
-void changes_json(const struct changes *report, FILE *out);
+void changes_print_json(const struct changes *report, FILE *out);
 
 #endif

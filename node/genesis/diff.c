@@ -67,8 +67,8 @@ static void diff_value_texts(struct diff *diff, const char *place, const char *a
 /* Reports the differences between two canonical JSON objects, member by member. */
 static void diff_object_texts(struct diff *diff, const char *place, const char *a, const char *b)
 {
-    struct text_both both = {.a = a, .b = b};
-    while (text_both(&both)) {
+    struct text_pair_cursor both = {.a = a, .b = b};
+    while (text_next_member_pair(&both)) {
         char inner[PLACE_MAX];
         const struct text_member *named = both.left ? both.left : both.right;
         snprintf(inner, sizeof inner, "%.400s.%.*s", place,
@@ -136,11 +136,11 @@ static const char *format_record_identity(const char *text, size_t size, char ou
         return out;
     }
     for (size_t i = 0; *text == '{' && i < sizeof identity_fields / sizeof *identity_fields; i++) {
-        if (!text_find(text, identity_fields[i][0], &member))
+        if (!text_find_member(text, identity_fields[i][0], &member))
             continue;
         size_t used = (size_t)snprintf(out, 160, "%.*s", (int)(member.size < 70 ? member.size : 70),
                                        member.value);
-        if (identity_fields[i][1] && text_find(text, identity_fields[i][1], &member))
+        if (identity_fields[i][1] && text_find_member(text, identity_fields[i][1], &member))
             snprintf(out + used, 160 - used, " %.*s", (int)(member.size < 70 ? member.size : 70),
                      member.value);
         return out;

@@ -96,8 +96,8 @@ static bool write_object(const struct editor *e, const struct state_part *part, 
     return write_text(e, "}");
 }
 
-bool edit_write(struct state *state, const struct edit *edits, size_t count,
-                const struct state_sink *sink, struct fault *fault)
+bool edit_write_state(struct state *state, const struct edit *edits, size_t count,
+                      const struct state_sink *sink, struct fault *fault)
 {
     const struct editor e = {state, edits, count, sink, fault};
     return write_object(&e, state_root(state), "");

@@ -65,7 +65,7 @@ static void count_amounts(struct holdings *h, const char *text, size_t size)
         }
 }
 
-bool holdings_add(void *holdings, const char *text, size_t size)
+bool holdings_scan_text(void *holdings, const char *text, size_t size)
 {
     struct holdings *h = holdings;
     h->size += size;

@@ -15,6 +15,6 @@ struct holdings {
 
 /* Adds the addresses and amounts in a piece of canonical JSON to a struct holdings. Always returns
  * true, so that it can serve as a state_sink. */
-bool holdings_add(void *holdings, const char *text, size_t size);
+bool holdings_scan_text(void *holdings, const char *text, size_t size);
 
 #endif

@@ -45,9 +45,9 @@ bool merge_has_field_names(const char *example)
 static void append_member_name(struct merge *m, const struct text_member *member)
 {
     char last = m->out.size ? m->out.bytes[m->out.size - 1] : '\0';
-    text_add(&m->out, last == '{' ? "\"" : ",\"", last == '{' ? 1 : 2);
-    text_add(&m->out, member->name, member->name_size);
-    text_add(&m->out, "\":", 2);
+    text_append_bytes(&m->out, last == '{' ? "\"" : ",\"", last == '{' ? 1 : 2);
+    text_append_bytes(&m->out, member->name, member->name_size);
+    text_append_bytes(&m->out, "\":", 2);
 }
 
 /* Adds a line to the report, with the start of the member's value as its note. */
@@ -60,7 +60,7 @@ static void report_change(struct merge *m, enum changes_kind kind, const char *p
     changes_add(m->report, kind, place, member->size, note);
 }
 
-/* Reports a member as dropped. Returns false if the m->drop_member() callback refuses that. */
+/* Reports a member as dropped. Returns false if the m->drop() callback refuses that. */
 static bool drop_member(struct merge *m, const char *place, const struct text_member *member)
 {
     if (m->drop && !m->drop(m->owner, place, member->value, member->size))
@@ -82,8 +82,8 @@ static bool merge_member(struct merge *m, const char *place, const struct text_m
         return drop_member(m, inner, export);
     append_member_name(m, example);
     if (export)
-        return merge_text(m, inner, example->value, export->value);
-    text_add(&m->out, example->value, example->size);
+        return merge_json_value(m, inner, example->value, export->value);
+    text_append_bytes(&m->out, example->value, example->size);
     report_change(m, CHANGES_FILLED, inner, example);
     return true;
 }
@@ -92,21 +92,21 @@ static bool merge_member(struct merge *m, const char *place, const struct text_m
 static bool merge_object(struct merge *m, const char *place, const char *example,
                          const char *export)
 {
-    struct text_both both = {.a = example, .b = export};
-    text_add(&m->out, "{", 1);
-    while (text_both(&both))
+    struct text_pair_cursor both = {.a = example, .b = export};
+    text_append_bytes(&m->out, "{", 1);
+    while (text_next_member_pair(&both))
         if (!merge_member(m, place, both.left, both.right))
             return false;
-    text_add(&m->out, "}", 1);
+    text_append_bytes(&m->out, "}", 1);
     return true;
 }
 
-bool merge_text(struct merge *m, const char *place, const char *example, const char *export)
+bool merge_json_value(struct merge *m, const char *place, const char *example, const char *export)
 {
     if (*export == '{' && merge_has_field_names(example))
         return merge_object(m, place, example, export);
     if (merge_types_match(*example, *export)) {
-        text_add(&m->out, export, (size_t)(text_skip_value(export) - export));
+        text_append_bytes(&m->out, export, (size_t)(text_skip_value(export) - export));
         return true;
     }
     struct text_member member = {.value = example,
@@ -117,7 +117,7 @@ bool merge_text(struct merge *m, const char *place, const char *example, const c
         if (!drop_member(m, place, &lost))
             return false;
     }
-    text_add(&m->out, member.value, member.size);
+    text_append_bytes(&m->out, member.value, member.size);
     report_change(m, CHANGES_FILLED, place, &member);
     return true;
 }

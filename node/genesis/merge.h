@@ -33,7 +33,7 @@ bool merge_has_field_names(const char *example);
 
 /* Merges `export` over `example`, both canonical JSON, and appends the result to merge->out.
  * `place` is their path in the report. Returns false if merge->drop() refuses. */
-MUST_CHECK bool merge_text(struct merge *merge, const char *place, const char *example,
-                           const char *export);
+MUST_CHECK bool merge_json_value(struct merge *merge, const char *place, const char *example,
+                                 const char *export);
 
 #endif

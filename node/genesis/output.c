@@ -115,12 +115,12 @@ static bool append_output(void *owner, const char *text, size_t size)
     return true;
 }
 
-struct state_sink output_sink(struct output *output)
+struct state_sink output_get_sink(struct output *output)
 {
     return (struct state_sink){append_output, output};
 }
 
-bool output_text(struct output *output, const char *text)
+bool output_write_text(struct output *output, const char *text)
 {
     return append_output(output, text, strlen(text));
 }

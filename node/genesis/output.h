@@ -21,9 +21,9 @@ struct output *output_begin(const char *path, struct fault *fault);
 
 /* Returns a sink for state_write(). `output` can be NULL, but then nothing must be written to the
  * sink. */
-struct state_sink output_sink(struct output *output);
+struct state_sink output_get_sink(struct output *output);
 /* Appends a string to the output. Returns false if writing has failed. */
-bool output_text(struct output *output, const char *text);
+bool output_write_text(struct output *output, const char *text);
 
 /* Frees the output. If `written` is true, it first puts the file in place and sets `hash` and
  * `size`, which can be NULL. Otherwise no file is left, and if `fault` is empty, the output itself

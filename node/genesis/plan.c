@@ -16,21 +16,22 @@
 
 /* Copies the value of the member `name` into `word`, without quotes. A value that is too long
  * becomes "". Returns false if there is no such member. */
-static bool read_scalar_member(const char *object, const char *name, char word[PLAN_WORD_MAX])
+static bool read_scalar_member(const char *object, const char *name,
+                               char word[GENESIS_PLAN_TEXT_MAX])
 {
     struct text_member member;
-    if (!text_find(object, name, &member))
+    if (!text_find_member(object, name, &member))
         return false;
     bool quoted = *member.value == '"';
     size_t size = member.size - (quoted ? 2 : 0);
-    (void)snprintf(word, PLAN_WORD_MAX, "%.*s", (int)(size < PLAN_WORD_MAX ? size : 0),
-                   member.value + quoted);
+    (void)snprintf(word, GENESIS_PLAN_TEXT_MAX, "%.*s",
+                   (int)(size < GENESIS_PLAN_TEXT_MAX ? size : 0), member.value + quoted);
     return true;
 }
 
 static bool is_member_true(const char *object, const char *name)
 {
-    char word[PLAN_WORD_MAX];
+    char word[GENESIS_PLAN_TEXT_MAX];
     uint64_t yes[2] = {0};
     return read_scalar_member(object, name, word) &&
            value_read(&(struct value_rule){.kind = VALUE_BOOL}, word, yes) && yes[0];
@@ -43,23 +44,24 @@ static const char *find_plan_object(const char *text, unsigned depth)
     struct text_member member;
     if (*text != '{' || depth == 0)
         return NULL;
-    if (text_find(text, "name", &member) &&
-        (text_find(text, "new_chain_id", &member) || text_find(text, "upgrade_time", &member) ||
-         text_find(text, "height", &member)))
+    if (text_find_member(text, "name", &member) &&
+        (text_find_member(text, "new_chain_id", &member) ||
+         text_find_member(text, "upgrade_time", &member) ||
+         text_find_member(text, "height", &member)))
         return text;
-    if (text_find(text, "min_halt_time", &member))
+    if (text_find_member(text, "min_halt_time", &member))
         return text;
     static const char *const likely[] = {"next_plan", "next", "plan", "current_plan", "current"};
     const char *found = NULL;
     for (size_t i = 0; i < sizeof likely / sizeof *likely && !found; i++)
-        if (text_find(text, likely[i], &member))
+        if (text_find_member(text, likely[i], &member))
             found = find_plan_object(member.value, depth - 1);
     while (!found && (*text == '{' || *text == ',') && text_next_member(&text, &member))
         found = find_plan_object(member.value, depth - 1);
     return found;
 }
 
-void plan_take(const char *text, struct genesis_plan_file *plan)
+void genesis_plan_parse(const char *text, struct genesis_plan_file *plan)
 {
     static const char *const times[] = {"upgrade_time", "min_halt_time", "min_upgrade_time"};
     *plan = (struct genesis_plan_file){0};
@@ -73,17 +75,17 @@ void plan_take(const char *text, struct genesis_plan_file *plan)
     (void)text_copy_string(object, "rollback_checksum", plan->rollback_checksum,
                            sizeof plan->rollback_checksum);
     for (size_t i = 0; i < sizeof times / sizeof *times && !plan->time; i++) {
-        char word[PLAN_WORD_MAX];
+        char word[GENESIS_PLAN_TEXT_MAX];
         int64_t seconds = 0;
         bool there = read_scalar_member(object, times[i], word);
-        plan->odd_time |= there && *word && !utc_seconds(word, &seconds);
+        plan->has_invalid_time |= there && *word && !utc_seconds(word, &seconds);
         plan->time = seconds > 0 ? (uint64_t)seconds : 0;
     }
     plan->same_chain = is_member_true(object, "instate_upgrade") ||
                        is_member_true(object, "instate") || !*plan->new_chain_id;
 }
 
-bool plan_read(const char *path, struct genesis_plan_file *plan, struct fault *fault)
+bool genesis_plan_read_file(const char *path, struct genesis_plan_file *plan, struct fault *fault)
 {
     char error[INPUT_ERROR_MAX];
     json_t *json = json_file_read(path, FILE_MAX, error);
@@ -95,9 +97,9 @@ bool plan_read(const char *path, struct genesis_plan_file *plan, struct fault *f
     json_decref(json);
     if (!text)
         return fault_set(fault, "out of memory");
-    plan_take(text, plan);
+    genesis_plan_parse(text, plan);
     free(text);
-    if (plan->odd_time)
+    if (plan->has_invalid_time)
         return fault_set(
             fault,
             "%s: its time cannot be read; expected whole Unix seconds, or a time such as "
@@ -111,12 +113,12 @@ bool plan_read(const char *path, struct genesis_plan_file *plan, struct fault *f
                text_brief(path).text);
 }
 
-uint64_t plan_height(const struct genesis_plan_file *plan, const char *old_id, uint64_t stored,
-                     uint32_t attempt)
+uint64_t genesis_plan_compute_initial_height(const struct genesis_plan_file *plan,
+                                             const char *old_id, uint64_t stored, uint32_t attempt)
 {
     bool other = *plan->new_chain_id && strcmp(old_id, plan->new_chain_id) != 0;
     uint64_t rungs = plan->same_chain || other ? attempt - 1 : attempt;
     if (plan->same_chain && attempt < 2)
         return 0;
-    return stored + rungs * (PLAN_TRIAL + 1) + 1;
+    return stored + rungs * (GENESIS_PLAN_TRIAL_BLOCKS + 1) + 1;
 }

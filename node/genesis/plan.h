@@ -8,30 +8,31 @@
 
 #include "proto/base/fault.h"
 
-#define PLAN_WORD_MAX 128
-#define PLAN_TRIAL 60 /* blocks: T of the protocol */
+#define GENESIS_PLAN_TEXT_MAX 128
+#define GENESIS_PLAN_TRIAL_BLOCKS 60 /* blocks: T of the protocol */
 
 struct genesis_plan_file {
-    char name[PLAN_WORD_MAX];
-    char old_chain_id[PLAN_WORD_MAX], new_chain_id[PLAN_WORD_MAX];
-    char rollback_checksum[PLAN_WORD_MAX];
-    uint64_t time;   /* Unix; 0: it has none */
-    bool odd_time;   /* it has one that cannot be read */
-    bool same_chain; /* the chain keeps its data and continues with the new binary */
+    char name[GENESIS_PLAN_TEXT_MAX];
+    char old_chain_id[GENESIS_PLAN_TEXT_MAX], new_chain_id[GENESIS_PLAN_TEXT_MAX];
+    char rollback_checksum[GENESIS_PLAN_TEXT_MAX];
+    uint64_t time;         /* Unix; 0: it has none */
+    bool has_invalid_time; /* it has one that cannot be read */
+    bool same_chain;       /* the chain keeps its data and continues with the new binary */
     bool known;
 };
 
 /* Parses the plan in a canonical JSON text. plan->known is false if the text has none. */
-void plan_take(const char *text, struct genesis_plan_file *plan);
+void genesis_plan_parse(const char *text, struct genesis_plan_file *plan);
 
 /* Reads the plan from a JSON file. Returns false with a fault if the file has no plan, or its time
  * is not valid. */
-MUST_CHECK bool plan_read(const char *path, struct genesis_plan_file *plan, struct fault *fault);
+MUST_CHECK bool genesis_plan_read_file(const char *path, struct genesis_plan_file *plan,
+                                       struct fault *fault);
 
 /* Returns the initial height of the genesis for an upgrade attempt, counted from 1 (the ladder in
  * UPGRADE). `stored` is the last block that the old chain, `old_id`, has stored. Returns 0 if the
  * attempt has no genesis, because the chain continues with its data. */
-uint64_t plan_height(const struct genesis_plan_file *plan, const char *old_id, uint64_t stored,
-                     uint32_t attempt);
+uint64_t genesis_plan_compute_initial_height(const struct genesis_plan_file *plan,
+                                             const char *old_id, uint64_t stored, uint32_t attempt);
 
 #endif

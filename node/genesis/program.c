@@ -54,13 +54,15 @@ void program_confine_binary(const char *path)
         snprintf(confined, sizeof confined, "%s", path);
 }
 
+/* Returns whether the binary at `path` is the one that must run in a sandbox. */
 static bool is_confined(const char *path)
 {
     return *confined && (strcmp(path, confined) == 0 || disk_same(path, confined));
 }
 
-/* Writes what it can read of its own: upgrades/NAME for upgrades/NAME/bin/PROGRAM, which has its libraries, or else only itself. */
-static const char *find_own_files(const char *path, char own[PROGRAM_PATH_MAX])
+/* Writes into `own`, and returns, the path that a sandboxed binary can read: upgrades/NAME for
+ * upgrades/NAME/bin/PROGRAM, since its libraries are there, or else only the binary itself. */
+static const char *find_sandbox_readable_path(const char *path, char own[PROGRAM_PATH_MAX])
 {
     char above[PROGRAM_PATH_MAX];
     snprintf(above, sizeof above, "%s", path);
@@ -81,7 +83,7 @@ bool program_can_be_confined(const char *path, const char *node_home, bool liste
     if (landlock < (listens ? SANDBOX_LANDLOCK_PORTS : SANDBOX_LANDLOCK_FILES))
         return fault_set(fault, "this host has no sandbox for it (Landlock of Linux %s)",
                          listens ? "6.7" : "5.13");
-    find_own_files(path, own);
+    find_sandbox_readable_path(path, own);
     for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {
         snprintf(secret, sizeof secret, "%s/%s", node_home, secrets[i]);
         if (!sandbox_hides_path(own, secret))
@@ -121,7 +123,7 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
     char own[PROGRAM_PATH_MAX];
     bool confines = is_confined(argv[0]);
     const struct sandbox sandbox = {.landlock = confines ? sandbox_find_landlock() : 0,
-                                    .readable = find_own_files(argv[0], own),
+                                    .readable = find_sandbox_readable_path(argv[0], own),
                                     .scratch = home,
                                     .ports = {ports[0], ports[1]}};
     size_t count = 0;
@@ -169,7 +171,7 @@ bool program_wait_for_exit(pid_t pid, int ms, int *status)
 static void read_error_line(const char *log, char message[200])
 {
     struct fault fault;
-    char *text = text_read(log, LOG_MAX, &fault);
+    char *text = text_read_file(log, LOG_MAX, &fault);
     message[0] = '\0';
     for (char *line = text ? strtok(text, "\r\n") : NULL; line; line = strtok(NULL, "\r\n"))
         if (strncmp(line, "Error", 5) == 0 || strncmp(line, "panic", 5) == 0 || !*message)
@@ -181,11 +183,11 @@ bool program_run(const char *const *argv, const char *home, int ms, struct fault
 {
     char log[PROGRAM_PATH_MAX];
     snprintf(log, sizeof log, "%s/" LOG, home);
-    return program_run_to(argv, home, log, ms, fault);
+    return program_run_logged(argv, home, log, ms, fault);
 }
 
-bool program_run_to(const char *const *argv, const char *home, const char *log, int ms,
-                    struct fault *fault)
+bool program_run_logged(const char *const *argv, const char *home, const char *log, int ms,
+                        struct fault *fault)
 {
     int status;
     return program_run_for_status(argv, home, log, ms, &status, fault);
@@ -197,12 +199,12 @@ bool program_run_for_status(const char *const *argv, const char *home, const cha
     static const uint16_t no_ports[SANDBOX_PORTS] = {0};
     char message[200];
     pid_t pid = program_start_node(argv, home, log, no_ports, fault);
-    *status = pid < 0 ? -errno : PROGRAM_LATE;
+    *status = pid < 0 ? -errno : PROGRAM_TIMED_OUT;
     if (pid < 0)
         return false;
     bool ended = program_wait_for_exit(pid, ms, status);
     if (is_confined(argv[0]))
-        (void)kill(-pid, SIGKILL); /* nothing leaves its group */
+        (void)kill(-pid, SIGKILL); /* no child can leave its process group */
     if (ended && *status == 0)
         return true;
     read_error_line(log, message);
@@ -210,8 +212,8 @@ bool program_run_for_status(const char *const *argv, const char *home, const cha
                      ended ? "failed" : "did not finish in time", message);
 }
 
-bool program_run_with(char *const *program, const char *const *words, const char *home,
-                      const char *log, int ms, struct fault *fault)
+bool program_run_with_arguments(char *const *program, const char *const *words, const char *home,
+                                const char *log, int ms, struct fault *fault)
 {
     const char *argv[ARGV_MAX];
     size_t count = 0;
@@ -222,18 +224,19 @@ bool program_run_with(char *const *program, const char *const *words, const char
     if (count == ARGV_MAX)
         return fault_set(fault, "%.250s: it has too many arguments", argv[0]);
     argv[count] = NULL;
-    return program_run_to(argv, home, log, ms, fault);
+    return program_run_logged(argv, home, log, ms, fault);
 }
 
-bool program_example(char *const *program, const char *chain_id, const char *scratch,
-                     char path[PROGRAM_PATH_MAX], struct fault *fault)
+bool program_generate_default_genesis(char *const *program, const char *chain_id,
+                                      const char *scratch, char path[PROGRAM_PATH_MAX],
+                                      struct fault *fault)
 {
     char home[PROGRAM_PATH_MAX - 32], log[PROGRAM_PATH_MAX];
     snprintf(log, sizeof log, "%s/" LOG, scratch);
     snprintf(home, sizeof home, "%s/example", scratch);
     snprintf(path, PROGRAM_PATH_MAX, "%s/config/genesis.json", home);
     const char *const words[] = {"init", "example", "--chain-id", chain_id, "--home", home, NULL};
-    if (!program_run_with(program, words, scratch, log, INIT_MS, fault))
+    if (!program_run_with_arguments(program, words, scratch, log, INIT_MS, fault))
         return false;
     return disk_allows(path, R_OK) ||
            fault_set(fault,

@@ -17,11 +17,13 @@
 /* Resolves a command name or a path to the absolute path of an executable file. */
 MUST_CHECK bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *fault);
 
-/* From now on, this process runs the binary with this path only in a sandbox (node/base/sandbox.h), with `home` as its scratch folder. */
+/* Makes this process run the binary at `path` only in a sandbox (node/base/sandbox.h) from now on.
+ * The `home` of each run is the sandbox's scratch folder. */
 void program_confine_binary(const char *path);
 
-/* Returns whether this host has a sandbox that keeps the binary from the keys in `node_home`; the fault says why not. `listens`: it is to be
- * started as a node. */
+/* Returns whether this host has a sandbox that hides the keys in `node_home` from the binary;
+ * otherwise the fault gives the reason. `listens` means that it is to be started as a node, which
+ * needs ports. */
 MUST_CHECK bool program_can_be_confined(const char *path, const char *node_home, bool listens,
                                         struct fault *fault);
 
@@ -39,23 +41,27 @@ bool program_wait_for_exit(pid_t pid, int ms, int *status);
 MUST_CHECK bool program_run(const char *const *argv, const char *home, int ms, struct fault *fault);
 
 /* Does what program_run() does, with the output appended to the file `log`. */
-MUST_CHECK bool program_run_to(const char *const *argv, const char *home, const char *log, int ms,
-                               struct fault *fault);
+MUST_CHECK bool program_run_logged(const char *const *argv, const char *home, const char *log,
+                                   int ms, struct fault *fault);
 
-/* The same. *status is as wait(2) has it, PROGRAM_LATE, or minus errno if the binary was not executed. */
-#define PROGRAM_LATE INT_MIN
+/* The status of a program that has not exited in time. */
+#define PROGRAM_TIMED_OUT INT_MIN
+/* Does what program_run_logged() does, and sets *status: as from wait(2), PROGRAM_TIMED_OUT, or
+ * minus errno if the binary was not executed. */
 MUST_CHECK bool program_run_for_status(const char *const *argv, const char *home, const char *log,
                                        int ms, int *status, struct fault *fault);
 
-/* Does what program_run_to() does for the command `program` followed by the arguments `words`. Both
- * lists end with NULL. */
-MUST_CHECK bool program_run_with(char *const *program, const char *const *words, const char *home,
-                                 const char *log, int ms, struct fault *fault);
+/* Does what program_run_logged() does for the command `program` followed by the arguments `words`.
+ * Both lists end with NULL. */
+MUST_CHECK bool program_run_with_arguments(char *const *program, const char *const *words,
+                                           const char *home, const char *log, int ms,
+                                           struct fault *fault);
 
 /* Runs the binary's `init` for `chain_id` in the scratch folder, and sets `path` to the default
  * genesis that it writes. */
-MUST_CHECK bool program_example(char *const *program, const char *chain_id, const char *scratch,
-                                char path[PROGRAM_PATH_MAX], struct fault *fault);
+MUST_CHECK bool program_generate_default_genesis(char *const *program, const char *chain_id,
+                                                 const char *scratch, char path[PROGRAM_PATH_MAX],
+                                                 struct fault *fault);
 
 /* Lets later programs run as root if this process was started as root. This is for a driver's
  * commands, not for the node's binaries. */

@@ -53,8 +53,8 @@ static char *format_rollback_times(struct state *state, uint64_t time, struct fa
     qsort(times, count, sizeof *times, compare_times);
     for (size_t i = 0; i < count; i++)
         if (i == 0 || times[i] != times[i - 1])
-            text_print(&out, "%s%" PRIu64, i ? "," : "[", times[i]);
-    text_print(&out, "]");
+            text_append_format(&out, "%s%" PRIu64, i ? "," : "[", times[i]);
+    text_append_format(&out, "]");
     free(old);
     return old ? out.bytes : NULL;
 }
@@ -65,27 +65,28 @@ static bool write_newline_if(const struct state_sink *sink, bool ok)
     return ok && sink->write(sink->owner, "\n", 1);
 }
 
-bool rollback_announce(struct state *genesis, const struct genesis_plan_file *plan,
-                       const struct state_sink *sink, struct fault *fault)
+bool rollback_write_checksum_input(struct state *genesis, const struct genesis_plan_file *plan,
+                                   const struct state_sink *sink, struct fault *fault)
 {
     if (plan->time == 0)
         return fault_set(
             fault, "the plan has no time, so it is not one of KIRA's and has no rollback_checksum");
     char *times = format_rollback_times(genesis, plan->time, fault);
     const struct edit edit = {"rollback_times", times};
-    bool ok = write_newline_if(sink, times && edit_write(genesis, &edit, 1, sink, fault));
+    bool ok = write_newline_if(sink, times && edit_write_state(genesis, &edit, 1, sink, fault));
     free(times);
     return ok;
 }
 
-bool rollback_checksum(const char *genesis, const struct genesis_plan_file *plan, const char *out,
-                       char digits[HEX_TEXT(HASH_SIZE)], struct fault *fault)
+bool rollback_compute_checksum(const char *genesis, const struct genesis_plan_file *plan,
+                               const char *out, char digits[HEX_TEXT(HASH_SIZE)],
+                               struct fault *fault)
 {
     uint8_t hash[HASH_SIZE];
     struct state *state = state_open(genesis, fault);
     struct output *output = state ? output_begin(out, fault) : NULL;
-    const struct state_sink sink = output_sink(output);
-    bool ok = output && rollback_announce(state, plan, &sink, fault);
+    const struct state_sink sink = output_get_sink(output);
+    bool ok = output && rollback_write_checksum_input(state, plan, &sink, fault);
     ok = output_end(&output, ok, hash, NULL, fault);
     state_close(&state);
     if (ok)
@@ -93,7 +94,7 @@ bool rollback_checksum(const char *genesis, const struct genesis_plan_file *plan
     return ok;
 }
 
-bool rollback_agrees(const char *named, const char *ours)
+bool rollback_checksums_match(const char *named, const char *ours)
 {
     named += strspn(named, " ");
     if (strncasecmp(named, "sha256:", 7) == 0)
@@ -104,12 +105,12 @@ bool rollback_agrees(const char *named, const char *ours)
            named[strlen(ours) + strspn(named + strlen(ours), " ")] == '\0';
 }
 
-json_t *rollback_compare(const char *named, const char *ours)
+json_t *rollback_describe_checksums(const char *named, const char *ours)
 {
     static const char command[] = "stagger genesis rollback: ";
     char text[FAULT_MAX + 80];
     bool known = strlen(ours) == 2 * HASH_SIZE && strspn(ours, "0123456789abcdef") == strlen(ours);
-    bool agrees = known && rollback_agrees(named, ours);
+    bool agrees = known && rollback_checksums_match(named, ours);
     const char *why = strncmp(ours, command, strlen(command)) == 0 ? ours + strlen(command) : ours;
     if (!*named)
         snprintf(text, sizeof text, "the plan has no rollback_checksum");
@@ -136,7 +137,8 @@ static bool choose_initial_height(struct rollback *r, const struct update_chain 
     uint32_t attempt = r->attempt;
     if (attempt == 0)
         attempt = plan->same_chain ? 2 : 1;
-    r->height = plan_height(plan, chain->old_id, chain->old_height, attempt);
+    r->height =
+        genesis_plan_compute_initial_height(plan, chain->old_id, chain->old_height, attempt);
     return r->height ||
            fault_set(
                fault,
@@ -154,16 +156,16 @@ static bool check_current_plan(struct state *export, const struct genesis_plan_f
     struct genesis_plan_file own;
     char *text = read_optional_part(export, state_find(upgrade, "current_plan"), fault);
     if (text)
-        plan_take(text, &own);
+        genesis_plan_parse(text, &own);
     *current = text && own.known && strcmp(own.name, plan->name) == 0;
     free(text);
     return text != NULL;
 }
 
-bool rollback_write(struct state *export, struct rollback *r, const struct state_sink *sink,
-                    struct fault *fault)
+bool rollback_write_genesis(struct state *export, struct rollback *r, const struct state_sink *sink,
+                            struct fault *fault)
 {
-    const struct update_wishes wishes = {.chain_id = "-"};
+    const struct update_options options = {.chain_id = "-"};
     const struct state_part *modules = state_find(state_root(export), "app_state");
     const struct state_part *upgrade = state_find(modules, "upgrade"),
                             *distributor = state_find(modules, "distributor");
@@ -172,7 +174,7 @@ bool rollback_write(struct state *export, struct rollback *r, const struct state
     bool current;
     size_t count = 0;
     struct edit edits[6];
-    if (!update_chain(export, &wishes, &chain, fault) ||
+    if (!update_choose_chain(export, &options, &chain, fault) ||
         !update_check_plan_chain(export, r->plan, chain.old_id, fault) ||
         !choose_initial_height(r, &chain, fault) ||
         !check_current_plan(export, r->plan, &current, fault))
@@ -200,7 +202,7 @@ bool rollback_write(struct state *export, struct rollback *r, const struct state
         edits[count++] = (struct edit){"app_state.distributor.previous_proposer", proposer};
     }
     free(old);
-    ok = write_newline_if(sink, ok && edit_write(export, edits, count, sink, fault));
+    ok = write_newline_if(sink, ok && edit_write_state(export, edits, count, sink, fault));
     free(times);
     return ok;
 }

@@ -18,33 +18,34 @@ struct rollback {
     const struct genesis_plan_file *plan;
     uint64_t height;     /* the initial height; 0: that of the attempt */
     uint32_t attempt;    /* 0: the first that has a genesis */
-    const char *version; /* of the old binary; NULL: see rollback_write() */
+    const char *version; /* of the old binary; NULL: see rollback_write_genesis() */
 };
 
 /* Writes the rollback genesis for an exported state to `sink`. KIRA's export always gives the
  * version v0.1.22.11, which its own binary refuses, so that is replaced by rollback->version, or
  * else by the newest known one. */
-MUST_CHECK bool rollback_write(struct state *export, struct rollback *rollback,
-                               const struct state_sink *sink, struct fault *fault);
+MUST_CHECK bool rollback_write_genesis(struct state *export, struct rollback *rollback,
+                                       const struct state_sink *sink, struct fault *fault);
 
 /* Writes the old chain's own genesis with the plan's time added to rollback_times. A plan's
  * rollback_checksum is the hash of this text. */
-MUST_CHECK bool rollback_announce(struct state *genesis, const struct genesis_plan_file *plan,
-                                  const struct state_sink *sink, struct fault *fault);
+MUST_CHECK bool rollback_write_checksum_input(struct state *genesis,
+                                              const struct genesis_plan_file *plan,
+                                              const struct state_sink *sink, struct fault *fault);
 
 /* Computes a plan's rollback_checksum, in hex, from the old chain's genesis file. Also writes the
  * hashed text to the path `out`, unless that is NULL. */
-MUST_CHECK bool rollback_checksum(const char *genesis, const struct genesis_plan_file *plan,
-                                  const char *out, char digits[HEX_TEXT(HASH_SIZE)],
-                                  struct fault *fault);
+MUST_CHECK bool rollback_compute_checksum(const char *genesis, const struct genesis_plan_file *plan,
+                                          const char *out, char digits[HEX_TEXT(HASH_SIZE)],
+                                          struct fault *fault);
 
 /* Returns whether the checksum in a plan (`named`) equals the computed one (`ours`). It ignores
  * case, blanks and a leading "sha256:" or "0x". */
-bool rollback_agrees(const char *named, const char *ours);
+bool rollback_checksums_match(const char *named, const char *ours);
 
 /* Returns a new JSON object with the plan's checksum, the computed one, whether they agree, and a
  * sentence on that. `ours` is the hex digits, or why they could not be computed, or "" while that
  * is in progress. */
-json_t *rollback_compare(const char *named, const char *ours);
+json_t *rollback_describe_checksums(const char *named, const char *ours);
 
 #endif

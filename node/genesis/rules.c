@@ -90,7 +90,7 @@ static bool load_rule_folder(struct rules *rules, const char *path, struct fault
         if (!dot || strcmp(dot, SUFFIX) != 0 || name[0] == '.')
             continue;
         snprintf(file, sizeof file, "%.3000s/%s", path, name);
-        char *text = text_read(file, FILE_MAX, fault);
+        char *text = text_read_file(file, FILE_MAX, fault);
         ok = text && add_rule(rules, name, text, true, fault);
         any = true;
     }
@@ -120,7 +120,7 @@ void rules_clear(struct rules *rules)
     *rules = (struct rules){0};
 }
 
-bool rules_has(const struct rules *rules, const char *module)
+bool rules_cover_module(const struct rules *rules, const char *module)
 {
     for (size_t i = 0; i < rules->count; i++)
         if (strcmp(rules->list[i].module, module) == 0)
@@ -212,7 +212,7 @@ static void on_jq_error(void *owner, jv message)
 }
 
 /* Returns a new jq object with the variables $example, $genesis and $modules. */
-static jv make_jq_arguments(const struct rules_view *view)
+static jv make_jq_arguments(const struct rules_variables *view)
 {
     jv named = jv_object();
     named = jv_object_set(named, jv_string("example"), jv_parse(view->example));
@@ -263,8 +263,8 @@ static char *take_jq_result(jq_state *jq, struct jq_error *error)
 
 /* Compiles a jq program and runs it on the JSON `text`. Returns the result, which the caller frees,
  * or NULL with any message in `error`. */
-static char *run_jq_program(const char *program, const char *text, const struct rules_view *view,
-                            struct jq_error *error)
+static char *run_jq_program(const char *program, const char *text,
+                            const struct rules_variables *view, struct jq_error *error)
 {
     char *after = NULL;
     jq_state *jq = jq_init();
@@ -290,12 +290,12 @@ static char *build_jq_program(const struct rules *rules, const char *module,
     bool first = true;
     for (size_t i = 0; i < rules->count; i++)
         if (strcmp(rules->list[i].name, DEFINITIONS) == 0)
-            text_print(&program, "%s\n", rules->list[i].text);
+            text_append_format(&program, "%s\n", rules->list[i].text);
     for (size_t i = 0; i < rules->count; i++) {
         const struct rule *rule = &rules->list[i];
         if (only ? rule != only : strcmp(rule->module, module) != 0)
             continue;
-        text_print(&program, "%s(%s\n)", first ? "" : "|", rule->text);
+        text_append_format(&program, "%s(%s\n)", first ? "" : "|", rule->text);
         first = false;
     }
     if (!program.failed)
@@ -307,7 +307,7 @@ static char *build_jq_program(const struct rules *rules, const char *module,
 /* Runs a module's rules one at a time after they have failed together, and sets a fault that names
  * the one that fails. */
 static void find_failing_rule(const struct rules *rules, const char *module, const char *text,
-                              const struct rules_view *view, struct fault *fault)
+                              const struct rules_variables *view, struct fault *fault)
 {
     struct jq_error error;
     char *before = strdup(text);
@@ -328,7 +328,7 @@ static void find_failing_rule(const struct rules *rules, const char *module, con
 }
 
 char *rules_run(const struct rules *rules, const char *module, const char *text,
-                const struct rules_view *view, struct fault *fault)
+                const struct rules_variables *view, struct fault *fault)
 {
     struct jq_error error;
     char *program = build_jq_program(rules, module, NULL);

@@ -11,12 +11,13 @@
  * is merged over that default like any module. A rule decides by itself whether it has anything to
  * do. It can call what rules/definitions.jq defines, and sees
  *
- *     $example   the default of the new program for this module
- *     $genesis   chain_id, initial_height, genesis_time, old_chain_id, old_initial_height; proposer: of KIRA's ACTIVE validators
- *                the one with the lowest consensus address
- *     $modules   the exported modules that its line "# Reads: NAME NAME" names
+ *     $example   the new binary's default for this module
+ *     $genesis   chain_id, initial_height, genesis_time, old_chain_id, old_initial_height, and
+ *                proposer: the lowest consensus address among KIRA's ACTIVE validators
+ *     $modules   the exported modules that its line "# Reads: NAME NAME" lists
  *
- * libjq 1.6 reads numbers as doubles, so a module with a number that would not survive that is refused.
+ * libjq 1.6 reads numbers as doubles, so a module with a number that would not survive that is
+ * refused.
  */
 #ifndef STAGGER_NODE_GENESIS_RULES_H
 #define STAGGER_NODE_GENESIS_RULES_H
@@ -52,17 +53,17 @@ MUST_CHECK bool rules_load(struct rules *rules, const char *folder, struct fault
 void rules_clear(struct rules *rules);
 
 /* Returns whether there is a rule for this module. */
-bool rules_has(const struct rules *rules, const char *module);
+bool rules_cover_module(const struct rules *rules, const char *module);
 
 /* The variables that a rule sees, each as JSON text. */
-struct rules_view {
+struct rules_variables {
     const char *example, *genesis, *modules;
 };
 
 /* Runs a module's rules on its JSON text, one after another. Returns the result, which the caller
  * frees, or NULL with a fault that names the failed rule. */
 char *rules_run(const struct rules *rules, const char *module, const char *text,
-                const struct rules_view *view, struct fault *fault);
+                const struct rules_variables *view, struct fault *fault);
 
 /* Checks that jq would preserve every number in a module's JSON text. Otherwise the fault gives the
  * number. */

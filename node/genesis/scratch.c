@@ -129,8 +129,8 @@ static sigset_t block_stop_signals(sigset_t *before)
     return held;
 }
 
-bool scratch_work(int (*work)(void *owner, const char *folder), void *owner, int *status,
-                  struct fault *fault)
+bool scratch_run_worker(int (*work)(void *owner, const char *folder), void *owner, int *status,
+                        struct fault *fault)
 {
     const char *place = getenv("TMPDIR");
     char folder[SCRATCH_MAX];

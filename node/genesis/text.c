@@ -14,7 +14,7 @@
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 
-void text_add(struct text *t, const char *bytes, size_t size)
+void text_append_bytes(struct text *t, const char *bytes, size_t size)
 {
     if (t->failed)
         return;
@@ -34,7 +34,7 @@ void text_add(struct text *t, const char *bytes, size_t size)
     t->bytes[t->size] = '\0';
 }
 
-void text_print(struct text *t, const char *format, ...)
+void text_append_format(struct text *t, const char *format, ...)
 {
     char *line = NULL;
     va_list arguments;
@@ -44,7 +44,7 @@ void text_print(struct text *t, const char *format, ...)
     if (size < 0)
         t->failed = true;
     else
-        text_add(t, line, (size_t)size);
+        text_append_bytes(t, line, (size_t)size);
     free(size < 0 ? NULL : line);
 }
 
@@ -63,7 +63,7 @@ char *text_make_canonical(const char *text, size_t size)
     return good ? out : NULL;
 }
 
-char *text_read(const char *path, size_t max, struct fault *fault)
+char *text_read_file(const char *path, size_t max, struct fault *fault)
 {
     char *text, error[INPUT_ERROR_MAX];
     size_t size;
@@ -119,7 +119,7 @@ static int compare_member_names(const struct text_member *a, const struct text_m
     return order ? order : (a->name_size > b->name_size) - (a->name_size < b->name_size);
 }
 
-bool text_both(struct text_both *both)
+bool text_next_member_pair(struct text_pair_cursor *both)
 {
     if (!both->begun || both->left)
         both->more[0] = text_next_member(&both->a, &both->one);
@@ -138,7 +138,7 @@ bool text_both(struct text_both *both)
     return both->left || both->right;
 }
 
-bool text_find(const char *object, const char *name, struct text_member *member)
+bool text_find_member(const char *object, const char *name, struct text_member *member)
 {
     size_t size = strlen(name);
     while (*object == '{' || *object == ',') {
@@ -153,14 +153,14 @@ bool text_find(const char *object, const char *name, struct text_member *member)
 bool text_copy_string(const char *object, const char *name, char *out, size_t room)
 {
     struct text_member member;
-    if (!text_find(object, name, &member) || *member.value != '"' || member.size - 2 >= room)
+    if (!text_find_member(object, name, &member) || *member.value != '"' || member.size - 2 >= room)
         return false;
     memcpy(out, member.value + 1, member.size - 2);
     out[member.size - 2] = '\0';
     return true;
 }
 
-uint64_t text_count(const char *list)
+uint64_t text_count_elements(const char *list)
 {
     uint64_t count = 0;
     if (*list != '[' || list[1] == ']')

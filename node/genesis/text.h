@@ -17,9 +17,10 @@ struct text {
 };
 
 /* Appends bytes to the string. Sets text->failed if memory runs out. */
-void text_add(struct text *text, const char *bytes, size_t size);
+void text_append_bytes(struct text *text, const char *bytes, size_t size);
 /* Appends formatted text to the string. Sets text->failed if memory runs out. */
-__attribute__((format(printf, 2, 3))) void text_print(struct text *text, const char *format, ...);
+__attribute__((format(printf, 2, 3))) void text_append_format(struct text *text, const char *format,
+                                                              ...);
 
 /* Returns the JSON in canonical form, which the caller frees. Returns NULL if it is not valid, or
  * memory runs out. */
@@ -27,7 +28,7 @@ char *text_make_canonical(const char *text, size_t size);
 
 /* Returns the content of a file of at most `max` bytes as UTF-8, which the caller frees. Returns
  * NULL with a fault. */
-char *text_read(const char *path, size_t max, struct fault *fault);
+char *text_read_file(const char *path, size_t max, struct fault *fault);
 
 /* Returns a pointer just past the JSON value that starts at `value`. */
 const char *text_skip_value(const char *value);
@@ -46,7 +47,7 @@ bool text_next_member(const char **at, struct text_member *member);
 
 /* Iterates over two objects side by side, in the order of their names. Initialize only `a` and
  * `b`. */
-struct text_both {
+struct text_pair_cursor {
     const char *a, *b;
     const struct text_member *left, *right; /* each object's member of the current name, or NULL */
     struct text_member one, other;
@@ -55,16 +56,16 @@ struct text_both {
 
 /* Advances to the next name that either object has, and sets `left` and `right`. Returns false at
  * the end of both. */
-bool text_both(struct text_both *both);
+bool text_next_member_pair(struct text_pair_cursor *both);
 
 /* Finds the member `name` of an object. Returns false if there is none. */
-bool text_find(const char *object, const char *name, struct text_member *member);
+bool text_find_member(const char *object, const char *name, struct text_member *member);
 
 /* Copies the string value of the member `name` into `out`, with its escapes unchanged. Returns
  * false if there is none, or it does not fit. */
 bool text_copy_string(const char *object, const char *name, char *out, size_t room);
 
 /* Returns the number of elements of a JSON array, or 0 for any other value. */
-uint64_t text_count(const char *list);
+uint64_t text_count_elements(const char *list);
 
 #endif

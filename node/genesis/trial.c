@@ -39,7 +39,7 @@ static bool install_genesis(struct trial *trial, struct state *genesis, struct f
     uint8_t hash[HASH_SIZE];
     snprintf(path, sizeof path, "%s/config/genesis.json", trial->nodes[0].home);
     struct output *output = output_begin(path, fault);
-    const struct state_sink sink = output_sink(output);
+    const struct state_sink sink = output_get_sink(output);
     bool ok = output && trial_write_state(trial, genesis, &sink, fault);
     ok = output_end(&output, ok, hash, NULL, fault);
     for (unsigned i = 1; ok && i < trial->count; i++) {
@@ -52,19 +52,19 @@ static bool install_genesis(struct trial *trial, struct state *genesis, struct f
     return ok;
 }
 
-bool trial_begin(struct trial *trial, const char *scratch, struct state *genesis,
-                 const char *program, unsigned nodes, struct fault *fault)
+bool trial_start_nodes(struct trial *trial, const char *scratch, struct state *genesis,
+                       const char *program, unsigned nodes, struct fault *fault)
 {
-    const struct update_wishes wishes = {.chain_id = "-"};
+    const struct update_options options = {.chain_id = "-"};
     struct update_chain chain;
     *trial = (struct trial){.scratch = scratch, .count = nodes};
-    if (!update_chain(genesis, &wishes, &chain, fault) ||
+    if (!update_choose_chain(genesis, &options, &chain, fault) ||
         !program_find(program, trial->program, fault))
         return false;
     trial->height = chain.old_height - 1;
     bool ok = true;
     for (unsigned i = 0; ok && i < nodes; i++)
-        ok = trial_home_make(trial, i, chain.old_id, fault);
+        ok = trial_home_create(trial, i, chain.old_id, fault);
     ok = ok && install_genesis(trial, genesis, fault);
     for (unsigned i = 0; ok && i < trial->count; i++)
         ok = start_node(trial, i, fault);
@@ -96,7 +96,7 @@ static bool query_height(uint16_t port, uint64_t *height)
     return at != NULL;
 }
 
-bool trial_wait(struct trial *trial, int64_t ms, struct fault *fault)
+bool trial_wait_for_block(struct trial *trial, int64_t ms, struct fault *fault)
 {
     uint64_t height = 0;
     bool answered = false;

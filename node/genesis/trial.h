@@ -1,7 +1,7 @@
 /* Tests a genesis by running local nodes of the real binary. Their new keys replace those of as
  * many active validators.
  *
- *     state --> validator keys replaced, all others out --> 1 to 4 nodes on 127.0.0.1 --> blocks, or the program's words
+ *     state --> validator keys replaced, all others out --> 1 to 4 nodes on 127.0.0.1 --> blocks, or the binary's error
  *
  * The nodes connect only to each other. Validators are recognized in the formats of KIRA, DCL and
  * the Cosmos SDK's `staking`. Any other genesis is started unchanged, which shows whether the
@@ -34,11 +34,11 @@ struct trial {
 
 /* Creates the homes of `nodes` nodes and starts them with the genesis. `scratch` is the folder of a
  * worker (scratch.h), so files and processes end with it. */
-MUST_CHECK bool trial_begin(struct trial *trial, const char *scratch, struct state *genesis,
-                            const char *program, unsigned nodes, struct fault *fault);
+MUST_CHECK bool trial_start_nodes(struct trial *trial, const char *scratch, struct state *genesis,
+                                  const char *program, unsigned nodes, struct fault *fault);
 
 /* Waits about `ms` for a new block, or for the first RPC answer if the nodes cannot produce blocks.
  * A fault gives the module and field if the binary's error does. */
-MUST_CHECK bool trial_wait(struct trial *trial, int64_t ms, struct fault *fault);
+MUST_CHECK bool trial_wait_for_block(struct trial *trial, int64_t ms, struct fault *fault);
 
 #endif

@@ -72,8 +72,8 @@ static bool read_node_id(struct trial_node *node, struct fault *fault)
     return ok || fault_set(fault, "the binary's node key is not an Ed25519 key");
 }
 
-bool trial_home_make(struct trial *trial, unsigned number, const char *chain_id,
-                     struct fault *fault)
+bool trial_home_create(struct trial *trial, unsigned number, const char *chain_id,
+                       struct fault *fault)
 {
     struct trial_node *node = &trial->nodes[number];
     char moniker[16];
@@ -115,7 +115,7 @@ static bool override_settings(const char *home, const char *name, const struct s
 {
     char path[SCRATCH_MAX + 64], table[64] = "";
     snprintf(path, sizeof path, "%s/config/%s", home, name);
-    char *text = text_read(path, CONFIG_MAX, fault), *rest = text;
+    char *text = text_read_file(path, CONFIG_MAX, fault), *rest = text;
     FILE *file = text ? fopen(path, "w") : NULL;
     for (char *line; file && (line = strsep(&rest, "\n"));) {
         if (*line == '[')

@@ -6,8 +6,8 @@
 
 /* Creates the home of node `number` with the binary's `init`, chooses its ports and reads its new
  * keys. */
-MUST_CHECK bool trial_home_make(struct trial *trial, unsigned number, const char *chain_id,
-                                struct fault *fault);
+MUST_CHECK bool trial_home_create(struct trial *trial, unsigned number, const char *chain_id,
+                                  struct fault *fault);
 
 /* Configures node `number` to listen on loopback only, with the other local nodes as its only
  * peers. All homes must exist. */

@@ -90,7 +90,7 @@ static bool take_over_validator(struct swaps *swaps, const char *record)
     char *operator= swaps->operators[swaps->taken];
     const char *new = swaps->trial->nodes[swaps->taken].key;
     if (!text_copy_string(record, swaps->format->operator, operator, WORD_MAX) ||
-        !text_find(record, swaps->format->key, &key) ||
+        !text_find_member(record, swaps->format->key, &key) ||
         !text_copy_string(key.value, "key", old, sizeof old) || !strstr(operator, OPERATOR))
         return false;
     snprintf(prefix, sizeof prefix, "%.*svalcons",
@@ -107,15 +107,15 @@ static bool on_validator_record(void *owner, uint64_t index, const char *text, s
     struct swaps *swaps = owner;
     const struct validator_format *format = swaps->format;
     const char *in = strstr(text, format->in);
-    text_add(&swaps->validators, index ? "," : "[", 1);
+    text_append_bytes(&swaps->validators, index ? "," : "[", 1);
     if (strstr(text, format->signs) && in && swaps->taken < swaps->trial->count &&
         take_over_validator(swaps, text)) {
         swaps->taken++;
         in = NULL;
     }
-    text_add(&swaps->validators, text, in ? (size_t)(in - text) : size);
+    text_append_bytes(&swaps->validators, text, in ? (size_t)(in - text) : size);
     if (in)
-        text_print(&swaps->validators, "%s%s", format->out, in + strlen(format->in));
+        text_append_format(&swaps->validators, "%s%s", format->out, in + strlen(format->in));
     return true;
 }
 
@@ -126,8 +126,8 @@ static bool on_power_record(void *owner, uint64_t index, const char *text, size_
     (void)index;
     for (unsigned i = 0; i < swaps->taken; i++)
         if (strstr(text, swaps->operators[i])) {
-            text_add(&swaps->powers, swaps->powers.size ? "," : "[", 1);
-            text_add(&swaps->powers, text, size);
+            text_append_bytes(&swaps->powers, swaps->powers.size ? "," : "[", 1);
+            text_append_bytes(&swaps->powers, text, size);
         }
     return true;
 }
@@ -191,8 +191,8 @@ static bool write_with_local_validators(struct trial *trial, struct state *genes
             fault, "module %s, field %s: none of them is active, so the chain could make no blocks",
             format->module, format->list);
     trial->count = swaps->taken;
-    text_add(&swaps->validators, "]", 1);
-    text_add(&swaps->powers, swaps->powers.size ? "]" : "[]", swaps->powers.size ? 1 : 2);
+    text_append_bytes(&swaps->validators, "]", 1);
+    text_append_bytes(&swaps->powers, swaps->powers.size ? "]" : "[]", swaps->powers.size ? 1 : 2);
     snprintf(place[0], WORD_MAX, "app_state.%s.%s", format->module, format->list);
     snprintf(place[1], WORD_MAX, "app_state.%s.%s", format->module, format->powers);
     /* CometBFT's own list of validators is optional, so it is removed. */
@@ -202,7 +202,7 @@ static bool write_with_local_validators(struct trial *trial, struct state *genes
                                  {place[1], swaps->powers.bytes}};
     if (swaps->validators.failed || swaps->powers.failed)
         return fault_set(fault, "out of memory");
-    return edit_write(genesis, edits, set ? 4 : 3, &sink, fault);
+    return edit_write_state(genesis, edits, set ? 4 : 3, &sink, fault);
 }
 
 bool trial_write_state(struct trial *trial, struct state *genesis, const struct state_sink *sink,

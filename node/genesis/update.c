@@ -19,7 +19,7 @@
 struct update {
     struct state *export, *example;
     const struct rules *rules;
-    const struct update_wishes *wishes;
+    const struct update_options *options;
     const struct state_sink *sink;
     struct changes *report;
     struct fault *fault;
@@ -70,8 +70,8 @@ static char *read_part_text(struct update *u, struct state *state, const struct 
 /* Returns whether --drop lists this path or one of its parents. */
 static bool is_drop_allowed(const struct update *u, const char *place)
 {
-    for (size_t i = 0; i < u->wishes->drop_count; i++) {
-        const char *wish = u->wishes->drops[i];
+    for (size_t i = 0; i < u->options->drop_count; i++) {
+        const char *wish = u->options->drops[i];
         wish += strncmp(wish, "app_state.", 10) == 0 ? 10 : 0;
         size_t size = strlen(wish);
         if (strncmp(place, wish, size) == 0 && (place[size] == '\0' || place[size] == '.'))
@@ -109,7 +109,7 @@ static bool check_drop(struct update *u, const char *place, const struct holding
 static bool on_value_dropped(void *owner, const char *place, const char *text, size_t size)
 {
     struct holdings held = {0};
-    (void)holdings_add(&held, text, size);
+    (void)holdings_scan_text(&held, text, size);
     return check_drop(owner, place, &held);
 }
 
@@ -117,7 +117,7 @@ static bool on_value_dropped(void *owner, const char *place, const char *text, s
 static bool drop_part(struct update *u, const char *place, const struct state_part *part)
 {
     struct holdings held = {0};
-    const struct state_sink sink = {holdings_add, &held};
+    const struct state_sink sink = {holdings_scan_text, &held};
     if (!state_write(u->export, part, &sink, u->fault) || !check_drop(u, place, &held))
         return false;
     changes_add(u->report, CHANGES_DROPPED, place, held.size, NULL);
@@ -132,7 +132,7 @@ static char *build_modules_variable(struct update *u, const char *module)
 {
     struct text text = {0};
     const struct state_part *modules = state_find(state_root(u->export), "app_state");
-    text_add(&text, "{", 1);
+    text_append_bytes(&text, "{", 1);
     for (size_t k = 0; k < u->rules->count * RULES_READS_MAX; k++) {
         const struct rule *rule = &u->rules->list[k / RULES_READS_MAX];
         const char *name = rule->reads[k % RULES_READS_MAX];
@@ -145,11 +145,11 @@ static char *build_modules_variable(struct update *u, const char *module)
             free(text.bytes);
             return NULL;
         }
-        text_print(&text, "%s\"%s\":", text.size > 1 ? "," : "", name);
-        text_add(&text, value, strlen(value));
+        text_append_format(&text, "%s\"%s\":", text.size > 1 ? "," : "", name);
+        text_append_bytes(&text, value, strlen(value));
         free(value);
     }
-    text_add(&text, "}", 1);
+    text_append_bytes(&text, "}", 1);
     return text.bytes;
 }
 
@@ -163,8 +163,9 @@ static void report_rule_changes(struct update *u, const char *module, const char
     while ((*before == '{' || *before == ',') && text_next_member(&before, &one)) {
         char name[RULES_NAME_MAX];
         snprintf(name, sizeof name, "%.*s", (int)one.name_size, one.name);
-        bool there = text_find(after, name, &other);
-        uint64_t was = text_count(one.value), is = there ? text_count(other.value) : 0;
+        bool there = text_find_member(after, name, &other);
+        uint64_t was = text_count_elements(one.value),
+                 is = there ? text_count_elements(other.value) : 0;
         if (there && was == is)
             continue;
         snprintf(place, sizeof place, "%s.%s", module, name);
@@ -181,7 +182,7 @@ static void report_rule_changes(struct update *u, const char *module, const char
 static char *apply_rules(struct update *u, const char *module, char *text, const char *example)
 {
     char *modules = build_modules_variable(u, module), *after = NULL;
-    const struct rules_view view = {example, u->genesis, modules};
+    const struct rules_variables view = {example, u->genesis, modules};
     if (modules)
         after = rules_run(u->rules, module, text, &view, u->fault);
     if (after)
@@ -196,7 +197,7 @@ static char *apply_rules(struct update *u, const char *module, char *text, const
 static size_t write_merged(struct update *u, const char *place, char *example, char *export)
 {
     struct merge merge = {.report = u->report, .drop = on_value_dropped, .owner = u};
-    bool ok = example && export && merge_text(&merge, place, example, export);
+    bool ok = example && export && merge_json_value(&merge, place, example, export);
     free(example);
     free(export);
     size_t size = merge.out.size;
@@ -310,7 +311,7 @@ static bool convert_module(struct update *u, const struct state_part *example,
         return drop_part(u, export->name, export);
     if (!write_member_name(u, example->name))
         return false;
-    if (rules_has(u->rules, example->name) &&
+    if (rules_cover_module(u->rules, example->name) &&
         (example->kind == '{' || (export && export->kind == '{')))
         return convert_module_with_rules(u, example, export);
     if (export && export->kind == '{' && example->kind == '{' && !export->whole)
@@ -394,24 +395,24 @@ static bool build_genesis_variable(struct update *u)
     struct text text = {0};
     if (!update_choose_proposer(u->export, proposer, u->fault))
         return false;
-    text_print(&text,
-               "{\"chain_id\":\"%s\",\"initial_height\":\"%" PRIu64
-               "\",\"old_chain_id\":\"%s\",\"old_initial_height\":\"%" PRIu64
-               "\",\"genesis_time\":%s,\"proposer\":\"%s\"}",
-               u->chain.id, u->chain.height, u->chain.old_id, u->chain.old_height, u->chain.time,
-               proposer);
+    text_append_format(&text,
+                       "{\"chain_id\":\"%s\",\"initial_height\":\"%" PRIu64
+                       "\",\"old_chain_id\":\"%s\",\"old_initial_height\":\"%" PRIu64
+                       "\",\"genesis_time\":%s,\"proposer\":\"%s\"}",
+                       u->chain.id, u->chain.height, u->chain.old_id, u->chain.old_height,
+                       u->chain.time, proposer);
     u->genesis = text.bytes;
     return text.bytes || fault_set(u->fault, "out of memory");
 }
 
-bool update_write(struct state *export, struct state *example, const struct rules *rules,
-                  const struct update_wishes *wishes, const struct state_sink *sink,
-                  struct changes *report, struct fault *fault)
+bool update_write_genesis(struct state *export, struct state *example, const struct rules *rules,
+                          const struct update_options *options, const struct state_sink *sink,
+                          struct changes *report, struct fault *fault)
 {
     struct update u = {.export = export,
                        .example = example,
                        .rules = rules,
-                       .wishes = wishes,
+                       .options = options,
                        .sink = sink,
                        .report = report,
                        .fault = fault,
@@ -420,7 +421,7 @@ bool update_write(struct state *export, struct state *example, const struct rule
     if (!app || !state_find(state_root(example), "chain_id") || app->kind != '{')
         return fault_set(fault, "%.200s: it is not a genesis: it has no app_state or chain_id",
                          state_name(example));
-    bool ok = update_chain(export, wishes, &u.chain, fault) && build_genesis_variable(&u) &&
+    bool ok = update_choose_chain(export, options, &u.chain, fault) && build_genesis_variable(&u) &&
               write_bytes(&u, "{", 1);
     for (const struct state_part *part = state_root(example)->first; ok && part; part = part->next)
         ok = write_top_level_member(&u, part);
@@ -431,15 +432,15 @@ bool update_write(struct state *export, struct state *example, const struct rule
     return ok;
 }
 
-bool update_save(struct state *export, struct state *example, const struct rules *rules,
-                 const struct update_wishes *wishes, const char *path, struct changes *report,
-                 uint8_t hash[HASH_SIZE], struct fault *fault)
+bool update_save_genesis(struct state *export, struct state *example, const struct rules *rules,
+                         const struct update_options *options, const char *path,
+                         struct changes *report, uint8_t hash[HASH_SIZE], struct fault *fault)
 {
     struct changes unread = {0};
     struct output *output = output_begin(path, fault);
-    const struct state_sink sink = output_sink(output);
+    const struct state_sink sink = output_get_sink(output);
     report = report ? report : &unread;
-    bool ok = output && update_write(export, example, rules, wishes, &sink, report, fault);
+    bool ok = output && update_write_genesis(export, example, rules, options, &sink, report, fault);
     ok = output_end(&output, ok, hash, &report->size, fault);
     changes_clear(&unread);
     return ok;

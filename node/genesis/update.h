@@ -2,7 +2,7 @@
  *
  *     export ----+                     module without a rule: streamed, record by record
  *     example ---+--> module by module                                             \
- *     rules -----+                     module with one: held, through jq, merged    +--> output, and a report
+ *     rules -----+                     module with one: loaded, through jq, merged  +--> output, and a report
  *
  * The result depends on the export's content and not on its formatting, as the names of every
  * object are sorted by their bytes. So everyone who converts the same state gets the same bytes.
@@ -24,7 +24,7 @@
 #define UPDATE_TIME_MAX 64
 
 /* What the operator requests for the new genesis. */
-struct update_wishes {
+struct update_options {
     const char *chain_id;                 /* NULL: see above */
     uint64_t initial_height;              /* 0: see above */
     const struct genesis_plan_file *plan; /* NULL: the one in the state, if any */
@@ -41,16 +41,16 @@ struct update_chain {
 
 /* Adds a path to those that can be dropped with their data (--drop). Fails if it is empty, or there
  * are too many. */
-MUST_CHECK bool update_drop_add(struct update_wishes *wishes, const char *place,
-                                struct fault *fault);
+MUST_CHECK bool update_allow_drop(struct update_options *options, const char *place,
+                                  struct fault *fault);
 
 /* Checks that `id` is a valid chain id. Otherwise the fault gives the reason. */
-MUST_CHECK bool update_id_good(const char *id, struct fault *fault);
+MUST_CHECK bool update_check_chain_id(const char *id, struct fault *fault);
 
 /* Reads the pending upgrade plan (next_plan) from the state. plan->known is false if there is
  * none. */
-MUST_CHECK bool update_plan(struct state *state, struct genesis_plan_file *plan,
-                            struct fault *fault);
+MUST_CHECK bool update_read_pending_plan(struct state *state, struct genesis_plan_file *plan,
+                                         struct fault *fault);
 
 /* Checks that the state's chain, `id`, can have halted for the plan. A plan for a different old
  * chain id passes if it is pending in the state, because the chain halts whatever id the plan
@@ -60,20 +60,23 @@ MUST_CHECK bool update_check_plan_chain(struct state *state, const struct genesi
 
 /* Reads the export's chain id, height and time, and chooses those of the new genesis as described
  * above. Fails if `export` is not an exported state. */
-MUST_CHECK bool update_chain(struct state *export, const struct update_wishes *wishes,
-                             struct update_chain *chain, struct fault *fault);
+MUST_CHECK bool update_choose_chain(struct state *export, const struct update_options *options,
+                                    struct update_chain *chain, struct fault *fault);
 
 /* Writes the new genesis to `sink`, and lists the changes in `report`. `example` is the new
  * binary's default genesis. After a fault the output must be discarded. */
-MUST_CHECK bool update_write(struct state *export, struct state *example, const struct rules *rules,
-                             const struct update_wishes *wishes, const struct state_sink *sink,
-                             struct changes *report, struct fault *fault);
+MUST_CHECK bool update_write_genesis(struct state *export, struct state *example,
+                                     const struct rules *rules,
+                                     const struct update_options *options,
+                                     const struct state_sink *sink, struct changes *report,
+                                     struct fault *fault);
 
-/* Writes the new genesis like update_write(), to a `path` as output_begin() takes it, and sets its
- * SHA-256. `report` can be NULL. */
-MUST_CHECK bool update_save(struct state *export, struct state *example, const struct rules *rules,
-                            const struct update_wishes *wishes, const char *path,
-                            struct changes *report, uint8_t hash[HASH_SIZE], struct fault *fault);
+/* Writes the new genesis like update_write_genesis(), to a `path` as output_begin() takes it, and
+ * sets its SHA-256. `report` can be NULL. */
+MUST_CHECK bool update_save_genesis(struct state *export, struct state *example,
+                                    const struct rules *rules, const struct update_options *options,
+                                    const char *path, struct changes *report,
+                                    uint8_t hash[HASH_SIZE], struct fault *fault);
 
 /* Sets `address` to the lowest consensus address among KIRA's ACTIVE validators, in bech32, or to
  * "" if there is none. */

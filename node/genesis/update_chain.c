@@ -33,7 +33,7 @@ static bool read_top_level_value(struct state *state, const char *name, char *ou
     return fits;
 }
 
-bool update_id_good(const char *id, struct fault *fault)
+bool update_check_chain_id(const char *id, struct fault *fault)
 {
     size_t size = strlen(id);
     for (const char *c = id; *c; c++)
@@ -44,16 +44,17 @@ bool update_id_good(const char *id, struct fault *fault)
            fault_set(fault, "a chain id has 1 to 50 characters");
 }
 
-bool update_drop_add(struct update_wishes *wishes, const char *place, struct fault *fault)
+bool update_allow_drop(struct update_options *options, const char *place, struct fault *fault)
 {
-    if (wishes->drop_count == UPDATE_DROPS_MAX || !*place)
+    if (options->drop_count == UPDATE_DROPS_MAX || !*place)
         return fault_set(fault, "expected a place such as claims.records, at most %d times",
                          UPDATE_DROPS_MAX);
-    wishes->drops[wishes->drop_count++] = place;
+    options->drops[options->drop_count++] = place;
     return true;
 }
 
-bool update_plan(struct state *state, struct genesis_plan_file *plan, struct fault *fault)
+bool update_read_pending_plan(struct state *state, struct genesis_plan_file *plan,
+                              struct fault *fault)
 {
     const struct state_part *upgrade =
         state_find(state_find(state_root(state), "app_state"), "upgrade");
@@ -64,7 +65,7 @@ bool update_plan(struct state *state, struct genesis_plan_file *plan, struct fau
         return true;
     char *text = state_text(state, next, SMALL, &size, fault);
     if (text)
-        plan_take(text, plan);
+        genesis_plan_parse(text, plan);
     free(text);
     return text != NULL;
 }
@@ -75,7 +76,7 @@ bool update_check_plan_chain(struct state *state, const struct genesis_plan_file
     struct genesis_plan_file own;
     if (!*plan->old_chain_id || strcmp(plan->old_chain_id, id) == 0)
         return true;
-    if (!update_plan(state, &own, fault))
+    if (!update_read_pending_plan(state, &own, fault))
         return false;
     return (own.known && own.time == plan->time && strcmp(own.name, plan->name) == 0) ||
            fault_set(
@@ -87,19 +88,19 @@ bool update_check_plan_chain(struct state *state, const struct genesis_plan_file
 
 /* Sets chain->id to the requested id, else the plan's new id, else the old id. Fails if it is not
  * valid, or the plan is for a different chain. */
-static bool choose_chain_id(struct state *export, const struct update_wishes *wishes,
+static bool choose_chain_id(struct state *export, const struct update_options *options,
                             struct update_chain *chain, struct fault *fault)
 {
     struct genesis_plan_file own = {0};
-    if (!wishes->plan && !wishes->chain_id && !update_plan(export, &own, fault))
+    if (!options->plan && !options->chain_id && !update_read_pending_plan(export, &own, fault))
         return false;
-    const struct genesis_plan_file *plan = wishes->plan ? wishes->plan : &own;
-    const char *id = wishes->chain_id;
+    const struct genesis_plan_file *plan = options->plan ? options->plan : &own;
+    const char *id = options->chain_id;
     if (!id)
         id = *plan->new_chain_id ? plan->new_chain_id : chain->old_id;
-    if (!wishes->chain_id && !update_check_plan_chain(export, plan, chain->old_id, fault))
+    if (!options->chain_id && !update_check_plan_chain(export, plan, chain->old_id, fault))
         return false;
-    if (!update_id_good(id, fault))
+    if (!update_check_chain_id(id, fault))
         return false;
     snprintf(chain->id, sizeof chain->id, "%.50s", id);
     return true;
@@ -148,8 +149,8 @@ static bool parse_initial_height(const char *text, uint64_t *height)
     return ok;
 }
 
-bool update_chain(struct state *export, const struct update_wishes *wishes,
-                  struct update_chain *chain, struct fault *fault)
+bool update_choose_chain(struct state *export, const struct update_options *options,
+                         struct update_chain *chain, struct fault *fault)
 {
     char id[UPDATE_ID_MAX + 3], height[32];
     *chain = (struct update_chain){.old_height = 1};
@@ -167,11 +168,11 @@ bool update_chain(struct state *export, const struct update_wishes *wishes,
             "writes one",
             state_name(export), wrong);
     snprintf(chain->old_id, sizeof chain->old_id, "%.*s", (int)strlen(id) - 2, id + 1);
-    if (!choose_chain_id(export, wishes, chain, fault))
+    if (!choose_chain_id(export, options, chain, fault))
         return false;
     bool same = strcmp(chain->id, chain->old_id) == 0;
-    if (wishes->initial_height)
-        chain->height = wishes->initial_height;
+    if (options->initial_height)
+        chain->height = options->initial_height;
     else
         chain->height = same ? chain->old_height + 1 : 1;
     return true;

@@ -22,7 +22,7 @@ static int64_t at_least(int64_t value, int64_t least)
 
 /* --- refusals by kind of call --- */
 
-bool pace_doubts(const struct pace *pace, uint32_t kind)
+bool pace_is_method_throttled(const struct pace *pace, uint32_t kind)
 {
     bool doubts = false;
     for (uint32_t i = 0; i < PACE_KINDS; i++)
@@ -50,8 +50,9 @@ static uint32_t count_refusal(struct pace *pace, uint32_t kind)
     return ++found->refused;
 }
 
-/* Counts a refusal. Returns true if this kind, or its method with any path, has been refused more
- * often than a rate limit explains, while other calls were answered. */
+/* Counts a refusal, and returns whether the endpoint does not serve this kind of call: it, or its
+ * method with any path, has been refused more often than a rate limit explains, while other calls
+ * were answered. */
 static bool count_and_check_unserved(struct pace *pace, uint32_t kind)
 {
     uint32_t method = count_refusal(pace, kind & PACE_METHOD), all = count_refusal(pace, kind);
@@ -68,7 +69,7 @@ static void forget_refusals(struct pace *pace, uint32_t kind)
 
 /* --- sending --- */
 
-void pace_sent(struct pace *pace, int64_t now_us)
+void pace_record_sent(struct pace *pace, int64_t now_us)
 {
     if (pace->gap_us > 0) /* one call may make up for a timer that was late */
         pace->next_us = at_least(pace->next_us, now_us - pace->gap_us) + pace->gap_us;
@@ -95,7 +96,7 @@ static void raise_rate(struct pace *pace, int64_t now_us)
         pace->gap_us = 0;
 }
 
-void pace_taken(struct pace *pace, uint32_t kind, int64_t now_us)
+void pace_record_answer(struct pace *pace, uint32_t kind, int64_t now_us)
 {
     forget_refusals(pace, kind);
     pace->silent = false;
@@ -130,8 +131,8 @@ static void estimate_next_gap(struct pace *pace, int64_t now_us)
     pace->gap_us = at_least(measured_us, pace->gap_us);
 }
 
-bool pace_refused(struct pace *pace, uint32_t kind, int64_t sent_us, int64_t after_s,
-                  int64_t now_us)
+bool pace_record_refusal(struct pace *pace, uint32_t kind, int64_t sent_us, int64_t after_s,
+                         int64_t now_us)
 {
     if (pace->refused_us > 0 && sent_us <= pace->refused_us)
         return true; /* calls that are throttled together count once */

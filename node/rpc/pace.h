@@ -47,18 +47,18 @@ struct pace {
 
 /* Returns whether calls of this method were throttled lately. Other calls are then sent first, so
  * that a method that is never served does not block those that are. */
-bool pace_doubts(const struct pace *pace, uint32_t kind);
+bool pace_is_method_throttled(const struct pace *pace, uint32_t kind);
 
 /* Records that a call is sent, and sets the earliest time of the next one. */
-void pace_sent(struct pace *pace, int64_t now_us);
+void pace_record_sent(struct pace *pace, int64_t now_us);
 
 /* Records that a call of this kind was answered. Raises the rate at most once a second. */
-void pace_taken(struct pace *pace, uint32_t kind, int64_t now_us);
+void pace_record_answer(struct pace *pace, uint32_t kind, int64_t now_us);
 
 /* Records that a call sent at `sent_us` was throttled, then pauses and lowers the rate. `after_s`
  * is its Retry-After, or 0. Returns false if the endpoint does not serve this kind, so that waiting
  * is useless. */
-bool pace_refused(struct pace *pace, uint32_t kind, int64_t sent_us, int64_t after_s,
-                  int64_t now_us);
+bool pace_record_refusal(struct pace *pace, uint32_t kind, int64_t sent_us, int64_t after_s,
+                         int64_t now_us);
 
 #endif

@@ -7,8 +7,9 @@
 
 #include "proto/base/encoding.h"
 
-/* The messages are those of state/errors.go, rpc/core/env.go, rpc/core/tx.go, mempool/errors.go of CometBFT 0.34.29, 0.37.18, 0.38.26, 0.40.0, 1.0.1;
- * mempool/app_mempool.go, where the application keeps the mempool, from 0.39 on */
+/* The messages are those of state/errors.go, rpc/core/env.go, rpc/core/tx.go and mempool/errors.go
+ * of CometBFT 0.34.29, 0.37.18, 0.38.26, 0.40.0 and 1.0.1. From 0.39, mempool/app_mempool.go has
+ * those for a mempool that the application keeps. */
 static const struct {
     const char *words;
     enum rpc_refusal means;

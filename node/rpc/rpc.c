@@ -104,7 +104,7 @@ static void rest(struct endpoint *endpoint, int64_t now_ms)
 static void well(struct endpoint *endpoint, const struct call *call)
 {
     endpoint->rest_ms = endpoint->rest_until_ms = 0;
-    pace_taken(&endpoint->pace, call->kind, zclock_usecs());
+    pace_record_answer(&endpoint->pace, call->kind, zclock_usecs());
 }
 
 /* Whether a is to be asked before b, which stands before it in the configuration. */
@@ -189,7 +189,7 @@ static void begin_call(struct rpc *rpc, struct call *call, uint32_t endpoint)
         .timeout_ms = call->brief ? rpc->timeout_ms / BRIEF : 0,
     };
     call->sent_us = zclock_usecs();
-    pace_sent(&rpc->endpoints[endpoint].pace, call->sent_us);
+    pace_record_sent(&rpc->endpoints[endpoint].pace, call->sent_us);
     call->transfer = rpc_http_send(rpc->http, &request, call);
 }
 
@@ -207,7 +207,7 @@ static struct call *next_call(struct rpc *rpc, uint32_t *endpoint, int64_t *wake
         assert(*endpoint != RPC_ANY);
         const struct pace *pace = &rpc->endpoints[*endpoint].pace;
         int64_t left_us = pace->next_us - now_us;
-        if ((left_us <= 0 && !pace_doubts(pace, call->kind)) ||
+        if ((left_us <= 0 && !pace_is_method_throttled(pace, call->kind)) ||
             (call->is_urgent && call->until_ms == 0))
             return call;
         if (left_us <= 0) {
@@ -361,8 +361,8 @@ static void put_off(struct rpc *rpc, struct call *call, const struct rpc_http_an
 {
     int64_t now_ms = zclock_mono();
     bool busy = reply->status != 503 || reply->retry_after_s > 0;
-    if (!pace_refused(&rpc->endpoints[call->endpoint].pace, call->kind, call->sent_us,
-                      reply->retry_after_s, zclock_usecs()))
+    if (!pace_record_refusal(&rpc->endpoints[call->endpoint].pace, call->kind, call->sent_us,
+                             reply->retry_after_s, zclock_usecs()))
         return;
     call->later |= 1u << call->endpoint;
     if (call->until_ms == 0)

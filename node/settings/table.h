@@ -163,7 +163,8 @@ IS_TEXT(GOSSIP_DOMAIN, "gossip", "domain", "domain", NULL, 1, 32, "NAME",
         "failure domain, such as a data centre: validators that share it fail together")
 IS_BOOL(GOSSIP_OFF, "gossip", "off", "no-gossip", "no", "do not use gossip")
 
-/* [runtime]. The sections of the drivers follow, up to [hooks]: that is how setup knows what belongs to the node. */
+/* [runtime]. The sections of the drivers follow, up to [hooks]; `stagger setup` takes that range as
+ * the settings of the node. */
 IS_CHOICE(RUNTIME_DRIVER, "runtime", "driver", "runtime", "none", runtimes, "DRIVER",
           "what runs the node")
 IS_BOOL(RUNTIME_SIGNS_ON, "runtime", "signs_on", "signs-on", "no",
@@ -185,7 +186,7 @@ IS_DURATION(PROCESS_RESTART, "process", "restart", "process-restart", "1s", 10, 
 /* enum on_stop of the driver */
 IS_CHOICE(PROCESS_ON_STOP, "process", "on_stop", "process-on-stop", "leave", on_stops, "WHAT",
           "what to do with the node when the agent is stopped")
-/* where it is not given, UNSAFE_SKIP_BACKUP counts, and DAEMON_... for the next two */
+/* If these three are not set, cosmovisor's variables apply: UNSAFE_SKIP_BACKUP and DAEMON_... */
 IS_WHOLE(PROCESS_BACKUPS, "process", "backups", "process-backups", "2", 0, 100,
          "how many backups of the node's data to keep; 0: make none")
 IS_BOOL(PROCESS_DOWNLOAD, "process", "download", "process-download", "no",

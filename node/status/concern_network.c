@@ -140,7 +140,7 @@ static void check_validator_count(const struct agent *agent, const struct draw *
                                   struct concerns *all)
 {
     const struct view *view = agent_view(agent);
-    int64_t live = onlooker_live(view);
+    int64_t live = observer_count_live(view);
     char down[DOWN_MAX];
     if (draw->reference_count < agent->charter.min_validators)
         concern_add(all, MESSAGE_NETWORK, MESSAGE_WARNING, "low", 0,
@@ -151,7 +151,7 @@ static void check_validator_count(const struct agent *agent, const struct draw *
         concern_add(all, MESSAGE_NETWORK, MESSAGE_CRITICAL, "floor", 0,
                     "only %" PRId64 " of %" PRId64 " %s live, and %" PRId64 " must be: keep this "
                     "node running; no turn starts%s",
-                    live, onlooker_members(view),
+                    live, observer_count_members(view),
                     view_by_power(view) ? "voting power is" : "validators are", draw->floor,
                     list_down_validators(agent, down));
     else if (agent->core.memory.frozen)

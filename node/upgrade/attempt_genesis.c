@@ -57,9 +57,9 @@ static bool create_export_home(const struct attempt_work *work, const char *home
 static bool check_export_height(const struct attempt_work *work, struct state *export)
 {
     const struct attempt *attempt = work->attempt;
-    const struct update_wishes wishes = {.chain_id = attempt->chain_id};
+    const struct update_options wishes = {.chain_id = attempt->chain_id};
     struct update_chain chain;
-    return update_chain(export, &wishes, &chain, work->fault) &&
+    return update_choose_chain(export, &wishes, &chain, work->fault) &&
            (chain.old_height == attempt->last.n ||
             fault_set(work->fault,
                       "this node's data ends at block %" PRIu64 ", the chain's at %" PRIu64,
@@ -73,7 +73,8 @@ static bool check_export_height(const struct attempt_work *work, struct state *e
 static bool make_example(const struct attempt_work *work, char *const *program,
                          char path[PROGRAM_PATH_MAX])
 {
-    bool good = program_example(program, work->attempt->chain_id, work->scratch, path, work->fault);
+    bool good = program_generate_default_genesis(program, work->attempt->chain_id, work->scratch,
+                                                 path, work->fault);
     home_reclaim_folders(work->scratch, rights_find_present());
     return good;
 }
@@ -86,17 +87,18 @@ static bool write_genesis(const struct attempt_work *work, struct state *state,
 {
     const struct genesis_plan_file plan = {.time = work->attempt->time};
     struct output *output = output_begin(path, work->fault);
-    const struct state_sink sink = output_sink(output);
+    const struct state_sink sink = output_get_sink(output);
     bool good;
 
     if (!output)
         good = false;
     else if (rollback)
-        good = rollback_write(state, rollback, &sink, work->fault);
+        good = rollback_write_genesis(state, rollback, &sink, work->fault);
     else if (work->attempt->rung.form == FORM_RETURNED)
-        good = rollback_announce(state, &plan, &sink, work->fault);
+        good = rollback_write_checksum_input(state, &plan, &sink, work->fault);
     else
-        good = edit_write(state, NULL, 0, &sink, work->fault) && output_text(output, "\n");
+        good =
+            edit_write_state(state, NULL, 0, &sink, work->fault) && output_write_text(output, "\n");
     return output_end(&output, good, genesis, NULL, work->fault);
 }
 
@@ -105,11 +107,12 @@ static bool write_updated_genesis(const struct attempt_work *work, struct state 
                                   struct state *example, const char *path,
                                   uint8_t genesis[HASH_SIZE])
 {
-    const struct update_wishes wishes = {.chain_id = work->attempt->chain_id,
-                                         .initial_height = work->attempt->rung.first.n};
+    const struct update_options wishes = {.chain_id = work->attempt->chain_id,
+                                          .initial_height = work->attempt->rung.first.n};
     struct rules rules = {0};
-    bool good = rules_load(&rules, NULL, work->fault) &&
-                update_save(export, example, &rules, &wishes, path, NULL, genesis, work->fault);
+    bool good =
+        rules_load(&rules, NULL, work->fault) &&
+        update_save_genesis(export, example, &rules, &wishes, path, NULL, genesis, work->fault);
     rules_clear(&rules);
     return good;
 }
@@ -130,7 +133,7 @@ static bool write_rollback_genesis(const struct attempt_work *work, struct state
         version[size - 1] = '\0';
         rollback.version = version + 1;
     }
-    bool good = (version || !part) && update_plan(export, &plan, work->fault) &&
+    bool good = (version || !part) && update_read_pending_plan(export, &plan, work->fault) &&
                 write_genesis(work, export, &rollback, path, genesis);
     free(version);
     return good;
@@ -199,9 +202,9 @@ static bool download_genesis(struct session *session, uint32_t node, const char 
 static bool check_genesis_matches(const struct attempt_work *work, struct state *state)
 {
     const struct attempt *attempt = work->attempt;
-    const struct update_wishes wishes = {.chain_id = attempt->chain_id};
+    const struct update_options wishes = {.chain_id = attempt->chain_id};
     struct update_chain chain;
-    return update_chain(state, &wishes, &chain, work->fault) &&
+    return update_choose_chain(state, &wishes, &chain, work->fault) &&
            ((strcmp(chain.old_id, attempt->chain_id) == 0 &&
              chain.old_height == attempt->rung.first.n) ||
             fault_set(work->fault, "it is not on the new chain yet"));
@@ -259,8 +262,9 @@ bool attempt_genesis(const struct attempt_work *work, const char *folder,
     snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
     if (!create_export_home(work, home))
         return false;
-    bool whole = program_run_with(attempt->program, words, home, out, EXPORT_MS, work->fault) &&
-                 (export = state_open(out, work->fault)) && check_export_height(work, export);
+    bool whole =
+        program_run_with_arguments(attempt->program, words, home, out, EXPORT_MS, work->fault) &&
+        (export = state_open(out, work->fault)) && check_export_height(work, export);
     bool good = (whole ? convert_export(work, export, path, genesis)
                        : fetch_genesis_from_others(work, path, genesis)) &&
                 attempt_give(work, path);

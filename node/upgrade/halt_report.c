@@ -437,7 +437,8 @@ static json_t *build_readiness_json(const struct halt *halt)
         json_some(halt->rehearsal.errand ? "under way" : halt->rehearsal.text), "left_ms",
         (json_int_t)(halt->core.memory.plan.time.ms - agent_now().ms), "programs",
         list_voter_binaries(halt), "rollback",
-        plan ? rollback_compare(plan->rollback_checksum, halt->announced.text) : json_null());
+        plan ? rollback_describe_checksums(plan->rollback_checksum, halt->announced.text)
+             : json_null());
 }
 
 /* Reports until when the state machine waits, converted from its own clock to wall time. */

@@ -80,7 +80,7 @@ STAND_IN(struct feed_validator, feed_validator, const struct feed *feed, uint32_
     return seen[validator];
 }
 
-STAND_IN(json_t *, onlooker_json, const struct feed *feed)
+STAND_IN(json_t *, observer_make_summary, const struct feed *feed)
 {
     (void)feed;
     return json_object();

@@ -91,7 +91,7 @@ static void send_due_calls(struct caller *c, struct node *node)
         c->done_us[c->flying] = c->now_us + 4000;
         c->good[c->flying++] = admit_call(node, c->now_us + 1000);
         c->wanted--;
-        pace_sent(&c->pace, c->now_us);
+        pace_record_sent(&c->pace, c->now_us);
     }
 }
 
@@ -105,9 +105,10 @@ static void receive_due_answers(struct caller *c, const struct node *node)
             c->done_us[left] = c->done_us[i];
             c->good[left++] = c->good[i];
         } else if (c->good[i]) {
-            pace_taken(&c->pace, BLOCK, c->now_us);
+            pace_record_answer(&c->pace, BLOCK, c->now_us);
         } else {
-            assert_true(pace_refused(&c->pace, BLOCK, c->sent_us[i], node->after_s, c->now_us));
+            assert_true(
+                pace_record_refusal(&c->pace, BLOCK, c->sent_us[i], node->after_s, c->now_us));
             c->refused++;
             c->wanted++;
         }
@@ -169,7 +170,7 @@ static void constant_refusals_back_off_to_limit(void **state)
     struct pace pace = {.gap_us = 0};
     int64_t now_us = 1000 * SECOND_US, waits_us = 0;
     for (int i = 0; i < 12; i++) {
-        (void)pace_refused(&pace, BLOCK, now_us, 0, now_us + 1);
+        (void)pace_record_refusal(&pace, BLOCK, now_us, 0, now_us + 1);
         assert_true(pace.next_us - now_us >= waits_us);
         waits_us = pace.next_us - now_us - 1;
         now_us = pace.next_us;
@@ -185,13 +186,13 @@ static void refused_kind_does_not_slow_others(void **state)
     int64_t now_us = 1000 * SECOND_US;
     uint32_t waited = 0;
     for (int i = 0; i < 100; i++, now_us += SECOND_US) {
-        waited += pace_refused(&pace, COMMIT, now_us, 0, now_us + 1);
-        pace_taken(&pace, BLOCK, now_us + 2);
+        waited += pace_record_refusal(&pace, COMMIT, now_us, 0, now_us + 1);
+        pace_record_answer(&pace, BLOCK, now_us + 2);
     }
     assert_in_range(waited, 1, 4);
     assert_true(pace.next_us <= now_us && pace.gap_us == 0);
-    pace_taken(&pace, COMMIT, now_us);
-    assert_true(pace_refused(&pace, COMMIT, now_us + 1, 0, now_us + 2));
+    pace_record_answer(&pace, COMMIT, now_us);
+    assert_true(pace_record_refusal(&pace, COMMIT, now_us + 1, 0, now_us + 2));
 }
 
 /* A gateway that refuses one method, with whatever parameters, does not slow the other methods. */
@@ -202,8 +203,8 @@ static void refused_method_does_not_slow_others(void **state)
     int64_t now_us = 1000 * SECOND_US;
     uint32_t waited = 0;
     for (uint32_t i = 0; i < 100; i++, now_us += SECOND_US) {
-        waited += pace_refused(&pace, QUERY + i % 20, now_us, 0, now_us + 1);
-        pace_taken(&pace, BLOCK, now_us + 2);
+        waited += pace_record_refusal(&pace, QUERY + i % 20, now_us, 0, now_us + 1);
+        pace_record_answer(&pace, BLOCK, now_us + 2);
     }
     assert_in_range(waited, 1, 4);
 }

@@ -255,7 +255,7 @@ static void check_first_screen(const json_t *status)
     status_page(out, status);
     fclose(out);
     out = open_memstream(&window, &size);
-    (void)status_fit(out, page, 79, 22);
+    (void)status_page_fit_terminal(out, page, 79, 22);
     fclose(out);
     uint32_t rows = 0;
     for (const char *at = window; (at = strchr(at, '\n')); at++)
