@@ -159,7 +159,7 @@ int main(int argc, char **argv)
         memmove(argv + 1, argv + 2, (size_t)(argc - 2) * sizeof *argv);
         argv[argc - 1] = "--help";
     }
-    said_units_by(node_unit_tell);
+    node_options_set_unit_reader(node_read_unit_command);
     const char *name = usual_name(argv[1]);
     struct input_nearest nearest = {name, NULL, 0};
     for (size_t i = 0; i < ROW_COUNT; i++) {

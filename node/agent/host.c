@@ -245,7 +245,7 @@ static void request_reboot_for_file(struct agent *agent, const char *path, int64
     host->failed = 0;
     host->asked_ms = agent_now().ms;
     boot_id_read(host->boot);
-    bool ok = order_good(agent->settings, SETTING_AGENT_REBOOT_COMMAND, &fault) &&
+    bool ok = hook_check_command(agent->settings, SETTING_AGENT_REBOOT_COMMAND, &fault) &&
               save_reboot_state(agent, &fault);
     if (ok && request_reboot_turn(agent, path, &why) != REBOOT_REFUSED) {
         agent_say(agent, LEVEL_INFO, "%s exists: requesting a turn to reboot this host", path);

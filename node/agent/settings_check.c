@@ -96,7 +96,7 @@ static bool check_readable(struct check *check, enum setting setting)
 static void check_programs(struct check *check, enum setting first, enum setting last)
 {
     for (enum setting i = first; i <= last; i++)
-        expect(check, order_good(check->settings, i, &check->fault));
+        expect(check, hook_check_command(check->settings, i, &check->fault));
 }
 
 /* --- who signs --- */
@@ -328,7 +328,7 @@ static void check_arguments(struct check *check, const char *binary, const char 
     const struct rights_owner owner =
         home_has_root_node(home) ? rights_find_controller(binary) : home_find_owner(home);
     RIGHTS_OF(present.uid == 0 ? owner : present);
-    if (!program_starts(binary, home, text_of(check, SETTING_PROCESS_ARGS), &check->fault))
+    if (!binary_check_start_args(binary, home, text_of(check, SETTING_PROCESS_ARGS), &check->fault))
         refuse(check, SETTING_PROCESS_ARGS, "%s", check->fault.text);
 }
 
@@ -348,7 +348,8 @@ static void check_process(struct check *check)
     expect(check, preupgrade_check(&tree, fault));
     check_backups(check);
     /* where a height changes the program every node has just signed: those that look for it would all end themselves */
-    if (!settings_chain(settings)->plans_have_time && said_unsigned_blocks(tree.home) > 0)
+    if (!settings_chain(settings)->plans_have_time &&
+        node_options_read_double_sign_check(tree.home) > 0)
         note(check, "double_sign_check_height in the node's config.toml: set it to 0 before an "
                     "upgrade by height; otherwise a node that has just signed exits at its start, "
                     "and too many of them stop the chain");

@@ -320,8 +320,10 @@ static json_t *reboot_json(const struct agent *agent)
 {
     char text[FAULT_MAX];
     bool now;
-    return json_some(agent->node.services && services_boot(agent->node.services, text, &now) ? text
-                                                                                             : "");
+    return json_some(agent->node.services &&
+                             services_describe_pending_reboot(agent->node.services, text, &now)
+                         ? text
+                         : "");
 }
 
 static void set_concerns(const struct agent *agent, const struct agent_reason *why, json_t *object)

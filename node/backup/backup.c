@@ -109,7 +109,7 @@ bool backup_open_home(struct backup *backup, const struct settings *settings, st
                         : cosmovisor_find(&backup->tree, settings, fault)) ||
         !data_find(backup, fault))
         return false;
-    backup->apart = *backup->data && place_is_apart(backup->data);
+    backup->apart = *backup->data && place_is_unmovable(backup->data);
     backup_find_above(backup, backup->folder);
     return true;
 }
@@ -268,7 +268,7 @@ static int copy_into(const struct backup *backup, int from, int beside, const ch
     int OPENED made = marked_create(beside, part, version, backup->data, fault);
     int to = made < 0 ? -1 : backup_open_in_use(beside, part, fault);
     const struct tree_copy copy = copy_of(backup, from, to);
-    if (to < 0 || (tree_copy(&copy, fault) && outside_copy(backup, version, to, fault)))
+    if (to < 0 || (tree_copy(&copy, fault) && outside_copy_parts(backup, version, to, fault)))
         return to;
     part_remove(backup, beside, part);
     disk_close(&to);
@@ -300,7 +300,7 @@ static int finish(const struct backup *backup, int data, int beside, const char 
     const struct tree_copy copy = copy_of(backup, data, to);
     bool is_taken = to >= 0 && marked_rename(beside, ahead, part);
     if (is_taken && places_check(backup->tree.home, backup->data, NULL) && tree_copy(&copy, NULL) &&
-        outside_copy(backup, version, to, NULL))
+        outside_copy_parts(backup, version, to, NULL))
         return to;
     if (is_taken)
         part_remove(backup, beside, part);
@@ -324,7 +324,7 @@ static bool make(const struct backup *backup, const char *name, struct fault *fa
     if (beside < 0)
         return false;
     if (faccessat(beside, name, F_OK, 0) == 0)
-        return !backup_is_anothers(backup, beside, name) ||
+        return !backup_belongs_to_other_node(backup, beside, name) ||
                fault_set(fault, "%s exists and belongs to a different node", name);
     snprintf(part, sizeof part, "%s" BACKUP_PART, name);
     snprintf(ahead, sizeof ahead, "%s" BACKUP_AHEAD_PART, name);
@@ -334,7 +334,7 @@ static bool make(const struct backup *backup, const char *name, struct fault *fa
         return false;
     int OPENED to = finish(backup, data, beside, ahead, part, version);
     if (to < 0) {
-        (void)!backup_remove_aheads(backup, NULL); /* its room is needed */
+        (void)!backup_remove_early_copies(backup, NULL); /* its room is needed */
         to = copy_into(backup, data, beside, part, version, fault);
     }
     if (to < 0)
@@ -365,7 +365,8 @@ bool backup_ahead(const struct backup *backup, const char *name, struct fault *f
     busy.owner = (void *)(uintptr_t)backup;
     snprintf(part, sizeof part, "%s" BACKUP_PART, name);
     snprintf(ahead, sizeof ahead, "%s" BACKUP_AHEAD_PART, name);
-    if (beside < 0 || !backup_remove_aheads(backup, fault) || !version_of(backup, version, fault))
+    if (beside < 0 || !backup_remove_early_copies(backup, fault) ||
+        !version_of(backup, version, fault))
         return false;
     int OPENED to = copy_into(&busy, data, beside, part, version, fault);
     if (to < 0)
@@ -392,7 +393,7 @@ bool backup_look(const struct backup *backup, struct fault *fault)
     if (beside >= 0 && !can_make_names(beside))
         return fault_set(fault, "%.250s cannot be written to: %s", backup->folder, strerror(errno));
     return beside >= 0 && places_check(backup->tree.home, backup->data, fault) &&
-           ((tree_look(&copy, fault) && outside_look(backup, beside, fault)) ||
+           ((tree_look(&copy, fault) && outside_check_parts(backup, beside, fault)) ||
             where(backup, fault));
 }
 

@@ -34,12 +34,12 @@ enum if_absent {
 };
 
 /* A line whose value stays as it is now. */
-struct staying_key {
+struct preserved_key {
     const char *file, *key;
     enum if_absent if_absent;
 };
 
-static const struct staying_key staying_keys[] = {
+static const struct preserved_key preserved_keys[] = {
     {"config.toml", "priv_validator_laddr", ABSENT_RETURNS},
     {"config.toml", "priv_validator_key_file", ABSENT_RETURNS_IF_FILE},
     {"config.toml", "priv_validator_state_file", ABSENT_RETURNS_IF_STATE},
@@ -100,7 +100,7 @@ bool config_save(const char *home, int to, struct fault *fault)
     return good;
 }
 
-/* --- lines that stay --- */
+/* --- keys whose present values are preserved --- */
 
 /* A piece of one line of a text. */
 struct line {
@@ -121,7 +121,7 @@ static struct line find_value(const char *text, const char *key)
 }
 
 /* Writes a value without its quotation marks, or "" if there is none. */
-static void copy_string(struct line value, char out[PATH_MAX])
+static void unquote_value(struct line value, char out[PATH_MAX])
 {
     *out = '\0';
     if (value.begin && (*value.begin == '"' || *value.begin == '\'')) {
@@ -136,18 +136,18 @@ bool config_is_value_different(const char *home, const char *saved_in, const cha
     snprintf(folder, sizeof folder, "%s/config", home);
     char *saved = config_read(saved_in, "config.toml"),
          *present = config_read(folder, "config.toml");
-    copy_string(find_value(saved ? saved : "", key), saved_value);
-    copy_string(find_value(present ? present : "", key), present_value);
+    unquote_value(find_value(saved ? saved : "", key), saved_value);
+    unquote_value(find_value(present ? present : "", key), present_value);
     bool differs = saved && strcmp(saved_value, present_value) != 0;
     free(saved);
     free(present);
     return differs;
 }
 
-bool config_has_staying_lines(const char *name)
+bool config_has_preserved_keys(const char *name)
 {
-    for (size_t i = 0; i < sizeof staying_keys / sizeof *staying_keys; i++)
-        if (strcmp(name, staying_keys[i].file) == 0)
+    for (size_t i = 0; i < sizeof preserved_keys / sizeof *preserved_keys; i++)
+        if (strcmp(name, preserved_keys[i].file) == 0)
             return true;
     return false;
 }
@@ -168,10 +168,10 @@ static bool is_state_outdated(const char *home, const char *path)
 
 /* Returns whether a saved line that the present file lacks is restored. It can be missing because a version has rewritten the file, or
  * because the operator has gone back to the default. */
-static bool does_saved_line_return(const char *home, struct line saved, enum if_absent if_absent)
+static bool should_restore_saved_line(const char *home, struct line saved, enum if_absent if_absent)
 {
     char value[PATH_MAX], path[PLACE_MAX];
-    copy_string(saved, value);
+    unquote_value(saved, value);
     snprintf(path, sizeof path, "%s/%s", *value == '/' ? "" : home, value);
     if (if_absent == ABSENT_RETURNS_IF_FILE)
         return access(path, F_OK) == 0 || errno != ENOENT;
@@ -194,7 +194,8 @@ static const char *find_heading_end(const char *text, const char *name, size_t l
     return NULL;
 }
 
-/* Returns `text`, which it frees, with three pieces in place of `old`. */
+/* Returns a new text in which `before`, `piece` and `after` replace the range `old`. Frees
+ * `text`. */
 static char *replace_piece(char *text, struct line old, const char *before, struct line piece,
                            const char *after)
 {
@@ -207,7 +208,8 @@ static char *replace_piece(char *text, struct line old, const char *before, stru
     return merged;
 }
 
-/* Adds a line after the heading of its table, or else with its full key at the top. */
+/* Returns a new TOML text with `key = value` added after the heading of its table, or else with its
+ * full key at the top. Frees `text`. */
 static char *add_line(char *text, const char *key, struct line value)
 {
     char before[80];
@@ -232,16 +234,17 @@ static char *drop_line(char *text, struct line value)
     return replace_piece(text, whole, "", (struct line){"", 0}, "");
 }
 
-/* Returns `text`, which it frees, with the value of `present` for this key. The key keeps the spelling that the previous version knows. */
-static char *keep_value(const char *home, char *text, const char *present,
-                        const struct staying_key *staying)
+/* Returns the saved settings `text` with one key set to its value in `present`, and takes ownership
+ * of `text`. The key keeps the spelling that the previous version knows. */
+static char *preserve_present_value(const char *home, char *text, const char *present,
+                                    const struct preserved_key *staying)
 {
     struct line old = find_value(text, staying->key), now = find_value(present, staying->key);
     if (old.begin && now.begin)
         return replace_piece(text, old, "", now, "");
     if (now.begin)
         return add_line(text, staying->key, now);
-    if (old.begin && !does_saved_line_return(home, old, staying->if_absent))
+    if (old.begin && !should_restore_saved_line(home, old, staying->if_absent))
         return drop_line(text, old);
     return text;
 }
@@ -250,9 +253,9 @@ char *config_merge(const char *home, const char *name, const char *saved, const 
 {
     char *text = strdup(saved);
     assert(text);
-    for (size_t i = 0; i < sizeof staying_keys / sizeof *staying_keys; i++)
-        if (strcmp(name, staying_keys[i].file) == 0)
-            text = keep_value(home, text, present, &staying_keys[i]);
+    for (size_t i = 0; i < sizeof preserved_keys / sizeof *preserved_keys; i++)
+        if (strcmp(name, preserved_keys[i].file) == 0)
+            text = preserve_present_value(home, text, present, &preserved_keys[i]);
     return text;
 }
 

@@ -21,7 +21,7 @@ struct copy {
     void *owner;
     int written[COPY_OPEN_MAX]; /* open until they are durable */
     uint32_t count;
-    bool made; /* a name was added or removed since somebody set this to false */
+    bool made; /* a name was added or removed since the caller cleared this */
 };
 
 /* Copies the file `name` from one open folder to another. A file that has vanished in the meantime is not a fault. */

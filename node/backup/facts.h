@@ -1,4 +1,4 @@
-/* What a backup records of the node, next to the copies of what lies outside of the data:
+/* Writes and reads what a backup records about the node, next to the copies of what lies outside of the data:
  *
  *     data-backup-.../.stagger-outside/facts.json
  *     {"version":1,"height":4711,"node":"signing","fingerprint":"9f0c...","places":{"wasm":"/var/lib/dcl/wasm"}}
@@ -11,10 +11,12 @@
 #include "node/backup/backup.h"
 #include "node/home/places.h"
 
-/* Writes the facts into the open folder BACKUP_OUTSIDE of a backup. */
+/* Writes facts.json, with the node's height, health, fingerprint and outside paths, into a backup's
+ * open folder BACKUP_OUTSIDE. */
 MUST_CHECK bool backup_facts_write(const struct backup *backup, int outside, struct fault *fault);
 
-/* Reads what the backup at `path` says of the node. */
+/* Returns the node's height and health that the backup at `path` has recorded; zeros if it has
+ * none. */
 struct backup_node backup_facts_read(const char *path);
 
 /* Returns whether no file of the node's state has changed since the backup at `path` was made. */

@@ -72,7 +72,7 @@ struct mark_owner backup_owner(const struct backup *backup, const char *path)
 
 /* Several nodes, even of different users, can share a folder of backups. A mark whose data folder no longer exists is from a home that
  * has moved, and not from a different node. */
-bool backup_is_anothers(const struct backup *backup, int folder, const char *name)
+bool backup_belongs_to_other_node(const struct backup *backup, int folder, const char *name)
 {
     struct mark mark;
     char path[PATH_MAX + sizeof MARK_NAME];
@@ -85,7 +85,7 @@ bool backup_is_anothers(const struct backup *backup, int folder, const char *nam
 
 /* --- names --- */
 
-void backup_stamp(const char *begin, time_t now, char name[BACKUP_NAME_MAX])
+void backup_format_dated_name(const char *begin, time_t now, char name[BACKUP_NAME_MAX])
 {
     struct tm utc;
     size_t length = strlen(begin);
@@ -99,7 +99,7 @@ void backup_name(const char *last, char name[BACKUP_NAME_MAX])
 {
     time_t now = time(NULL), end = now + NAMES_MAX;
     do
-        backup_stamp(BACKUP_BEGIN, now++, name);
+        backup_format_dated_name(BACKUP_BEGIN, now++, name);
     while (strcmp(name, last) <= 0 && now < end);
 }
 
@@ -117,22 +117,22 @@ static const char *skip_timestamp(const char *name, const char *begin)
     return name + strlen(shape);
 }
 
-bool backup_is_ours(const char *name)
+bool backup_is_own_name(const char *name)
 {
     const char *rest = skip_timestamp(name, BACKUP_BEGIN);
     return rest && !*rest;
 }
 
 /* A suffix such as "-2" distinguishes folders from the same second. */
-bool backup_is_replaced(const char *name)
+bool backup_is_replaced_name(const char *name)
 {
     const char *rest = skip_timestamp(name, BACKUP_REPLACED);
     return rest && (!*rest || (*rest == '-' && !rest[1 + strspn(rest + 1, "0123456789-")]));
 }
 
-bool backup_is_copy(const char *name)
+bool backup_is_copy_name(const char *name)
 {
-    return backup_is_ours(name) || backup_is_replaced(name);
+    return backup_is_own_name(name) || backup_is_replaced_name(name);
 }
 
 /* The name must not sort before the restored backup, which can be dated ahead (backup_name()). A number is added if the name is taken. */
@@ -142,9 +142,9 @@ void backup_name_replaced(const struct backup *backup, const char *name,
     char above[COSMOVISOR_PATH_MAX];
     backup_find_above(backup, above);
     int OPENED folder = disk_folder(above, NULL);
-    backup_stamp(BACKUP_REPLACED, time(NULL), replaced);
+    backup_format_dated_name(BACKUP_REPLACED, time(NULL), replaced);
     size_t length = strlen(replaced);
-    if (backup_is_ours(name) &&
+    if (backup_is_own_name(name) &&
         strcmp(name + strlen(BACKUP_BEGIN), replaced + strlen(BACKUP_REPLACED)) > 0)
         memcpy(replaced + strlen(BACKUP_REPLACED), name + strlen(BACKUP_BEGIN),
                strlen(BACKUP_STAMP));
@@ -164,13 +164,13 @@ bool backup_name_check(const char *name, struct fault *fault)
                      name);
 }
 
-struct aged {
+struct dated_name {
     char name[BACKUP_NAME_MAX], stamp[BACKUP_NAME_MAX]; /* "": its time is not known */
 };
 
 static int compare_by_age(const void *a, const void *b)
 {
-    const struct aged *one = a, *other = b;
+    const struct dated_name *one = a, *other = b;
     int order = strverscmp(one->stamp, other->stamp);
     return order ? order : strverscmp(one->name, other->name);
 }
@@ -191,24 +191,24 @@ static time_t find_cosmovisor_time(int folder, const char *name)
 }
 
 /* Fills in when a backup was made: from its name, or from its mark if the operator has named it. */
-static void find_timestamp(int folder, struct aged *aged)
+static void find_timestamp(int folder, struct dated_name *aged)
 {
     char path[BACKUP_NAME_MAX + sizeof MARK_NAME];
     struct stat about;
     time_t made = find_cosmovisor_time(folder, aged->name);
     snprintf(path, sizeof path, "%s/" MARK_NAME, aged->name);
     aged->stamp[0] = '\0';
-    if (backup_is_copy(aged->name))
+    if (backup_is_copy_name(aged->name))
         snprintf(aged->stamp, sizeof aged->stamp, "%s", strpbrk(aged->name, "0123456789"));
     else if (fstatat(folder, path, &about, AT_SYMLINK_NOFOLLOW) == 0)
-        backup_stamp("", about.st_mtime, aged->stamp);
+        backup_format_dated_name("", about.st_mtime, aged->stamp);
     else if (made > 0)
-        backup_stamp("", made, aged->stamp);
+        backup_format_dated_name("", made, aged->stamp);
 }
 
 static void sort_oldest_first(int folder, char (*names)[BACKUP_NAME_MAX], size_t count)
 {
-    struct aged *all = calloc(count + 1, sizeof *all);
+    struct dated_name *all = calloc(count + 1, sizeof *all);
     assert(all);
     for (size_t i = 0; i < count; i++) {
         memcpy(all[i].name, names[i], BACKUP_NAME_MAX);
@@ -232,7 +232,7 @@ bool backup_names_find(const struct backup *backup, const char *path,
         return fault_set(fault, "%.250s: %s", path, strerror(errno));
     for (const char *name; (name = disk_next(folder)) != NULL;) {
         if (strlen(name) >= BACKUP_NAME_MAX || !wanted(name) ||
-            backup_is_anothers(backup, dirfd(folder), name))
+            backup_belongs_to_other_node(backup, dirfd(folder), name))
             continue;
         if (*count == room) {
             room = room ? room * 2 : 16;
@@ -252,7 +252,7 @@ static bool ends_with(const char *name, const char *end)
     return length > rest && strcmp(name + length - rest, end) == 0;
 }
 
-bool backup_is_ahead(const char *name)
+bool backup_is_early_name(const char *name)
 {
     return strncmp(name, BACKUP_BEGIN, strlen(BACKUP_BEGIN)) == 0 &&
            ends_with(name, BACKUP_AHEAD_PART);
@@ -262,7 +262,7 @@ static bool is_unfinished_copy(const char *name)
 {
     return (strncmp(name, BACKUP_BEGIN, strlen(BACKUP_BEGIN)) == 0 ||
             strncmp(name, BACKUP_REPLACED, strlen(BACKUP_REPLACED)) == 0) &&
-           ends_with(name, BACKUP_PART) && !backup_is_ahead(name);
+           ends_with(name, BACKUP_PART) && !backup_is_early_name(name);
 }
 
 /* --- removal --- */
@@ -284,8 +284,8 @@ int backup_open_in_use(int above, const char *name, struct fault *fault)
 }
 
 /* The copy is renamed first, so that a half-removed one does not look complete. */
-bool backup_drop(const struct backup *backup, const char *path, const char *name,
-                 struct fault *fault)
+bool backup_remove_copy(const struct backup *backup, const char *path, const char *name,
+                        struct fault *fault)
 {
     const struct mark_owner owner = backup_owner(backup, path);
     char part[BACKUP_NAME_MAX + sizeof BACKUP_PART];
@@ -318,14 +318,15 @@ void backup_remove_parts(const struct backup *backup, const char *path, bool has
     free(names);
 }
 
-bool backup_remove_aheads(const struct backup *backup, struct fault *fault)
+bool backup_remove_early_copies(const struct backup *backup, struct fault *fault)
 {
     char(*names)[BACKUP_NAME_MAX] = NULL;
     size_t count = 0;
-    bool good = access(backup->folder, F_OK) != 0 ||
-                backup_names_find(backup, backup->folder, backup_is_ahead, &names, &count, fault);
+    bool good =
+        access(backup->folder, F_OK) != 0 ||
+        backup_names_find(backup, backup->folder, backup_is_early_name, &names, &count, fault);
     while (good && count-- > 0)
-        good = backup_drop(backup, backup->folder, names[count], fault);
+        good = backup_remove_copy(backup, backup->folder, names[count], fault);
     free(names);
     return good;
 }

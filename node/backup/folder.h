@@ -1,4 +1,5 @@
-/* What a folder of backups holds: the names of backups and of replaced data, their order, and whose they are. */
+/* Manages a folder of backups: the names of backups and of replaced data, their order, their owners
+ * and their removal. */
 #ifndef STAGGER_NODE_BACKUP_FOLDER_H
 #define STAGGER_NODE_BACKUP_FOLDER_H
 
@@ -19,7 +20,8 @@
 /* The names at the top of the data that are in no backup. */
 extern const char *const backup_left_out[];
 
-/* Writes the folder that data/ is in, or that stands in for it. */
+/* Writes the folder that contains data/, where replaced data are kept. If data/ cannot be renamed,
+ * that is the TREE_STORE within it. */
 void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_MAX]);
 
 /* Calls visit() for each folder, other than data/, that can have a TREE_STORE: the parts of the state, disks that are mounted in the data,
@@ -30,18 +32,27 @@ bool backup_visit_places(const struct backup *backup,
 /* Opens a backup, or one that is being made, and keeps it from being removed until it is closed. Returns -1 with a fault. */
 int backup_open_in_use(int above, const char *name, struct fault *fault);
 
-/* Returns how this node's folders are recognised in the folder `path`. */
+/* Returns the identity by which the marks of this node's backups are recognised in the folder
+ * `path` (node/base/marked.h). */
 struct mark_owner backup_owner(const struct backup *backup, const char *path);
 
 /* Returns whether a backup belongs to a different node that exists, or to a different user. */
-bool backup_is_anothers(const struct backup *backup, int folder, const char *name);
+bool backup_belongs_to_other_node(const struct backup *backup, int folder, const char *name);
 
 /* Writes a name that consists of the prefix `begin` and the time in UTC. */
-void backup_stamp(const char *begin, time_t now, char name[BACKUP_NAME_MAX]);
-bool backup_is_ours(const char *name);     /* a backup that we have made */
-bool backup_is_replaced(const char *name); /* data that a restore has replaced */
-bool backup_is_copy(const char *name);     /* either of them */
-bool backup_is_ahead(const char *name);    /* copied ahead for an upgrade */
+void backup_format_dated_name(const char *begin, time_t now, char name[BACKUP_NAME_MAX]);
+
+/* Returns whether the name has the form that stagger gives its backups: data-backup-TIME. */
+bool backup_is_own_name(const char *name);
+
+/* Returns whether the name is that of data which a restore has replaced: data-replaced-TIME. */
+bool backup_is_replaced_name(const char *name);
+
+/* Returns whether the name is that of one of stagger's backups, or of replaced data. */
+bool backup_is_copy_name(const char *name);
+
+/* Returns whether the name is that of an early backup, begun while the node still ran. */
+bool backup_is_early_name(const char *name);
 /* Checks that a name which a user has given can be that of a complete backup. */
 MUST_CHECK bool backup_name_check(const char *name, struct fault *fault);
 
@@ -51,18 +62,20 @@ MUST_CHECK bool backup_names_find(const struct backup *backup, const char *path,
                                   bool (*wanted)(const char *name), char (**names)[BACKUP_NAME_MAX],
                                   size_t *count, struct fault *fault);
 
-/* Names the folder for the data that the backup `name` replaces. */
+/* Writes an unused name for the folder that keeps the present data when the backup `name` is
+ * restored. */
 void backup_name_replaced(const struct backup *backup, const char *name,
                           char replaced[BACKUP_NAME_MAX]);
 
 /* Removes one of this node's copies from the folder `path`, unless it is in use. */
-MUST_CHECK bool backup_drop(const struct backup *backup, const char *path, const char *name,
-                            struct fault *fault);
+MUST_CHECK bool backup_remove_copy(const struct backup *backup, const char *path, const char *name,
+                                   struct fault *fault);
 
-/* Removes what a killed process has left in the folder `path`. Without the node's lock, it removes nothing while a restore has a record. */
+/* Removes the unfinished copies that a killed process has left in the folder `path`. Without the
+ * node's lock, it removes nothing while a restore has a record. */
 void backup_remove_parts(const struct backup *backup, const char *path, bool has_lock);
 
-/* Removes what was copied ahead for a backup. */
-MUST_CHECK bool backup_remove_aheads(const struct backup *backup, struct fault *fault);
+/* Removes the early backups, which were begun while the node still ran. */
+MUST_CHECK bool backup_remove_early_copies(const struct backup *backup, struct fault *fault);
 
 #endif

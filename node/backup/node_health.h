@@ -1,4 +1,4 @@
-/* How the node was before it was stopped for a backup. */
+/* Describes the node's height and health before it was stopped for a backup. */
 #ifndef STAGGER_NODE_BACKUP_NODE_HEALTH_H
 #define STAGGER_NODE_BACKUP_NODE_HEALTH_H
 

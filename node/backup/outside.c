@@ -73,7 +73,8 @@ static bool copy_version(const struct backup *backup, const char *version, int o
     return marked_remove(outside, "version", NULL, &marked_duplicate, fault);
 }
 
-bool outside_copy(const struct backup *backup, const char *version, int to, struct fault *fault)
+bool outside_copy_parts(const struct backup *backup, const char *version, int to,
+                        struct fault *fault)
 {
     struct place_outside place;
     int OPENED outside = open_or_create(to, BACKUP_OUTSIDE, fault);
@@ -106,7 +107,7 @@ static bool check_place(const struct backup *backup, const struct place_outside 
                       strerror(errno)));
 }
 
-bool outside_look(const struct backup *backup, int beside, struct fault *fault)
+bool outside_check_parts(const struct backup *backup, int beside, struct fault *fault)
 {
     struct place_outside place;
     for (unsigned i = 0; i < PLACES_OUTSIDE; i++)

@@ -1,4 +1,4 @@
-/* What a backup holds in addition to HOME/data, for backup.c:
+/* Copies what a backup holds in addition to HOME/data, for backup.c:
  *
  *     data-backup-.../.stagger-outside/wasm, /db_dir, ...      the parts of the node's state that lie elsewhere (places.h)
  *                                     /settings                config_copy.h
@@ -14,14 +14,17 @@
 #define BACKUP_SETTINGS BACKUP_OUTSIDE "/settings"
 #define BACKUP_VERSION BACKUP_OUTSIDE "/version"
 
-/* Copies the parts of the state and the files of `version` into `to`, the open folder of a backup. An earlier copy is brought up to date. */
-MUST_CHECK bool outside_copy(const struct backup *backup, const char *version, int to,
-                             struct fault *fault);
+/* Copies the parts of the state outside of the data, and the files of `version`, into `to`, the
+ * open folder of a backup. An earlier copy is brought up to date. */
+MUST_CHECK bool outside_copy_parts(const struct backup *backup, const char *version, int to,
+                                   struct fault *fault);
 
-/* Adds the settings and the facts, when the node is down and everything else is copied. */
+/* Adds the node's settings and facts.json to the backup in the open folder `to`. Call it when the
+ * node is down and everything else is copied. */
 MUST_CHECK bool outside_complete(const struct backup *backup, int to, struct fault *fault);
 
-/* Checks that the parts can be copied and restored. `beside` is the folder of the backups. */
-MUST_CHECK bool outside_look(const struct backup *backup, int beside, struct fault *fault);
+/* Checks that the parts of the state outside of the data can be copied and restored. `beside` is
+ * the open folder of the backups. */
+MUST_CHECK bool outside_check_parts(const struct backup *backup, int beside, struct fault *fault);
 
 #endif

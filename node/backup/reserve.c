@@ -33,8 +33,8 @@ static bool add_room_for_entries(void *owner, const char *folder)
     return true;
 }
 
-/* Returns true for the first folder of each disk. */
-static bool note_disk(struct reserving *reserving, const char *folder)
+/* Records the disk that holds this folder. Returns true if it was not recorded before. */
+static bool record_disk_if_new(struct reserving *reserving, const char *folder)
 {
     struct stat about;
     if (stat(folder, &about) != 0 || reserving->disk_count == DISKS_MAX)
@@ -66,7 +66,7 @@ static void fill_reserve(int folder, off_t bytes)
 static bool reserve_in_store(void *owner, const char *folder)
 {
     struct reserving *reserving = owner;
-    int OPENED above = note_disk(reserving, folder) ? disk_folder(folder, NULL) : -1;
+    int OPENED above = record_disk_if_new(reserving, folder) ? disk_folder(folder, NULL) : -1;
     int OPENED store = above < 0 ? -1 : tree_open_store(above, NULL);
     fill_reserve(store, reserving->bytes);
     return true;
@@ -79,10 +79,10 @@ void backup_reserve_room(const struct backup *backup)
     char above[COSMOVISOR_PATH_MAX];
     backup_find_above(backup, above);
     (void)backup_visit_places(backup, add_room_for_entries, &reserving);
-    (void)note_disk(&reserving, backup->tree.home);
+    (void)record_disk_if_new(&reserving, backup->tree.home);
     if (backup->apart) {
         (void)reserve_in_store(&reserving, backup->data);
-    } else if (note_disk(&reserving, above)) {
+    } else if (record_disk_if_new(&reserving, above)) {
         int OPENED folder = disk_folder(above, NULL);
         fill_reserve(folder, reserving.bytes);
     }

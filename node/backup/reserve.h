@@ -1,4 +1,4 @@
-/* Room that is set aside on each disk of a node, so that a restore can create its record and its folders after a version has filled the disk.
+/* Reserves space on each disk of a node, so that a restore can create its record and its folders after a version has filled the disk.
  *
  *     HOME/.stagger-reserve                       and next to the data, if those are on a different disk
  *     DISK/.stagger-backups/.stagger-reserve      on each further disk with a part of the state
@@ -8,13 +8,14 @@
 
 #include "node/backup/backup.h"
 
-/* Sets the room aside, on the disks that can spare it. */
+/* Creates the files that reserve space for a later restore, on each of the node's disks that can
+ * spare it. */
 void backup_reserve_room(const struct backup *backup);
 
-/* Returns whether that was done, and no restore has used the room since. */
+/* Returns whether space is reserved for a restore, and none has used it since. */
 bool backup_has_reserve(const struct backup *backup);
 
-/* Frees the room. */
+/* Removes the reserve files, so that a restore can use their space. */
 void backup_release_room(const struct backup *backup);
 
 #endif

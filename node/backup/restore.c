@@ -41,7 +41,7 @@ static struct swap make_empty_swap(const struct backup *backup)
 /* --- the data --- */
 
 /* Stages the replacement of the data folder and of the parts outside of it. A backup that this uses up is removed at the end. */
-static bool plan_data(struct plan *plan, struct fault *fault)
+static bool plan_data(struct restore_plan *plan, struct fault *fault)
 {
     const struct backup *backup = plan->backup;
     char above[COSMOVISOR_PATH_MAX], retired[PATH_MAX + sizeof BACKUP_PART];
@@ -66,7 +66,7 @@ static bool plan_data(struct plan *plan, struct fault *fault)
 /* --- the settings --- */
 
 struct settings_plan {
-    struct plan *plan;
+    struct restore_plan *plan;
     char config[PATH_MAX];
     struct plan_site site; /* opened for the first file that changes */
 };
@@ -110,7 +110,8 @@ static bool replace_settings_file(struct settings_plan *work, const char *name, 
     return !restored || stage_settings_file(work, name, restored, live, fault);
 }
 
-/* Plans the files that `listed` has: the saved ones, or those of the node that were not saved. */
+/* Adds the steps that restore the settings files in the folder `listed`. That is either `saved_in`,
+ * for the saved files, or the node's folder, for files that were not saved and are removed. */
 static bool plan_settings_files(struct settings_plan *work, const char *saved_in,
                                 const char *listed, struct fault *fault)
 {
@@ -125,7 +126,7 @@ static bool plan_settings_files(struct settings_plan *work, const char *saved_in
             restored =
                 config_merge(work->plan->backup->tree.home, name, saved, present ? present : "");
         bool differs = listed == saved_in ? restored && (!present || strcmp(present, restored) != 0)
-                                          : present && !saved && !config_has_staying_lines(name);
+                                          : present && !saved && !config_has_preserved_keys(name);
         good = !differs || replace_settings_file(work, name, present, restored, fault);
         free(saved);
         free(present);
@@ -135,7 +136,7 @@ static bool plan_settings_files(struct settings_plan *work, const char *saved_in
 }
 
 /* Sets plan->settings to the folder with the settings to restore, or to "". Fails if the backup's were requested and it has none. */
-static bool find_settings(struct plan *plan, struct fault *fault)
+static bool find_settings(struct restore_plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
     if (request->takes_backup_settings)
@@ -149,7 +150,7 @@ static bool find_settings(struct plan *plan, struct fault *fault)
 }
 
 /* Adds the steps that restore the node's settings files, if there are saved ones. */
-static bool plan_settings(struct plan *plan, struct fault *fault)
+static bool plan_settings(struct restore_plan *plan, struct fault *fault)
 {
     const char *saved_in = plan->settings;
     struct settings_plan work = {.plan = plan};
@@ -170,7 +171,8 @@ static bool plan_settings(struct plan *plan, struct fault *fault)
 /* --- the version --- */
 
 /* Finds the files of the version as it ran: the agent's copy in a rollback, else those in the backup. */
-static bool find_version_files(const struct plan *plan, const char *version, char path[LONG_PATH])
+static bool find_version_files(const struct restore_plan *plan, const char *version,
+                               char path[LONG_PATH])
 {
     if (plan->request->is_rollback && version_copy_find(&plan->backup->tree, version, path))
         return true;
@@ -179,13 +181,13 @@ static bool find_version_files(const struct plan *plan, const char *version, cha
 }
 
 /* Adds the steps that restore the files of a version's folder, if they differ from the saved ones. */
-static bool plan_version_folder(struct plan *plan, const char *version, const char *store,
+static bool plan_version_folder(struct restore_plan *plan, const char *version, const char *store,
                                 struct fault *fault)
 {
     static const char *const without[] = {MARK_NAME, "upgrade-info.json", NULL};
     const struct cosmovisor *tree = &plan->backup->tree;
     char source[LONG_PATH], named[COSMOVISOR_PATH_MAX], live[PATH_MAX], aside[PATH_MAX];
-    if (!find_version_files(plan, version, source) || !version_folder(tree, version, named))
+    if (!find_version_files(plan, version, source) || !version_find_folder(tree, version, named))
         return cosmovisor_binary(tree, version, named, fault);
     if (tree_equals(&(struct tree_part){named, without, NULL}, source))
         return true;
@@ -207,7 +209,7 @@ static bool plan_version_folder(struct plan *plan, const char *version, const ch
 }
 
 /* Stages a link to `version` in `store`, and adds the step that makes it cosmovisor's `current`. */
-static bool plan_current_link(struct plan *plan, const char *version, const char *store,
+static bool plan_current_link(struct restore_plan *plan, const char *version, const char *store,
                               struct fault *fault)
 {
     const struct cosmovisor *tree = &plan->backup->tree;
@@ -229,7 +231,7 @@ static bool plan_current_link(struct plan *plan, const char *version, const char
 }
 
 /* Adds the steps that restore the version's folder and make it current. */
-static bool plan_version(struct plan *plan, struct fault *fault)
+static bool plan_version(struct restore_plan *plan, struct fault *fault)
 {
     const struct cosmovisor *tree = &plan->backup->tree;
     const char *version = plan->result->version;
@@ -248,7 +250,7 @@ static bool plan_version(struct plan *plan, struct fault *fault)
 /* --- the whole restore --- */
 
 /* Finds the requested backup, checks that this node can restore it, and notes its version. */
-static bool open_backup(struct plan *plan, struct fault *fault)
+static bool open_backup(struct restore_plan *plan, struct fault *fault)
 {
     const struct backup *backup = plan->backup;
     const struct restore_request *request = plan->request;
@@ -266,7 +268,7 @@ static bool open_backup(struct plan *plan, struct fault *fault)
          !places_are_reachable(backup->tree.home, fault)))
         return false;
     plan->is_marked = marked_read(AT_FDCWD, plan->source, &mark);
-    plan->is_foreign = backup_is_anothers(backup, AT_FDCWD, plan->source);
+    plan->is_foreign = backup_belongs_to_other_node(backup, AT_FDCWD, plan->source);
     if (plan->is_foreign && !request->is_forced)
         return fault_set(fault,
                          "%s is a backup of a different node, whose data are %.150s; --force "
@@ -278,7 +280,7 @@ static bool open_backup(struct plan *plan, struct fault *fault)
 }
 
 /* Tells the caller where the present WAL will be after the restore. */
-static void announce_wal(const struct plan *plan)
+static void announce_wal(const struct restore_plan *plan)
 {
     char path[PLACE_MAX];
     if (!plan->request->announce_wal)
@@ -289,13 +291,13 @@ static void announce_wal(const struct plan *plan)
 
 /* Stages everything that is restored, and collects the steps. Files that vanish during a copy are not noticed, so at the end it checks
  * that no one has removed the backup by hand. */
-static bool build_plan(struct plan *plan, struct fault *fault)
+static bool build_plan(struct restore_plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
     if (request->version)
         snprintf(plan->result->version, sizeof plan->result->version, "%s", request->version);
     backup_name_replaced(plan->backup, request->name ? request->name : "", plan->replaced);
-    plan_find_kept(plan);
+    plan_find_fixed_files(plan);
     backup_release_room(plan->backup);
     if (request->name && !plan_find_places(plan, fault))
         return false;
@@ -316,7 +318,7 @@ static bool settle_earlier_change(const struct backup *backup, struct swap *swap
 
 /* Settles an interrupted restore, then plans and commits this one. A restore by hand supersedes one that cannot be finished, since a
  * person has decided so. */
-static bool restore_with_plan(struct plan *plan, struct fault *fault)
+static bool restore_with_plan(struct restore_plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
     struct swap earlier = make_empty_swap(plan->backup);
@@ -344,7 +346,7 @@ bool restore_run(const struct backup *backup, const struct restore_request *requ
     int OPENED lock = backup_lock(backup, fault);
     if (lock < 0)
         return false;
-    struct plan *plan = calloc(1, sizeof *plan);
+    struct restore_plan *plan = calloc(1, sizeof *plan);
     assert(plan);
     plan->backup = backup;
     plan->request = request;

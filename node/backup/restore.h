@@ -37,7 +37,9 @@ struct restore_result {
         was_interrupted; /* and an earlier restore, which is finished now, has used it up; nothing else is known */
 };
 
-/* Takes the node's lock, and settles an earlier change first. After a fault nothing has changed, unless swap_is_pending(). */
+/* Restores the data, settings and version that the request specifies, as one change. It takes the
+ * node's lock, and settles an interrupted restore first. After a fault nothing has changed, unless
+ * swap_is_pending(). */
 MUST_CHECK bool restore_run(const struct backup *backup, const struct restore_request *request,
                             struct restore_result *result, struct fault *fault);
 

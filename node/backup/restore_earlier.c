@@ -41,7 +41,8 @@ static bool find_folder(const struct backup *backup, unsigned index, struct rest
     return *folder->live.path != '\0';
 }
 
-/* Writes NAME without its index if the entry is NAME with this ending. */
+/* Returns whether `entry` is the name of replaced data followed by the folder's index and `ending`.
+ * Writes that name without both. */
 static bool strip_ending(const struct restored_folder *folder, const char *entry,
                          const char *ending, char name[NAME_MAX + 1])
 {
@@ -51,7 +52,7 @@ static bool strip_ending(const struct restored_folder *folder, const char *entry
     if (length <= rest || strcmp(entry + length - rest, end) != 0)
         return false;
     snprintf(name, NAME_MAX + 1, "%.*s", (int)(length - rest), entry);
-    return backup_is_replaced(name);
+    return backup_is_replaced_name(name);
 }
 
 /* Finds the NAME of a restore that was moving this folder's entries. Returns false if the node has written to the folder since, as its

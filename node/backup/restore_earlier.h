@@ -12,10 +12,12 @@
 #include "node/backup/backup.h"
 #include "node/backup/swap.h"
 
-/* Returns whether entries were moving, and nothing has written to their folder since. */
+/* Returns whether an earlier release was interrupted while it moved entries for a restore, and
+ * nothing has written to their folder since. */
 bool restore_earlier_is_unfinished(const struct backup *backup);
 
-/* Records the remaining moves as a change, and carries it out. `swap` has no steps. Succeeds at once if there are none. */
+/* Finishes a restore that an earlier release has begun: records its remaining moves in the empty
+ * `swap`, and carries them out. Succeeds at once if there are none. */
 MUST_CHECK bool restore_earlier_finish(const struct backup *backup, struct swap *swap,
                                        struct fault *fault);
 

@@ -43,13 +43,14 @@ static bool join_path(char out[PATH_MAX], const char *folder, const char *name, 
 
 /* --- files that never move --- */
 
-void plan_keep_entry(struct plan *plan, const char *path)
+void plan_keep_entry(struct restore_plan *plan, const char *path)
 {
     if (plan->kept_count < PLAN_KEPT_MAX)
         snprintf(plan->kept[plan->kept_count++], PATH_MAX, "%s", path);
 }
 
-static void keep_joined_path(struct plan *plan, const char *folder, const char *rest)
+/* Records that FOLDER/REST must not move in the restore. */
+static void keep_joined_path(struct restore_plan *plan, const char *folder, const char *rest)
 {
     char path[PATH_MAX];
     if (join_path(path, folder, rest, NULL))
@@ -57,7 +58,7 @@ static void keep_joined_path(struct plan *plan, const char *folder, const char *
 }
 
 /* Notes that the file at `path` never moves: under its deepest existing folder, resolved, and also as it is written below HOME/data. */
-static void keep_path(struct plan *plan, const char *path)
+static void keep_path(struct restore_plan *plan, const char *path)
 {
     char folder[PLACE_MAX], real[PATH_MAX];
     snprintf(folder, sizeof folder, "%s/data/", plan->backup->tree.home);
@@ -73,14 +74,14 @@ static void keep_path(struct plan *plan, const char *path)
     }
 }
 
-void plan_find_kept(struct plan *plan)
+void plan_find_fixed_files(struct restore_plan *plan)
 {
-    void (*const finders[])(const char *, char[PLACE_MAX]) = {place_signed, place_key};
+    void (*const finders[])(const char *, char[PLACE_MAX]) = {place_signed, place_find_key_file};
     char path[PLACE_MAX];
     for (size_t i = 0; i < sizeof finders / sizeof *finders; i++) {
         finders[i](plan->backup->tree.home, path);
         keep_path(plan, path);
-        for (int hops = 0; hops < LINK_HOPS && place_follow(path); hops++)
+        for (int hops = 0; hops < LINK_HOPS && place_follow_link(path); hops++)
             keep_path(plan, path);
     }
 }
@@ -102,9 +103,11 @@ static bool add_exception(struct exceptions *all, const char *name, size_t lengt
     return true;
 }
 
-/* Excepts the entry of `folder` that is `path` or leads to it. A folder is entered, and anything else stays as it is. */
-static bool except_way_to(struct exceptions *all, const struct plan_folder *folder,
-                          const char *path, bool is_mount)
+/* Excludes the entry of `folder` that is `path` or contains it from being replaced as a whole. If
+ * it is a folder, its entries are replaced instead; anything else stays as it is. Returns false if
+ * the list is full. */
+static bool exclude_entry_leading_to(struct exceptions *all, const struct plan_folder *folder,
+                                     const char *path, bool is_mount)
 {
     char entry[PATH_MAX];
     struct stat about;
@@ -122,13 +125,13 @@ static bool except_way_to(struct exceptions *all, const struct plan_folder *fold
 
 /* Excludes databases that have moved since the backup, so that they stay where they are: the present link is kept, or the present folder
  * is entered. */
-static bool except_moved_links(const struct plan *plan, struct exceptions *all,
-                               const struct plan_folder *folder)
+static bool exclude_moved_databases(const struct restore_plan *plan, struct exceptions *all,
+                                    const struct plan_folder *folder)
 {
     char path[PATH_MAX], present[PATH_MAX], saved[PATH_MAX];
     bool fits = true;
     for (const char *const *name = place_links; *name && fits; name++)
-        if (plan_unlinks_entry(plan, *name, path))
+        if (plan_replaces_link_by_files(plan, *name, path))
             fits = add_exception(all, *name, strlen(*name), true);
         else if (join_path(path, folder->live, *name, NULL) &&
                  disk_link(AT_FDCWD, path, present, sizeof present) &&
@@ -140,7 +143,7 @@ static bool except_moved_links(const struct plan *plan, struct exceptions *all,
 
 /* Lists the entries of a folder that cannot be replaced as a whole: those that lead to the key, the signing state or a mount, and moved
  * databases. */
-static bool find_exceptions(const struct plan *plan, const struct plan_folder *folder,
+static bool find_exceptions(const struct restore_plan *plan, const struct plan_folder *folder,
                             struct exceptions *all, struct fault *fault)
 {
     char mount[PATH_MAX];
@@ -149,11 +152,11 @@ static bool find_exceptions(const struct plan *plan, const struct plan_folder *f
         all->without[all->count++] = *name;
     all->are_usual = true;
     for (size_t i = 0; i < plan->kept_count && fits; i++)
-        fits = except_way_to(all, folder, plan->kept[i], false);
+        fits = exclude_entry_leading_to(all, folder, plan->kept[i], false);
     FILE *STREAMED mounts = place_open_mounts();
     while (fits && place_next_mount(mounts, mount))
-        fits = except_way_to(all, folder, mount, true);
-    return (fits && (!folder->is_data || except_moved_links(plan, all, folder))) ||
+        fits = exclude_entry_leading_to(all, folder, mount, true);
+    return (fits && (!folder->is_data || exclude_moved_databases(plan, all, folder))) ||
            fault_set(fault, "%.250s has too many file systems mounted in it", folder->live);
 }
 
@@ -168,8 +171,8 @@ bool plan_open_store(const char *folder, char store[PATH_MAX], struct fault *fau
 }
 
 /* Chooses the paths in `store` for the staged and the replaced files. All sites but the first get an unused number. */
-static bool name_site(struct plan *plan, const char *store, bool is_first, struct plan_site *site,
-                      struct fault *fault)
+static bool name_site(struct restore_plan *plan, const char *store, bool is_first,
+                      struct plan_site *site, struct fault *fault)
 {
     char name[BACKUP_NAME_MAX + 32], number[16] = "";
     if (!is_first)
@@ -187,15 +190,15 @@ static bool name_site(struct plan *plan, const char *store, bool is_first, struc
 }
 
 /* Creates a working folder of the restore, marked as from a rollback or from a restore by hand. */
-static bool create_folder(struct plan *plan, const char *path, struct fault *fault)
+static bool create_folder(struct restore_plan *plan, const char *path, struct fault *fault)
 {
     const char *label = plan->request->is_rollback ? BACKUP_GIVEN_UP : BACKUP_BY_HAND;
     int OPENED folder = swap_create_folder(&plan->swap, path, label, fault);
     return folder >= 0;
 }
 
-bool plan_open_site(struct plan *plan, const char *store, bool is_first, struct plan_site *site,
-                    struct fault *fault)
+bool plan_open_site(struct restore_plan *plan, const char *store, bool is_first,
+                    struct plan_site *site, struct fault *fault)
 {
     if (!name_site(plan, store, is_first, site, fault) ||
         !create_folder(plan, site->staged, fault) || !create_folder(plan, site->aside_part, fault))
@@ -204,7 +207,7 @@ bool plan_open_site(struct plan *plan, const char *store, bool is_first, struct 
     return true;
 }
 
-/* Creates a folder like the one above it, unless it exists. */
+/* Creates the subfolder `name` with the owner of `above`, unless it exists, and writes its path. */
 static bool make_inner_folder(char out[PATH_MAX], const char *above, const char *name,
                               struct fault *fault)
 {
@@ -219,9 +222,10 @@ static bool make_inner_folder(char out[PATH_MAX], const char *above, const char 
 
 /* --- ways to replace entries, depending on the room --- */
 
-/* Moves the node's entries aside, and those of `replacement` into their place. */
-static bool add_moves(struct plan *plan, const struct plan_folder *folder, const char *aside,
-                      const char *replacement, struct fault *fault)
+/* Adds the steps that move the node's entries to `aside`, and those of `replacement` into their
+ * place. */
+static bool add_moves(struct restore_plan *plan, const struct plan_folder *folder,
+                      const char *aside, const char *replacement, struct fault *fault)
 {
     const struct tree_part present = {folder->live, folder->without, folder->only};
     const struct tree_part coming = {replacement, folder->without, folder->only};
@@ -230,8 +234,8 @@ static bool add_moves(struct plan *plan, const struct plan_folder *folder, const
 }
 
 /* Returns the arguments of tree_copy() for copying this folder's replacement. */
-static struct tree_copy describe_copy(const struct plan *plan, const struct plan_folder *folder,
-                                      int from, int to)
+static struct tree_copy describe_copy(const struct restore_plan *plan,
+                                      const struct plan_folder *folder, int from, int to)
 {
     return (struct tree_copy){.from = from,
                               .to = to,
@@ -243,23 +247,25 @@ static struct tree_copy describe_copy(const struct plan *plan, const struct plan
                               .is_exact = folder->is_version};
 }
 
-enum thrift {
-    THRIFT_NONE,
-    THRIFT_TIGHT, /* the node's spare room can be used */
-    THRIFT_LINKS, /* and all files are hard links, so a patch in place would change the copy too */
+/* How far a copy goes to fit on a nearly full disk. */
+enum space_saving {
+    SAVING_NONE,
+    SAVING_TIGHT, /* the node's spare room can be used */
+    SAVING_LINKS, /* and all files are hard links, so a patch in place would change the copy too */
 };
 
-/* Copies the replacement to the site. What is left of a copy that fails goes, since the next way needs its room. */
-static bool copy_to_site(const struct plan *plan, const struct plan_folder *folder,
-                         const char *staged, enum thrift thrift, struct fault *fault)
+/* Copies a folder's replacement from the backup to the folder `staged`. A failed copy is removed,
+ * since the next method needs its room. */
+static bool copy_to_staging(const struct restore_plan *plan, const struct plan_folder *folder,
+                            const char *staged, enum space_saving saving, struct fault *fault)
 {
     int OPENED from = disk_folder(folder->source, fault);
     if (from < 0)
         return errno == ENOENT;
     int OPENED to = disk_folder(staged, fault);
     struct tree_copy copy = describe_copy(plan, folder, from, to);
-    copy.is_tight = thrift != THRIFT_NONE;
-    copy.shares_all = thrift == THRIFT_LINKS;
+    copy.is_tight = saving != SAVING_NONE;
+    copy.shares_all = saving == SAVING_LINKS;
     if (to < 0 || tree_copy(&copy, fault))
         return to >= 0;
     DIR *LISTED list = disk_list(to);
@@ -269,7 +275,8 @@ static bool copy_to_site(const struct plan *plan, const struct plan_folder *fold
     return false;
 }
 
-static bool can_move_out_of_backup(const struct plan *plan, const struct plan_folder *folder)
+static bool can_move_out_of_backup(const struct restore_plan *plan,
+                                   const struct plan_folder *folder)
 {
     return !folder->is_version && !plan->is_foreign &&
            place_is_same_mount(folder->source, folder->live) &&
@@ -278,7 +285,7 @@ static bool can_move_out_of_backup(const struct plan *plan, const struct plan_fo
 
 /* Returns whether the copy does not fit on the folder's disk. A copy that has failed for a different reason, such as an unreadable
  * backup, would fail again when the present data are gone. */
-static bool lacks_room(const struct plan *plan, const struct plan_folder *folder)
+static bool lacks_room(const struct restore_plan *plan, const struct plan_folder *folder)
 {
     int OPENED from = disk_folder(folder->source, NULL);
     int OPENED to = disk_folder(folder->live, NULL);
@@ -287,8 +294,9 @@ static bool lacks_room(const struct plan *plan, const struct plan_folder *folder
     return !tree_look(&copy, NULL);
 }
 
-/* Counts what the folder's disk gains and loses, for plan_check_room(), and adds the steps. */
-static bool discard_and_copy(struct plan *plan, const struct plan_folder *folder,
+/* Adds the steps that remove a folder's entries and then copy the backup's in. Counts the bytes
+ * that its disk gains and loses, for plan_check_room(). */
+static bool discard_and_copy(struct restore_plan *plan, const struct plan_folder *folder,
                              struct fault *fault)
 {
     const struct tree_part present = {folder->live, folder->without, folder->only};
@@ -313,7 +321,7 @@ static bool discard_and_copy(struct plan *plan, const struct plan_folder *folder
            swap_add_entries(&plan->swap, SWAP_COPY, &coming, folder->live, fault);
 }
 
-bool plan_check_room(const struct plan *plan, struct fault *fault)
+bool plan_check_room(const struct restore_plan *plan, struct fault *fault)
 {
     struct statvfs about;
     for (const struct plan_disk *disk = plan->disks; disk < plan->disks + plan->disk_count;
@@ -338,10 +346,10 @@ static bool is_cancelled(const struct backup *backup)
 
 /* Plans the replacement of a folder's entries in the first way for which there is room: copy, move out of the backup, or remove and then
  * copy. */
-static bool replace_entries(struct plan *plan, const struct plan_folder *folder,
+static bool replace_entries(struct restore_plan *plan, const struct plan_folder *folder,
                             const struct plan_site *site, struct fault *fault)
 {
-    if (copy_to_site(plan, folder, site->staged, THRIFT_NONE, fault))
+    if (copy_to_staging(plan, folder, site->staged, SAVING_NONE, fault))
         return add_moves(plan, folder, site->aside, site->staged, fault);
     if (is_cancelled(plan->backup))
         return false;
@@ -349,8 +357,8 @@ static bool replace_entries(struct plan *plan, const struct plan_folder *folder,
         plan->result->is_used_up = true;
         return add_moves(plan, folder, site->aside, folder->source, fault);
     }
-    if (copy_to_site(plan, folder, site->staged, THRIFT_TIGHT, fault) ||
-        (folder->is_version && copy_to_site(plan, folder, site->staged, THRIFT_LINKS, fault)))
+    if (copy_to_staging(plan, folder, site->staged, SAVING_TIGHT, fault) ||
+        (folder->is_version && copy_to_staging(plan, folder, site->staged, SAVING_LINKS, fault)))
         return add_moves(plan, folder, site->aside, site->staged, fault);
     if (folder->has_contracts &&
         tree_is_contained(&(struct tree_part){folder->source, folder->without, NULL}, folder->live))
@@ -366,12 +374,12 @@ static bool replace_entries(struct plan *plan, const struct plan_folder *folder,
 
 /* --- a folder, and those in it that are entered --- */
 
-static bool replace_with_site(struct plan *plan, const struct plan_folder *folder,
+static bool replace_with_site(struct restore_plan *plan, const struct plan_folder *folder,
                               const struct plan_site *site, struct fault *fault);
 
 /* Plans the replacement of the entries of the subfolder `name`, which itself stays. A mounted disk gets a separate site, since nothing
  * can be renamed across a mount. */
-static bool enter_folder(struct plan *plan, const struct plan_folder *outer,
+static bool enter_folder(struct restore_plan *plan, const struct plan_folder *outer,
                          const struct plan_site *outer_site, const char *name, struct fault *fault)
 {
     char live[PATH_MAX], source[PATH_MAX];
@@ -381,7 +389,7 @@ static bool enter_folder(struct plan *plan, const struct plan_folder *outer,
                                       .is_version = outer->is_version};
     struct plan_site site;
     char target[PATH_MAX];
-    if (!(outer->is_data && plan_unlinks_entry(plan, name, source)) &&
+    if (!(outer->is_data && plan_replaces_link_by_files(plan, name, source)) &&
         !join_path(source, outer->source, name, fault))
         return false;
     if (disk_link(AT_FDCWD, source, target, sizeof target))
@@ -397,7 +405,7 @@ static bool enter_folder(struct plan *plan, const struct plan_folder *outer,
 }
 
 /* Plans the replacement of a folder's entries through `site`, and descends into the subfolders that must stay in place. */
-static bool replace_with_site(struct plan *plan, const struct plan_folder *folder,
+static bool replace_with_site(struct restore_plan *plan, const struct plan_folder *folder,
                               const struct plan_site *site, struct fault *fault)
 {
     struct exceptions exceptions = {.count = 0};
@@ -415,7 +423,7 @@ static bool replace_with_site(struct plan *plan, const struct plan_folder *folde
 
 /* Returns whether the data folder can change places with its replacement in one step. That is preferred: even a node that something
  * else starts in the middle finds whole data then. */
-static bool can_exchange(const struct plan *plan, const struct plan_folder *folder)
+static bool can_exchange(const struct restore_plan *plan, const struct plan_folder *folder)
 {
     struct exceptions exceptions = {.count = 0};
     return folder->is_data && !plan->backup->apart &&
@@ -424,7 +432,7 @@ static bool can_exchange(const struct plan *plan, const struct plan_folder *fold
 
 /* Stages a copy of the backup, and adds the step that exchanges it with the data folder. Returns false if the copy does not fit. A mark
  * in the data is from a backup that someone has moved there by hand, and is removed. */
-static bool exchange_folder(struct plan *plan, const struct plan_folder *folder)
+static bool exchange_folder(struct restore_plan *plan, const struct plan_folder *folder)
 {
     struct plan_site site;
     char mark[PATH_MAX];
@@ -432,7 +440,7 @@ static bool exchange_folder(struct plan *plan, const struct plan_folder *folder)
         !join_path(mark, folder->live, MARK_NAME, NULL) || (unlink(mark) != 0 && errno != ENOENT) ||
         !create_folder(plan, site.aside_part, NULL))
         return false;
-    if (!copy_to_site(plan, folder, site.aside_part, THRIFT_NONE, NULL)) {
+    if (!copy_to_staging(plan, folder, site.aside_part, SAVING_NONE, NULL)) {
         (void)!marked_remove(AT_FDCWD, site.aside_part, NULL,
                              &(struct mark_owner){.data = plan->backup->data}, NULL);
         return false;
@@ -441,8 +449,8 @@ static bool exchange_folder(struct plan *plan, const struct plan_folder *folder)
     return true;
 }
 
-bool plan_replace_folder(struct plan *plan, const struct plan_folder *folder, char aside[PATH_MAX],
-                         struct fault *fault)
+bool plan_replace_folder(struct restore_plan *plan, const struct plan_folder *folder,
+                         char aside[PATH_MAX], struct fault *fault)
 {
     char own_store[PATH_MAX];
     struct plan_site site;

@@ -33,7 +33,7 @@ static bool is_folder_in(const char *folder, const char *name)
 }
 
 /* Writes the path of the backup's copy of an outside part, and returns whether it exists. */
-static bool find_part(const struct plan *plan, const char *name, char path[PATH_MAX])
+static bool find_part(const struct restore_plan *plan, const char *name, char path[PATH_MAX])
 {
     return snprintf(path, PATH_MAX, "%s/" BACKUP_OUTSIDE "/%s", plan->source, name) < PATH_MAX &&
            access(path, F_OK) == 0;
@@ -42,7 +42,8 @@ static bool find_part(const struct plan *plan, const char *name, char path[PATH_
 /* --- parts behind a link --- */
 
 /* Finds the folder to which the backup's link `name` will point once it is back in the data. */
-static bool follow_saved_link(const struct plan *plan, const char *name, char target[PATH_MAX])
+static bool follow_saved_link(const struct restore_plan *plan, const char *name,
+                              char target[PATH_MAX])
 {
     char text[PATH_MAX], path[2 * PATH_MAX];
     int OPENED source = disk_folder(plan->source, NULL);
@@ -53,7 +54,8 @@ static bool follow_saved_link(const struct plan *plan, const char *name, char ta
 }
 
 /* The link returns only where the node has one, or has lost it. In a different node's backup it points to that node's database. */
-bool plan_unlinks_entry(const struct plan *plan, const char *name, char source[PATH_MAX])
+bool plan_replaces_link_by_files(const struct restore_plan *plan, const char *name,
+                                 char source[PATH_MAX])
 {
     char part[NAME_MAX + sizeof LINKED], target[PATH_MAX];
     int OPENED data = disk_folder(plan->backup->data, NULL);
@@ -66,7 +68,7 @@ bool plan_unlinks_entry(const struct plan *plan, const char *name, char source[P
 
 /* Finds the folder for a part that the backup reaches through a link in the data. Fails if the node has such a link of its own, or the
  * saved one dangles. */
-static bool find_linked_place(const struct plan *plan, struct place_outside *place,
+static bool find_linked_place(const struct restore_plan *plan, struct place_outside *place,
                               struct fault *fault)
 {
     const char *name = place->name + strlen(LINKED);
@@ -84,14 +86,14 @@ static bool find_linked_place(const struct plan *plan, struct place_outside *pla
 /* --- parts that a setting names --- */
 
 /* Returns whether restoring the settings changes `key` in config.toml. */
-static bool does_setting_change(const struct plan *plan, const char *key)
+static bool does_setting_change(const struct restore_plan *plan, const char *key)
 {
     return *plan->settings &&
            config_is_value_different(plan->backup->tree.home, plan->settings, key);
 }
 
 /* Sets `place` to where the part was when the backup was made, and creates that folder. */
-static bool find_previous_place(const struct plan *plan, struct place_outside *place,
+static bool find_previous_place(const struct restore_plan *plan, struct place_outside *place,
                                 struct fault *fault)
 {
     char real[PATH_MAX];
@@ -109,8 +111,8 @@ static bool find_previous_place(const struct plan *plan, struct place_outside *p
 
 /* Refuses a backup from before the databases moved to db_dir, since the node would find old data next to new databases. cosmovisor's
  * backups never hold db_dir, so they cannot be judged. */
-static bool check_db_dir_is_saved(const struct plan *plan, const struct place_outside *place,
-                                  struct fault *fault)
+static bool check_db_dir_is_saved(const struct restore_plan *plan,
+                                  const struct place_outside *place, struct fault *fault)
 {
     bool has_moved = strcmp(place->name, "db_dir") == 0 && plan->is_marked &&
                      is_folder_in(plan->source, "blockstore.db");
@@ -126,20 +128,20 @@ static bool check_db_dir_is_saved(const struct plan *plan, const struct place_ou
 
 /* Returns whether a part needs no place of its own, because it returns with the data. The usual wal_file lies behind the link
  * data/cs.wal, and is restored with that. */
-static bool is_restored_with_data(const struct plan *plan, const struct place_outside *place,
-                                  bool is_outside)
+static bool is_restored_with_data(const struct restore_plan *plan,
+                                  const struct place_outside *place, bool is_outside)
 {
     char source[PATH_MAX];
     if (strncmp(place->name, LINKED, strlen(LINKED)) == 0)
-        return plan_unlinks_entry(plan, place->name + strlen(LINKED), source);
+        return plan_replaces_link_by_files(plan, place->name + strlen(LINKED), source);
     return strcmp(place->name, "wal_file") == 0 && !is_outside &&
            find_part(plan, LINKED_WAL, source) && !does_setting_change(plan, place->name);
 }
 
 /* Finds or creates the folder in which the node will look for a part after the restore. `is_outside` says that it has that part outside
  * of the data now. */
-static bool find_place(const struct plan *plan, struct place_outside *place, bool is_outside,
-                       struct fault *fault)
+static bool find_place(const struct restore_plan *plan, struct place_outside *place,
+                       bool is_outside, struct fault *fault)
 {
     const struct backup *backup = plan->backup;
     if (place->is_setting && does_setting_change(plan, place->name))
@@ -164,7 +166,7 @@ static bool find_place(const struct plan *plan, struct place_outside *place, boo
         place->name);
 }
 
-bool plan_find_places(struct plan *plan, struct fault *fault)
+bool plan_find_places(struct restore_plan *plan, struct fault *fault)
 {
     char source[PATH_MAX];
     for (unsigned i = 0; i < PLACES_OUTSIDE; i++) {
@@ -183,8 +185,9 @@ bool plan_find_places(struct plan *plan, struct fault *fault)
     return true;
 }
 
-/* Returns whether a different part has the same folder, and all that is in it. */
-static bool is_covered(const struct plan *plan, const struct place_outside *place)
+/* Returns whether a different part of the state restores the same folder as a whole, so that this
+ * one needs no steps. */
+static bool is_covered(const struct restore_plan *plan, const struct place_outside *place)
 {
     for (const struct place_outside *other = plan->places; other < plan->places + plan->place_count;
          other++)
@@ -194,7 +197,7 @@ static bool is_covered(const struct plan *plan, const struct place_outside *plac
     return false;
 }
 
-bool plan_replace_places(struct plan *plan, struct fault *fault)
+bool plan_replace_places(struct restore_plan *plan, struct fault *fault)
 {
     static const char *const without[] = {MARK_NAME, NULL};
     char source[PATH_MAX];
@@ -215,8 +218,10 @@ bool plan_replace_places(struct plan *plan, struct fault *fault)
 
 /* --- the WAL --- */
 
-/* Finds the innermost folder around `wal` that gets a site of its own: a place, or a disk that is mounted in the data. */
-static void find_site_around(const struct plan *plan, const char *wal, char folder[PLACE_MAX])
+/* Writes the innermost folder around `wal` that is replaced separately: a part outside of the data,
+ * or a disk mounted in the data. Writes "" if there is none. */
+static void find_site_around(const struct restore_plan *plan, const char *wal,
+                             char folder[PLACE_MAX])
 {
     char mount[PATH_MAX];
     *folder = '\0';
@@ -234,7 +239,7 @@ static void find_site_around(const struct plan *plan, const char *wal, char fold
             snprintf(folder, PLACE_MAX, "%s", mount);
 }
 
-void plan_find_replaced_wal(const struct plan *plan, char path[PLACE_MAX])
+void plan_find_replaced_wal(const struct restore_plan *plan, char path[PLACE_MAX])
 {
     const struct backup *backup = plan->backup;
     char wal[PATH_MAX], folder[PLACE_MAX], above[COSMOVISOR_PATH_MAX];

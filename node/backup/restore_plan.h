@@ -1,4 +1,4 @@
-/* The plan of a restore while it is built. restore.c and restore_places.c say which folders are replaced, and
+/* Holds the plan of a restore while it is built. restore.c and restore_places.c say which folders are replaced, and
  * restore_folder.c how each one is. */
 #ifndef STAGGER_NODE_BACKUP_RESTORE_PLAN_H
 #define STAGGER_NODE_BACKUP_RESTORE_PLAN_H
@@ -20,7 +20,7 @@ struct plan_disk {
     char path[PATH_MAX];
 };
 
-struct plan {
+struct restore_plan {
     const struct backup *backup;
     const struct restore_request *request;
     struct restore_result *result;
@@ -56,35 +56,38 @@ struct plan_folder {
 };
 
 /* Notes the files that never move: the signing state and the key, and the targets of links on the way to them. */
-void plan_find_kept(struct plan *plan);
+void plan_find_fixed_files(struct restore_plan *plan);
 
-/* Notes that an entry stays where it is. */
-void plan_keep_entry(struct plan *plan, const char *path);
+/* Records that the restore must leave the file or folder at `path` where it is. */
+void plan_keep_entry(struct restore_plan *plan, const char *path);
 
-/* Returns whether the entry `name` of the data was a link at the backup, and gets the files themselves now. Writes where the backup has them. */
-bool plan_unlinks_entry(const struct plan *plan, const char *name, char source[PATH_MAX]);
+/* Returns whether the entry `name` of the data was a symbolic link at the time of the backup, and
+ * is now restored as the files themselves. Writes where the backup has them. */
+bool plan_replaces_link_by_files(const struct restore_plan *plan, const char *name,
+                                 char source[PATH_MAX]);
 
 /* Finds where the backup's parts outside of the data belong, and creates the folders that are missing. */
-MUST_CHECK bool plan_find_places(struct plan *plan, struct fault *fault);
+MUST_CHECK bool plan_find_places(struct restore_plan *plan, struct fault *fault);
 
-/* Builds the replacement of each of those places. */
-MUST_CHECK bool plan_replace_places(struct plan *plan, struct fault *fault);
+/* Stages the replacement of each part of the state outside of the data, and adds its steps. */
+MUST_CHECK bool plan_replace_places(struct restore_plan *plan, struct fault *fault);
 
 /* Writes where the present WAL will be after the restore. */
-void plan_find_replaced_wal(const struct plan *plan, char path[PLACE_MAX]);
+void plan_find_replaced_wal(const struct restore_plan *plan, char path[PLACE_MAX]);
 
-/* Creates a site in the folder `store`. `is_first` gives it the plain name, which people are told. */
-MUST_CHECK bool plan_open_site(struct plan *plan, const char *store, bool is_first,
+/* Creates two working folders in `store`: one for the staged files, one for those that they
+ * replace. With `is_first` they get the plain name, which users are shown. */
+MUST_CHECK bool plan_open_site(struct restore_plan *plan, const char *store, bool is_first,
                                struct plan_site *site, struct fault *fault);
 
 /* Writes the path of stagger's folder within `folder`, and creates it if it is missing. */
 MUST_CHECK bool plan_open_store(const char *folder, char store[PATH_MAX], struct fault *fault);
 
 /* Builds the replacement of a folder and adds its steps. Writes where the replaced entries will be, if `aside` is not NULL. */
-MUST_CHECK bool plan_replace_folder(struct plan *plan, const struct plan_folder *folder,
+MUST_CHECK bool plan_replace_folder(struct restore_plan *plan, const struct plan_folder *folder,
                                     char aside[PATH_MAX], struct fault *fault);
 
 /* Checks that everything which is copied after a removal will fit, now that all other copies are made. */
-MUST_CHECK bool plan_check_room(const struct plan *plan, struct fault *fault);
+MUST_CHECK bool plan_check_room(const struct restore_plan *plan, struct fault *fault);
 
 #endif

@@ -5,15 +5,16 @@
 
 #include "node/backup/backup_run.h"
 
-struct room {
+struct space_check {
     struct backup_run *run; /* the check in progress */
     int64_t again_ms;       /* zclock_mono(), of the next */
     char text[FAULT_MAX];   /* why the latest check failed, with the remedy; "" if it passed */
 };
 
-/* Starts the next check if it is due. Call it each second while a backup is expected. */
-void room_look(struct room *room, zloop_t *loop, const struct settings *settings);
+/* Starts the next check of disk space and rights for a backup, if it is due. Call it each second
+ * while a backup is expected. */
+void space_check_poll(struct space_check *check, zloop_t *loop, const struct settings *settings);
 /* Cancels a check in progress, and waits for its thread. */
-void room_end(struct room *room);
+void space_check_cancel(struct space_check *check);
 
 #endif

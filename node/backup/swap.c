@@ -94,7 +94,7 @@ static void sort_steps(struct swap *swap)
     swap->steps = sorted;
 }
 
-/* Returns how many steps from this one on are like it. */
+/* Returns how many consecutive steps, from this one on, have the same kind and folders. */
 static size_t count_alike(const struct swap *swap, const struct swap_step *step)
 {
     size_t count = 1;
@@ -131,7 +131,7 @@ static bool put_record(int home, const char *text, size_t size)
     return false;
 }
 
-/* Records the steps from the kind `least` on. */
+/* Writes the steps of the kind `least` and later kinds to the change's record file, durably. */
 static bool write_record(const struct swap *swap, enum swap_kind least, struct fault *fault)
 {
     char *text = NULL;
@@ -169,7 +169,8 @@ static const char *next_text(const char **at, const char *end)
     return text;
 }
 
-/* Reads the short form of a step. */
+/* Adds a step like the previous one for the entry `name`, as the record's short form specifies.
+ * Returns false if that is not valid. */
 static bool repeat_last_step(struct swap *swap, const char *name)
 {
     char folder[PATH_MAX], other[PATH_MAX];
@@ -182,6 +183,7 @@ static bool repeat_last_step(struct swap *swap, const char *name)
     return *name && last.kind != SWAP_EXCHANGE && add_entry(swap, last.kind, folder, name, other);
 }
 
+/* Adds the steps in the text of a record file to `swap`. Returns false if it is damaged. */
 static bool parse_record(struct swap *swap, const char *at, const char *end)
 {
     const char *format = next_text(&at, end), *height = next_text(&at, end);
@@ -206,7 +208,7 @@ static bool parse_record(struct swap *swap, const char *at, const char *end)
     return true;
 }
 
-/* Reads the steps, and when they were recorded. */
+/* Loads the steps from the record file `name` in the home, and writes when it was recorded. */
 static bool read_record(struct swap *swap, int home, const char *name, struct timespec *written,
                         struct fault *fault)
 {
@@ -259,6 +261,7 @@ static bool close_record(const struct swap *swap, int home, const char *name, en
     return remove_record(home, name, fault);
 }
 
+/* Syncs the folders whose entries the steps have changed. */
 static bool sync_steps(const struct swap *swap, struct fault *fault)
 {
     for (size_t i = 0; i < swap->count; i += count_alike(swap, &swap->steps[i]))
@@ -361,6 +364,7 @@ struct progress {
     bool copies;
 };
 
+/* Counts the steps that change the node's files, and how many of them are done. */
 static struct progress count_progress(const struct swap *swap)
 {
     struct progress progress = {0};
@@ -390,6 +394,8 @@ static const char *find_used_backup(const struct swap *swap)
     return NULL;
 }
 
+/* Stores in swap->used_up the name of the backup whose entries move to the node, if there is
+ * one. */
 static void note_used_backup(struct swap *swap)
 {
     const char *backup = find_used_backup(swap);
@@ -477,7 +483,8 @@ bool swap_settle(struct swap *swap, bool is_urgent, struct fault *fault)
     return good || fault_within(fault, "a restore was interrupted and cannot be finished");
 }
 
-/* Gives the record `name` up, and with it the backup that it has used. The node stays down. */
+/* Gives up an unfinished change: renames its record to RECORD_MIXED, which keeps the node down, and
+ * retires a backup that it has partly emptied. */
 static bool mark_as_mixed(const struct swap *swap, int home, const char *name, struct fault *fault)
 {
     return retire_used_backup(swap, fault) &&

@@ -1,4 +1,4 @@
-/* One change of a node's files, over all folders and disks, that survives a kill at any point (invariants `whole` and `nothing-lost`).
+/* Carries out one change of a node's files, over all folders and disks, so that it survives a kill at any point (invariants `whole` and `nothing-lost`).
  *
  *     swap_create_folder() ...   the replacement is built in folders of its own     HOME/.stagger-restore lists these folders
  *     swap_add() ...             the steps that put it in place
@@ -66,9 +66,11 @@ struct swap {
 /* Creates a marked folder that is removed at the end of the change, and returns it open. Returns -1 with a fault. */
 int swap_create_folder(struct swap *swap, const char *path, const char *label, struct fault *fault);
 
+/* Appends a step to the change. Both paths are copied. */
 void swap_add(struct swap *swap, enum swap_kind kind, const char *from, const char *to);
 
-/* Adds a step for each entry of `listed`: from there to the folder `other`, or with `other` itself if it discards. */
+/* Adds a step of this kind for each entry of `listed`, to the same name in the folder `other`. For
+ * SWAP_DISCARD, `other` is the folder with the replacement. */
 MUST_CHECK bool swap_add_entries(struct swap *swap, enum swap_kind kind,
                                  const struct tree_part *listed, const char *other,
                                  struct fault *fault);
@@ -79,7 +81,8 @@ MUST_CHECK bool swap_commit(struct swap *swap, struct fault *fault);
 /* Removes what was built for a change that is not committed. Frees the steps. */
 void swap_cancel(struct swap *swap);
 
-/* Returns whether a change is unfinished. */
+/* Returns whether a change of the files in this home is unfinished, so that the node must not
+ * start. */
 bool swap_is_pending(const char *home);
 
 /* Returns whether swap_settle() has anything to do, even if that is only to tidy up. */

@@ -1,4 +1,4 @@
-/* The single steps of a change of the node's files, for swap.c. Each can be repeated after a kill. */
+/* Carries out the single steps of a change of the node's files, for swap.c. Each can be repeated after a kill. */
 #ifndef STAGGER_NODE_BACKUP_SWAP_STEP_H
 #define STAGGER_NODE_BACKUP_SWAP_STEP_H
 
@@ -22,7 +22,8 @@ bool swap_step_is_like(const struct swap_step *step, const struct swap_step *nex
 MUST_CHECK bool swap_steps_copy(const struct swap *swap, const struct swap_step *steps,
                                 size_t count, struct fault *fault);
 
-/* Does what is left of the step. */
+/* Carries out a step, or the rest of it after an interruption. A step that is done succeeds at
+ * once. */
 MUST_CHECK bool swap_step_do(const struct swap *swap, const struct swap_step *step,
                              struct fault *fault);
 

@@ -50,8 +50,9 @@ static void update_latest_backups(struct copies *copies, const char *name)
         copies->latest_good = name;
 }
 
-/* Leaves out what is not stagger's, which therefore does not count towards process.backups. */
-static void keep_removable(struct copies *copies)
+/* Drops from the list the copies that stagger has not made for this node, which do not count
+ * towards process.backups. Records the latest backups among the rest. */
+static void filter_own_copies(struct copies *copies)
 {
     const struct mark_owner owner = backup_owner(copies->backup, copies->path);
     size_t kept = 0;
@@ -59,7 +60,7 @@ static void keep_removable(struct copies *copies)
         if (!marked_is_removable(copies->folder, copies->names[i], &owner))
             continue;
         const char *name = memmove(copies->names[kept++], copies->names[i], BACKUP_NAME_MAX);
-        if (backup_is_ours(name))
+        if (backup_is_own_name(name))
             update_latest_backups(copies, name);
     }
     copies->count = kept;
@@ -76,13 +77,13 @@ static bool is_spared(const struct copies *copies, const char *name)
 static bool is_given_up(const struct copies *copies, const char *name)
 {
     struct mark mark;
-    return backup_is_replaced(name) && marked_read(copies->folder, name, &mark) &&
+    return backup_is_replaced_name(name) && marked_read(copies->folder, name, &mark) &&
            strcmp(mark.label, BACKUP_GIVEN_UP) == 0;
 }
 
 /* Chooses what makes room for a node whose disk is full: the data of a version that has failed, else the oldest backup, the last good one
  * last. Data that a person has replaced are never chosen, since they can be the only copy of the newest state. */
-static const char *choose_for_room(const struct copies *copies)
+static const char *choose_copy_to_remove(const struct copies *copies)
 {
     for (size_t i = 0; i < copies->count; i++)
         if (is_given_up(copies, copies->names[i]))
@@ -90,7 +91,7 @@ static const char *choose_for_room(const struct copies *copies)
     if (copies->backup->sacrifice == BACKUP_SACRIFICE_FAILED)
         return NULL;
     for (size_t i = 0; i < copies->count; i++)
-        if (backup_is_ours(copies->names[i]) && !is_spared(copies, copies->names[i]))
+        if (backup_is_own_name(copies->names[i]) && !is_spared(copies, copies->names[i]))
             return copies->names[i];
     if (copies->backup->sacrifice == BACKUP_SACRIFICE_OLDER)
         return NULL;
@@ -118,19 +119,19 @@ static bool tidy_folder(const struct backup *backup, const char *path, uint32_t 
     backup_remove_parts(backup, path, false);
     int OPENED folder = disk_folder(path, fault);
     struct copies copies = {.backup = backup, .path = path, .folder = folder};
-    bool good = folder >= 0 && backup_names_find(backup, path, backup_is_copy, &copies.names,
+    bool good = folder >= 0 && backup_names_find(backup, path, backup_is_copy_name, &copies.names,
                                                  &copies.count, fault);
     bool has_removed = false;
-    keep_removable(&copies);
+    filter_own_copies(&copies);
     for (size_t i = 0; i + count < copies.count; i++) {
         if (is_spared(&copies, copies.names[i]))
             continue;
         has_removed = true;
-        good = backup_drop(backup, path, copies.names[i], fault) && good;
+        good = backup_remove_copy(backup, path, copies.names[i], fault) && good;
     }
     const char *chosen =
-        !has_removed && is_disk_full_at(backup, path) ? choose_for_room(&copies) : NULL;
-    good = (!chosen || backup_drop(backup, path, chosen, fault)) && good;
+        !has_removed && is_disk_full_at(backup, path) ? choose_copy_to_remove(&copies) : NULL;
+    good = (!chosen || backup_remove_copy(backup, path, chosen, fault)) && good;
     free(copies.names);
     return good;
 }
@@ -160,6 +161,6 @@ bool backup_tidy(const struct backup *backup, uint32_t count, struct fault *faul
     bool good = backup_visit_places(backup, tidy_store, &(struct tidying){backup, count, fault});
     if (strcmp(above, backup->folder) != 0)
         good = tidy_folder(backup, above, count, fault) && good;
-    return backup_remove_aheads(backup, fault) &&
+    return backup_remove_early_copies(backup, fault) &&
            tidy_folder(backup, backup->folder, count, fault) && good;
 }

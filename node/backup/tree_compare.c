@@ -56,6 +56,8 @@ static bool walk_entry(struct walk *walk, int folder, const char *name, int dept
     return goes_on;
 }
 
+/* Calls the walk's visit() for each file and link below an open folder. Returns false if a visit
+ * has ended the walk. */
 static bool walk_folder(struct walk *walk, int folder, int depth)
 {
     DIR *LISTED list = disk_list(folder);
@@ -68,9 +70,10 @@ static bool walk_folder(struct walk *walk, int folder, int depth)
     return true;
 }
 
-/* Visits every file and link. Returns false if a visit has ended the walk. */
-static bool walk_tree(const struct tree_part *part, bool (*visit)(void *, const struct entry *),
-                      void *owner)
+/* Calls visit() for each file and symbolic link below the folder part->path, except for the names
+ * that `part` excludes. Stops and returns false as soon as visit() does. */
+static bool visit_files_recursively(const struct tree_part *part,
+                                    bool (*visit)(void *, const struct entry *), void *owner)
 {
     int OPENED top = disk_folder(part->path, NULL);
     struct walk walk = {.part = part, .visit = visit, .owner = owner, .top = top};
@@ -100,7 +103,7 @@ static bool add_to_fingerprint(void *owner, const struct entry *entry)
 uint64_t tree_fingerprint(const struct tree_part *part)
 {
     uint64_t sum = 0;
-    (void)walk_tree(part, add_to_fingerprint, &sum);
+    (void)visit_files_recursively(part, add_to_fingerprint, &sum);
     return sum;
 }
 
@@ -132,6 +135,7 @@ static bool is_same_in_other(void *owner, const struct entry *entry)
     return ours >= 0 && theirs >= 0 && have_same_bytes(ours, theirs);
 }
 
+/* Returns whether the open folder at `owner` has an entry with the same path. */
 static bool exists_in_other(void *owner, const struct entry *entry)
 {
     return faccessat(*(const int *)owner, entry->path, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
@@ -142,10 +146,12 @@ bool tree_equals(const struct tree_part *part, const char *other)
     const struct tree_part second = {other, part->without, part->only};
     int OPENED ours = disk_folder(part->path, NULL);
     int OPENED theirs = disk_folder(other, NULL);
-    return ours >= 0 && theirs >= 0 && walk_tree(&second, exists_in_other, &ours) &&
-           walk_tree(part, is_same_in_other, &theirs);
+    return ours >= 0 && theirs >= 0 && visit_files_recursively(&second, exists_in_other, &ours) &&
+           visit_files_recursively(part, is_same_in_other, &theirs);
 }
 
+/* Returns whether the entry is in a folder named "cache", or is the same in the open folder at
+ * `owner`. */
 static bool is_cached_or_same_in_other(void *owner, const struct entry *entry)
 {
     return strncmp(entry->path, "cache/", strlen("cache/")) == 0 ||
@@ -155,11 +161,12 @@ static bool is_cached_or_same_in_other(void *owner, const struct entry *entry)
 bool tree_is_contained(const struct tree_part *part, const char *other)
 {
     int OPENED theirs = disk_folder(other, NULL);
-    return theirs >= 0 && walk_tree(part, is_cached_or_same_in_other, &theirs);
+    return theirs >= 0 && visit_files_recursively(part, is_cached_or_same_in_other, &theirs);
 }
 
 /* --- room --- */
 
+/* Adds the file's disk usage to the total at `owner`, unless it has further hard links. */
 static bool add_freed_bytes(void *owner, const struct entry *entry)
 {
     if (entry->about.stx_nlink == 1)
@@ -170,7 +177,7 @@ static bool add_freed_bytes(void *owner, const struct entry *entry)
 uint64_t tree_freed_bytes(const struct tree_part *part)
 {
     uint64_t bytes = 0;
-    (void)walk_tree(part, add_freed_bytes, &bytes);
+    (void)visit_files_recursively(part, add_freed_bytes, &bytes);
     return bytes;
 }
 
@@ -212,7 +219,7 @@ bool tree_has_changed_since(const struct tree_part *part, struct timespec moment
 {
     int OPENED original = source ? disk_folder(source, NULL) : -1;
     struct change_search search = {moment, original};
-    return !walk_tree(part, is_unchanged, &search);
+    return !visit_files_recursively(part, is_unchanged, &search);
 }
 
 bool tree_entry_has_changed_since(const char *folder, const char *name, struct timespec moment,

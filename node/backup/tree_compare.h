@@ -16,21 +16,26 @@ struct tree_part {
  * missing. */
 uint64_t tree_fingerprint(const struct tree_part *part);
 
-/* Returns whether `other` holds the same files with the same bytes, and no others. */
+/* Returns whether the folder `other` holds the same files as `part`, with the same bytes, and no
+ * others. */
 bool tree_equals(const struct tree_part *part, const char *other);
 
-/* Returns whether `other` holds each of its files with the same bytes, except for those in a folder named "cache". */
+/* Returns whether the folder `other` holds each file of `part` with the same bytes, except for
+ * those in a folder named "cache". */
 bool tree_is_contained(const struct tree_part *part, const char *other);
 
-/* Returns how many bytes its removal would free. Files with further hard links free none. */
+/* Returns how many bytes removing the folder's files would free. Files with further hard links free
+ * none. */
 uint64_t tree_freed_bytes(const struct tree_part *part);
 
-/* Returns whether a file was written or created after that moment; renaming does not count. */
+/* Returns whether a file in the folder was written or created after that moment; renaming does not
+ * count. If `source` is not NULL, files that can be unfinished copies of those in that folder do
+ * not count either. */
 bool tree_has_changed_since(const struct tree_part *part, struct timespec moment,
                             const char *source);
 
-/* Returns the same for one entry of a folder. In both, if `source` is not NULL, files that can be unfinished copies of those in that folder
- * do not count either. */
+/* Returns whether the entry `name` of a folder, or a file below it, was written or created after
+ * that moment. `source` is as in tree_has_changed_since(). */
 bool tree_entry_has_changed_since(const char *folder, const char *name, struct timespec moment,
                                   const char *source);
 

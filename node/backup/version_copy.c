@@ -19,10 +19,10 @@
 #define COPY_OLD COPY ".old"
 #define FILES "folder"
 
-const char *const version_left_out[] = {ASKED_NAME, NULL};
+const char *const version_left_out[] = {UPGRADE_INFO_FILE, NULL};
 
-bool version_folder(const struct cosmovisor *tree, const char *version,
-                    char path[COSMOVISOR_PATH_MAX])
+bool version_find_folder(const struct cosmovisor *tree, const char *version,
+                         char path[COSMOVISOR_PATH_MAX])
 {
     char folder[COSMOVISOR_FOLDER_MAX];
     if (!cosmovisor_folder_as_named(tree, version, folder))
@@ -44,7 +44,7 @@ bool version_copy_find(const struct cosmovisor *tree, const char *version,
 bool version_is_patched(const struct cosmovisor *tree, const char *version)
 {
     char copy[COSMOVISOR_PATH_MAX], folder[COSMOVISOR_PATH_MAX];
-    return version_copy_find(tree, version, copy) && version_folder(tree, version, folder) &&
+    return version_copy_find(tree, version, copy) && version_find_folder(tree, version, folder) &&
            tree_fingerprint(&(struct tree_part){copy, version_left_out, NULL}) !=
                tree_fingerprint(&(struct tree_part){folder, version_left_out, NULL});
 }
@@ -86,7 +86,7 @@ static bool build_copy(const struct backup *backup, int store, const char *root,
 {
     char version[RUNTIME_TARGET_MAX], folder[COSMOVISOR_PATH_MAX];
     if (!cosmovisor_current(&backup->tree, version, fault) ||
-        !version_folder(&backup->tree, version, folder))
+        !version_find_folder(&backup->tree, version, folder))
         return false;
     const struct tree_part source = {folder, version_left_out, NULL};
     uint64_t before = tree_fingerprint(&source);

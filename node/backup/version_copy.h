@@ -1,4 +1,4 @@
-/* A copy of the folder of the version that runs, in cosmovisor's tree.
+/* Keeps a copy of the running version's folder, in cosmovisor's tree.
  *
  *     HOME/cosmovisor/.stagger-backups/running/.stagger     the version's name
  *                                             /folder/      its binary, libraries and whatever else is there
@@ -15,8 +15,8 @@
 extern const char *const version_left_out[];
 
 /* Writes the path of a version's folder. Returns false if the name cannot be a version. */
-bool version_folder(const struct cosmovisor *tree, const char *version,
-                    char path[COSMOVISOR_PATH_MAX]);
+bool version_find_folder(const struct cosmovisor *tree, const char *version,
+                         char path[COSMOVISOR_PATH_MAX]);
 
 /* Writes the path of the copy's files. Returns false unless there is a copy of this version. */
 bool version_copy_find(const struct cosmovisor *tree, const char *version,

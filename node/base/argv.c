@@ -19,7 +19,7 @@ void argv_add(struct argv *words, const char *format, ...)
     words->used += (size_t)size + 1;
 }
 
-void argv_begin(struct argv *words, const char *command, const char *part)
+void argv_add_own_command(struct argv *words, const char *command, const char *part)
 {
     argv_add(words, "/proc/self/exe");
     argv_add(words, "%s", command);

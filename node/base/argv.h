@@ -4,7 +4,7 @@
 
 #include <stddef.h>
 
-#define ARGV_MAX 24           /* with the NULL behind them */
+#define ARGV_MAX 24           /* including the final NULL */
 #define ARGV_ROOM (40 * 1000) /* a few commands with long paths */
 
 /* Begins as {.count = 0}. The list points into the struct, which must not be copied. */
@@ -17,8 +17,9 @@ struct argv {
 /* Appends one formatted word. The caller must know that it fits. */
 __attribute__((format(printf, 2, 3))) void argv_add(struct argv *words, const char *format, ...);
 
-/* Adds our own running binary, even if its file has been replaced since, and the two words of a command. */
-void argv_begin(struct argv *words, const char *command, const char *part);
+/* Starts the command line for one of stagger's own commands: adds the running binary, even if its
+ * file has been replaced since, then `command` and its subcommand `part`. */
+void argv_add_own_command(struct argv *words, const char *command, const char *part);
 
 /* Returns an array of `program` followed by `words`. The caller frees the array; the strings are borrowed. */
 char **argv_join(char *program, char *const *words);

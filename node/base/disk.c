@@ -106,7 +106,7 @@ bool disk_text(const char *path, char *text, size_t room)
     return size > 0;
 }
 
-void disk_line(const char *path, char *line, size_t room)
+void disk_read_first_line(const char *path, char *line, size_t room)
 {
     char error[INPUT_ERROR_MAX], *text;
     size_t size;

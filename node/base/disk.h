@@ -1,4 +1,4 @@
-/* Folders and small files: opened, listed and closed the same way everywhere.
+/* Opens, lists and closes folders and small files in the same way everywhere.
  *
  *     int OPENED fd = disk_folder(path, fault);      closed on every way out, unless it is -1
  *     DIR *LISTED list = opendir(path);              the same; NULL has no entries
@@ -21,16 +21,19 @@
 #include "proto/base/fault.h"
 
 #define OPENED __attribute__((cleanup(disk_close)))
+/* Closes *fd unless it is negative, and preserves errno. */
 void disk_close(const int *fd);
 #define LISTED __attribute__((cleanup(disk_list_close)))
 void disk_list_close(DIR *const *list);
 #define STREAMED __attribute__((cleanup(disk_stream_close)))
 void disk_stream_close(FILE *const *file);
 
-/* Lists an open folder from its beginning, even if it was read before; the descriptor remains the caller's. NULL with errno. */
+/* Opens a directory stream at the start of an open folder, even if it was read before. The caller
+ * keeps the descriptor. Returns NULL with errno. */
 DIR *disk_list(int folder);
 
-/* The next name but "." and "..". NULL with errno 0 at the end, and with another one when the rest cannot be read. */
+/* Returns the next entry's name, skipping "." and "..". Returns NULL with errno 0 at the end, and
+ * with a different errno if the rest cannot be read. */
 const char *disk_next(DIR *list);
 
 /* Returns the id of the mount that holds a path, or the folder itself if the path is ""; 0 if the kernel does not tell. No hard link or
@@ -42,12 +45,15 @@ bool disk_fault(const char *what, struct fault *fault);
 
 /* Opens a folder. Returns -1 with errno and a fault that names the path. */
 int disk_folder(const char *path, struct fault *fault);
+
+/* Opens a folder relative to the open folder `above`. Returns -1 with errno and a fault. */
 int disk_folder_at(int above, const char *path, struct fault *fault);
 
-/* Asks as access(2) does, but for the user that this thread acts as (rights.h). False with errno. */
+/* Returns whether the user that this thread acts as (rights.h) has this access to the path, like
+ * access(2). Sets errno if not. */
 bool disk_allows(const char *path, int mode);
 
-/* Whether both paths lead to one file or folder. */
+/* Returns whether both paths refer to the same file or folder. */
 bool disk_same(const char *one, const char *other);
 
 /* Reads the target of a symbolic link. Returns false with "" if the path is not a link, or the target does not fit. */
@@ -57,7 +63,7 @@ bool disk_link(int folder, const char *path, char *text, size_t room);
 bool disk_text(const char *path, char *text, size_t room);
 
 /* Reads the first line of a small file; "" if there is none. */
-void disk_line(const char *path, char *line, size_t room);
+void disk_read_first_line(const char *path, char *line, size_t room);
 
 /* Returns how many bytes of a disk stay free for the node, whatever stagger writes there. */
 uint64_t disk_spare_bytes(const struct statvfs *disk);

@@ -1,4 +1,4 @@
-/* Exit statuses, the same for all commands of node/; the agent answers with them as well (node/guide/COMMANDS.md).
+/* Defines the exit statuses that all commands of node/ share. The agent answers with them too (node/guide/COMMANDS.md).
  *
  *     0  done
  *     1  a usage, configuration or key error; nothing was sent

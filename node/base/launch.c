@@ -4,30 +4,31 @@
 
 #define BLANKS " \t"
 
+/* Returns where the second word of a blank-separated line begins. */
 static const char *next_word(const char *line)
 {
     line += strcspn(line, BLANKS);
     return line + strspn(line, BLANKS);
 }
 
-static bool is_word(const char *line, const char *word)
+static bool starts_with_word(const char *line, const char *word)
 {
     size_t length = strlen(word);
     return strcspn(line, BLANKS) == length && strncmp(line, word, length) == 0;
 }
 
-const char *launch_name(const char *path)
+const char *launch_base_name(const char *path)
 {
     const char *slash = strrchr(path, '/');
     return slash ? slash + 1 : path;
 }
 
-bool launch_is(const char *line, const char *const names[])
+bool launch_is_one_of(const char *line, const char *const names[])
 {
     size_t length = strcspn(line, BLANKS), at = length;
     while (at > 0 && line[at - 1] != '/')
         at--;
-    while (*names && !is_word(line + at, *names))
+    while (*names && !starts_with_word(line + at, *names))
         names++;
     return *names != NULL;
 }
@@ -35,18 +36,20 @@ bool launch_is(const char *line, const char *const names[])
 bool launch_is_shell(const char *line)
 {
     static const char *const shells[] = {"sh", "bash", "dash", "ash", "zsh", "ksh", NULL};
-    return launch_is(line, shells);
+    return launch_is_one_of(line, shells);
 }
 
 /* Returns whether `word` is the subcommand with which the line's program starts a node. Story and Omni use `run`. */
 static bool is_start_command(const char *line, const char *word)
 {
     static const char *const comet[] = {"cometbft", "tendermint", NULL};
-    return launch_is(line, comet) ? is_word(word, "node")
-                                  : is_word(word, "start") || is_word(word, "run");
+    return launch_is_one_of(line, comet)
+               ? starts_with_word(word, "node")
+               : starts_with_word(word, "start") || starts_with_word(word, "run");
 }
 
-/* The command is the first word but for options: behind shells, `env` and their like the node is a process of its own. */
+/* The subcommand is the first word that is not an option. Shells, `env` and similar wrappers do not
+ * count, since their node is a separate process. */
 bool launch_starts_node(const char *line)
 {
     line += strspn(line, BLANKS);
@@ -60,10 +63,10 @@ bool launch_starts_node(const char *line)
     return is_start_command(line, rest);
 }
 
-/* Some start nodes only for others. */
+/* Some programs with a `start` subcommand only start a node as a different process. */
 bool launch_is_node(const char *line)
 {
     static const char *const starters[] = {"scaller",   "cosmovisor", "docker", "podman",
                                            "systemctl", "service",    NULL};
-    return launch_starts_node(line) && !launch_is(line + strspn(line, BLANKS), starters);
+    return launch_starts_node(line) && !launch_is_one_of(line + strspn(line, BLANKS), starters);
 }

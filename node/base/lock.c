@@ -21,24 +21,26 @@
 #define TRIES 5 /* of a file that its last holder removes while we open it */
 #define STATUS_MAX 8192
 
-/* --- who holds it --- */
+/* --- finding a lock's holder --- */
 
-/* The later one counts more. */
-enum standing { NOT_SEEN, STRANGER, UNKNOWN, INSIDER };
+/* How far a lock's holder is trusted. A later value outranks an earlier one. */
+enum holder_trust { NOT_SEEN, STRANGER, UNKNOWN, INSIDER };
 
 struct holder {
-    enum standing standing;
+    enum holder_trust standing;
     pid_t pid;
 };
 
-struct question {
+struct holder_query {
     struct stat about;
     uid_t friend;
     bool alone;
 };
 
-/* Returns whether a line of /proc/PID/status has this number among its first `count`. */
-static bool has_number(const char *status, const char *label, unsigned long number, size_t count)
+/* Returns whether the line `label` of a /proc/PID/status text has `number` among its first `count`
+ * values. */
+static bool status_line_has_number(const char *status, const char *label, unsigned long number,
+                                   size_t count)
 {
     const char *at = strstr(status, label);
     at = at ? at + strlen(label) : "";
@@ -50,20 +52,22 @@ static bool has_number(const char *status, const char *label, unsigned long numb
 
 /* Returns whether the process with this /proc/PID/status could change the locked file. The real user counts: a stranger can run a setuid
  * program. */
-static bool is_insider(const char *status, const struct question *question)
+static bool is_insider(const char *status, const struct holder_query *question)
 {
     const struct stat *about = &question->about;
     const uid_t users[] = {0, geteuid(), about->st_uid, question->friend};
     for (size_t i = 0; i < sizeof users / sizeof *users; i++)
-        if (has_number(status, "\nUid:", users[i], 1))
+        if (status_line_has_number(status, "\nUid:", users[i], 1))
             return true;
     return (about->st_mode & S_IWOTH) ||
            ((about->st_mode & S_IWGRP) &&
-            (has_number(status, "\nGid:", about->st_gid, 1) ||
-             has_number(status, "\nGroups:", about->st_gid, SIZE_MAX)));
+            (status_line_has_number(status, "\nGid:", about->st_gid, 1) ||
+             status_line_has_number(status, "\nGroups:", about->st_gid, SIZE_MAX)));
 }
 
-/* The kernel names the process that took the lock. A stranger can let that one end, and its number can be another's by now. */
+/* Returns true if the process certainly does not have the locked file open. The kernel lists the
+ * process that took the lock, but a stranger can let that one exit, and its pid can have been
+ * reused. */
 static bool is_known_not_to_hold(pid_t pid, const struct stat *about)
 {
     char path[64];
@@ -78,7 +82,9 @@ static bool is_known_not_to_hold(pid_t pid, const struct stat *about)
     return list != NULL;
 }
 
-static enum standing judge_process(pid_t pid, const struct question *question)
+/* Returns whether the process that holds a lock could change the locked file (INSIDER), could not
+ * (STRANGER), or cannot be examined (UNKNOWN). */
+static enum holder_trust classify_lock_holder(pid_t pid, const struct holder_query *question)
 {
     char path[64], status[STATUS_MAX];
     snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
@@ -90,14 +96,15 @@ static enum standing judge_process(pid_t pid, const struct question *question)
                                                                                         : STRANGER;
 }
 
-/* btrfs and overlays show another device to stat() than to the kernel; both have no major number then. */
+/* Returns whether a device from stat() matches the numbers in /proc/locks. On btrfs and overlays
+ * the two differ, and both have the major number 0. */
 static bool is_same_device(dev_t device, unsigned major_number, unsigned minor_number)
 {
     return major(device) == major_number && (major_number == 0 || minor(device) == minor_number);
 }
 
-/* Returns the holder who counts most. */
-static struct holder find_holder(const struct question *question)
+/* Searches /proc/locks for locks on a file, and returns their most trusted holder. */
+static struct holder find_holder(const struct holder_query *question)
 {
     char line[200], family[8], kind[8];
     FILE *STREAMED locks = fopen("/proc/locks", "re");
@@ -116,8 +123,9 @@ static struct holder find_holder(const struct question *question)
         if (question->alone && !is_exclusive)
             continue;
         /* Of the others, an exclusive one needs the right to write. */
-        enum standing standing =
-            is_exclusive && strcmp(family, "FLOCK") != 0 ? INSIDER : judge_process(pid, question);
+        enum holder_trust standing = is_exclusive && strcmp(family, "FLOCK") != 0
+                                         ? INSIDER
+                                         : classify_lock_holder(pid, question);
         if (pid < 0 && !is_exclusive)
             standing = STRANGER; /* no program that we wait for takes such a lock */
         if (standing > found.standing)
@@ -129,7 +137,7 @@ static struct holder find_holder(const struct question *question)
 /* Returns the most trusted holder of a lock on an open file. With an access list, anyone might be allowed to write. */
 static struct holder find_holder_of(int fd, uid_t friend, bool alone)
 {
-    struct question question = {.friend = friend, .alone = alone};
+    struct holder_query question = {.friend = friend, .alone = alone};
     if (fstat(fd, &question.about) != 0)
         return (struct holder){NOT_SEEN, 0};
     if ((question.about.st_mode & S_IWGRP) && fgetxattr(fd, "system.posix_acl_access", NULL, 0) > 0)
@@ -139,7 +147,8 @@ static struct holder find_holder_of(int fd, uid_t friend, bool alone)
 
 pid_t lock_find_holder(const struct stat *about, bool alone)
 {
-    const struct holder found = find_holder(&(struct question){.about = *about, .alone = alone});
+    const struct holder found =
+        find_holder(&(struct holder_query){.about = *about, .alone = alone});
     return found.standing > STRANGER ? found.pid : 0;
 }
 
@@ -165,9 +174,10 @@ bool lock_is_held(int fd)
            find_holder_of(fd, 0, false).standing != STRANGER;
 }
 
-/* --- a folder's --- */
+/* --- locking a folder --- */
 
-/* Returns -1 if we cannot have one, or if a stranger could open the one that is there. */
+/* Opens or creates the folder's lock file. Returns -1 if that fails, or if a stranger could open
+ * the existing one. */
 static int open_lock_file(int folder)
 {
     const int flags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
@@ -186,6 +196,8 @@ static int open_lock_file(int folder)
     return -1;
 }
 
+/* Returns whether our open lock file is still the one in the folder, and has not been removed or
+ * replaced. */
 static bool is_file_in_place(const struct folder_lock *lock)
 {
     struct stat ours, there;
@@ -194,7 +206,8 @@ static bool is_file_in_place(const struct folder_lock *lock)
            ours.st_ino == there.st_ino;
 }
 
-/* Returns false if another has it. Otherwise lock->file is locked, or -1. */
+/* Locks the folder's lock file without waiting. Returns false if a different process holds it.
+ * Otherwise lock->file is locked, or is -1 if we cannot have a lock file. */
 static bool take_lock_file(struct folder_lock *lock, int kind)
 {
     for (int i = 0; i < TRIES; i++) {
@@ -236,7 +249,7 @@ bool lock_take_folder(struct folder_lock *lock, const char *path, int kind, uid_
     return false;
 }
 
-/* Only the last holder can make its lock exclusive. */
+/* The last holder removes the lock file. Only that one can make its lock exclusive. */
 void lock_release_folder(struct folder_lock *lock)
 {
     if (lock->file >= 0 && !is_flock_refused(lock->file, LOCK_EX) && is_file_in_place(lock))

@@ -1,4 +1,4 @@
-/* Locks that no stranger can use to keep us waiting.
+/* Provides file locks with which an untrusted user (a "stranger") cannot keep us waiting.
  *
  * Whoever can read a file or a folder can lock it. So a lock counts only if its holder could have changed what it guards: root, our own
  * user, the owner, and those who can write to it. /proc/locks tells who holds it, but not across containers or with a hidden /proc. A folder
@@ -22,8 +22,10 @@ struct folder_lock {
 
 #define FOLDER_LOCK_NONE ((struct folder_lock){-1, -1})
 
-/* Takes the lock, or changes its kind (LOCK_SH, LOCK_EX), without waiting. A folder that cannot be read is nobody's. `friend` is one more
- * user whose lock counts; 0 for none. Returns false if another has it: then ours has ended, and *holder is that process, or 0. */
+/* Locks the folder at `path`, or changes the lock's kind (LOCK_SH, LOCK_EX), without waiting. A
+ * folder that cannot be read counts as unlocked. `friend` is one more user whose lock counts; 0 for
+ * none. Returns false if a different process has the lock: ours is then released, and *holder is
+ * that process, or 0. */
 bool lock_take_folder(struct folder_lock *lock, const char *path, int kind, uid_t friend,
                       pid_t *holder);
 
@@ -32,8 +34,8 @@ void lock_release_folder(struct folder_lock *lock);
 /* Returns whether a process that is not known to be a stranger holds a lock of any kind on this open file or folder. */
 bool lock_is_held(int fd);
 
-/* Returns a process that holds a lock on this file and is not known to be a stranger; 0 if none is seen, -1 if it has no number.
- * `alone`: only an exclusive lock counts. */
+/* Returns the pid of a process that holds a lock on this file and is not known to be a stranger; 0
+ * if none is seen, -1 if it has no pid. With `alone`, only an exclusive lock counts. */
 pid_t lock_find_holder(const struct stat *about, bool alone);
 
 #endif

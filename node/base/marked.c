@@ -55,7 +55,8 @@ bool marked_write(int folder, const char *label, const char *data, struct fault 
            fault_within(fault, MARK_NAME);
 }
 
-/* Makes a folder for the present user, even where only root can make names. */
+/* Creates a folder that belongs to the present user, even in a parent to which only root can
+ * write. */
 static bool make_folder(int above, const char *name)
 {
     const struct rights_owner user = rights_find_present();
@@ -65,6 +66,8 @@ static bool make_folder(int above, const char *name)
             fchownat(above, name, user.uid, user.gid, AT_SYMLINK_NOFOLLOW) == 0);
 }
 
+/* Calls unlinkat() as the user who can change the folder `above`. A missing entry counts as
+ * removed. */
 static bool remove_name(int above, const char *name, int flags)
 {
     RIGHTS_OF(rights_find_namer(above));
@@ -123,7 +126,8 @@ bool marked_is_removable(int above, const char *name, const struct mark_owner *o
 
 static bool remove_entry(int above, const char *name, int depth, struct fault *fault);
 
-/* Goes on after an entry that cannot be removed, since the others take room too. The mark stays unless all others have gone. */
+/* Removes all entries of an open folder. It continues after one that cannot be removed, since the
+ * others take room too. The mark stays unless all others are removed. */
 static bool remove_contents(int folder, int depth, struct fault *fault)
 {
     DIR *LISTED list = disk_list(folder);
@@ -136,7 +140,8 @@ static bool remove_contents(int folder, int depth, struct fault *fault)
     return good && remove_entry(folder, MARK_NAME, depth, fault);
 }
 
-/* Asks rmdir() first, which answers EBUSY for a mount point on every kernel, even for a second mount of the same file system. */
+/* Removes a folder recursively, unless it is a mount point. It tries rmdir() first, which answers
+ * EBUSY for a mount point on every kernel, even for a second mount of the same file system. */
 static bool remove_folder(int above, const char *name, int depth, struct fault *fault)
 {
     struct stat outer, inner;
@@ -156,6 +161,7 @@ static bool remove_folder(int above, const char *name, int depth, struct fault *
             fault_set(fault, "cannot be removed: %s", strerror(errno)));
 }
 
+/* Removes a file, a link or a whole folder. */
 static bool remove_entry(int above, const char *name, int depth, struct fault *fault)
 {
     if (remove_name(above, name, 0))

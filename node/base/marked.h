@@ -1,4 +1,5 @@
-/* Folders that stagger has made for a node, and the one function that removes folders (invariant `nothing-lost`).
+/* Marks the folders that stagger creates for a node, and has the only function that removes
+ * folders (invariant `nothing-lost`).
  *
  *     data-backup-2026-12-18T150402Z/.stagger      genesis                 a label, such as the version of a backup
  *                                                  /var/lib/dcl/data       the data folder of the node that it was made for
@@ -40,7 +41,7 @@ bool marked_read(int above, const char *name, struct mark *mark);
 /* Returns whether the folder `name` has this node's mark. */
 bool marked_is_ours(int above, const char *name, const struct mark_owner *owner);
 
-/* Marks an open folder. */
+/* Writes the mark file, with a label and the node's data folder, into an open folder. */
 MUST_CHECK bool marked_write(int folder, const char *label, const char *data, struct fault *fault);
 
 /* Creates a marked folder for the owner of `data` and returns it open. Returns -1 with a fault if that fails or the name is taken. */
@@ -55,7 +56,7 @@ bool marked_is_removable(int above, const char *name, const struct mark_owner *o
 MUST_CHECK bool marked_remove(int above, const char *name, const char *within,
                               const struct mark_owner *owner, struct fault *fault);
 
-/* Gives a folder a different name in the same place. False with errno. */
+/* Renames a folder within the open folder `above`. Returns false with errno. */
 MUST_CHECK bool marked_rename(int above, const char *name, const char *new_name);
 
 #endif

@@ -29,7 +29,8 @@ struct kept_file {
 static struct kept_file kept_files[KEPT_MAX];
 static size_t kept_count;
 
-static struct kept_file *find_kept(const char *path)
+/* Returns the record of the file that named_keep_file() has opened at this path, or NULL. */
+static struct kept_file *find_kept_file(const char *path)
 {
     for (size_t i = 0; path && i < kept_count; i++)
         if (strcmp(kept_files[i].path, path) == 0)
@@ -39,7 +40,7 @@ static struct kept_file *find_kept(const char *path)
 
 void named_keep_file(const char *path)
 {
-    if (!path || !rights_can_be_root() || find_kept(path))
+    if (!path || !rights_can_be_root() || find_kept_file(path))
         return;
     RIGHTS_FOR(path);
     int fd = open(path, READ_FLAGS);
@@ -50,7 +51,7 @@ void named_keep_file(const char *path)
 
 int named_open_file(const char *path)
 {
-    const struct kept_file *kept = find_kept(path);
+    const struct kept_file *kept = find_kept_file(path);
     if (!kept)
         return open(path, READ_FLAGS);
     (void)lseek(kept->fd, 0, SEEK_SET);
@@ -59,7 +60,7 @@ int named_open_file(const char *path)
 
 const char *named_find_readable(const char *path)
 {
-    struct kept_file *kept = find_kept(path);
+    struct kept_file *kept = find_kept_file(path);
     if (!kept || disk_allows(path, R_OK))
         return path;
     if (*kept->copy)

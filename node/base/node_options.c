@@ -23,7 +23,8 @@
 #define VARIABLE_MAX 200
 #define UNSIGNED_MAX 10000
 
-/* Who asks names the key alone. The table is part of flags and variables; Sei and others of Tendermint 0.35 have their own. */
+/* The options that can come from flags and variables. Callers pass `key`; flags and variables use
+ * `whole`, which includes the TOML table. Sei and other chains on Tendermint 0.35 use `other`. */
 static const struct {
     const char *key, *whole, *other;
     bool passes; /* it holds for a node that runs, and not for its next start */
@@ -39,7 +40,7 @@ static const struct {
 };
 #define NAMES (sizeof names / sizeof *names)
 
-/* "": it was not told by flag, variable or open file */
+/* "": no flag, variable or open file gives it */
 typedef char values[NAMES][NODE_CONFIG_VALUE_MAX];
 
 static struct {
@@ -51,20 +52,20 @@ static struct {
 
 static char start_program[VARIABLE_MAX / 2], start_unit[VARIABLE_MAX];
 static char *const *start_args;
-static said_reader *unit_reader;
+static node_options_unit_reader *unit_reader;
 
-void said_start(const char *program, char *const *args)
+void node_options_set_command(const char *program, char *const *args)
 {
     snprintf(start_program, sizeof start_program, "%s", program ? program : "");
     start_args = args;
 }
 
-void said_unit(const char *unit)
+void node_options_set_unit(const char *unit)
 {
     snprintf(start_unit, sizeof start_unit, "%s", unit);
 }
 
-void said_units_by(said_reader *reader)
+void node_options_set_unit_reader(node_options_unit_reader *reader)
 {
     unit_reader = reader;
 }
@@ -85,7 +86,8 @@ static const char *skip_key(const char *text, const char *key)
     return text;
 }
 
-static const char *flag_value(char *const *args, const char *key)
+/* Returns the value of the last --KEY=VALUE or --KEY VALUE in `args`, or NULL. */
+static const char *find_flag_value(char *const *args, const char *key)
 {
     const char *found = NULL;
     for (; args && *args; args++) {
@@ -96,7 +98,9 @@ static const char *flag_value(char *const *args, const char *key)
     return found;
 }
 
-static const char *variable_value(const char *program, char *const *environment, const char *key)
+/* Returns the value of the variable PROGRAM_KEY, or NULL if it is unset or empty. */
+static const char *find_variable_value(const char *program, char *const *environment,
+                                       const char *key)
 {
     char name[VARIABLE_MAX];
     snprintf(name, sizeof name, "%s_%s", program, key);
@@ -108,25 +112,26 @@ static const char *variable_value(const char *program, char *const *environment,
     return NULL;
 }
 
-bool said_by_words(const char *program, char *const *args, char *const *environment,
-                   const char *key, char value[NODE_CONFIG_VALUE_MAX])
+bool node_options_find_in_command(const char *program, char *const *args, char *const *environment,
+                                  const char *key, char value[NODE_CONFIG_VALUE_MAX])
 {
-    const char *found = flag_value(args, key);
+    const char *found = find_flag_value(args, key);
     if (!found && program && *program)
-        found = variable_value(program, environment ? environment : environ, key);
+        found = find_variable_value(program, environment ? environment : environ, key);
     if (found)
         snprintf(value, NODE_CONFIG_VALUE_MAX, "%s", found);
     return found && *value;
 }
 
-/* --- what runs --- */
+/* --- the running node --- */
 
 struct words {
     char text[WORDS_ROOM + 1];
     char *list[WORDS_MAX + 1];
 };
 
-/* A file of /proc whose parts end with zero bytes. */
+/* Splits /proc/PID/FILE at its zero bytes into `words`. Returns false if it is empty or
+ * unreadable. */
 static bool read_proc_words(const char *pid, const char *file, struct words *words)
 {
     char path[PATH_MAX];
@@ -141,7 +146,7 @@ static bool read_proc_words(const char *pid, const char *file, struct words *wor
     return count > 0;
 }
 
-static bool is_node(const struct words *args)
+static bool is_node_command(const struct words *args)
 {
     char line[1024] = "";
     size_t used = 0;
@@ -157,7 +162,7 @@ static bool is_within(const char *path, const char *folder)
 }
 
 /* Notes the folder of the databases or the WAL, if this open file of a process shows it. */
-static void note_open_file(const char *path, struct said_files *files)
+static void note_open_file(const char *path, struct node_open_files *files)
 {
     static const char lock[] = "/blockstore.db/LOCK";
     const char *store = strstr(path, "/blockstore.db"), *slash = strrchr(path, '/');
@@ -165,13 +170,14 @@ static void note_open_file(const char *path, struct said_files *files)
         snprintf(files->databases, sizeof files->databases, "%.*s", (int)(store - path), path);
     else if (slash && strcmp(slash, "/wal") == 0)
         snprintf(files->wal, sizeof files->wal, "%s", path);
-    files->works = files->works || (store && strcmp(store, lock) == 0);
+    files->locks_databases = files->locks_databases || (store && strcmp(store, lock) == 0);
 }
 
-bool said_files(const char *process, const char *home, struct said_files *files)
+bool node_options_read_open_files(const char *process, const char *home,
+                                  struct node_open_files *files)
 {
     char path[PATH_MAX], data[PATH_MAX] = "", file[PATH_MAX];
-    *files = (struct said_files){.is_of = false};
+    *files = (struct node_open_files){.is_of_home = false};
     snprintf(path, sizeof path, "%.2000s/data", home);
     if (*home && !realpath(path, data))
         *data = '\0';
@@ -179,18 +185,19 @@ bool said_files(const char *process, const char *home, struct said_files *files)
     DIR *LISTED list = opendir(path);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         (void)disk_link(dirfd(list), name, file, sizeof file);
-        files->is_of = files->is_of || is_within(file, home) || is_within(file, data);
+        files->is_of_home = files->is_of_home || is_within(file, home) || is_within(file, data);
         note_open_file(file, files);
     }
-    return files->works;
+    return files->locks_databases;
 }
 
-/* Whether it was told this home; a relative path begins where it was started. */
-static bool is_told_home(const char *process, const char *program, const struct words *args,
-                         const struct words *environment, const char *home)
+/* Returns whether the process's --home flag or variable specifies this home. A relative path starts
+ * at its working directory. */
+static bool is_started_with_home(const char *process, const char *program, const struct words *args,
+                                 const struct words *environment, const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX], path[2 * PATH_MAX], real[PATH_MAX];
-    if (!said_by_words(program, args->list, environment->list, "home", value))
+    if (!node_options_find_in_command(program, args->list, environment->list, "home", value))
         return false;
     snprintf(path, sizeof path, "%s%s%s", *value == '/' ? "" : process,
              *value == '/' ? "" : "/cwd/", value);
@@ -202,15 +209,15 @@ static void read_process_options(const char *pid, const char *home, struct words
                                  struct words *more)
 {
     char process[64];
-    struct said_files files;
+    struct node_open_files files;
     snprintf(process, sizeof process, "/proc/%.20s", pid);
     if (!read_proc_words(pid, "cmdline", args) ||
-        (!said_files(process, home, &files) && !is_node(args)))
+        (!node_options_read_open_files(process, home, &files) && !is_node_command(args)))
         return;
-    const char *program = launch_name(args->list[0]);
+    const char *program = launch_base_name(args->list[0]);
     more->list[0] = NULL;
     (void)read_proc_words(pid, "environ", more);
-    if (!files.is_of && !is_told_home(process, program, args, more, home))
+    if (!files.is_of_home && !is_started_with_home(process, program, args, more, home))
         return;
     for (size_t i = 0; i < NAMES; i++) {
         const char *open = "";
@@ -220,14 +227,17 @@ static void read_process_options(const char *pid, const char *home, struct words
             open = files.wal;
         snprintf(running.value[i], sizeof running.value[i], "%s", open);
         if (!*open)
-            (void)said_by_words(program, args->list, more->list, names[i].whole, running.value[i]);
+            (void)node_options_find_in_command(program, args->list, more->list, names[i].whole,
+                                               running.value[i]);
     }
 }
 
+/* Caches the options in the command and environment of the node's systemd unit. */
 static void on_unit_read(const char *program, char *const *args, char *const *environment)
 {
     for (size_t i = 0; i < NAMES; i++)
-        if (!said_by_words(program, args, environment, names[i].whole, running.written[i]))
+        if (!node_options_find_in_command(program, args, environment, names[i].whole,
+                                          running.written[i]))
             running.written[i][0] = '\0';
 }
 
@@ -283,25 +293,27 @@ static bool find_cached_option(const char *home, size_t index, bool written,
     return known;
 }
 
-/* --- all of them --- */
+/* --- all sources together --- */
 
-bool said_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
+bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
 {
     size_t i = 0;
     while (i < NAMES && strcmp(names[i].key, key) != 0)
         i++;
-    if (i < NAMES && (find_cached_option(home, i, false, value) ||
-                      said_by_words(start_program, start_args, NULL, names[i].whole, value) ||
-                      find_cached_option(home, i, true, value)))
+    if (i < NAMES &&
+        (find_cached_option(home, i, false, value) ||
+         node_options_find_in_command(start_program, start_args, NULL, names[i].whole, value) ||
+         find_cached_option(home, i, true, value)))
         return true;
     return node_config_value(home, key, value) ||
            (i < NAMES && names[i].other && node_config_value(home, names[i].other, value));
 }
 
-uint32_t said_unsigned_blocks(const char *home)
+uint32_t node_options_read_double_sign_check(const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX];
     uint64_t blocks;
-    bool known = said_value(home, "double_sign_check_height", value) && input_whole(value, &blocks);
+    bool known = node_options_find_value(home, "double_sign_check_height", value) &&
+                 input_whole(value, &blocks);
     return known && blocks <= UNSIGNED_MAX ? (uint32_t)blocks : 0;
 }

@@ -2,9 +2,10 @@
  *
  *     seid start --db-dir /fast            SEID_DB_DIR=/fast            db-dir = "/fast"
  *
- * Hyphens and underscores mean the same. What a running node was told tells more than what is written for the next one, and where
- * its databases are open tells more than both: it is remembered while the node is down, as when a backup is made. Flags and
- * variables of one that has not run are those of process.args, or of its unit.
+ * Hyphens and underscores mean the same. The options of a running node override
+ * those configured for its next start, and the place of its open databases overrides both. They are
+ * remembered while the node is down, as during a backup. If it has not run, its flags and variables
+ * are those of process.args, or of its unit.
  */
 #ifndef STAGGER_NODE_BASE_NODE_OPTIONS_H
 #define STAGGER_NODE_BASE_NODE_OPTIONS_H
@@ -14,36 +15,45 @@
 
 #include "proto/base/node_config.h"
 
-/* How this process would start its node: the binary's name and its arguments, which end with NULL, or NULL; the arguments
- * are kept, not copied. Its environment would be ours. */
-void said_start(const char *program, char *const *args);
+/* Records how this process would start its node: the binary's name, and its NULL-terminated
+ * arguments or NULL. The arguments are borrowed. The node would get our environment. */
+void node_options_set_command(const char *program, char *const *args);
 
-/* Or which unit starts it: "" for none. What that says is for the reader, which hands it to `take` and may free it then. */
-typedef void said_take(const char *program, char *const *args, char *const *environment);
-typedef void said_reader(const char *unit, said_take *take);
-void said_unit(const char *unit);
-void said_units_by(said_reader *reader);
+/* A unit reader finds the command with which a systemd unit starts its node, and passes it to
+ * `take`. It can free the command afterwards. */
+typedef void node_options_command_fn(const char *program, char *const *args,
+                                     char *const *environment);
+typedef void node_options_unit_reader(const char *unit, node_options_command_fn *take);
+
+/* Records which systemd unit starts the node; "" for none. */
+void node_options_set_unit(const char *unit);
+
+/* Registers the function that reads the node's command from its systemd unit. */
+void node_options_set_unit_reader(node_options_unit_reader *reader);
 
 /* Finds an option such as "halt-height" in the flags or the variables. `environment` NULL means our own. */
-bool said_by_words(const char *program, char *const *args, char *const *environment,
-                   const char *key, char value[NODE_CONFIG_VALUE_MAX]);
+bool node_options_find_in_command(const char *program, char *const *args, char *const *environment,
+                                  const char *key, char value[NODE_CONFIG_VALUE_MAX]);
 
-/* What a process holds open, by its folder in /proc. */
-struct said_files {
+/* The files of a node that a process has open. */
+struct node_open_files {
     char databases[NODE_CONFIG_VALUE_MAX]; /* the folder of blockstore.db; "" */
     char wal[NODE_CONFIG_VALUE_MAX];       /* "" */
-    bool works;                            /* with them: whoever copies them does not lock them */
-    bool is_of;                            /* a file of this home, or of what its data lead to */
+    bool locks_databases; /* a node does; a program that only copies them does not */
+    bool is_of_home;      /* one of them is in this home, or where its data/ points */
 };
 
-/* home may be "". Returns `works`: false for another user's process, whose files only root may see. */
-bool said_files(const char *process, const char *home, struct said_files *files);
+/* Fills in which of a node's files the process with this /proc folder has open. `home` can be "".
+ * Returns whether it has locked a node's databases; false for a different user's process, whose
+ * files only root can see. */
+bool node_options_read_open_files(const char *process, const char *home,
+                                  struct node_open_files *files);
 
 /* Finds an option of the node with this home, like node_config_value(), but in its flags and variables too. */
-bool said_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX]);
+bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX]);
 
-/* double_sign_check_height: a node ends itself at its start if one of so many latest blocks holds its signature. 0: it checks
- * none, or more than anyone waits for. */
-uint32_t said_unsigned_blocks(const char *home);
+/* Returns the node's double_sign_check_height: it exits at its start if one of that many latest
+ * blocks has its signature. Returns 0 if it checks none, or more than anyone would wait for. */
+uint32_t node_options_read_double_sign_check(const char *home);
 
 #endif

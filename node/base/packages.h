@@ -1,4 +1,5 @@
-/* Whether a package manager is at work on this host. Between a kernel's files and its initrd a reboot may leave a host that does
+/* Detects whether a package manager is running on this host. A reboot between the installation of
+ * a kernel and of its initrd can leave a host that does
  * not start again.
  *
  * dpkg (with apt and unattended-upgrades), rpm (with dnf) and rpm-ostree lock a file for as long. /proc/locks shows the locks to
@@ -9,10 +10,11 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* The file that is locked; NULL: none. $STAGGER_PACKAGES_LOCK is looked at in place of the usual ones, for tests. */
+/* Returns the path of a package manager's lock file that is held now, or NULL. For tests,
+ * $STAGGER_PACKAGES_LOCK replaces the usual paths. */
 const char *packages_locked(void);
 
-/* Whether a process of this group has locked it. */
+/* Returns whether a process of this process group holds a package manager's lock. */
 bool packages_locked_by(pid_t group);
 
 #endif

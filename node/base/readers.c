@@ -15,7 +15,8 @@
 #define LIST "system.posix_acl_access"
 #define ENTRIES_MAX 64 /* a longer list is not one of a few */
 
-/* What the mask lets through of the rights of all who are neither owner nor others. */
+/* Returns the mask of an access list, which limits the rights of named users and groups; all bits
+ * if it has none. */
 static unsigned find_acl_mask(const struct posix_acl_xattr_entry *entries, size_t count)
 {
     for (size_t i = 0; i < count; i++)
@@ -24,6 +25,8 @@ static unsigned find_acl_mask(const struct posix_acl_xattr_entry *entries, size_
     return ~0u;
 }
 
+/* Returns whether an entry of an access list gives rights only to the owner, root or our own
+ * user. */
 static bool is_entry_private(const struct posix_acl_xattr_entry *entry, unsigned mask)
 {
     unsigned tag = le16toh(entry->e_tag), user = le32toh(entry->e_id);

@@ -1,4 +1,4 @@
-/* Who can look into a file or folder beside its owner and root.
+/* Checks who can read a file or folder, other than its owner and root.
  *
  *     0600, 0400     nobody
  *     0440 + ACL     what systemd does with LoadCredential=: root owns it, and the service's user is named in an access
@@ -14,7 +14,8 @@
 
 enum readers_of { READERS_OF_FOLDER, READERS_OF_FILE, READERS_OF_PIPE /* or a file */ };
 
-/* Whether nobody but its owner, root and our own user has any right to what `fd` is open on, and it is what it should be. */
+/* Checks that the open file `fd` is of the expected type, and that only its owner, root and our own
+ * user have any right to it. Fills in `about`. */
 MUST_CHECK bool readers_check(int fd, enum readers_of what, struct stat *about,
                               struct fault *fault);
 

@@ -50,7 +50,7 @@ void reason_follow(char *reason, size_t room, const char *coloured)
         (void)text_shown(line, reason, room);
 }
 
-void failure_follow(struct failure_line *found, const char *coloured)
+void failure_update_from_line(struct failure_line *found, const char *coloured)
 {
     static const struct {
         const char *words;

@@ -1,4 +1,4 @@
-/* Which of a program's lines says best why it ended. That is its last one, unless the program is written in Go:
+/* Picks the line of a program's output that best explains its exit. That is its last one, unless the program is written in Go:
  *
  *     panic: cannot open the state: no such file       <-- this one
  *
@@ -15,13 +15,16 @@
 
 #include <stddef.h>
 
-/* For each line that is not empty, in order; `reason` is "" before. What is kept is harmless (proto/base/shown.h). */
+/* Replaces `reason` with this line of output, unless the present one explains the exit better. Call
+ * it for each non-empty line in order, starting with "". The stored text is safe to print
+ * (proto/base/shown.h). */
 void reason_follow(char *reason, size_t room, const char *line);
 
-/* The same for all lines of a text, which is changed. */
+/* Writes the line of a program's output `text` that best explains its exit to `reason`. Modifies
+ * `text`. */
 void reason_find(char *reason, size_t room, char *text);
 
-/* --- failures that no restart mends, in the order of how much they explain --- */
+/* --- failures that no restart fixes, in the order of how much they explain --- */
 
 enum failure_kind {
     FAILURE_NONE,
@@ -38,7 +41,8 @@ struct failure_line {
     char text[FAILURE_TEXT_MAX]; /* the part of the line that says so, harmless */
 };
 
-/* Takes each line of a node's output in order, and keeps the first one that explains most. `found` is all zero before. */
-void failure_follow(struct failure_line *found, const char *line);
+/* Checks one line of a node's output for a known fatal failure, and stores it in `found` if it
+ * explains more than the one there. Call it for each line in order, starting with all zeros. */
+void failure_update_from_line(struct failure_line *found, const char *line);
 
 #endif

@@ -42,6 +42,7 @@ static bool dropped;
 
 /* --- users --- */
 
+/* Returns "NAME=value", to be freed. */
 static char *make_variable(const char *name, const char *value)
 {
     char *variable = NULL;
@@ -50,7 +51,9 @@ static char *make_variable(const char *name, const char *value)
     return variable;
 }
 
-/* Root is what the process was when it started. A user whom the system does not list has one group and no home. */
+/* Returns a new record of a user's groups and login variables from the system's database. Root has
+ * the groups with which the process started. A user that is not listed has one group and no
+ * home. */
 static struct rights_user *look_up_user(struct rights_owner owner)
 {
     struct passwd entry, *found = NULL;
@@ -78,6 +81,8 @@ static struct rights_user *look_up_user(struct rights_owner owner)
     return user;
 }
 
+/* Returns the cached record of a user's groups and login variables, and looks it up the first
+ * time. */
 static const struct rights_user *find_user(struct rights_owner owner)
 {
     int before = errno;
@@ -145,6 +150,8 @@ bool rights_are_reduced(void)
 
 /* --- changes --- */
 
+/* Enables CAP_DAC_READ_SEARCH for this thread, so that it can still pass through closed folders as
+ * a different user. */
 static bool keep_search_right(void)
 {
     struct capabilities own = read_capabilities();
@@ -171,6 +178,7 @@ static bool switch_thread(struct rights_owner owner)
     return good;
 }
 
+/* Returns whether this thread has to change its user to act as `owner`, and is able to. */
 static bool needs_switch(struct rights_owner owner)
 {
     if (!rights_can_be_root())
@@ -179,7 +187,8 @@ static bool needs_switch(struct rights_owner owner)
     return owner.uid != present.uid || owner.is_shut_out != present.is_shut_out;
 }
 
-static bool refuse_change(struct rights_owner owner, struct fault *fault)
+/* Sets the fault that root could not switch to this user. Returns false. */
+static bool set_switch_fault(struct rights_owner owner, struct fault *fault)
 {
     const char *why = strerror(errno), *name = rights_name_user(owner);
     return fault_set(fault,
@@ -190,11 +199,12 @@ static bool refuse_change(struct rights_owner owner, struct fault *fault)
 
 bool rights_lower(struct rights_owner owner, struct fault *fault)
 {
-    return !needs_switch(owner) || switch_thread(owner) || refuse_change(owner, fault);
+    return !needs_switch(owner) || switch_thread(owner) || set_switch_fault(owner, fault);
 }
 
-/* The user's programs must not look for root's files: root's own folder for temporary files may be closed to them. */
-static void take_environment(const struct rights_user *user)
+/* Sets HOME, USER and LOGNAME to the user's, and unsets a TMPDIR that the user cannot write to. The
+ * user's programs must not look for root's files. */
+static void set_user_environment(const struct rights_user *user)
 {
     const char *temporary = getenv("TMPDIR");
     for (char *const *variable = user->variables; *variable; variable++)
@@ -216,17 +226,18 @@ bool rights_drop(struct rights_owner owner, struct fault *fault)
         setgroups((size_t)user->group_count, user->groups) != 0 ||
         setresgid(user->gid, user->gid, user->gid) != 0 ||
         setresuid(user->uid, user->uid, user->uid) != 0)
-        return refuse_change(owner, fault);
+        return set_switch_fault(owner, fault);
     if (death_signal)
         (void)prctl(PR_SET_PDEATHSIG, death_signal);
     /* What root has read is still in memory, where the user must not find it. */
     (void)prctl(PR_SET_DUMPABLE, 0);
     dropped = true;
-    take_environment(user);
+    set_user_environment(user);
     return true;
 }
 
-/* A process can type into its controlling terminal, and that one is root's. */
+/* Detaches the process from its controlling terminal. That one is root's, and the process could
+ * type into it. */
 static void leave_terminal(void)
 {
     int OPENED terminal = open("/dev/tty", O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
@@ -249,6 +260,7 @@ bool rights_seal_child(void)
 
 /* --- scopes --- */
 
+/* Switches this thread to that user, or exits the process with a message. */
 static void switch_or_exit(struct rights_owner owner)
 {
     struct fault fault;

@@ -37,7 +37,8 @@ struct rights_owner {
  * path leads to, or else of the deepest folder that exists. NULL and "" are root's. */
 struct rights_owner rights_find_controller(const char *path);
 
-/* Returns the same for a file that is to be written or replaced, where its folder counts and not its present owner. */
+/* Returns the user as whom a file is written or replaced. It is like rights_find_controller(), but
+ * the file's folder counts, and not its present owner. */
 struct rights_owner rights_find_writer(const char *path);
 
 /* Returns the user of the agent that has this folder: the folder's owner, unless it is missing or root keeps a journal there. */
@@ -53,16 +54,18 @@ uid_t rights_find_caller(void);
  * the user's own, and those that everybody can read in the user's open `folder` (-1: it lies elsewhere). False with errno. */
 MUST_CHECK bool rights_may_copy(int folder, int file);
 
-/* Notes the node's home and its owner, for rights_find_runner(). */
+/* Records the node's home and its owner, so that rights_find_runner() recognises programs in it. */
 void rights_note_home(const char *home, struct rights_owner owner);
 
 /* Returns as whom a command of the operator's runs: `usual`, or the home's owner if its program or script lies in the home. */
 struct rights_owner rights_find_runner(char *const *argv, struct rights_owner usual);
 
-/* Notes a folder of root's that the operator has named for the node's files, such as that of the backups. */
+/* Records a folder of root's that the operator has specified for the node's files, such as that of
+ * the backups. Its entries are then created and removed as root (rights_find_namer()). */
 void rights_admit_folder(const char *path);
 
-/* Returns who makes, renames and removes names in an open folder: root in the admitted one, and otherwise the present user. */
+/* Returns the user as whom entries of an open folder are created, renamed and removed: root in the
+ * folder of rights_admit_folder(), and otherwise the present user. */
 struct rights_owner rights_find_namer(int folder);
 
 /* Returns whether the process was started as root and can still act as root. */
@@ -78,7 +81,8 @@ MUST_CHECK bool rights_drop(struct rights_owner owner, struct fault *fault);
 /* Lets this thread act as that user from now on, outside of scopes. */
 MUST_CHECK bool rights_lower(struct rights_owner owner, struct fault *fault);
 
-/* Makes permanent what the thread is now, and leaves root's terminal. It is safe between fork and exec. False with errno. */
+/* Makes the thread's reduced rights permanent in a child process, and detaches it from root's
+ * terminal. It is safe between fork and exec. Returns false with errno. */
 MUST_CHECK bool rights_seal_child(void);
 
 /* Returns HOME=, USER= and LOGNAME= of the user that this thread was reduced to, and then NULL; only NULL if it was not. */
@@ -92,7 +96,11 @@ struct rights_scope {
     struct rights_owner before;
 };
 
+/* Switches this thread to that user, and returns what rights_leave_scope() needs to switch back.
+ * Exits the process if that fails. */
 struct rights_scope rights_enter_scope(struct rights_owner owner);
+
+/* Switches this thread back to the user that it was before rights_enter_scope(). */
 void rights_leave_scope(const struct rights_scope *scope);
 
 #define RIGHTS_JOIN(word, line) word##line

@@ -33,7 +33,8 @@ struct walk {
 static struct stat admitted_folder, home_folder;
 static struct rights_owner home_owner;
 
-/* Root's group is never given to another user. */
+/* Returns the user and group that own a file. Root's group is replaced, since it is never given to
+ * a different user. */
 static struct rights_owner read_owner(const struct stat *about)
 {
     return (struct rights_owner){.uid = about->st_uid,
@@ -57,7 +58,9 @@ static void replace_descriptor(int *fd, int next)
     *fd = next;
 }
 
-/* The walk goes by descriptors, so that nothing can be exchanged between the look at a name and the step into it. */
+/* Follows a path as root, one component at a time, and returns its owner or that of the first link
+ * that is not root's. It uses descriptors, so that nothing can be exchanged between the check of a
+ * name and the step into it. */
 static struct walk walk_path(const char *path)
 {
     RIGHTS_AS(0);
@@ -89,7 +92,8 @@ static struct walk walk_path(const char *path)
     return walk;
 }
 
-/* A user that root cannot become is not shut out: the attempt to act as that user says what is wrong. */
+/* Returns whether a closed folder on the way keeps the owner from reaching the path. Returns false
+ * for a user that root cannot become: the attempt to act as that user reports what is wrong. */
 static bool is_shut_out(struct rights_owner owner, const char *path)
 {
     const struct rights_scope scope = {.has_changed = true, .before = rights_find_present()};
@@ -100,6 +104,8 @@ static bool is_shut_out(struct rights_owner owner, const char *path)
     return is_denied;
 }
 
+/* Returns the user who controls a path, and whether the path exists. Returns root if this process
+ * cannot change its user. */
 static struct walk find_owner(const char *path)
 {
     int before = errno;
@@ -162,7 +168,8 @@ void rights_note_home(const char *home, struct rights_owner owner)
         home_owner = owner;
 }
 
-/* Each folder on the way counts, since a link in the home can lead anywhere. */
+/* Returns whether any folder on the way to `path` is the node's home. Each one counts, since a link
+ * in the home can point anywhere. */
 static bool passes_through_home(const char *path)
 {
     RIGHTS_AS(0);

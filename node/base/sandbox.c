@@ -116,6 +116,7 @@ bool sandbox_hides_path(const char *readable, const char *secret)
     return !is_within(real, readable);
 }
 
+/* Returns the mask of file access rights that this version of Landlock can restrict. */
 static uint64_t list_guarded_rights(int landlock)
 {
     if (landlock >= LANDLOCK_TRUNCATE)
@@ -123,6 +124,7 @@ static uint64_t list_guarded_rights(int landlock)
     return landlock > SANDBOX_LANDLOCK_FILES ? FS_TRUNCATE - 1 : FS_MOVE - 1;
 }
 
+/* Adds a rule to a Landlock ruleset that grants these rights on a file, or below a folder. */
 static bool allow_path(int rules, const char *path, uint64_t rights)
 {
     struct stat about;
@@ -133,6 +135,8 @@ static bool allow_path(int rules, const char *path, uint64_t rights)
     return syscall(SYS_landlock_add_rule, rules, RULE_PATH, &rule, 0) == 0;
 }
 
+/* Applies Landlock to this process, so that it can use only the system's files and the sandbox's
+ * paths and ports. */
 static bool restrict_files(const struct sandbox *sandbox)
 {
     const struct ruleset guarded = {
@@ -254,30 +258,37 @@ static const struct call_rule guarded_calls[] = {
     {SYS_prctl, ALLOW, 0, ALL_BITS, PR_SET_NAME},
 };
 
-static void append_code(struct call_filter *filter, uint16_t code, uint32_t operand, uint8_t skip)
+/* Appends one BPF instruction to the seccomp filter. An overflow is only counted, and is refused
+ * later. */
+static void append_instruction(struct call_filter *filter, uint16_t code, uint32_t operand,
+                               uint8_t skip)
 {
     if (filter->count < FILTER_MAX)
         filter->code[filter->count] = (struct sock_filter){code, 0, skip, operand};
     filter->count++;
 }
 
-/* Skips so many instructions unless what was loaded is `value`. */
+/* Appends a BPF jump that skips `skip` instructions unless the loaded word equals `value`. */
 static void append_test(struct call_filter *filter, uint32_t value, uint8_t skip)
 {
-    append_code(filter, BPF_JMP | BPF_JEQ | BPF_K, value, skip);
+    append_instruction(filter, BPF_JMP | BPF_JEQ | BPF_K, value, skip);
 }
 
+/* Appends a BPF instruction that loads the word at this offset of struct seccomp_data. */
 static void append_load(struct call_filter *filter, size_t offset)
 {
-    append_code(filter, BPF_LD | BPF_W | BPF_ABS, (uint32_t)offset, 0);
+    append_instruction(filter, BPF_LD | BPF_W | BPF_ABS, (uint32_t)offset, 0);
 }
 
+/* Appends BPF instructions that load the low half of a system call's argument and apply `mask`. */
 static void append_argument(struct call_filter *filter, uint32_t argument, uint32_t mask)
 {
     append_load(filter, offsetof(struct seccomp_data, args) + argument * sizeof(uint64_t));
-    append_code(filter, BPF_ALU | BPF_AND | BPF_K, mask, 0);
+    append_instruction(filter, BPF_ALU | BPF_AND | BPF_K, mask, 0);
 }
 
+/* Appends BPF instructions that return the rule's action if the system call and its argument
+ * match. */
 static void append_rule(struct call_filter *filter, struct call_rule rule)
 {
     append_load(filter, offsetof(struct seccomp_data, nr));
@@ -286,9 +297,10 @@ static void append_rule(struct call_filter *filter, struct call_rule rule)
         append_argument(filter, rule.argument, rule.mask);
         append_test(filter, rule.value, 1);
     }
-    append_code(filter, BPF_RET | BPF_K, rule.action, 0);
+    append_instruction(filter, BPF_RET | BPF_K, rule.action, 0);
 }
 
+/* Appends a seccomp rule with the same action for each of these system calls. */
 static void append_calls(struct call_filter *filter, const uint32_t *calls, size_t count,
                          uint32_t action)
 {
@@ -296,7 +308,8 @@ static void append_calls(struct call_filter *filter, const uint32_t *calls, size
         append_rule(filter, (struct call_rule){.call = calls[i], .action = action});
 }
 
-/* Only plain TCP, which is what Landlock guards. Of the protocols, the mask leaves 0 and TCP, and two that have no streams. */
+/* Appends the seccomp rules that allow listening on plain TCP, which is what Landlock guards. Of
+ * the protocols, the mask leaves 0 and TCP, and two that have no streams. */
 static void append_listening(struct call_filter *filter)
 {
     append_load(filter, offsetof(struct seccomp_data, nr));
@@ -307,13 +320,14 @@ static void append_listening(struct call_filter *filter)
     append_test(filter, SOCK_STREAM, 4);
     append_argument(filter, 2, ~(uint32_t)IPPROTO_TCP);
     append_test(filter, 0, 1);
-    append_code(filter, BPF_RET | BPF_K, ALLOW, 0);
+    append_instruction(filter, BPF_RET | BPF_K, ALLOW, 0);
     append_calls(filter, listening_calls, COUNT(listening_calls), ALLOW);
     /* With this flag it would connect. */
     append_rule(filter, (struct call_rule){SYS_sendto, ALLOW, 3, MSG_FASTOPEN, 0});
 }
 
-/* Where Landlock does not keep signals inside, only its first process gets them, whose runtime needs some. */
+/* Appends the seccomp rules for kill() and tgkill(). If Landlock cannot keep signals inside the
+ * sandbox, only its first process can get them, whose runtime needs some. */
 static void append_signals(struct call_filter *filter, int landlock)
 {
     uint32_t mask = landlock >= LANDLOCK_SIGNALS ? 0 : ALL_BITS;
@@ -321,13 +335,14 @@ static void append_signals(struct call_filter *filter, int landlock)
     append_rule(filter, (struct call_rule){SYS_tgkill, ALLOW, 0, mask, (uint32_t)getpid()});
 }
 
+/* Builds the sandbox's seccomp filter and installs it in this process. Returns false with errno. */
 static bool restrict_calls(const struct sandbox *sandbox)
 {
     struct call_filter filter = {.count = 0};
     append_load(&filter, offsetof(struct seccomp_data, arch));
     append_test(&filter, ARCHITECTURE, 1);
-    append_code(&filter, BPF_JMP | BPF_JA, 1, 0);
-    append_code(&filter, BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS, 0);
+    append_instruction(&filter, BPF_JMP | BPF_JA, 1, 0);
+    append_instruction(&filter, BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS, 0);
     for (size_t i = 0; i < COUNT(guarded_calls); i++)
         append_rule(&filter, guarded_calls[i]);
     append_calls(&filter, free_calls, COUNT(free_calls), ALLOW);
@@ -336,7 +351,7 @@ static bool restrict_calls(const struct sandbox *sandbox)
     if (sandbox->ports[0])
         append_listening(&filter);
     append_rule(&filter, (struct call_rule){.call = SYS_socket, .action = FAIL(EACCES)});
-    append_code(&filter, BPF_RET | BPF_K, FAIL(ENOSYS), 0);
+    append_instruction(&filter, BPF_RET | BPF_K, FAIL(ENOSYS), 0);
     const struct sock_fprog program = {filter.count, filter.code};
     errno = E2BIG;
     return filter.count <= FILTER_MAX && prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
@@ -364,9 +379,10 @@ int sandbox_find_landlock(void)
 
 #endif
 
-/* --- all of it --- */
+/* --- entering the sandbox --- */
 
-/* A home can be root's. Without new privileges, exec does not give them back. A unit can forbid capset(), so it is called only if needed. */
+/* Drops all capabilities, since the process is root if the home is root's. With no_new_privs, exec
+ * does not give them back. A unit can forbid capset(), so it is called only if needed. */
 static bool drop_capabilities(void)
 {
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};

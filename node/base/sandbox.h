@@ -1,4 +1,4 @@
-/* Where a binary runs that the operator has not accepted: it has our user, and cannot reach a key.
+/* Confines a binary that the operator has not accepted. It runs as our user, and cannot reach a key.
  *
  *     reads and executes   the system's programs and libraries, a few files about the host, and `readable`
  *     writes               `scratch`: files and folders, but no link, since we read there afterwards

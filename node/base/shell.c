@@ -7,7 +7,8 @@
 
 #define QUOTES_MAX 16 /* each takes four characters of the line */
 
-/* What a terminal would show differently from what it is cannot be typed from the screen. A backquote would end the command in a sentence. */
+/* Returns whether a person can copy the word from the screen. A terminal must show it as it is, and
+ * it must have few quotation marks and no backquote, which would end the command in a sentence. */
 static bool can_be_typed(const char *word)
 {
     char shown[SHELL_BYTES];
@@ -37,7 +38,7 @@ struct shell_line shell_make_line(const char *const *list)
     return words;
 }
 
-void shell_add_joint(struct shell_line *words)
+void shell_add_and(struct shell_line *words)
 {
     words->joint = words->count;
     shell_add_word(words, "&&");
@@ -53,7 +54,7 @@ const char *shell_word_at(const struct shell_line *words, uint32_t index)
     return word;
 }
 
-/* Returns false if the line has no room. */
+/* Appends `length` bytes of a text to the line. Returns false if they do not fit. */
 static bool append_text(char line[SHELL_TEXT_MAX], const char *text, size_t length)
 {
     size_t used = strlen(line);
@@ -61,6 +62,7 @@ static bool append_text(char line[SHELL_TEXT_MAX], const char *text, size_t leng
            (int)(SHELL_TEXT_MAX - used);
 }
 
+/* Appends a word in single quotes, escaped for a shell. Returns false if it does not fit. */
 static bool append_quoted(char line[SHELL_TEXT_MAX], const char *word)
 {
     bool fits = append_text(line, "'", 1);

@@ -1,4 +1,4 @@
-/* A command for a person to type, as a list of words. A word can be anyone's text: it is quoted when the command is shown, so that a shell
+/* Builds a command for a person to type, as a list of words. A word can be anyone's text: it is quoted when the command is shown, so that a shell
  * reads it as that one word. */
 #ifndef STAGGER_NODE_SHELL_H
 #define STAGGER_NODE_SHELL_H
@@ -19,13 +19,18 @@ struct shell_line {
 };
 
 #define SHELL_LINE(...) shell_make_line((const char *const[]){__VA_ARGS__, NULL})
+
+/* Returns a command made of the words in a NULL-terminated list. */
 struct shell_line shell_make_line(const char *const *list);
+
+/* Appends a word, or marks the command as invalid if the word is too long or cannot be typed. */
 void shell_add_word(struct shell_line *words, const char *word);
 
-/* The following words are a second command, which runs if the first has succeeded. */
-void shell_add_joint(struct shell_line *words);
+/* Appends the shell's &&. The following words are a second command, which runs if the first has
+ * succeeded. */
+void shell_add_and(struct shell_line *words);
 
-/* Returns "" beyond the last word. */
+/* Returns the command's word at this index; "" beyond the last one. */
 const char *shell_word_at(const struct shell_line *words, uint32_t index);
 
 static inline bool shell_has_command(const struct shell_line *words)
@@ -33,8 +38,12 @@ static inline bool shell_has_command(const struct shell_line *words)
     return words->count > 0 && !words->is_spoiled;
 }
 
-/* Both return `line`, which is "" if there is nothing to show. */
+/* Writes the command to `line`, quoted for a shell, and returns `line`. It is "" if there is no
+ * valid command. */
 const char *shell_write_line(const struct shell_line *words, char line[SHELL_TEXT_MAX]);
+
+/* Writes one word to `line`, quoted for a shell if necessary, and returns `line`. A word that
+ * cannot be shown becomes "NAME". */
 const char *shell_quote_word(const char *word, char line[SHELL_TEXT_MAX]);
 
 #endif

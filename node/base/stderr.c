@@ -35,7 +35,7 @@ bool stderr_is_journal(void)
     return strcmp(text, stream) == 0;
 }
 
-void stderr_unit(char name[STDERR_UNIT_MAX])
+void stderr_find_unit(char name[STDERR_UNIT_MAX])
 {
     char *unit = NULL;
     size_t suffix = strlen(SUFFIX);

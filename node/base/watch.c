@@ -19,8 +19,8 @@ struct watch {
     void *owner;
 };
 
-/* Whether one of these events, as the kernel has laid them side by side, is of our file. */
-static bool is_named(const struct watch *watch, const char *events, size_t size)
+/* Returns whether a buffer of inotify events has one for the watched file name. */
+static bool has_event_for_file(const struct watch *watch, const char *events, size_t size)
 {
     struct inotify_event event;
     bool found = false;
@@ -31,6 +31,7 @@ static bool is_named(const struct watch *watch, const char *events, size_t size)
     return found;
 }
 
+/* Reads all pending inotify events, and calls written() if one is for the watched file. */
 static int on_events(zloop_t *loop, zmq_pollitem_t *item, void *argument)
 {
     const struct watch *watch = argument;
@@ -39,7 +40,7 @@ static int on_events(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     ssize_t got;
     (void)loop;
     while ((got = read(item->fd, events, sizeof events)) > 0)
-        found |= is_named(watch, events, (size_t)got);
+        found |= has_event_for_file(watch, events, (size_t)got);
     if (found)
         watch->written(watch->owner);
     return 0;

@@ -1,7 +1,9 @@
-/* A signal in a zloop that a file has been written into a folder, or renamed there. The folder may be exchanged, or appear later.
+/* Notifies a zloop that a file was written into a folder, or renamed there. The folder can be
+ * replaced, or appear later.
  *
- * It is a hint, never a promise: some file systems tell nothing, and a user has few of these. So whoever waits for the file
- * looks for it now and then as well, and renews the watch with each look.
+ * It is a hint, never a promise: some file systems report nothing, and a user has few
+ * inotify instances. So the caller also checks for the file periodically, and renews the watch each
+ * time.
  */
 #ifndef STAGGER_NODE_WATCH_H
 #define STAGGER_NODE_WATCH_H
@@ -10,12 +12,13 @@
 
 struct watch;
 
-/* Of files called `name`, which is borrowed. Never NULL; one that the system refuses is silent. */
+/* Creates a watch that calls written() when a file called `name` is written. `name` is borrowed. It
+ * never returns NULL: a watch that the system refuses reports nothing. */
 struct watch *watch_create(zloop_t *loop, const char *name, void (*written)(void *owner),
                            void *owner);
 void watch_destroy(struct watch **watch);
 
-/* The folder that this path leads to now is the one that is watched. */
+/* Points the watch at the folder that this path refers to now. */
 void watch_renew(struct watch *watch, const char *folder);
 
 #endif

@@ -112,7 +112,7 @@ static bool read_plan_note(const struct cosmovisor *tree, const char *name, char
         return false;
     char *file = strrchr(path, '/') + 1;
     snprintf(file, sizeof path - (size_t)(file - path), NOTE);
-    disk_line(path, known, KEY_MAX);
+    disk_read_first_line(path, known, KEY_MAX);
     return disk_allows(path, F_OK) && strcmp(known, FROM_OPERATOR) != 0;
 }
 
@@ -192,7 +192,7 @@ static bool check_draft_binary(const struct cosmovisor *tree, struct fault *faul
 {
     char path[COSMOVISOR_PATH_MAX];
     snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/bin/%s", tree->home, tree->name);
-    return program_fits(path, fault);
+    return binary_check_format(path, fault);
 }
 
 /* Builds the binary from sources into the draft's bin/. */

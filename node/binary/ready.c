@@ -125,7 +125,7 @@ static bool start_prepare_command(struct ready *ready, const struct fetch_source
         {"upgrade-mode", ready->is_confirmed ? "auto" : "ask"},
         {"upgrade-build", from->version ? build : NULL}};
     struct argv words = {.count = 0};
-    argv_begin(&words, "upgrade", "prepare");
+    argv_add_own_command(&words, "upgrade", "prepare");
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (options[i].value)
             argv_add(&words, "--%s=%s", options[i].name, options[i].value);
@@ -221,7 +221,8 @@ static void test_binary_if_changed(struct ready *ready)
     ready->version[0] = '\0';
     ready->is_confined =
         !ready->is_confirmed && fetch_is_from_plan(ready->config.tree, ready->name);
-    if (program_fits(ready->path, &fault) && cosmovisor_is_ours(ready->config.tree, &fault) &&
+    if (binary_check_format(ready->path, &fault) &&
+        cosmovisor_is_ours(ready->config.tree, &fault) &&
         cosmovisor_executable(ready->config.tree, ready->name, ready->path, &fault) &&
         (ready->is_confined
              ? start_prepare_command(ready, NULL, on_digest_computed, &fault)
@@ -341,7 +342,7 @@ static void fetch_image(struct ready *ready, const struct fetch_source *source)
         return;
     if (source->version && start_prepare_command(ready, source, on_image_fetched, &ignored))
         set_state(ready, READY_FETCHING, "the image of %.60s is being built", ready->name);
-    else if (beside_pull(&beside, settings, ready->name, source->url, &ignored) &&
+    else if (binary_command_pull_image(&beside, settings, ready->name, source->url, &ignored) &&
              run_driver_command(ready, &beside, FETCH_MS, on_image_fetched, &ignored))
         set_state(ready, READY_FETCHING, "%.200s is being fetched", beside.name);
 }
@@ -374,7 +375,7 @@ static void test_driver_binary(struct ready *ready, const struct fetch_source *s
     if (good && ready->is_confined)
         memcpy(beside.command, beside.confined, sizeof beside.command);
     if (good) {
-        beside_text(&beside, "version");
+        binary_command_add_text(&beside, "version");
         good = run_driver_command(ready, &beside, DRIVER_TEST_MS, on_version_command_ended, &fault);
     }
     if (!good)
@@ -490,5 +491,5 @@ bool ready_lacks_preupgrade(const struct ready *ready)
 bool ready_is_binary_installed(const struct cosmovisor *tree, const char *name)
 {
     char path[COSMOVISOR_PATH_MAX];
-    return cosmovisor_binary(tree, name, path, NULL) && program_fits(path, NULL);
+    return cosmovisor_binary(tree, name, path, NULL) && binary_check_format(path, NULL);
 }

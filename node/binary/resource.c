@@ -138,8 +138,9 @@ bool resource_check_install_methods(const struct settings *settings, struct faul
     struct pair pair;
     while (at && parse_next_pair(&at, &pair)) {
         if (pair.use != RESOURCE_MANAGED_SERVICE ||
-            (services_way_good(pair.way, fault) &&
-             (!compose_does(pair.way) || compose_find(pair.way, socket, fault))))
+            (services_check_install_method(pair.way, fault) &&
+             (!compose_is_install_method(pair.way) ||
+              compose_check_container(pair.way, socket, fault))))
             continue;
         const struct fault why = *fault;
         return settings_refuse(settings, SETTING_UPGRADE_RESOURCES, fault, "%.60s: %.300s", pair.id,

@@ -94,7 +94,8 @@ static bool run_bwrap(const char *options, const char *const *words, const char 
 static bool are_namespaces_restricted(void)
 {
     char value[8];
-    disk_line("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", value, sizeof value);
+    disk_read_first_line("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", value,
+                         sizeof value);
     return *value == '1' && geteuid() != 0;
 }
 
@@ -143,7 +144,7 @@ bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *
     if (!create_sandbox_folders(folder, fault) || !run_in_sandbox(words, folder, fault))
         return false;
     snprintf(path, sizeof path, "%.4000s/commit", folder);
-    disk_line(path, commit, sizeof commit);
+    disk_read_first_line(path, commit, sizeof commit);
     snprintf(line, sizeof line, "building commit %.60s", commit);
     fetch->say(line);
     return (*commit && (!*wanted || strcasecmp(commit, wanted) == 0)) ||

@@ -143,7 +143,7 @@ static bool extract_archive_entry(struct unpacking *unpacking, struct archive_en
 static bool extract_package_entry(struct unpacking *unpacking, struct archive_entry *entry,
                                   struct fault *fault)
 {
-    const char *name = archive_entry_pathname(entry), *file = name ? launch_name(name) : NULL;
+    const char *name = archive_entry_pathname(entry), *file = name ? launch_base_name(name) : NULL;
     if (!file || archive_entry_filetype(entry) != AE_IFREG || archive_entry_hardlink(entry))
         return true;
     if (unpacking->wanted == PACKED_ONLY)

@@ -40,13 +40,13 @@ static bool on_progress(void *owner, uint64_t done, uint64_t all)
     return true;
 }
 
-static struct hold hold; /* until the command ends */
-static pid_t holder;     /* and not a child of its */
+static struct host_lock hold; /* until the command ends */
+static pid_t holder;          /* and not a child of its */
 
 static void end_hold(void)
 {
     if (getpid() == holder)
-        hold_end(&hold);
+        host_lock_release(&hold);
 }
 
 /* The node's backups; what changes its data waits for nobody who works on them. */
@@ -54,9 +54,9 @@ static bool begin(struct command_call *call, struct backup *backup)
 {
     if (!backup_open(backup, call->settings, &call->fault))
         return false;
-    hold = hold_prepare(backup->tree.home, settings_find_agent_dir(call->settings));
+    hold = host_lock_prepare(backup->tree.home, settings_find_agent_dir(call->settings));
     bool within = getenv("STAGGER_TURN_STEP") != NULL; /* a hook of its agent */
-    if (call->command->operand && !within && !hold_share(&hold))
+    if (call->command->operand && !within && !host_lock_share(&hold))
         return fault_set(&call->fault, "%s: try again when that is done", hold.text);
     holder = getpid();
     (void)atexit(end_hold);

@@ -188,7 +188,8 @@ static void program_line(const struct chain_look *look, const struct query_plan 
     if (!runtime_driver(settings)->keeps_tree)
         return;
     bool good = cosmovisor_find(&tree, settings, &fault) &&
-                cosmovisor_binary(&tree, plan->name, path, &fault) && program_fits(path, &fault);
+                cosmovisor_binary(&tree, plan->name, path, &fault) &&
+                binary_check_format(path, &fault);
     printf("  %-19s %s%s\n", "program", good ? path : "NOT READY: ", good ? "" : fault.text);
 }
 

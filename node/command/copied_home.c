@@ -40,7 +40,7 @@ static bool read_validator_address(const char *home, uint8_t address[ADDRESS_SIZ
     const char *text = json_string_value(json_object_get(key, "address"));
     bool good = text && strlen(text) == (size_t)2 * ADDRESS_SIZE &&
                 hex_decode(text, strlen(text), address, ADDRESS_SIZE) &&
-                !said_value(home, "priv_validator_laddr", signer);
+                !node_options_find_value(home, "priv_validator_laddr", signer);
     json_decref(key);
     return good;
 }

@@ -211,7 +211,7 @@ void no_agent_explain_error(const struct settings *settings, const char *command
     struct advice left = {.text = ""};
     explain_connect_error(settings, command, why, fault);
     if (strcmp(command, "status") == 0 && (why == ENOENT || why == ECONNREFUSED))
-        left = remedy_left(settings);
+        left = remedy_warn_node_outlives_agent(settings);
     if (*left.text && strlen(fault->text) + strlen(left.text) + 3 < sizeof fault->text)
         snprintf(fault->text + strlen(fault->text), sizeof fault->text - strlen(fault->text),
                  "; %.380s", left.text);

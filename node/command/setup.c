@@ -26,12 +26,12 @@ static bool select_node_by_home(struct setup *setup, struct fault *fault)
     for (size_t length = strlen(home); length > 1 && home[length - 1] == '/';)
         home[--length] = '\0';
     for (uint32_t i = 0; i < setup->nodes.count; i++)
-        if (host_same(&setup->host, setup->nodes.list[i].home, home))
+        if (host_is_same_folder(&setup->host, setup->nodes.list[i].home, home))
             setup->node = &setup->nodes.list[i];
     if (setup->node)
         return true;
-    bool found = host_home(&setup->host, home, node);
-    host_path(&setup->host, home, path);
+    bool found = host_read_node_at_home(&setup->host, home, node);
+    host_resolve_path(&setup->host, home, path);
     if (!found && geteuid() != 0 && access(path, R_OK | X_OK) != 0 && errno == EACCES)
         return fault_set(fault,
                          "--node-home: %.200s: this user cannot read it: `sudo stagger setup "
@@ -55,10 +55,10 @@ static bool matches_options(const struct setup *setup, const struct host_node *n
     const char *url = settings_is_default(setup->given, SETTING_CHAIN_NODE)
                           ? NULL
                           : settings_text(setup->given, SETTING_CHAIN_NODE);
-    return (unit && *node->unit && unit_is(unit, node->unit)) ||
+    return (unit && *node->unit && unit_matches_name(unit, node->unit)) ||
            (container && strcmp(container, node->container) == 0) ||
            (home && strcmp(home, node->home) == 0) ||
-           (url && *node->rpc && network_same_url(url, node->rpc));
+           (url && *node->rpc && network_is_same_url(url, node->rpc));
 }
 
 /* Selects the node that matches the existing configuration (`configured`) or else the command line.
@@ -68,7 +68,7 @@ static bool select_matching_node(struct setup *setup, bool configured)
     uint32_t meant = 0;
     for (uint32_t i = 0; i < setup->nodes.count; i++) {
         const struct host_node *node = &setup->nodes.list[i];
-        if (!(configured ? answers_are_of(setup->before, node) : matches_options(setup, node)))
+        if (!(configured ? answers_match_node(setup->before, node) : matches_options(setup, node)))
             continue;
         setup->node = node;
         meant++;
@@ -82,7 +82,7 @@ static bool select_node_without_agent(struct setup *setup)
     char config[HOST_PATH_MAX];
     uint32_t left = 0;
     for (uint32_t i = 0; i < setup->nodes.count; i++)
-        if (!several_find(&setup->host, setup->config, &setup->nodes.list[i], config)) {
+        if (!instances_find_config(&setup->host, setup->config, &setup->nodes.list[i], config)) {
             setup->node = &setup->nodes.list[i];
             left++;
         }
@@ -135,14 +135,15 @@ static bool choose_config_file(struct setup *setup, struct fault *fault)
 {
     const struct settings *before = setup->before;
     bool taken = false;
-    if (setup->config_is_named || !setup->node || (before && several_is_of(before, setup->node)))
+    if (setup->config_is_named || !setup->node ||
+        (before && instances_config_matches_node(before, setup->node)))
         return true;
     for (uint32_t i = 0; before && i < setup->nodes.count; i++)
-        taken = taken || several_is_of(before, &setup->nodes.list[i]);
-    if (!several_find(&setup->host, setup->config, setup->node, setup->chosen)) {
+        taken = taken || instances_config_matches_node(before, &setup->nodes.list[i]);
+    if (!instances_find_config(&setup->host, setup->config, setup->node, setup->chosen)) {
         if (!taken)
             return true;
-        several_name(&setup->host, setup->config, setup->node, setup->chosen);
+        instances_choose_config_path(&setup->host, setup->config, setup->node, setup->chosen);
     }
     setup->config = setup->chosen;
     settings_destroy(&setup->before);
@@ -156,7 +157,7 @@ static void note_nodes_without_agent(struct setup *setup)
     for (uint32_t i = 0; i < setup->nodes.count; i++) {
         const struct host_node *node = &setup->nodes.list[i];
         if (node != setup->node && *node->home &&
-            !several_find(&setup->host, setup->config, node, config))
+            !instances_find_config(&setup->host, setup->config, node, config))
             setup_add_line(setup->notes,
                            "%s in %s is a second node on this host, and has no agent yet: `stagger "
                            "setup --node-home %s`",
@@ -175,7 +176,7 @@ static void note_keyring_export(struct setup *setup)
     bool is_other = *owner && strcmp(owner, "root") != 0;
     for (size_t i = 0; setup->node && *setup->node->home && i < sizeof kinds / sizeof *kinds; i++) {
         snprintf(path, sizeof path, "%.4000s/keyring-%s", setup->node->home, kinds[i]);
-        if (host_has(&setup->host, path))
+        if (host_has_path(&setup->host, path))
             setup_add_line(
                 setup->notes,
                 "the node's keyring has keys: `%s%s%s%s keys export NAME --unarmored-hex --unsafe "
@@ -194,12 +195,12 @@ static void note_missing_driver(struct setup *setup)
     if (!setup->node || !settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) ||
         runtime_driver(setup->after)->starts)
         return;
-    if (answers_runtime(&found)->starts)
+    if (answers_choose_driver(&found)->starts)
         setup_add_line(
             setup->notes,
             "the agent takes this validator out of the set for your maintenance, but does "
             "not stop the node: `stagger setup --runtime %s` lets it do that too",
-            answers_runtime(&found)->name);
+            answers_choose_driver(&found)->name);
     else if (!setup->same_node)
         setup_add_line(
             setup->notes,
@@ -213,19 +214,20 @@ static void note_uncoordinated_restarts(struct setup *setup)
 {
     char stem[HOST_WORD_MAX], file[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
     const struct runtime_driver *driver = runtime_driver(setup->after);
-    for (const struct upkeep *one = upkeep_list; one->who; one++)
-        if (one->works(&setup->host) && (!one->containers || driver->keeper == KEEPER_CONTAINER))
+    for (const struct auto_updater *one = auto_updaters; one->description; one++)
+        if (one->is_enabled(&setup->host) &&
+            (!one->affects_only_containers || driver->keeper == KEEPER_CONTAINER))
             setup_add_line(setup->notes,
                            "%s, even when it is not this validator's turn: `%s` prevents that%s",
-                           one->who, one->against, one->instead);
-    uint32_t number = upkeep_cron(&setup->host, setup->node, file);
+                           one->description, one->disable_command, one->alternative);
+    uint32_t number = auto_updates_find_cron_line(&setup->host, setup->node, file);
     const char *quote = number && text_is_word(file) ? "'" : "";
     if (number)
         setup_add_line(setup->notes,
                        "cron reboots this host or restarts its node, even when it is not this "
                        "validator's turn: `sudo sed -i '%us/^/# /' %s%s%s` prevents that",
                        number, quote, shell_quote_word(file, word), quote);
-    if (upkeep_timer(&setup->host, setup->node, stem))
+    if (auto_updates_find_timer(&setup->host, setup->node, stem))
         setup_add_line(
             setup->notes,
             "%s reboots this host or restarts its node, even when it is not this validator's "
@@ -234,7 +236,7 @@ static void note_uncoordinated_restarts(struct setup *setup)
     if (driver->is_parent || !setup->node)
         return;
     shell_quote_word(setup->node->unit, word);
-    if (upkeep_ends(&setup->host, setup->node->unit, stem))
+    if (auto_updates_find_runtime_limit(&setup->host, setup->node->unit, stem))
         setup_add_line(setup->notes,
                        "%s stops the node after %s (RuntimeMaxSec), even when it is not this "
                        "validator's turn: `sudo mkdir -p /etc/systemd/system/%s.d && printf "
@@ -242,7 +244,7 @@ static void note_uncoordinated_restarts(struct setup *setup)
                        "/etc/systemd/system/%s.d/zz-stagger.conf && sudo systemctl daemon-reload` "
                        "prevents that",
                        setup->node->unit, stem, word, word);
-    if (upkeep_restarts(&setup->host, setup->node->unit, stem))
+    if (auto_updates_needrestart_applies(&setup->host, setup->node->unit, stem))
         setup_add_line(
             setup->notes,
             "needrestart restarts %s after updates, even when it is not this validator's "
@@ -256,7 +258,7 @@ static void note_uncoordinated_restarts(struct setup *setup)
 static bool build_new_config(struct setup *setup, struct fault *fault)
 {
     char key[65];
-    key_name(&setup->host, setup->keys, key);
+    key_choose_name(&setup->host, setup->keys, key);
     const struct answers answers = {.node = setup->node,
                                     .network = &setup->network,
                                     .before = setup->before,
@@ -266,13 +268,13 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
                                     .passphrase_file = setup->passphrase,
                                     .key = key};
     struct coord_policy unused;
-    setup->after = answers_settings(&answers, fault);
+    setup->after = answers_build_settings(&answers, fault);
     setup->text = setup->after && limits_policy(setup->after, &unused, fault)
-                      ? conf_text(setup->after, setup->config, fault)
+                      ? conf_format_settings(setup->after, setup->config, fault)
                       : NULL;
     if (!setup->text)
         return false;
-    conf_difference(setup->before, setup->after, setup->differences);
+    conf_list_differences(setup->before, setup->after, setup->differences);
     note_missing_driver(setup);
     note_nodes_without_agent(setup);
     note_uncoordinated_restarts(setup);
@@ -289,16 +291,16 @@ static void probe_node_rpc(struct setup *setup)
     const struct answers answers = {
         .node = setup->node, .before = setup->before, .given = setup->given};
     bool named;
-    const char *url = answers_url(&answers, &named);
-    network_ask(url, named, &setup->network);
+    const char *url = answers_choose_rpc_url(&answers, &named);
+    network_query_chain(url, named, &setup->network);
     if (!setup->network.answers && setup->node)
-        network_guess(&setup->host, setup->node, &setup->network);
+        network_guess_chain_kind(&setup->host, setup->node, &setup->network);
     if (!*url && setup->node)
         setup_add_line(setup->notes, "the agent needs the node's RPC on this host: %s",
                        setup->node->keeper == KEEPER_CONTAINER
                            ? "publish the container's port 26657 (127.0.0.1:26657:26657)"
                            : "set laddr in [rpc] of its config.toml to tcp://127.0.0.1:26657");
-    setup->same_node = answers_are_of(setup->before, setup->node);
+    setup->same_node = answers_match_node(setup->before, setup->node);
     const char *id = setup->node ? setup->node->chain_id : "";
     if (!setup->network.answers || named || !*id || strcmp(id, setup->network.chain_id) == 0)
         return;
@@ -340,7 +342,8 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         return fault_within(fault, "--root");
     if (!read_existing_config(setup, fault))
         return false;
-    host_look(&setup->host, settings_text(setup->given, SETTING_DOCKER_SOCKET), &setup->nodes);
+    host_find_nodes(&setup->host, settings_text(setup->given, SETTING_DOCKER_SOCKET),
+                    &setup->nodes);
     if (!choose_node(setup, fault)) {
         setup_print_search_notes(setup);
         return false;

@@ -211,7 +211,7 @@ static void list_next_steps(struct setup *setup)
                        "systemctl disable --now %s    # the agent starts the node from now on",
                        shell_quote_word(node->unit, unit));
     else if (agent_takes_over(setup) && node->pid) {
-        pid_t script = host_script_of(&setup->host, node->pid);
+        pid_t script = host_find_parent_script(&setup->host, node->pid);
         char first[24] = "";
         if (script)
             snprintf(first, sizeof first, "%ld ", (long)script);

@@ -67,7 +67,7 @@ static bool find_service_user(const struct setup *setup, char user[65])
 void setup_choose_paths(struct setup *setup)
 {
     setup->service = settings_service(setup->config, setup->service_name) &&
-                     host_has(&setup->host, "/etc/systemd/system");
+                     host_has_path(&setup->host, "/etc/systemd/system");
     snprintf(setup->folder, sizeof setup->folder, "%.*s",
              (int)(strrchr(setup->config, '/') - setup->config), setup->config);
     if (!*setup->folder)
@@ -163,7 +163,8 @@ static bool is_setting_harmless(const struct setup *setup, enum setting setting,
     const char *text = settings_text(setup->after, setting);
     return (kind == SETTING_IS_SECRET && !settings_secret_is_path(text)) ||
            strcmp(text, setup->passphrase) == 0 || strcmp(text, setup->state) == 0 ||
-           strcmp(text, setup->keys) == 0 || way_find_controller(&setup->host, text).uid == user ||
+           strcmp(text, setup->keys) == 0 ||
+           access_find_controller(&setup->host, text).uid == user ||
            (setup->node && setting == SETTING_PROCESS_HOME && strcmp(text, setup->node->home) == 0);
 }
 
@@ -174,7 +175,7 @@ static bool is_setting_harmless(const struct setup *setup, enum setting setting,
 static struct rights_owner find_config_user(const struct setup *setup)
 {
     const struct rights_owner root = {.uid = 0};
-    const struct rights_owner user = way_find_controller(&setup->host, setup->config);
+    const struct rights_owner user = access_find_controller(&setup->host, setup->config);
     if (geteuid() != 0 || !setup->before || setup->tighten)
         return root;
     bool returns = setup->service;
@@ -219,7 +220,7 @@ static bool locate_account_key(const struct setup *setup, struct key_place *plac
 bool setup_lacks_key(const struct setup *setup)
 {
     struct key_place place;
-    return locate_account_key(setup, &place) && !key_is_there(&place);
+    return locate_account_key(setup, &place) && !key_is_in_store(&place);
 }
 
 /* Gives the passphrase file to the agent's user, and imports the key of --import, if any. */
@@ -228,7 +229,7 @@ static bool install_account_key(struct setup *setup, struct fault *fault)
     struct key_place place;
     bool changed = false;
     if (locate_account_key(setup, &place) &&
-        install_owner(&place.passphrase_host, place.passphrase_file, &place.owner))
+        install_set_rights(&place.passphrase_host, place.passphrase_file, &place.owner))
         setup_add_line(setup->changes, "%s: belongs to %s, and no one else can read it",
                        place.passphrase_file, setup->user.name);
     if (!setup->import)
@@ -236,7 +237,7 @@ static bool install_account_key(struct setup *setup, struct fault *fault)
     if (!locate_account_key(setup, &place))
         return fault_set(fault, "--import: the settings already name a different way to sign, or "
                                 "none");
-    if (!key_import(&place, setup->import, &changed, fault))
+    if (!key_import_into_store(&place, setup->import, &changed, fault))
         return false;
     if (changed)
         setup_add_line(setup->changes, "%s/%s.key: the account's key, encrypted with %s",
@@ -253,7 +254,7 @@ static bool install_account_key(struct setup *setup, struct fault *fault)
 static struct conf_owner choose_config_rights(const struct setup *setup)
 {
     struct conf_owner owner = {geteuid(), getegid(), 0644, 0};
-    if (conf_is_secret(setup->after))
+    if (conf_has_secrets(setup->after))
         owner = conf_share_with(&setup->host, &setup->user, 0640);
     if (setup->config_user.uid != 0)
         owner.uid = setup->config_user.uid;
@@ -267,12 +268,13 @@ static bool has_wrong_rights(const struct setup *setup, const struct conf_owner 
     char path[HOST_PATH_MAX];
     struct stat about;
     bool is_secret = !(owner->mode & S_IROTH);
-    host_path(&setup->host, setup->config, path);
+    host_resolve_path(&setup->host, setup->config, path);
     return stat(path, &about) == 0 &&
            ((geteuid() == 0 && about.st_uid != owner->uid && (is_secret || setup->tighten)) ||
             (setup->tighten && (about.st_mode & (S_IWGRP | S_IWOTH))) ||
-            (is_secret && ((about.st_mode & S_IROTH) ||
-                           !install_allows(&setup->host, setup->config, &setup->user, R_OK))));
+            (is_secret &&
+             ((about.st_mode & S_IROTH) ||
+              !install_user_has_access(&setup->host, setup->config, &setup->user, R_OK))));
 }
 
 /* Gives the configuration a new owner and mode. The file is replaced, since its previous owner can
@@ -280,9 +282,9 @@ static bool has_wrong_rights(const struct setup *setup, const struct conf_owner 
 static bool set_config_rights(struct setup *setup, const struct conf_owner *owner,
                               struct fault *fault)
 {
-    char *text = host_text(&setup->host, setup->config);
-    bool good =
-        conf_put(&setup->host, setup->config, text ? text : setup->text, owner, NULL, fault);
+    char *text = host_read_text(&setup->host, setup->config);
+    bool good = conf_replace_file(&setup->host, setup->config, text ? text : setup->text, owner,
+                                  NULL, fault);
     free(text);
     if (good && (owner->mode & S_IROTH))
         setup_add_line(setup->changes, "%s: only its owner can change it", setup->config);
@@ -300,8 +302,8 @@ static bool write_config(struct setup *setup, struct fault *fault)
     const struct conf_owner owner = choose_config_rights(setup);
     if (setup->before && json_array_size(setup->differences) == 0)
         return !has_wrong_rights(setup, &owner) || set_config_rights(setup, &owner, fault);
-    if (!conf_put(&setup->host, setup->config, setup->text, &owner, setup->missing ? NULL : backup,
-                  fault))
+    if (!conf_replace_file(&setup->host, setup->config, setup->text, &owner,
+                           setup->missing ? NULL : backup, fault))
         return false;
     if (!*backup) {
         setup_add_line(setup->changes, "%s: written", setup->config);
@@ -309,9 +311,9 @@ static bool write_config(struct setup *setup, struct fault *fault)
     }
     snprintf(path, sizeof path, "%s/%s", setup->folder, backup);
     struct conf_owner hidden = conf_share_with(&setup->host, &setup->user, 0640);
-    hidden.uid = way_find_controller(&setup->host, path).uid;
-    if (setup->before && conf_is_secret(setup->before))
-        (void)install_owner(&setup->host, path, &hidden);
+    hidden.uid = access_find_controller(&setup->host, path).uid;
+    if (setup->before && conf_has_secrets(setup->before))
+        (void)install_set_rights(&setup->host, path, &hidden);
     setup_add_line(setup->changes, "%s: written; the previous one is %s", setup->config, path);
     return true;
 }
@@ -321,11 +323,12 @@ static bool write_config(struct setup *setup, struct fault *fault)
 static void set_folder_rights(struct setup *setup)
 {
     const struct conf_owner shared = conf_share_with(&setup->host, &setup->user, 0750);
-    bool is_users = way_find_controller(&setup->host, setup->folder).uid != 0;
-    bool needs_rights = is_users ? setup->tighten
-                                 : !install_allows(&setup->host, setup->folder, &setup->user, X_OK);
-    if (geteuid() == 0 && needs_rights && install_owner(&setup->host, setup->folder, &shared) &&
-        is_users)
+    bool is_users = access_find_controller(&setup->host, setup->folder).uid != 0;
+    bool needs_rights =
+        is_users ? setup->tighten
+                 : !install_user_has_access(&setup->host, setup->folder, &setup->user, X_OK);
+    if (geteuid() == 0 && needs_rights &&
+        install_set_rights(&setup->host, setup->folder, &shared) && is_users)
         setup_add_line(setup->changes, "%s: belongs to root", setup->folder);
 }
 
@@ -356,16 +359,17 @@ static bool update_service_file(struct setup *setup, const struct service_file *
 {
     char path[HOST_PATH_MAX], backup[HOST_PATH_MAX], folder[HOST_PATH_MAX];
     const struct conf_owner owner = {.mode = file->mode}, above = {.mode = 0755};
-    char *there = host_text(&setup->host, file->path);
+    char *there = host_read_text(&setup->host, file->path);
     bool ours = there && strstr(there, SERVICE_MARK), good = true;
-    host_path(&setup->host, file->path, path);
+    host_resolve_path(&setup->host, file->path, path);
     if (!file->text) {
         if (ours && unlink(path) == 0)
             setup_add_line(setup->changes, "%s: removed", file->path);
     } else if (!there || !words_have_same_lines(there, file->text)) {
         host_split_path(file->path, folder);
         good = install_folder(&setup->host, folder, &above, fault) &&
-               conf_put(&setup->host, file->path, file->text, &owner, ours ? NULL : backup, fault);
+               conf_replace_file(&setup->host, file->path, file->text, &owner, ours ? NULL : backup,
+                                 fault);
         if (good)
             setup_add_line(setup->changes, "%s: written", file->path);
     }
@@ -380,7 +384,7 @@ static bool write_service_files(struct setup *setup, struct fault *fault)
     if (!setup->service)
         return true;
     const struct service_plan plan = setup_plan_service(setup);
-    service_files(&plan, files);
+    service_build_files(&plan, files);
     for (int i = 0; i < SERVICE_FILES; i++) {
         good = good && update_service_file(setup, &files[i], fault);
         free(files[i].text);
@@ -394,7 +398,7 @@ void setup_preview_service(struct setup *setup)
     if (!setup->service)
         return;
     const struct service_plan plan = setup_plan_service(setup);
-    service_files(&plan, files);
+    service_build_files(&plan, files);
     for (int i = 0; i < SERVICE_FILES; i++)
         free(files[i].text);
 }
@@ -407,12 +411,12 @@ static bool create_cosmovisor_tree(struct setup *setup, struct fault *fault)
     bool changed = false;
     if (!runtime_driver(setup->after)->keeps_tree || !setup->node)
         return true;
-    const struct rights_owner home = way_find_controller(&setup->host, setup->node->home);
+    const struct rights_owner home = access_find_controller(&setup->host, setup->node->home);
     if (owner.uid == 0) /* an agent that is root works in the home as its owner */
         owner = (struct conf_owner){home.uid, home.gid, 0755, 0};
-    if (!install_tree(&setup->host, setup->node, &owner, &changed, fault))
+    if (!install_cosmovisor_tree(&setup->host, setup->node, &owner, &changed, fault))
         return false;
-    if (changed && install_tree_elsewhere(&setup->host, setup->node, tree))
+    if (changed && install_find_external_tree(&setup->host, setup->node, tree))
         setup_add_line(setup->changes, "%s/cosmovisor: points to %s", setup->node->home, tree);
     else if (changed)
         setup_add_line(setup->changes, "%s/cosmovisor: created, with %s as the first version",
@@ -428,10 +432,10 @@ static bool make_agent_folder(struct setup *setup, struct fault *fault)
     char folder[HOST_PATH_MAX];
     if (setup->service)
         return install_folder(&setup->host, setup->state, &owner, fault) &&
-               install_hand_over(&setup->host, setup->state, &owner, fault);
+               install_change_folder_owner(&setup->host, setup->state, &owner, fault);
     if (geteuid() != 0 || setup->user.uid == 0)
         return true;
-    if (!install_allows(&setup->host, setup->folder, &setup->user, X_OK))
+    if (!install_user_has_access(&setup->host, setup->folder, &setup->user, X_OK))
         setup_add_line(setup->notes,
                        "the agent is to run as %s, who cannot enter %s: choose another "
                        "place with --config",
@@ -450,7 +454,8 @@ bool setup_write_files(struct setup *setup, struct fault *fault)
             "only root can write %s; run this with sudo, or pass your own file with --config",
             setup->config);
     if (setup->user_is_missing) {
-        if (!install_user(&setup->host, setup->user.name, SERVICE_STATE, &setup->user, fault))
+        if (!install_create_user(&setup->host, setup->user.name, SERVICE_STATE, &setup->user,
+                                 fault))
             return false;
         setup_add_line(setup->changes, "the user %s: created", setup->user.name);
     }
@@ -487,7 +492,7 @@ static void check_account(const struct setup *setup, const struct settings *sett
                 "account: whether this node's validator belongs to it shows when the node answers");
         return;
     }
-    enum network_account found = network_account(settings, &fault);
+    enum network_account found = network_check_account(settings, &fault);
     if (found == ACCOUNT_FITS)
         return;
     (void)fault_within(&fault, "account");

@@ -93,13 +93,13 @@ static bool find_plan_to_prepare(struct command_call *call, const struct cosmovi
     if (!session)
         return false;
     if (tree)
-        asked = asked_read(tree);
+        asked = upgrade_info_read_pending(tree);
     bool waits = asked.height > 0 && is_node_not_past(session, asked.height);
     bool good = waits || session_ask(session, CHAIN_STATUS | CHAIN_PLAN, NULL, &call->fault);
     const struct chain_facts *facts = session_facts(session);
     if (waits) {
         snprintf(args->plan.name, sizeof args->plan.name, "%.127s", asked.name);
-        asked_info(tree, args->plan.info, sizeof args->plan.info);
+        upgrade_info_read_info_field(tree, args->plan.info, sizeof args->plan.info);
     } else if (good) {
         bool late = !facts->next.present && facts->current.present && tree &&
                     !cosmovisor_is_current(tree, facts->current.name);
@@ -203,7 +203,7 @@ static int test_binary(struct command_call *call, const char *folder)
     if (!runs)
         return command_fail(call, COMMAND_FAILED, "it is in place, but does not run here: %s",
                             fault.text);
-    disk_line(log, line, sizeof line);
+    disk_read_first_line(log, line, sizeof line);
     (void)fault_set(&fault, "%s", line); /* removes characters that are unsafe for a terminal */
     stranger_disarm_text(fault.text);
     printf(READY_RUNS "%s%s\n", *line ? ": " : "", fault.text);
@@ -224,7 +224,7 @@ static int test_and_report_binary(struct command_call *call)
         return COMMAND_FAILED;
     }
     hex_encode(digest, HASH_SIZE, text);
-    if (program_lacks(path, "pre-upgrade"))
+    if (binary_lacks_command(path, "pre-upgrade"))
         puts(READY_NO_PREUPGRADE);
     if (status == COMMAND_DONE)
         printf("sha256 %s\n", text);
@@ -321,12 +321,12 @@ static int prepare_image(struct command_call *call)
                             "%.200s: a tag can be moved to a different image; expected "
                             "NAME@sha256:... (`docker images --digests`), or the image's id",
                             args->from);
-    if (!program_find(beside_engine(), args->docker, &call->fault))
+    if (!program_find(binary_command_find_engine(), args->docker, &call->fault))
         return command_fail(call, COMMAND_FAILED,
                             "the command docker is missing: apt install docker.io");
     snprintf(args->host, sizeof args->host, "unix://%.4000s",
              settings_text(settings, SETTING_DOCKER_SOCKET));
-    beside_upgrade(settings, name, args->tag, sizeof args->tag);
+    binary_command_name_upgrade_image(settings, name, args->tag, sizeof args->tag);
     return command_scratch(call, source ? build_image_from_source : pull_and_tag_image,
                            COMMAND_FAILED);
 }

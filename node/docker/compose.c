@@ -52,7 +52,7 @@ static const char script[] =
     "printf '{\"services\":{\"%s\":{\"image\":\"%s\"}}}' \"$service\" \"$image\" >\"$own\"\n"
     "docker compose \"$@\" --file \"$own\" up --detach --no-deps \"$service\"\n";
 
-bool compose_does(const char *way)
+bool compose_is_install_method(const char *way)
 {
     return strncmp(way, CONTAINER, strlen(CONTAINER)) == 0;
 }
@@ -62,7 +62,7 @@ static const char *get_container_name(const struct compose *service)
     return service->way + strlen(CONTAINER);
 }
 
-void compose_command(const struct compose *service, const char *step, struct argv *words)
+void compose_add_command(const struct compose *service, const char *step, struct argv *words)
 {
     const char *const first[] = {
         "sh", "-c", script, get_container_name(service), service->image, service->version, step};
@@ -73,7 +73,7 @@ void compose_command(const struct compose *service, const char *step, struct arg
         argv_add(words, "%s", *word);
 }
 
-bool compose_find(const char *way, const char *socket, struct fault *fault)
+bool compose_check_container(const char *way, const char *socket, struct fault *fault)
 {
     RIGHTS_AS(0);
     const struct compose service = {way, "", "", "", NULL};
@@ -81,7 +81,7 @@ bool compose_find(const char *way, const char *socket, struct fault *fault)
     struct argv words = {.count = 0};
     argv_add(&words, "env");
     argv_add(&words, "DOCKER_HOST=unix://%s", socket);
-    compose_command(&service, "find", &words);
+    compose_add_command(&service, "find", &words);
     struct filter filter = {.argv = words.list,
                             .input = "",
                             .timeout_ms = FIND_MS,
@@ -97,7 +97,7 @@ bool compose_find(const char *way, const char *socket, struct fault *fault)
     return false;
 }
 
-void compose_forget(const struct compose *service)
+void compose_forget_previous_image(const struct compose *service)
 {
     RIGHTS_OF_AGENT(service->dir);
     char path[COMPOSE_PATH_MAX];

@@ -14,73 +14,73 @@
 
 /* Appends a byte to the current line. At a newline it updates the exit reason from the line and
  * passes it to line_read(). */
-static void add_log_byte(struct docker_words *words, char c)
+static void add_log_byte(struct exit_reason *reader, char c)
 {
     if (c != '\n') {
-        if (words->size + 1 < sizeof words->line)
-            words->line[words->size++] = c ? c : '?';
+        if (reader->size + 1 < sizeof reader->line)
+            reader->line[reader->size++] = c ? c : '?';
         return;
     }
-    while (words->size > 0 && words->line[words->size - 1] == '\r') /* a terminal's */
-        words->size--;
-    words->line[words->size] = '\0';
-    if (words->size > 0)
-        reason_follow(words->reason, sizeof words->reason, words->line);
-    if (words->size > 0 && words->line_read)
-        words->line_read(words->owner, words->line);
-    words->size = 0;
+    while (reader->size > 0 && reader->line[reader->size - 1] == '\r') /* a terminal's */
+        reader->size--;
+    reader->line[reader->size] = '\0';
+    if (reader->size > 0)
+        reason_follow(reader->reason, sizeof reader->reason, reader->line);
+    if (reader->size > 0 && reader->line_read)
+        reader->line_read(reader->owner, reader->line);
+    reader->size = 0;
 }
 
 /* Strips Docker's frame headers from a piece of the log, unless it is a terminal's plain log, and
  * collects the lines. */
 static void on_log_bytes(void *owner, const char *bytes, size_t size)
 {
-    struct docker_words *words = owner;
+    struct exit_reason *reader = owner;
     for (size_t i = 0; i < size; i++) {
         uint8_t byte = (uint8_t)bytes[i];
-        words->plain = words->plain || (words->head == 0 && byte > 2);
-        if (words->plain) {
-            add_log_byte(words, bytes[i]);
-        } else if (words->head == HEADER_SIZE) {
-            add_log_byte(words, bytes[i]);
-            words->left--;
-        } else if (++words->head > HEADER_SIZE / 2) {
-            words->left = words->left << 8 | byte;
+        reader->plain = reader->plain || (reader->head == 0 && byte > 2);
+        if (reader->plain) {
+            add_log_byte(reader, bytes[i]);
+        } else if (reader->head == HEADER_SIZE) {
+            add_log_byte(reader, bytes[i]);
+            reader->left--;
+        } else if (++reader->head > HEADER_SIZE / 2) {
+            reader->left = reader->left << 8 | byte;
         }
-        if (words->head == HEADER_SIZE && words->left == 0)
-            words->head = 0;
+        if (reader->head == HEADER_SIZE && reader->left == 0)
+            reader->head = 0;
     }
 }
 
 /* Reports the failure to the owner, with the reason from the log if one was found. */
 static void on_log_ended(void *owner, const struct docker_reply *reply)
 {
-    struct docker_words *words = owner;
-    struct fault text = words->text;
+    struct exit_reason *reader = owner;
+    struct fault text = reader->text;
     (void)reply; /* some logs cannot be read */
-    add_log_byte(words, '\n');
-    if (*words->reason != '\0')
-        (void)fault_set(&text, "%.250s; it said: %s", words->text.text, words->reason);
-    words->done(words->owner, false, text.text);
+    add_log_byte(reader, '\n');
+    if (*reader->reason != '\0')
+        (void)fault_set(&text, "%.250s; it said: %s", reader->text.text, reader->reason);
+    reader->done(reader->owner, false, text.text);
 }
 
-void docker_words(struct docker_words *words, const char *id, const char *text)
+void exit_reason_read(struct exit_reason *reader, const char *id, const char *text)
 {
     const struct docker_request request = {
-        .timeout_ms = TIMEOUT_MS, .part = on_log_bytes, .owner = words, .done = on_log_ended};
-    assert(words->call == NULL);
+        .timeout_ms = TIMEOUT_MS, .part = on_log_bytes, .owner = reader, .done = on_log_ended};
+    assert(reader->call == NULL);
     if (*id == '\0') {
-        words->done(words->owner, false, text);
+        reader->done(reader->owner, false, text);
         return;
     }
-    (void)fault_set(&words->text, "%s", text);
-    words->head = words->left = 0;
-    words->plain = false;
-    words->size = 0;
-    words->reason[0] = '\0';
+    (void)fault_set(&reader->text, "%s", text);
+    reader->head = reader->left = 0;
+    reader->plain = false;
+    reader->size = 0;
+    reader->reason[0] = '\0';
     char since[32] = "";
-    if (words->since_s > 0)
-        (void)snprintf(since, sizeof since, "&since=%" PRId64, words->since_s);
-    docker_send(words->docker, &words->call, &request,
+    if (reader->since_s > 0)
+        (void)snprintf(since, sizeof since, "&since=%" PRId64, reader->since_s);
+    docker_send(reader->docker, &reader->call, &request,
                 "/containers/%.100s/logs?stdout=true&stderr=true&tail=" LINES "%s", id, since);
 }

@@ -6,13 +6,13 @@
 
 #include "node/docker/docker.h"
 
-#define DOCKER_WORDS_MAX 300
+#define EXIT_REASON_MAX 300
 
-struct docker_words {
+struct exit_reason {
     /* The caller sets these. */
     struct docker *docker;
     void *owner;
-    /* `ok` is always false. `text` is that of docker_words(), plus the reason if the log has
+    /* `ok` is always false. `text` is that of exit_reason_read(), plus the reason if the log has
      * one. */
     void (*done)(void *owner, bool ok, const char *text);
     void (*line_read)(void *owner, const char *line); /* may be NULL */
@@ -24,11 +24,11 @@ struct docker_words {
     uint32_t left; /* bytes of its payload that are still to come */
     bool plain;    /* the log of a terminal, which has no frames */
     size_t size;
-    char line[DOCKER_WORDS_MAX], reason[DOCKER_WORDS_MAX];
+    char line[EXIT_REASON_MAX], reason[EXIT_REASON_MAX];
 };
 
 /* Reads the log of the container `id`, then calls done() with the failure `text` and the reason
  * found. If `id` is "", the node was never started, and done() is called from within this call. */
-void docker_words(struct docker_words *words, const char *id, const char *text);
+void exit_reason_read(struct exit_reason *reader, const char *id, const char *text);
 
 #endif

@@ -36,7 +36,7 @@ static void report_done(struct docker_inside *inside, bool ok, const char *text)
 static bool is_idle_command(const char *command)
 {
     static const char *const idle[] = {"sleep", "tail", "pause", NULL};
-    return launch_is(command, idle) && strpbrk(command, ";&|") == NULL;
+    return launch_is_one_of(command, idle) && strpbrk(command, ";&|") == NULL;
 }
 
 /* Returns whether the container's own command does nothing but wait: "/scaller wait", "sleep
@@ -48,7 +48,7 @@ static bool container_only_waits(const json_t *container)
     const json_t *arguments = json_object_get(container, "Args");
     const char *program = in_text(container, "Path");
     size_t count = json_array_size(arguments), at = 0;
-    while (launch_is(program, inits) || *program == '-')
+    while (launch_is_one_of(program, inits) || *program == '-')
         program = in_list(arguments, at++);
     if (at > count)
         return false;
@@ -271,7 +271,7 @@ static void on_processes_listed(void *owner, const struct docker_reply *reply)
         inspect_next_exec(inside);
 }
 
-void docker_inside_look(struct docker_inside *inside, json_t *container)
+void docker_inside_inspect(struct docker_inside *inside, json_t *container)
 {
     const struct docker_request request = {.owner = inside, .done = on_processes_listed};
     json_t *before = inside->container;
@@ -330,7 +330,7 @@ static bool has_private_pid_namespace(const struct docker_inside *inside)
     return *mode == '\0' || strcmp(mode, "private") == 0;
 }
 
-void docker_inside_end(struct docker_inside *inside)
+void docker_inside_stop_node(struct docker_inside *inside)
 {
     json_t *body = json_pack("{s:[s, s, s]}", "Cmd", "sh", "-c",
                              has_private_pid_namespace(inside) ? STOP_SCRIPT : ":");
@@ -340,7 +340,7 @@ void docker_inside_end(struct docker_inside *inside)
     run_exec(inside, false, body);
 }
 
-void docker_inside_begin(struct docker_inside *inside)
+void docker_inside_start_node(struct docker_inside *inside)
 {
     assert(inside->how != NULL);
     run_exec(inside, true, json_deep_copy(inside->how));
@@ -376,7 +376,7 @@ static json_t *load_start_request(struct docker_inside *inside)
     return how;
 }
 
-void docker_inside_recall(struct docker_inside *inside, char *const words[])
+void docker_inside_load_command(struct docker_inside *inside, char *const words[])
 {
     json_decref(inside->how);
     inside->given = words != NULL;
@@ -393,7 +393,7 @@ void docker_inside_reset(struct docker_inside *inside)
     inside->ended = inside->begun = false;
 }
 
-void docker_inside_tell(const struct docker_inside *inside, struct docker_seen *seen)
+void docker_inside_copy_state(const struct docker_inside *inside, struct docker_seen *seen)
 {
     int64_t patience_ms = inside->begun ? START_TIMEOUT_MS : inside->grace_ms;
     seen->inside = inside->how != NULL && !inside->own;
@@ -416,12 +416,12 @@ bool docker_inside_runs(struct docker_inside *inside)
     bool runs = inside->process == DOCKER_PROCESS_RUNS && age_ms < OBSERVATION_VALID_MS;
     if (inside->call == NULL && age_ms >= REINSPECT_MS) {
         inside->done = inside->sight;
-        docker_inside_look(inside, inside->container);
+        docker_inside_inspect(inside, inside->container);
     }
     return runs;
 }
 
-void docker_inside_leave(struct docker_inside *inside)
+void docker_inside_clear(struct docker_inside *inside)
 {
     docker_cancel(&inside->call);
     json_decref(inside->container);

@@ -2,10 +2,10 @@
  * KIRA's stack that is `docker exec NAME /scaller start`. After such a container is stopped or
  * recreated, the node must be started in it again.
  *
- *     docker_inside_look()    GET /containers/ID/top     the node's process, and its first ancestor
+ *     docker_inside_inspect()    GET /containers/ID/top     the node's process, and its first ancestor
  *                             GET /exec/ID/json          the exec that started it: command and user
- *     docker_inside_end()     POST /containers/ID/exec, /exec/ID/start    SIGTERM to the node: a container's stop would kill it
- *     docker_inside_begin()   the same, with the observed, saved or configured command
+ *     docker_inside_stop_node()     POST /containers/ID/exec, /exec/ID/start    SIGTERM to the node: a container's stop would kill it
+ *     docker_inside_start_node()   the same, with the observed, saved or configured command
  *
  * N1 If the container's own command runs the node, none of this applies, and the saved command is erased.
  * N2 The start command is durable before the node is stopped, so an agent that crashes in between finds it.
@@ -48,20 +48,20 @@ struct docker_inside {
 
 /* Sets the command that starts the node: `words` from the setting docker.start, or the saved
  * command if `words` is NULL. */
-void docker_inside_recall(struct docker_inside *inside, char *const words[]);
+void docker_inside_load_command(struct docker_inside *inside, char *const words[]);
 /* Cancels the call in progress and forgets that a stop or start was sent, for the next step. */
 void docker_inside_reset(struct docker_inside *inside);
 
 /* Starts finding the node's process in the container and the exec that started it, which it saves.
  * `container` is the inspected container, or NULL to check only the processes. */
-void docker_inside_look(struct docker_inside *inside, json_t *container);
+void docker_inside_inspect(struct docker_inside *inside, json_t *container);
 /* Sends SIGTERM to the node through an exec in its container. */
-void docker_inside_end(struct docker_inside *inside);
+void docker_inside_stop_node(struct docker_inside *inside);
 /* Starts the node through an exec in its container. `how` must be known. */
-void docker_inside_begin(struct docker_inside *inside);
+void docker_inside_start_node(struct docker_inside *inside);
 
 /* Copies what is known about the node's process into `seen`, for the driver's next decision. */
-void docker_inside_tell(const struct docker_inside *inside, struct docker_seen *seen);
+void docker_inside_copy_state(const struct docker_inside *inside, struct docker_seen *seen);
 /* Returns whether the node's process was seen recently. If that is getting old, it also starts a
  * new inspection for the next call. */
 bool docker_inside_runs(struct docker_inside *inside);
@@ -71,6 +71,6 @@ bool docker_inside_runs(struct docker_inside *inside);
 int64_t docker_inside_pid(const struct docker_inside *inside);
 
 /* Cancels the call in progress and frees what the struct holds. */
-void docker_inside_leave(struct docker_inside *inside);
+void docker_inside_clear(struct docker_inside *inside);
 
 #endif

@@ -50,7 +50,7 @@ static void on_processes_inspected(void *owner, bool ok, const char *text)
     struct docker_ready *ready = owner;
     const struct docker_request others = {.owner = ready, .done = on_containers_listed};
     struct fault fault;
-    docker_inside_tell(&ready->inside, &ready->look.seen);
+    docker_inside_copy_state(&ready->inside, &ready->look.seen);
     if (!ok)
         finish_check(ready, false, text);
     else if (!docker_check_inside(&ready->look.seen, &fault))
@@ -69,8 +69,8 @@ static void on_container_inspected(void *owner, bool ok, const char *text)
     else if (!docker_check(&ready->look.seen, &fault))
         finish_check(ready, false, fault.text);
     else
-        docker_inside_look(&ready->inside,
-                           ready->look.node != NULL ? ready->look.node : ready->look.previous);
+        docker_inside_inspect(&ready->inside,
+                              ready->look.node != NULL ? ready->look.node : ready->look.previous);
 }
 
 void docker_ready(struct docker_ready *ready, const char *target)

@@ -25,8 +25,8 @@ struct docker_ready {
     struct docker_call *others;
 };
 
-/* Starts the check for the image `target`, which is copied, and cancels one in progress. done() is
- * called once, never from within this call. */
+/* Starts checking whether the node's container can be recreated with the image `target`, which is
+ * copied. Cancels a check in progress. done() is called once, never from within this call. */
 void docker_ready(struct docker_ready *ready, const char *target);
 /* Cancels a check in progress, without calling done(). */
 void docker_ready_end(struct docker_ready *ready);

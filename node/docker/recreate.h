@@ -28,7 +28,8 @@ struct recreate {
     char hash[ERRAND_LINE_MAX], manifest[DOCKER_ID_MAX];
 };
 
-/* Starts creating the container. `look` must stay valid until done(), which is never called from within this call. */
+/* Starts creating a container like the old one in `look`, with the new image. `look` must stay
+ * valid until done(), which is never called from within this call. */
 void recreate(struct recreate *recreate, const struct docker_look *look);
 /* Cancels what is in progress, and frees what `recreate` holds. */
 void recreate_end(struct recreate *recreate);

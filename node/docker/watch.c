@@ -54,8 +54,8 @@ static void tell(struct docker_watch *watch, const struct docker_container *cont
         watch->seen(watch->owner, &watch->ended);
     } else {
         watch->words =
-            (struct docker_words){.docker = watch->docker, .owner = watch, .done = on_words};
-        docker_words(&watch->words, container->id, "");
+            (struct exit_reason){.docker = watch->docker, .owner = watch, .done = on_words};
+        exit_reason_read(&watch->words, container->id, "");
     }
 }
 

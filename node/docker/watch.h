@@ -27,7 +27,7 @@ struct docker_watch {
     void (*renamed)(void *owner, const char *name);
 
     struct docker_call *events, *call;
-    struct docker_words words;
+    struct exit_reason words;
     struct docker_container ended; /* whose words are asked for, or known */
     struct wake *wake;
     bool ordered; /* somebody has told it to end */

@@ -13,14 +13,14 @@
 #include "node/home/places.h"
 #include "node/home/binary_check.h"
 
-void beside_text(struct runtime_beside *beside, const char *text)
+void binary_command_add_text(struct runtime_beside *line, const char *text)
 {
-    size_t used = strlen(beside->command), room = sizeof beside->command - used;
-    beside->bad |=
-        (size_t)snprintf(beside->command + used, room, "%s%s", used ? " " : "", text) >= room;
+    size_t used = strlen(line->command), room = sizeof line->command - used;
+    line->bad |=
+        (size_t)snprintf(line->command + used, room, "%s%s", used ? " " : "", text) >= room;
 }
 
-void beside_word(struct runtime_beside *beside, const char *format, ...)
+void binary_command_add_word(struct runtime_beside *line, const char *format, ...)
 {
     char word[COSMOVISOR_PATH_MAX + 40], quoted[sizeof word + 2];
     va_list list;
@@ -28,78 +28,79 @@ void beside_word(struct runtime_beside *beside, const char *format, ...)
     int size = vsnprintf(word, sizeof word, format, list);
     va_end(list);
     char quote = strchr(word, '\'') ? '"' : '\'';
-    beside->bad |= size < 0 || (size_t)size >= sizeof word || strchr(word, quote);
+    line->bad |= size < 0 || (size_t)size >= sizeof word || strchr(word, quote);
     snprintf(quoted, sizeof quoted, "%c%s%c", quote, word, quote);
-    beside_text(beside, quoted);
+    binary_command_add_text(line, quoted);
 }
 
-bool beside_good(const struct runtime_beside *beside, struct fault *fault)
+bool binary_command_check(const struct runtime_beside *line, struct fault *fault)
 {
-    return !beside->bad || fault_set(fault, "the program's command line has words that are too "
-                                            "long, or quotation marks of both kinds");
+    return !line->bad || fault_set(fault, "the program's command line has words that are too "
+                                          "long, or quotation marks of both kinds");
 }
 
-bool beside_tree(struct runtime_beside *beside, const struct cosmovisor *tree, const char *version,
-                 struct fault *fault)
+bool binary_command_add_version(struct runtime_beside *line, const struct cosmovisor *tree,
+                                const char *version, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
     if (!cosmovisor_binary(tree, version, path, fault))
         return false;
-    snprintf(beside->name, sizeof beside->name, "%.299s", path);
-    if (!program_fits(path, fault) || !cosmovisor_executable(tree, version, path, fault))
+    snprintf(line->name, sizeof line->name, "%.299s", path);
+    if (!binary_check_format(path, fault) || !cosmovisor_executable(tree, version, path, fault))
         return false;
-    beside_word(beside, "%s", path);
-    return beside_good(beside, fault);
+    binary_command_add_word(line, "%s", path);
+    return binary_command_check(line, fault);
 }
 
-bool beside_tree_of(struct runtime_beside *beside, const struct cosmovisor *tree,
-                    const char *version, struct fault *fault)
+bool binary_command_add_version_as_owner(struct runtime_beside *line, const struct cosmovisor *tree,
+                                         const char *version, struct fault *fault)
 {
     char data[COSMOVISOR_PATH_MAX];
     struct stat about;
     snprintf(data, sizeof data, "%s/data", tree->home);
     if (geteuid() == 0 && (stat(data, &about) == 0 || stat(tree->home, &about) == 0) &&
         about.st_uid != 0) {
-        beside_word(beside, "setpriv");
-        beside_word(beside, "--reuid=%u", (unsigned)about.st_uid);
-        beside_word(beside, "--regid=%u", (unsigned)about.st_gid);
-        beside_word(beside, "--clear-groups");
+        binary_command_add_word(line, "setpriv");
+        binary_command_add_word(line, "--reuid=%u", (unsigned)about.st_uid);
+        binary_command_add_word(line, "--regid=%u", (unsigned)about.st_gid);
+        binary_command_add_word(line, "--clear-groups");
     }
-    return beside_tree(beside, tree, version, fault);
+    return binary_command_add_version(line, tree, version, fault);
 }
 
-static void add_bind_mount(struct runtime_beside *beside, const char *folder)
+static void add_bind_mount(struct runtime_beside *line, const char *folder)
 {
-    beside_word(beside, "--mount=type=bind,source=%s,target=%s", folder, folder);
+    binary_command_add_word(line, "--mount=type=bind,source=%s,target=%s", folder, folder);
 }
 
-const char *beside_engine(void)
+const char *binary_command_find_engine(void)
 {
     char path[PATH_MAX];
     return !spawn_find("docker", path) && spawn_find("podman", path) ? "podman" : "docker";
 }
 
-/* Writes beside->confined: a command that runs the image without mounts, network or capabilities, so that it can be an image that the
+/* Writes line->confined: a command that runs the image without mounts, network or capabilities, so that it can be an image that the
  * operator has not accepted. */
-static void write_confined_image(struct runtime_beside *beside, const struct beside_image *about)
+static void write_confined_image(struct runtime_beside *line, const struct binary_image *about)
 {
     struct runtime_beside alone = {.bad = false};
-    beside_word(&alone, "%s", beside_engine());
-    beside_word(&alone, "--host=unix://%s", about->socket);
-    beside_text(&alone, "run --rm --pull=never --network=none --log-driver=none --cap-drop=ALL "
-                        "--security-opt=no-new-privileges");
+    binary_command_add_word(&alone, "%s", binary_command_find_engine());
+    binary_command_add_word(&alone, "--host=unix://%s", about->socket);
+    binary_command_add_text(&alone,
+                            "run --rm --pull=never --network=none --log-driver=none --cap-drop=ALL "
+                            "--security-opt=no-new-privileges");
     if (*about->user)
-        beside_word(&alone, "--user=%s", about->user);
-    beside_word(&alone, "--entrypoint=%s", about->program);
-    beside_word(&alone, "%s", about->image);
-    memcpy(beside->confined, alone.command, sizeof beside->confined);
-    beside->bad |= alone.bad;
+        binary_command_add_word(&alone, "--user=%s", about->user);
+    binary_command_add_word(&alone, "--entrypoint=%s", about->program);
+    binary_command_add_word(&alone, "%s", about->image);
+    memcpy(line->confined, alone.command, sizeof line->confined);
+    line->bad |= alone.bad;
 }
 
 /* Mounts the home, and the folder that holds the data if data/ is a link. The image is never pulled: what someone has published under
  * its name is not what the council has voted for. */
-bool beside_image(struct runtime_beside *beside, const struct beside_image *about,
-                  struct fault *fault)
+bool binary_command_run_image(struct runtime_beside *line, const struct binary_image *about,
+                              struct fault *fault)
 {
     char data[COSMOVISOR_PATH_MAX];
     if (about->home == NULL)
@@ -113,43 +114,45 @@ bool beside_image(struct runtime_beside *beside, const struct beside_image *abou
     if (!place_data(about->home, data, sizeof data, fault))
         return false;
     *strrchr(data, '/') = '\0';
-    beside->needs_root = true;
-    snprintf(beside->name, sizeof beside->name, "the image %.280s", about->image);
-    beside_word(beside, "%s", beside_engine());
-    beside_word(beside, "--host=unix://%s", about->socket);
+    line->needs_root = true;
+    snprintf(line->name, sizeof line->name, "the image %.280s", about->image);
+    binary_command_add_word(line, "%s", binary_command_find_engine());
+    binary_command_add_word(line, "--host=unix://%s", about->socket);
     /* only the capabilities that are needed for files of a different user */
-    beside_text(beside, "run --rm --pull=never --network=none --log-driver=none --cap-drop=ALL "
-                        "--cap-add=CHOWN --cap-add=DAC_OVERRIDE --cap-add=FOWNER");
+    binary_command_add_text(line,
+                            "run --rm --pull=never --network=none --log-driver=none --cap-drop=ALL "
+                            "--cap-add=CHOWN --cap-add=DAC_OVERRIDE --cap-add=FOWNER");
     if (*about->user)
-        beside_word(beside, "--user=%s", about->user);
-    beside_word(beside, "--volumes-from=%s", about->container);
-    add_bind_mount(beside, about->home);
+        binary_command_add_word(line, "--user=%s", about->user);
+    binary_command_add_word(line, "--volumes-from=%s", about->container);
+    add_bind_mount(line, about->home);
     if (*data && !place_is_within(data, about->home))
-        add_bind_mount(beside, data);
-    beside_word(beside, "--entrypoint=%s", about->program);
-    beside_word(beside, "%s", about->image);
-    write_confined_image(beside, about);
-    return beside_good(beside, fault);
+        add_bind_mount(line, data);
+    binary_command_add_word(line, "--entrypoint=%s", about->program);
+    binary_command_add_word(line, "%s", about->image);
+    write_confined_image(line, about);
+    return binary_command_check(line, fault);
 }
 
-bool beside_pull(struct runtime_beside *beside, const struct settings *settings, const char *name,
-                 const char *url, struct fault *fault)
+bool binary_command_pull_image(struct runtime_beside *line, const struct settings *settings,
+                               const char *name, const char *url, struct fault *fault)
 {
     char image[DOCKER_IMAGE_MAX];
-    beside_upgrade(settings, name, image, sizeof image);
-    *beside = (struct runtime_beside){.needs_root = true};
-    snprintf(beside->name, sizeof beside->name, "the image %.250s", url);
-    beside_text(beside, "sh -c");
-    beside_word(beside, "\"$3\" --host=\"$0\" pull --quiet \"$1\" && "
-                        "\"$3\" --host=\"$0\" tag \"$1\" \"$2\"");
-    beside_word(beside, "unix://%s", settings_text(settings, SETTING_DOCKER_SOCKET));
-    beside_word(beside, "%s", url);
-    beside_word(beside, "%s", image);
-    beside_word(beside, "%s", beside_engine());
-    return beside_good(beside, fault);
+    binary_command_name_upgrade_image(settings, name, image, sizeof image);
+    *line = (struct runtime_beside){.needs_root = true};
+    snprintf(line->name, sizeof line->name, "the image %.250s", url);
+    binary_command_add_text(line, "sh -c");
+    binary_command_add_word(line, "\"$3\" --host=\"$0\" pull --quiet \"$1\" && "
+                                  "\"$3\" --host=\"$0\" tag \"$1\" \"$2\"");
+    binary_command_add_word(line, "unix://%s", settings_text(settings, SETTING_DOCKER_SOCKET));
+    binary_command_add_word(line, "%s", url);
+    binary_command_add_word(line, "%s", image);
+    binary_command_add_word(line, "%s", binary_command_find_engine());
+    return binary_command_check(line, fault);
 }
 
-void beside_upgrade(const struct settings *settings, const char *name, char *image, size_t room)
+void binary_command_name_upgrade_image(const struct settings *settings, const char *name,
+                                       char *image, size_t room)
 {
     (void)snprintf(image, room, "%s:%.100s", settings_text(settings, SETTING_DOCKER_UPGRADES),
                    name);

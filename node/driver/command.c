@@ -331,11 +331,11 @@ static bool beside(void *driver, const char *version, struct runtime_beside *bes
         return fault_set(fault, "command.reboots_host is yes: an upgrade cannot reboot the host; "
                                 "do it by hand (upgrade.mode = off)");
     beside->needs_root = true;
-    beside_word(beside, "env");
-    beside_word(beside, "STAGGER_TURN_TARGET=%s", version);
-    beside_text(beside, settings_text(settings, SETTING_COMMAND_PROGRAM));
+    binary_command_add_word(beside, "env");
+    binary_command_add_word(beside, "STAGGER_TURN_TARGET=%s", version);
+    binary_command_add_text(beside, settings_text(settings, SETTING_COMMAND_PROGRAM));
     snprintf(beside->name, sizeof beside->name, "the program of command.program");
-    return beside_good(beside, fault);
+    return binary_command_check(beside, fault);
 }
 
 /* --- life --- */

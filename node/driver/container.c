@@ -7,7 +7,7 @@
 
 #include "node/docker/look.h"
 
-bool container_named(const struct settings *settings, struct fault *fault)
+bool container_check_name(const struct settings *settings, struct fault *fault)
 {
     const char *name = settings_text(settings, SETTING_DOCKER_CONTAINER);
     if (name == NULL)
@@ -70,18 +70,18 @@ static bool has_exited(const struct docker_container *seen)
     return ran && !seen->running && !was_stopped;
 }
 
-bool container_take(struct container *container, const char *name,
-                    const struct docker_container *seen, bool ignores_check,
-                    char fall[RUNTIME_TEXT_MAX])
+bool container_update(struct container *container, const char *name,
+                      const struct docker_container *seen, bool ignores_check,
+                      char fall[RUNTIME_TEXT_MAX])
 {
     if (!seen->exists) {
         container->health = RUNTIME_DOWN;
-        container->falls = (struct falls){.known = false};
+        container->falls = (struct exit_count){.known = false};
         (void)snprintf(container->text, sizeof container->text, "there is no container %s", name);
         return false;
     }
     if (container->seen.exists && strcmp(container->seen.id, seen->id) != 0)
-        container->falls = (struct falls){.known = false};
+        container->falls = (struct exit_count){.known = false};
     record_installed_image(container, seen);
     container->seen = *seen;
     bool checked = seen->health != DOCKER_CHECKING || ignores_check;
@@ -99,5 +99,5 @@ bool container_take(struct container *container, const char *name,
                        name, seen->restarts);
     else
         memcpy(fall, container->text, sizeof container->text);
-    return falls_see(&container->falls, seen->restarts, has_exited(seen), seen->restarting);
+    return exit_count_update(&container->falls, seen->restarts, has_exited(seen), seen->restarting);
 }

@@ -11,16 +11,16 @@ struct container {
     char text[RUNTIME_TEXT_MAX]; /* why: one line */
     char installed[RUNTIME_TARGET_MAX];
     struct docker_container seen; /* the latest that was there */
-    struct falls falls;
+    struct exit_count falls;
 };
 
 /* Checks that docker.container is set to a valid container name. */
-MUST_CHECK bool container_named(const struct settings *settings, struct fault *fault);
+MUST_CHECK bool container_check_name(const struct settings *settings, struct fault *fault);
 
 /* Updates `container` from an inspection of the container `name`. With `ignores_check`, a pending health check counts as passed, since a
  * node without blocks might fail it. Returns true if the container has exited by itself since the last call; `fall` then describes that. */
-bool container_take(struct container *container, const char *name,
-                    const struct docker_container *seen, bool ignores_check,
-                    char fall[RUNTIME_TEXT_MAX]);
+bool container_update(struct container *container, const char *name,
+                      const struct docker_container *seen, bool ignores_check,
+                      char fall[RUNTIME_TEXT_MAX]);
 
 #endif

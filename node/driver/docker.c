@@ -50,7 +50,7 @@ struct driver {
     bool pulled;
     struct docker_pull pull;
     struct recreate recreate;
-    struct docker_words words;
+    struct exit_reason words;
     char running_since[64]; /* the Engine's time of the run that is being waited for, */
     int64_t running_ms;     /* and ours when it was first seen */
 
@@ -75,7 +75,7 @@ static void look(void *driver);
 static void note_node(struct driver *d, const struct docker_container *node)
 {
     char text[RUNTIME_TEXT_MAX];
-    bool fell = container_take(&d->node, d->name, node, d->upgrade, text) && d->job == NULL;
+    bool fell = container_update(&d->node, d->name, node, d->upgrade, text) && d->job == NULL;
     if (fell)
         runtime_fell(d->runtime, "%s", text);
     if (!fell || d->node.health == RUNTIME_UP)
@@ -283,9 +283,9 @@ static void tell_inside(struct driver *d)
                      begins ? "starting" : "ending", d->name);
     d->inside.done = on_told;
     if (begins)
-        docker_inside_begin(&d->inside);
+        docker_inside_start_node(&d->inside);
     else
-        docker_inside_end(&d->inside);
+        docker_inside_stop_node(&d->inside);
 }
 
 static void carry_out(struct driver *d, const struct fault *fault)
@@ -295,7 +295,7 @@ static void carry_out(struct driver *d, const struct fault *fault)
         end_step(d, true, fault->text);
         return;
     case PAIR_FAILED:
-        docker_words(&d->words, d->look.seen.started ? d->look.seen.node.id : "", fault->text);
+        exit_reason_read(&d->words, d->look.seen.started ? d->look.seen.node.id : "", fault->text);
         return;
     case PAIR_WAIT:
         wake_set(d->wake, d->settle_ms < WAIT_MS ? d->settle_ms : WAIT_MS);
@@ -374,7 +374,7 @@ static void decide(struct driver *d)
 static void on_inside(void *owner, bool ok, const char *text)
 {
     struct driver *d = owner;
-    docker_inside_tell(&d->inside, &d->look.seen);
+    docker_inside_copy_state(&d->inside, &d->look.seen);
     d->pid = docker_inside_pid(&d->inside);
     if (ok)
         decide(d);
@@ -394,7 +394,7 @@ static void on_look(void *owner, bool ok, const char *text)
     docker_cancel(&d->inside.call); /* of sees_node(), which is not this step's */
     d->inside.done = on_inside;
     if (d->look.seen.node.running)
-        docker_inside_look(&d->inside, d->look.node);
+        docker_inside_inspect(&d->inside, d->look.node);
     else
         decide(d);
 }
@@ -412,7 +412,7 @@ static void image_of(const struct driver *d, const char *version, char image[DOC
     if (strncmp(version, "sha256:", strlen("sha256:")) == 0)
         (void)snprintf(image, DOCKER_IMAGE_MAX, "%s", version);
     else
-        beside_upgrade(d->settings, version, image, DOCKER_IMAGE_MAX);
+        binary_command_name_upgrade_image(d->settings, version, image, DOCKER_IMAGE_MAX);
 }
 
 static const char *version(void *driver)
@@ -430,11 +430,11 @@ static bool beside(void *driver, const char *name, struct runtime_beside *beside
                                                   : d->inside.program;
     char image[DOCKER_IMAGE_MAX];
     image_of(d, name, image);
-    return beside_image(beside,
-                        &(struct beside_image){settings_text(d->settings, SETTING_DOCKER_SOCKET),
-                                               place_home(d->settings), d->name, image, program,
-                                               d->node.seen.user},
-                        fault);
+    return binary_command_run_image(
+        beside,
+        &(struct binary_image){settings_text(d->settings, SETTING_DOCKER_SOCKET),
+                               place_home(d->settings), d->name, image, program, d->node.seen.user},
+        fault);
 }
 
 /* --- steps --- */
@@ -477,7 +477,7 @@ static void check(void *driver, const char *target)
 {
     struct driver *d = driver;
     if (!d->ready.inside.given)
-        docker_inside_recall(&d->ready.inside, NULL);
+        docker_inside_load_command(&d->ready.inside, NULL);
     docker_ready(&d->ready, target);
 }
 
@@ -568,9 +568,9 @@ static void destroy(void *driver, bool stop_node)
     struct driver *d = driver;
     (void)stop_node;
     docker_look_end(&d->look);
-    docker_inside_leave(&d->inside);
+    docker_inside_clear(&d->inside);
     docker_ready_end(&d->ready);
-    docker_inside_leave(&d->ready.inside);
+    docker_inside_clear(&d->ready.inside);
     docker_pull_end(&d->pull);
     recreate_end(&d->recreate);
     docker_watch_end(&d->watch);
@@ -581,7 +581,7 @@ static void destroy(void *driver, bool stop_node)
 
 static bool settings_good(const struct settings *settings, struct fault *fault)
 {
-    return container_named(settings, fault) &&
+    return container_check_name(settings, fault) &&
            runtime_run_check(settings, SETTING_DOCKER_START, fault) &&
            docker_socket_check(settings_text(settings, SETTING_DOCKER_SOCKET), fault);
 }
@@ -599,8 +599,8 @@ static void create_inside(struct driver *d, const char *folder)
                                        .sight = on_sight};
     d->ready = (struct docker_ready){
         .docker = d->docker, .name = d->name, .inside = d->inside, .owner = d, .done = on_ready};
-    docker_inside_recall(&d->inside, words);
-    docker_inside_recall(&d->ready.inside, words);
+    docker_inside_load_command(&d->inside, words);
+    docker_inside_load_command(&d->ready.inside, words);
     free(words);
 }
 
@@ -622,7 +622,7 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
     (void)snprintf(d->name, sizeof d->name, "%s",
                    settings_text(settings, SETTING_DOCKER_CONTAINER));
     d->settings = settings;
-    d->node.falls = falls_begin(config->facts);
+    d->node.falls = exit_count_init(config->facts);
     d->grace_ms = settings_ms(settings, SETTING_DOCKER_GRACE);
     d->settle_ms = config->stay_ms > 0 ? config->stay_ms : SETTLE_MS;
     d->wake = wake_create(config->loop, look, d);
@@ -642,7 +642,7 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
                                     .owner = d,
                                     .say = on_recreate_say,
                                     .done = on_done};
-    d->words = (struct docker_words){.docker = docker, .owner = d, .done = on_told};
+    d->words = (struct exit_reason){.docker = docker, .owner = d, .done = on_told};
     create_inside(d, config->dir);
     docker_watch_begin(&d->watch, config->loop);
     return d;

@@ -9,7 +9,7 @@ const struct runtime_driver *runtime_driver(const struct settings *settings)
     return drivers[settings_choice(settings, SETTING_RUNTIME_DRIVER)];
 }
 
-const struct runtime_driver *runtime_keeping(enum runtime_keeper keeper)
+const struct runtime_driver *driver_find_for_supervisor(enum runtime_keeper keeper)
 {
     const struct runtime_driver *const *driver = drivers;
     while ((*driver)->keeper != keeper)

@@ -1,4 +1,4 @@
-/* The interface of a driver: its traits, the settings that `stagger setup` writes for it, and the functions that the runtime calls
+/* Defines the interface of a driver: its traits, the settings that `stagger setup` writes for it, and the functions that the runtime calls
  * (node/runtime/runtime.h). Code asks for a trait, and never compares the names of drivers.
  *
  * Any module can include this header, as it needs only the settings. The drivers themselves are above the runtime. */
@@ -19,7 +19,7 @@ enum runtime_health {
     RUNTIME_UP,
 };
 
-/* Who keeps a node alive that `stagger setup` has found. */
+/* What supervises a node that `stagger setup` has found. */
 enum runtime_keeper {
     KEEPER_NOBODY, /* it was named, and does not run */
     KEEPER_PROCESS,
@@ -28,7 +28,7 @@ enum runtime_keeper {
     KEEPER_COMMANDS, /* another supervisor, which has commands to stop and start it */
 };
 
-/* What it has found out about that node. */
+/* The properties of a node that `stagger setup` can discover. */
 enum runtime_found {
     FOUND_NOTHING,
     FOUND_HOME,
@@ -86,7 +86,7 @@ struct runtime_driver {
     /* What starts the node, shows its log, and stops it for good. */
     struct runtime_line to_start, to_log, to_stop;
 
-    /* What create() would say of the settings; NULL: nothing. */
+    /* Checks the settings as create() would. NULL: there is nothing to check. */
     bool (*settings_good)(const struct settings *settings, struct fault *fault);
     /* NULL: it has nothing of its own, and is called with the runtime itself. */
     void *(*create)(struct runtime *runtime, const struct runtime_config *config,
@@ -100,12 +100,12 @@ struct runtime_driver {
     void (*check)(void *driver, const char *target);
     /* Ends in runtime_ended(), also from within the call; the job is valid until then. */
     void (*step)(void *driver, const struct runtime_job *job);
-    enum runtime_health (*health)(void *driver); /* NULL: nobody knows */
+    enum runtime_health (*health)(void *driver); /* NULL: it is unknown */
     bool (*sees_node)(void *driver);             /* NULL: what is up is the node itself */
     int (*pid)(void *driver);                    /* may be NULL */
     const char *(*installed)(void *driver);      /* NULL: it cannot know, as with the next */
     const char *(*version)(void *driver);
-    /* For upgrades; NULL: it has no part in them. */
+    /* Builds the command that runs a version's binary for an upgrade. NULL: the driver cannot. */
     bool (*beside)(void *driver, const char *version, struct runtime_beside *beside,
                    struct fault *fault);
 };
@@ -117,10 +117,11 @@ SETTINGS_RUNTIMES(RUNTIME_DECLARE)
 /* Returns the driver that the settings choose. A runtime keeps the one that it was created with (runtime_traits()). */
 const struct runtime_driver *runtime_driver(const struct settings *settings);
 
-/* The first driver for nodes that are kept alive so. */
-const struct runtime_driver *runtime_keeping(enum runtime_keeper keeper);
+/* Returns the first driver that handles nodes with this kind of supervisor. */
+const struct runtime_driver *driver_find_for_supervisor(enum runtime_keeper keeper);
 
-/* The driver's setting for what was found; SETTING_COUNT: it has none. */
+/* Returns the setting in which the driver stores this discovered property of a node; SETTING_COUNT
+ * if it has none. */
 enum setting runtime_setting(const struct runtime_driver *driver, enum runtime_found found);
 
 #endif

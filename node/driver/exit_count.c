@@ -1,15 +1,15 @@
 #include "node/driver/exit_count.h"
 
-struct falls falls_begin(const struct runtime_facts *facts)
+struct exit_count exit_count_init(const struct runtime_facts *facts)
 {
-    return facts->trial && facts->attempt > 0 ? (struct falls){true, facts->attempt - 1}
-                                              : (struct falls){.known = false};
+    return facts->trial && facts->attempt > 0 ? (struct exit_count){true, facts->attempt - 1}
+                                              : (struct exit_count){.known = false};
 }
 
-bool falls_see(struct falls *falls, int64_t restarts, bool down, bool looping)
+bool exit_count_update(struct exit_count *count, int64_t restarts, bool down, bool looping)
 {
     int64_t exits = restarts + down;
-    bool fell = falls->known ? exits > falls->exits : looping;
-    *falls = (struct falls){true, exits};
+    bool fell = count->known ? exits > count->exits : looping;
+    *count = (struct exit_count){true, exits};
     return fell;
 }

@@ -16,16 +16,17 @@
 
 #include "node/runtime/runtime.h"
 
-struct falls {
-    bool known; /* `exits` is from an earlier look */
+struct exit_count {
+    bool known; /* `exits` is from an earlier check */
     int64_t exits;
 };
 
-/* Returns the state for a new driver. If it is all zero, the first check only sets the baseline. */
-struct falls falls_begin(const struct runtime_facts *facts);
+/* Returns the initial count of a node's exits for a new driver. If it is all zero, the first check
+ * only sets the baseline. */
+struct exit_count exit_count_init(const struct runtime_facts *facts);
 
 /* Returns whether the node has exited since the last call. `restarts` is the supervisor's count. `down` means that it has exited by
  * itself, and `restarts` does not include that yet. `looping` means that an exit is certain even on the first call. */
-bool falls_see(struct falls *falls, int64_t restarts, bool down, bool looping);
+bool exit_count_update(struct exit_count *count, int64_t restarts, bool down, bool looping);
 
 #endif

@@ -30,7 +30,7 @@ static bool find_log_file(const struct node_log *log, char path[PATH_MAX])
     return *path != '\0';
 }
 
-struct log_position node_log_end(const struct node_log *log)
+struct log_position node_log_find_end(const struct node_log *log)
 {
     char path[PATH_MAX];
     struct stat about;
@@ -61,7 +61,7 @@ static void scan_log_file(struct node_log *log, const char *path, int64_t since)
     assert(text);
     if (pread(file, text, (size_t)(size - from), from) > 0)
         for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
-            failure_follow(&log->found, line);
+            failure_update_from_line(&log->found, line);
     free(text);
     log->done(log->owner, &log->found);
 }
@@ -69,9 +69,10 @@ static void scan_log_file(struct node_log *log, const char *path, int64_t since)
 /* Checks one line of the node's output for a known failure. */
 static void on_line(void *owner, const char *line)
 {
-    failure_follow(&((struct node_log *)owner)->found, line);
+    failure_update_from_line(&((struct node_log *)owner)->found, line);
 }
 
+/* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. */
 static void on_journal_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
@@ -103,6 +104,7 @@ static void start_journal_scan(struct node_log *log, int64_t since_ms)
     log->errand = errand_run(&config, &unused);
 }
 
+/* Passes the failure found in the container's log, if any, to the owner once the log has ended. */
 static void on_container_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
@@ -122,12 +124,12 @@ static void start_container_scan(struct node_log *log, int64_t since_ms)
     if (!log->words)
         log->words = calloc(1, sizeof *log->words);
     assert(log->words);
-    *log->words = (struct docker_words){.docker = log->docker,
-                                        .owner = log,
-                                        .line_read = on_line,
-                                        .since_s = since_ms / 1000,
-                                        .done = on_container_read};
-    docker_words(log->words, settings_text(log->settings, SETTING_DOCKER_CONTAINER), "");
+    *log->words = (struct exit_reason){.docker = log->docker,
+                                       .owner = log,
+                                       .line_read = on_line,
+                                       .since_s = since_ms / 1000,
+                                       .done = on_container_read};
+    exit_reason_read(log->words, settings_text(log->settings, SETTING_DOCKER_CONTAINER), "");
 }
 
 void node_log_read(struct node_log *log, struct log_position since)

@@ -30,14 +30,15 @@ struct node_log {
     /* while it reads */
     struct errand *errand;
     struct docker *docker;
-    struct docker_words *words;
+    struct exit_reason *words;
     struct failure_line found;
 };
 
-/* Returns where the output ends now. */
-struct log_position node_log_end(const struct node_log *log);
+/* Returns the present end of the node's output, from which node_log_read() can search later. */
+struct log_position node_log_find_end(const struct node_log *log);
 
-/* Looks for a failure in the lines after `since`. Calls done() at most once, possibly before it returns. Does nothing while it reads. */
+/* Searches the node's output after `since` for a known failure. Calls done() at most once, possibly
+ * before it returns. Does nothing while a search is in progress. */
 void node_log_read(struct node_log *log, struct log_position since);
 
 /* Stops reading; done() is not called. */

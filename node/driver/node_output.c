@@ -78,7 +78,8 @@ static void load_sent_offset(struct node_output *output)
         save_sent_offset(output, stat(output->path, &about) == 0 ? about.st_size : 0);
 }
 
-/* Passes on whole lines, a limited amount at a time. Returns whether more are waiting. */
+/* Copies new whole lines of node.log to standard error, a limited amount at a time. Returns whether
+ * more are waiting. */
 static bool forward_lines(struct node_output *output, int file, int64_t size)
 {
     char piece[PIECE_BYTES];

@@ -13,11 +13,12 @@
 
 struct node_output;
 
-/* `dir` is the agent's. Returns NULL if there is no timer to be had. */
+/* Starts watching, trimming and forwarding node.log in the agent's folder `dir`. Returns NULL if no
+ * timer is available. */
 struct node_output *node_output_create(zloop_t *loop, const char *dir);
 void node_output_destroy(struct node_output **output);
 
-/* Opens the file for a node that is about to start. Returns -1 with a fault. */
+/* Opens node.log as the output of a node that is about to start. Returns -1 with a fault. */
 int node_output_open(struct node_output *output, struct fault *fault);
 
 /* Writes the line that says best why the node that was started last has exited (node/base/reason.h), or "". */

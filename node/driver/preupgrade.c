@@ -42,7 +42,7 @@ struct preupgrade {
 /* Returns the height in data/upgrade-info.json if it names this version; otherwise 0. */
 static int64_t find_plan_height(const struct cosmovisor *tree, const char *version)
 {
-    const struct height_plan plan = asked_last(tree);
+    const struct height_plan plan = upgrade_info_read_plan(tree);
     return strcasecmp(plan.name, version) == 0 ? (int64_t)plan.height : 0;
 }
 
@@ -70,7 +70,7 @@ static off_t find_running_flag(const struct cosmovisor *tree, char path[COSMOVIS
 }
 
 /* Only one byte is written, so a concurrent reader sees either the old or the new file. */
-void preupgrade_settle(const struct cosmovisor *tree)
+void preupgrade_clear_running_flag(const struct cosmovisor *tree)
 {
     char path[COSMOVISOR_PATH_MAX];
     off_t digit = find_running_flag(tree, path);
@@ -304,7 +304,7 @@ void preupgrade_stop(struct preupgrade **run)
         return;
     errand_cancel(&(*run)->errand);
     errand_cancel(&(*run)->version);
-    preupgrade_settle((*run)->config.tree);
+    preupgrade_clear_running_flag((*run)->config.tree);
     wake_destroy(&(*run)->slow_timer);
     free(*run);
     *run = NULL;

@@ -47,12 +47,14 @@ bool preupgrade_is_due(const struct cosmovisor *tree, const char *version, bool 
  * upgrade can be cleared, since the script would refuse this one otherwise. */
 MUST_CHECK bool preupgrade_check(const struct cosmovisor *tree, struct fault *fault);
 
-/* Clears DCL's note that an upgrade is running. */
-void preupgrade_settle(const struct cosmovisor *tree);
+/* Clears UPGRADE_IS_RUNNING=1 in HOME/cosmovisor/upgrade.info, which DCL's script sets. */
+void preupgrade_clear_running_flag(const struct cosmovisor *tree);
 
 struct preupgrade;
 /* Starts the script or `pre-upgrade`. Returns NULL with a fault. done() is never called from within this call. */
 struct preupgrade *preupgrade_run(const struct preupgrade_config *config, struct fault *fault);
-void preupgrade_stop(struct preupgrade **run); /* done() is not called */
+
+/* Cancels the script or `pre-upgrade`, and frees `run`. done() is not called. */
+void preupgrade_stop(struct preupgrade **run);
 
 #endif

@@ -422,7 +422,7 @@ static void check(void *driver, const char *target)
     struct fault fault;
     char path[COSMOVISOR_PATH_MAX];
     bool good = cosmovisor_binary(&process->tree, *target ? target : NULL, path, &fault) &&
-                program_fits(path, &fault) &&
+                binary_check_format(path, &fault) &&
                 (!*target || cosmovisor_is_ours(&process->tree, &fault));
     if (good)
         runtime_checked(process->runtime, true, "%.280s is there", path);
@@ -447,7 +447,8 @@ static const char *installed(void *driver)
 static bool beside(void *driver, const char *version, struct runtime_beside *beside,
                    struct fault *fault)
 {
-    return beside_tree(beside, &((const struct process *)driver)->tree, version, fault);
+    return binary_command_add_version(beside, &((const struct process *)driver)->tree, version,
+                                      fault);
 }
 
 /* --- life --- */
@@ -495,7 +496,7 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
     else if (settings_take(process, fault))
         process->daemon = take_over(process, fault);
     if (process->daemon) {
-        preupgrade_settle(&process->tree);
+        preupgrade_clear_running_flag(&process->tree);
 
         return process;
     }

@@ -50,7 +50,7 @@ static struct advice advise_line(const struct settings *settings, const struct r
     return plain;
 }
 
-struct advice remedy_log(const struct settings *settings)
+struct advice remedy_advise_log(const struct settings *settings)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
     const char *file = settings_text(settings, SETTING_PROCESS_LOG);
@@ -59,31 +59,31 @@ struct advice remedy_log(const struct settings *settings)
         return file ? remedy_advise(SHELL_LINE("tail", "-n", "50", file), "")
                     : advise_line(settings, &driver->to_log, "see its log");
     if (stderr_is_journal()) {
-        stderr_unit(unit);
+        stderr_find_unit(unit);
         return remedy_advise(SHELL_LINE("journalctl", "-n", "50", "-u", unit), "");
     }
     snprintf(path, sizeof path, "%s/node.log", settings_text(settings, SETTING_AGENT_DIR));
     return remedy_advise(SHELL_LINE("tail", path), "");
 }
 
-struct advice remedy_start(const struct settings *settings)
+struct advice remedy_advise_start(const struct settings *settings)
 {
     if (runtime_driver(settings)->is_parent)
-        return remedy_advise(remedy_log(settings).remedy,
+        return remedy_advise(remedy_advise_log(settings).remedy,
                              " shows why, and the agent starts it again");
     return advise_line(settings, &runtime_driver(settings)->to_start, "start it");
 }
 
-struct shell_line remedy_boot(const struct settings *settings)
+struct shell_line remedy_make_reboot_command(const struct settings *settings)
 {
     struct shell_line words =
         SHELL_LINE("stagger", "pause", "--until-boot", "--reason", "upgrade", "--wait");
-    shell_add_joint(&words);
+    shell_add_and(&words);
     add_command(&words, settings_text(settings, SETTING_AGENT_REBOOT_COMMAND));
     return words;
 }
 
-struct advice remedy_left(const struct settings *settings)
+struct advice remedy_warn_node_outlives_agent(const struct settings *settings)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
     int pid = driver->is_parent ? daemon_find(place_home(settings)) : 0;

@@ -13,20 +13,20 @@ struct advice {
     struct shell_line remedy;
 };
 
-/* Returns the command between backquotes, followed by `effect`. */
+/* Returns advice whose text is the command between backquotes, followed by `effect`. */
 struct advice remedy_advise(struct shell_line remedy, const char *effect);
 
 /* Returns the command that reboots the host in a turn. */
-struct shell_line remedy_boot(const struct settings *settings);
+struct shell_line remedy_make_reboot_command(const struct settings *settings);
 
 /* Returns advice on how to start the node, or to see why it does not start. */
-struct advice remedy_start(const struct settings *settings);
+struct advice remedy_advise_start(const struct settings *settings);
 
 /* Returns advice on how to see the node's own log. */
-struct advice remedy_log(const struct settings *settings);
+struct advice remedy_advise_log(const struct settings *settings);
 
 /* Returns a warning that the node outlives its agent, with the command that stops it: anyone who moves a validator to a different host
  * must know. The text is "" if no node is known to be left. */
-struct advice remedy_left(const struct settings *settings);
+struct advice remedy_warn_node_outlives_agent(const struct settings *settings);
 
 #endif

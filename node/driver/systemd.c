@@ -43,7 +43,7 @@ struct driver {
     struct wake *wake;
     bool look_again; /* what is being looked at has changed meanwhile */
     enum runtime_health health;
-    struct falls falls;
+    struct exit_count falls;
 
     const struct runtime_job *job; /* NULL: none */
     bool asked;                    /* the job of this step was given to systemd, */
@@ -99,7 +99,7 @@ static void note_health(struct driver *d)
                                                                   : RUNTIME_UNKNOWN;
     bool loops = is(state->sub, "auto-restart"); /* counted when it is started again */
     bool down = is_down(state) && !was_stopped(state);
-    bool fell = falls_see(&d->falls, state->restarts, down || loops, loops);
+    bool fell = exit_count_update(&d->falls, state->restarts, down || loops, loops);
     if (d->job == NULL && is_up(state))
         state->job_result[0] = '\0'; /* of its start */
     const char *why = (failed || loops) && state->result[0] != '\0' ? state->result : state->sub;
@@ -455,7 +455,7 @@ static bool beside(void *driver, const char *name, struct runtime_beside *beside
     const struct driver *d = driver;
     struct cosmovisor tree;
     return cosmovisor_find(&tree, d->settings, fault) && is_in_tree(d, &tree, fault) &&
-           beside_tree_of(beside, &tree, name, fault);
+           binary_command_add_version_as_owner(beside, &tree, name, fault);
 }
 
 /* --- the driver --- */
@@ -548,7 +548,7 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
     memcpy(d->name, name, sizeof name);
     d->runtime = runtime;
     d->settings = config->settings;
-    d->falls = falls_begin(config->facts);
+    d->falls = exit_count_init(config->facts);
     d->settle_ms = config->stay_ms > 0 ? config->stay_ms : SETTLE_MS;
     d->bus = bus_create(
         &(struct bus_config){.loop = config->loop,

@@ -46,7 +46,7 @@ void guard_forget_cause(struct agent *agent)
     clear_cause(agent);
     node_log_close(&cause->log);
     if (cause->log.settings)
-        cause->since = cause->next_since = node_log_end(&cause->log);
+        cause->since = cause->next_since = node_log_find_end(&cause->log);
 }
 
 void guard_open_cause(struct agent *agent)
@@ -59,7 +59,7 @@ void guard_open_cause(struct agent *agent)
                                    .dir = agent_dir(agent),
                                    .owner = agent,
                                    .done = on_log_read};
-    cause->since = cause->next_since = node_log_end(&cause->log);
+    cause->since = cause->next_since = node_log_find_end(&cause->log);
     if (kind > FAILURE_NONE && kind <= FAILURE_DISK_FULL) {
         cause->line.kind = (enum failure_kind)kind;
         text_fit(cause->line.text, sizeof cause->line.text, "%s", in_text(kept, "text"));
@@ -145,7 +145,7 @@ static void follow_height(struct agent *agent)
         return;
     clear_cause(agent);
     cause->since = cause->next_since;
-    cause->next_since = node_log_end(&cause->log);
+    cause->next_since = node_log_find_end(&cause->log);
 }
 
 static bool take_exits(struct agent *agent)

@@ -176,11 +176,13 @@ static int64_t read_idle_ms(const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX];
     uint64_t ns = 0;
-    if (said_value(home, "create_empty_blocks_interval", value) && input_nanoseconds(value, &ns) &&
-        ns >= NS_PER_MS)
+    if (node_options_find_value(home, "create_empty_blocks_interval", value) &&
+        input_nanoseconds(value, &ns) && ns >= NS_PER_MS)
         return (int64_t)(ns / NS_PER_MS);
-    return said_value(home, "create_empty_blocks", value) && strcmp(value, "false") == 0 ? INT64_MAX
-                                                                                         : 0;
+    return node_options_find_value(home, "create_empty_blocks", value) &&
+                   strcmp(value, "false") == 0
+               ? INT64_MAX
+               : 0;
 }
 
 void guard_look_at_progress(struct agent *agent)

@@ -40,7 +40,7 @@ void guard_open_signing(struct agent *agent)
 {
     struct guarded_signing *s = &agent->guard.signing;
     json_t *kept = json_load(agent_dir(agent), NAME), *replaced = json_object_get(kept, "replaced");
-    s->copy = signing_state_take(json_incref(json_object_get(kept, "state")));
+    s->copy = signing_state_from_json(json_incref(json_object_get(kept, "state")));
     snprintf(s->owner.key, sizeof s->owner.key, "%s", in_text(kept, "key"));
     snprintf(s->owner.network, sizeof s->owner.network, "%s", in_text(kept, "network"));
     s->is_final = in_bool(kept, "final");
@@ -95,10 +95,10 @@ static bool is_node_down(const struct agent *agent)
     if (runtime_driver(agent->settings)->is_parent)
         return (agent->runtime ? runtime_pid(agent->runtime)
                                : daemon_find(place_home(agent->settings))) == 0 &&
-               !works_holds_databases(place_home(agent->settings));
+               !node_progress_has_locked_databases(place_home(agent->settings));
     bool has_ended =
         health == RUNTIME_DOWN || (health != RUNTIME_UP && agent->guard.signing.was_stopped);
-    return has_ended && !works_holds_databases(place_home(agent->settings));
+    return has_ended && !node_progress_has_locked_databases(place_home(agent->settings));
 }
 
 /* Times only rise along a chain, so a lower block with a later time is of another one. */

@@ -22,7 +22,7 @@ uint32_t guard_unsigned_blocks(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
     bool starts = runtime_driver(agent->settings)->starts;
-    return home && starts ? said_unsigned_blocks(home) : 0;
+    return home && starts ? node_options_read_double_sign_check(home) : 0;
 }
 
 /* As the node's own signer has noted it. Where another program signs the file stays as it was made. */

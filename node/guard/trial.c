@@ -83,7 +83,7 @@ static void reset_evidence(struct agent *agent)
 {
     struct guarded_trial *trial = &agent->guard.trial;
     trial->evidence = (struct verdict_evidence){.has_signed_last = trial->record.has_signed_last};
-    trial->works = (struct works){.looked_ms = 0};
+    trial->works = (struct node_progress){.sampled_ms = 0};
     trial->verdict = VERDICT_OPEN;
 }
 
@@ -124,7 +124,7 @@ static bool aims_at_further_version(const struct agent *agent)
 static void begin_change(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
-    uint64_t halt_height = halted_height(agent->settings);
+    uint64_t halt_height = halt_settings_read_height(agent->settings);
     if (record->stage == TRIAL_NONE ||
         (aims_at_further_version(agent) && guard_has_mended_node(agent))) {
         guard_open_account(agent);
@@ -220,7 +220,7 @@ static void follow_upgrade_height(struct agent *agent)
     else if (planned >= own && planned > 0 && !has_reached_upgrade(agent))
         height = planned;
     else if (height > 0 && facts->plan_at.known && !has_reached_upgrade(agent) && planned == 0)
-        height = halted_height(agent->settings);
+        height = halt_settings_read_height(agent->settings);
     agent->guard.trial.is_unsaved |= height != record->last_height;
     record->last_height = height;
 }
@@ -286,9 +286,9 @@ static struct verdict_sight gather_sight(struct agent *agent, const struct coord
         .is_in_sync =
             answers && !node->catching_up && node->lag <= LAG_MAX && !guard_is_left_behind(agent),
         .height = progress->height,
-        .works =
-            !trial->evidence.has_opened &&
-            works_look(&trial->works, runtime_pid(agent->runtime), place_home(agent->settings)),
+        .works = !trial->evidence.has_opened &&
+                 node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
+                                         place_home(agent->settings)),
         .has_wrong_hash = agent->guard.cause.line.kind == FAILURE_WRONG_HASH,
         .has_wrong_key = answers && !node->key_matches && !node->catching_up,
         .is_in_set = !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),

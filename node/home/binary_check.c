@@ -45,7 +45,7 @@ static bool has_our_architecture(const unsigned char head[HEAD])
             memcmp(head + EI_NIDENT + 2, ours + EI_NIDENT + 2, 2) == 0);
 }
 
-bool program_fits(const char *path, struct fault *fault)
+bool binary_check_format(const char *path, struct fault *fault)
 {
     unsigned char head[HEAD];
     if (!read_file_header(path, head, fault))
@@ -59,7 +59,7 @@ bool program_fits(const char *path, struct fault *fault)
            fault_set(fault, "%.250s: is a program for a different processor", path);
 }
 
-bool program_lacks(const char *path, const char *command)
+bool binary_lacks_command(const char *path, const char *command)
 {
     static const char cobra[] = "unknown command %q for %q";
     struct stat about;
@@ -103,12 +103,13 @@ static bool check_flags_known(const char *path, char *const *words, char *text, 
 static bool check_home_flag(const char *home, char *const *words, struct fault *fault)
 {
     char told[NODE_CONFIG_VALUE_MAX];
-    return !said_by_words(NULL, words, NULL, "home", told) || *told != '/' ||
+    return !node_options_find_in_command(NULL, words, NULL, "home", told) || *told != '/' ||
            access(home, F_OK) != 0 || disk_same(told, home) ||
            fault_set(fault, "the node would use %.200s, and process.home is %.200s", told, home);
 }
 
-bool program_starts(const char *path, const char *home, const char *args, struct fault *fault)
+bool binary_check_start_args(const char *path, const char *home, const char *args,
+                             struct fault *fault)
 {
     static const char script[] = "\"$0\" help \"$1\" --home \"$2\" 2>&1; [ $? -lt 126 ] || "
                                  "printf '\\n" DOES_NOT_RUN "'";

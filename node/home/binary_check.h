@@ -5,15 +5,15 @@
 #include "proto/base/fault.h"
 
 /* Checks by its first bytes that a file is a script, or an ELF binary for this machine. */
-MUST_CHECK bool program_fits(const char *path, struct fault *fault);
+MUST_CHECK bool binary_check_format(const char *path, struct fault *fault);
 
 /* Returns true only if the binary certainly lacks a command: its strings are readable, as one shows that cobra puts into every binary of
  * the Cosmos SDK, and the command's name is not among them. Reads the whole file. */
-bool program_lacks(const char *path, const char *command);
+bool binary_lacks_command(const char *path, const char *command);
 
 /* Checks that the binary runs here, knows the command and flags in `args`, and would use this home. It asks only for help, which starts
  * nothing. A binary that does not answer within ten seconds passes. */
-MUST_CHECK bool program_starts(const char *path, const char *home, const char *args,
-                               struct fault *fault);
+MUST_CHECK bool binary_check_start_args(const char *path, const char *home, const char *args,
+                                        struct fault *fault);
 
 #endif

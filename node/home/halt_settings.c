@@ -27,9 +27,9 @@ static uint64_t read_number_setting(const char *home, const char *program, char 
 {
     char value[NODE_CONFIG_VALUE_MAX];
     uint64_t number = 0;
-    bool given =
-        (args ? said_by_words(program, args, NULL, name, value) : said_value(home, name, value)) ||
-        node_config_app_value(home, name, value);
+    bool given = (args ? node_options_find_in_command(program, args, NULL, name, value)
+                       : node_options_find_value(home, name, value)) ||
+                 node_config_app_value(home, name, value);
     return given && input_whole(value, &number) ? number : 0;
 }
 
@@ -42,13 +42,14 @@ static time_t find_install_time(const struct cosmovisor *tree, const char *versi
                                                                                    : 0;
 }
 
-void halted_list_unused(const struct settings *settings, uint64_t height,
-                        void (*take)(void *owner, const char *name), void *owner)
+void halt_settings_list_unused_versions(const struct settings *settings, uint64_t height,
+                                        void (*take)(void *owner, const char *name), void *owner)
 {
     struct cosmovisor tree;
     char path[PATH_ROOM];
     if (!cosmovisor_find(&tree, settings, NULL) ||
-        (asked_installed(&tree).height > 0 && asked_installed(&tree).height + 1 >= height))
+        (upgrade_info_read_installed(&tree).height > 0 &&
+         upgrade_info_read_installed(&tree).height + 1 >= height))
         return;
     time_t current = find_install_time(&tree, NULL);
     snprintf(path, sizeof path, "%s/cosmovisor/upgrades", tree.home);
@@ -118,7 +119,7 @@ static bool is_halt_reached(const struct settings *settings, uint64_t shown, uin
     return halted;
 }
 
-uint64_t halted_height(const struct settings *settings)
+uint64_t halt_settings_read_height(const struct settings *settings)
 {
     const char *home = place_home(settings);
     char **words = split_node_args(settings);
@@ -128,13 +129,14 @@ uint64_t halted_height(const struct settings *settings)
     return height;
 }
 
-bool halted_at_start(const struct settings *settings, uint64_t shown, struct fault *why)
+bool halt_settings_block_start(const struct settings *settings, uint64_t shown, struct fault *why)
 {
     return is_halt_reached(settings, shown, 0, why->text, sizeof why->text);
 }
 
 /* A running node refuses the block at its halt height, so it stays one block short of it. */
-bool halted_now(const struct settings *settings, uint64_t shown, char *text, size_t size)
+bool halt_settings_have_stopped_node(const struct settings *settings, uint64_t shown, char *text,
+                                     size_t size)
 {
     return is_halt_reached(settings, shown, 1, text, size);
 }
@@ -148,13 +150,13 @@ static bool list_has_height(const char *list, uint64_t height)
     return has;
 }
 
-bool halted_is_skipped(const struct settings *settings, uint64_t height)
+bool halt_settings_skip_height(const struct settings *settings, uint64_t height)
 {
     const char *home = place_home(settings);
     char **words = split_node_args(settings), value[NODE_CONFIG_VALUE_MAX];
     bool is_after_flag = false;
-    bool skipped =
-        !words && home && said_value(home, &SKIP[2], value) && list_has_height(value, height);
+    bool skipped = !words && home && node_options_find_value(home, &SKIP[2], value) &&
+                   list_has_height(value, height);
     for (size_t i = 0; words && words[i] && !skipped; i++) {
         const char *at = words[i];
         if (strncmp(at, SKIP, strlen(SKIP)) == 0 && strchr("=", at[strlen(SKIP)])) {

@@ -10,21 +10,22 @@
 
 /* Returns whether a node that is about to start has reached its halt, judging by its signing state and by `shown`, the latest block that
  * it has reported (0 if unknown). `why` then says where, and how to continue. */
-bool halted_at_start(const struct settings *settings, uint64_t shown, struct fault *why);
+bool halt_settings_block_start(const struct settings *settings, uint64_t shown, struct fault *why);
 
 /* Returns the height at which the node's settings will stop it; 0 for none. */
-uint64_t halted_height(const struct settings *settings);
+uint64_t halt_settings_read_height(const struct settings *settings);
 
 /* Calls take() for each version in cosmovisor's tree that could be the release for a halt at this height: it has never been installed for an
  * upgrade, and its binary came after the current one. There is none if the current version was installed for that halt. */
-void halted_list_unused(const struct settings *settings, uint64_t height,
-                        void (*take)(void *owner, const char *name), void *owner);
+void halt_settings_list_unused_versions(const struct settings *settings, uint64_t height,
+                                        void (*take)(void *owner, const char *name), void *owner);
 
 /* Returns whether a node that answers, but has not advanced for a while, is at its halt, and writes advice to `text`. Its settings might
  * have been written after it started. */
-bool halted_now(const struct settings *settings, uint64_t shown, char *text, size_t size);
+bool halt_settings_have_stopped_node(const struct settings *settings, uint64_t shown, char *text,
+                                     size_t size);
 
 /* Returns whether the node's --unsafe-skip-upgrades lists this height, in either form that the node reads: "51 52" or "51,52". */
-bool halted_is_skipped(const struct settings *settings, uint64_t height);
+bool halt_settings_skip_height(const struct settings *settings, uint64_t height);
 
 #endif

@@ -123,7 +123,7 @@ static bool replace_range(const struct config *config, size_t from, size_t to, c
 
 /* --- the interface --- */
 
-struct height mempool_closed(const char *home)
+struct height mempool_read_closed_until(const char *home)
 {
     struct config config;
     struct height until = read_config(home, &config, NULL) ? config.until : HEIGHT_NONE;

@@ -12,13 +12,14 @@
 #include "proto/base/fault.h"
 
 /* Returns the height until which stagger has closed the mempool; HEIGHT_NONE if it is open, or the operator has closed it. */
-struct height mempool_closed(const char *home);
+struct height mempool_read_closed_until(const char *home);
 
-/* Sets the size to 0, and notes the height `until`. Fails if the file has no such line or cannot be changed; the node then takes
- * transactions. */
+/* Sets the mempool's size to 0 in config.toml, and notes the height `until` there. Fails if the
+ * file has no such line or cannot be changed; the node then takes transactions. */
 MUST_CHECK bool mempool_close(const char *home, struct height until, struct fault *fault);
 
-/* Restores the original line. Does nothing unless stagger has closed the mempool. */
+/* Restores the mempool's original size in config.toml. Does nothing unless stagger has closed the
+ * mempool. */
 MUST_CHECK bool mempool_open(const char *home, struct fault *fault);
 
 #endif

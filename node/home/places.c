@@ -140,7 +140,7 @@ bool place_outside(const char *home, const char *data, unsigned index, struct pl
         return resolve_data_link(home, data, out);
     if (!out->is_setting)
         snprintf(path, sizeof path, "%s", out->name);
-    else if (!said_value(home, out->name, path))
+    else if (!node_options_find_value(home, out->name, path))
         return false;
     place_set_path(out, path);
     memcpy(path, out->path, sizeof path);
@@ -166,7 +166,7 @@ static bool is_reachable(const char *home, const char *path)
 static bool check_reachable(const char *home, const char *key, struct fault *fault)
 {
     char path[PLACE_MAX];
-    return !said_value(home, key, path) || is_reachable(home, path) ||
+    return !node_options_find_value(home, key, path) || is_reachable(home, path) ||
            fault_set(fault,
                      "%s is %.100s, which is not there: mount that disk, or correct "
                      "%.100s/config/config.toml",
@@ -186,7 +186,7 @@ bool place_create(const char *home, unsigned index, struct fault *fault)
     assert(index <= WAL_FILE);
     if (index < FOLDERS)
         snprintf(value, sizeof value, "%s", folders[index]);
-    else if (!said_value(home, place_name(index), value))
+    else if (!node_options_find_value(home, place_name(index), value))
         return true;
     else if (!check_reachable(home, place_name(index), fault))
         return false;
@@ -199,8 +199,9 @@ bool place_find_wal(const char *home, char folder[PATH_MAX])
 {
     struct place_outside place = {.index = WAL_FILE};
     char value[PLACE_MAX];
-    place_set_path(&place,
-                   said_value(home, place_name(WAL_FILE), value) ? value : "data/cs.wal/wal");
+    place_set_path(&place, node_options_find_value(home, place_name(WAL_FILE), value)
+                               ? value
+                               : "data/cs.wal/wal");
     return resolve_from_home(home, place.path, folder);
 }
 
@@ -225,7 +226,7 @@ static bool check_links(const char *data, struct fault *fault)
 bool place_signs_remotely(const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX];
-    return said_value(home, "priv_validator_laddr", value);
+    return node_options_find_value(home, "priv_validator_laddr", value);
 }
 
 /* Finds the file that a setting of the node names, as the node does. */
@@ -233,7 +234,7 @@ static void find_named_file(const char *home, const char *key, const char *usual
                             char path[PLACE_MAX])
 {
     char value[NODE_CONFIG_VALUE_MAX];
-    const char *file = said_value(home, key, value) ? value : usual;
+    const char *file = node_options_find_value(home, key, value) ? value : usual;
     while (strncmp(file, "./", 2) == 0)
         file += 2;
     snprintf(path, PLACE_MAX, "%s%s%s", *file == '/' ? "" : home, *file == '/' ? "" : "/", file);
@@ -244,17 +245,17 @@ void place_signed(const char *home, char path[PLACE_MAX])
     find_named_file(home, "priv_validator_state_file", "data/" PLACE_STATE, path);
 }
 
-void place_key(const char *home, char path[PLACE_MAX])
+void place_find_key_file(const char *home, char path[PLACE_MAX])
 {
     find_named_file(home, "priv_validator_key_file", "config/priv_validator_key.json", path);
 }
 
-void place_genesis(const char *home, char path[PLACE_MAX])
+void place_find_genesis_file(const char *home, char path[PLACE_MAX])
 {
     find_named_file(home, "genesis_file", "config/genesis.json", path);
 }
 
-bool place_follow(char path[PLACE_MAX])
+bool place_follow_link(char path[PLACE_MAX])
 {
     char text[PATH_MAX], folder[PATH_MAX], next[PLACE_MAX];
     const char *slash = strrchr(path, '/');
@@ -294,7 +295,7 @@ static bool has_default_state_path(const char *home)
            (realpath(path, folder) && realpath(usual, data) && strcmp(folder, data) == 0);
 }
 
-bool place_signed_check(const char *home, struct fault *fault)
+bool place_check_signing_state_path(const char *home, struct fault *fault)
 {
     char path[PLACE_MAX];
     if (has_default_state_path(home))
@@ -368,7 +369,7 @@ bool place_next_mount(FILE *mounts, char path[PATH_MAX])
     return true;
 }
 
-bool place_is_apart(const char *folder)
+bool place_is_unmovable(const char *folder)
 {
     char above[PLACE_MAX];
     struct stat one, other;
@@ -377,7 +378,7 @@ bool place_is_apart(const char *folder)
            (!place_is_same_mount(folder, above) || !can_owner_write_parent(&other, &one));
 }
 
-bool places_together(const char *home, const char *data, struct fault *fault)
+bool places_check_data_replaceable(const char *home, const char *data, struct fault *fault)
 {
     struct place_outside place;
     for (unsigned i = 0; i < PLACES_OUTSIDE; i++)
@@ -387,7 +388,7 @@ bool places_together(const char *home, const char *data, struct fault *fault)
                              "along; put it into data",
                              place.name, place.path);
     return places_check(home, data, fault) &&
-           (!place_is_apart(data) ||
+           (!place_is_unmovable(data) ||
             fault_set(
                 fault,
                 "%.150s cannot be renamed (it is a mount point, or the folder above it is "

@@ -40,13 +40,15 @@ struct place_outside {
 /* The entries of HOME/data that operators move to a different disk and link to: parts of the state, and snapshots. */
 extern const char *const place_links[];
 
-/* Returns the name of the part `index`. */
+/* Returns the name of the part of the state with this index, such as "wasm" or "db_dir". */
 const char *place_name(unsigned index);
 
-/* Sets where a part is, as its setting would say it: a folder, or the file of the WAL. */
+/* Sets the folder and file patterns of a part of the state from a path as its setting has it: a
+ * folder, or the WAL's file. */
 void place_set_path(struct place_outside *place, const char *path);
 
-/* Creates the folder of a part in the home, or of one that a setting names, unless its disk might not be mounted. */
+/* Creates the folder for a part of the state: in the home, or where a setting specifies. Fails if
+ * its disk might not be mounted. */
 MUST_CHECK bool place_create(const char *home, unsigned index, struct fault *fault);
 
 /* Finds the folder of the node's WAL, without links. Returns false if there is none. */
@@ -58,11 +60,14 @@ MUST_CHECK bool places_are_reachable(const char *home, struct fault *fault);
 /* Returns whether an entry can be renamed from one of these folders to the other. */
 bool place_is_same_mount(const char *path, const char *other_path);
 
-/* Opens the list of mount points, and reads the next one. `mounts` can be NULL, and has none then. */
+/* Opens the list of mount points for place_next_mount(). Returns NULL if that fails. */
 FILE *place_open_mounts(void);
+
+/* Reads the next mount point's path. Returns false at the end, or if `mounts` is NULL. */
 bool place_next_mount(FILE *mounts, char path[PATH_MAX]);
 
-/* Fills in the part `index` (0 to PLACES_OUTSIDE - 1), and returns whether it exists outside of `data`, a resolved path. */
+/* Fills in where the part `index` of the node's state is (0 to PLACES_OUTSIDE - 1). Returns whether
+ * it exists outside of `data`, a resolved path. */
 bool place_outside(const char *home, const char *data, unsigned index, struct place_outside *out);
 
 /* Checks that all parts of the state can be found, and that no backup would include the signing state. The fault names the place and the
@@ -72,18 +77,21 @@ MUST_CHECK bool places_check(const char *home, const char *data, struct fault *f
 /* Writes the path of HOME/data, or its target if it is a link, even if that does not exist. */
 MUST_CHECK bool place_data(const char *home, char *data, size_t room, struct fault *fault);
 
-/* Names a folder for stagger's work next to the data: DATA with this ending, or a hidden one if that name is someone else's. */
+/* Writes the path of a working folder next to the data: DATA with this ending, or a hidden name if
+ * that one is someone else's. */
 void place_next_to_data(const char *data, const char *ending, char *path, size_t room);
 
 /* Returns whether another program signs for the node (priv_validator_laddr). Its signing state file then means nothing. */
 bool place_signs_remotely(const char *home);
 
-/* Find the file with the validator's key, and the genesis, as the node does. */
-void place_key(const char *home, char path[PLACE_MAX]);
-void place_genesis(const char *home, char path[PLACE_MAX]);
+/* Writes the path of the validator's key file (priv_validator_key_file), as the node finds it. */
+void place_find_key_file(const char *home, char path[PLACE_MAX]);
+
+/* Writes the path of the genesis (genesis_file), as the node finds it. */
+void place_find_genesis_file(const char *home, char path[PLACE_MAX]);
 
 /* Replaces the path of a symbolic link by that of its target, which need not exist. Returns false if it is not a link. */
-bool place_follow(char path[PLACE_MAX]);
+bool place_follow_link(char path[PLACE_MAX]);
 
 /* Writes the path of the signing state (priv_validator_state_file), as the node finds it. */
 void place_signed(const char *home, char path[PLACE_MAX]);
@@ -93,13 +101,14 @@ uint64_t place_signed_height(const char *home);
 
 /* Checks that the signing state has its default path. An upgrade replaces HOME/data together with the signing state of that chain; a
  * file elsewhere would stay, and belong to a different chain. */
-MUST_CHECK bool place_signed_check(const char *home, struct fault *fault);
+MUST_CHECK bool place_check_signing_state_path(const char *home, struct fault *fault);
 
 /* Returns whether a folder cannot be renamed or replaced: it is a mount point or a subvolume, or its owner cannot write to its parent. */
-bool place_is_apart(const char *folder);
+bool place_is_unmovable(const char *folder);
 
 /* Checks that HOME/data can be replaced as a whole: places_check() passes, no part is outside of it, and it can be renamed. */
-MUST_CHECK bool places_together(const char *home, const char *data, struct fault *fault);
+MUST_CHECK bool places_check_data_replaceable(const char *home, const char *data,
+                                              struct fault *fault);
 
 /* Returns whether the path is the folder or lies below it. Both must be resolved. */
 bool place_is_within(const char *path, const char *folder);

@@ -33,7 +33,7 @@ static bool read_whole_number(const json_t *object, const char *key, uint64_t *n
     return json_is_integer(value) && json_integer_value(value) >= 0;
 }
 
-struct signing_state signing_state_take(json_t *content)
+struct signing_state signing_state_from_json(json_t *content)
 {
     uint64_t height, round, step;
     if (!read_whole_number(content, "height", &height)) {
@@ -49,7 +49,7 @@ struct signing_state signing_state_take(json_t *content)
 bool signing_state_read(const char *path, struct signing_state *state)
 {
     char error[INPUT_ERROR_MAX];
-    *state = signing_state_take(json_file_read(path, STATE_BYTES_MAX, error));
+    *state = signing_state_from_json(json_file_read(path, STATE_BYTES_MAX, error));
     return state->content || disk_allows(path, R_OK) || errno != EACCES;
 }
 
@@ -58,7 +58,7 @@ bool signing_state_write(const char *path, const json_t *content, struct fault *
     static const char nothing[] = "{\n  \"height\": \"0\",\n  \"round\": 0,\n  \"step\": 0\n}";
     char real[PLACE_MAX];
     snprintf(real, sizeof real, "%s", path);
-    for (int links = 0; links < LINKS_MAX && place_follow(real); links++)
+    for (int links = 0; links < LINKS_MAX && place_follow_link(real); links++)
         continue;
     char *slash = strrchr(real, '/');
     if (!slash)
@@ -84,7 +84,7 @@ void signing_state_clear(struct signing_state *state)
 /* --- the key and network that it belongs to --- */
 
 /* Returns so many bytes of the file's beginning or end as a text, to be freed. */
-static char *read_end(const char *path, size_t size, bool is_tail)
+static char *read_head_or_tail(const char *path, size_t size, bool is_tail)
 {
     char *text = calloc(1, size + 1);
     int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -95,8 +95,9 @@ static char *read_end(const char *path, size_t size, bool is_tail)
     return text;
 }
 
-/* Appends the value of the last member with this quoted name. */
-static void append_member(const char *text, const char *name, char *out, size_t room)
+/* Finds the last member with this quoted name in a fragment of JSON, and appends its value to
+ * `out`. */
+static void append_json_member_value(const char *text, const char *name, char *out, size_t room)
 {
     const char *value = NULL;
     for (const char *at = text; (at = strstr(at, name)) != NULL;)
@@ -114,16 +115,17 @@ static void append_member(const char *text, const char *name, char *out, size_t 
 /* Appends the genesis' time, chain id and initial height to `out`, reading only the file's head or tail. */
 static void read_network(const char *path, char *out, size_t room)
 {
-    char *text = read_end(path, GENESIS_HEAD_BYTES, false), *state = strstr(text, "\"app_state\"");
+    char *text = read_head_or_tail(path, GENESIS_HEAD_BYTES, false),
+         *state = strstr(text, "\"app_state\"");
     if (state)
         *state = '\0';
     if (!strstr(text, "\"genesis_time\"")) {
         free(text);
-        text = read_end(path, GENESIS_TAIL_BYTES, true);
+        text = read_head_or_tail(path, GENESIS_TAIL_BYTES, true);
     }
-    append_member(text, "\"genesis_time\"", out, room);
-    append_member(text, "\"chain_id\"", out, room);
-    append_member(text, "\"initial_height\"", out, room);
+    append_json_member_value(text, "\"genesis_time\"", out, room);
+    append_json_member_value(text, "\"chain_id\"", out, room);
+    append_json_member_value(text, "\"initial_height\"", out, room);
     free(text);
 }
 
@@ -131,21 +133,23 @@ struct signing_owner signing_owner_read(const char *home)
 {
     struct signing_owner owner = {"", ""};
     char path[PLACE_MAX];
-    place_key(home, path);
-    char *head = read_end(path, KEY_HEAD_BYTES, false);
-    append_member(head, "\"address\"", owner.key, sizeof owner.key);
+    place_find_key_file(home, path);
+    char *head = read_head_or_tail(path, KEY_HEAD_BYTES, false);
+    append_json_member_value(head, "\"address\"", owner.key, sizeof owner.key);
     free(head);
-    place_genesis(home, path);
+    place_find_genesis_file(home, path);
     read_network(path, owner.network, sizeof owner.network);
     return owner;
 }
 
-static bool texts_differ(const char *one, const char *other)
+/* Returns whether both texts are non-empty and differ. */
+static bool known_texts_differ(const char *one, const char *other)
 {
     return *one && *other && strcmp(one, other) != 0;
 }
 
 bool signing_owners_differ(const struct signing_owner *one, const struct signing_owner *other)
 {
-    return texts_differ(one->key, other->key) || texts_differ(one->network, other->network);
+    return known_texts_differ(one->key, other->key) ||
+           known_texts_differ(one->network, other->network);
 }

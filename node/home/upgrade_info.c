@@ -54,14 +54,14 @@ static struct height_plan read_plan(const struct cosmovisor *tree, const char *p
     return plan;
 }
 
-void asked_watch(const struct cosmovisor *tree, struct watch *watch)
+void upgrade_info_renew_watch(const struct cosmovisor *tree, struct watch *watch)
 {
     char folder[COSMOVISOR_PATH_MAX];
     join_home_path(tree, DATA, folder);
     watch_renew(watch, folder);
 }
 
-bool asked_elsewhere(const struct cosmovisor *tree)
+bool upgrade_info_is_elsewhere(const struct cosmovisor *tree)
 {
     char config[COSMOVISOR_PATH_MAX], state[COSMOVISOR_PATH_MAX];
     join_home_path(tree, "config", config);
@@ -69,25 +69,25 @@ bool asked_elsewhere(const struct cosmovisor *tree)
     return access(config, F_OK) != 0 && access(state, F_OK) != 0;
 }
 
-struct height_plan asked_last(const struct cosmovisor *tree)
+struct height_plan upgrade_info_read_plan(const struct cosmovisor *tree)
 {
-    return read_plan(tree, DATA "/" ASKED_NAME);
+    return read_plan(tree, DATA "/" UPGRADE_INFO_FILE);
 }
 
-struct height_plan asked_read(const struct cosmovisor *tree)
+struct height_plan upgrade_info_read_pending(const struct cosmovisor *tree)
 {
     static const struct height_plan nothing = {.height = 0};
-    struct height_plan plan = asked_last(tree);
+    struct height_plan plan = upgrade_info_read_plan(tree);
     if (plan.height == 0 || cosmovisor_is_current(tree, plan.name))
         return nothing;
-    struct height_plan known = read_plan(tree, CURRENT "/" ASKED_NAME);
+    struct height_plan known = read_plan(tree, CURRENT "/" UPGRADE_INFO_FILE);
     return known.height == plan.height && strcasecmp(known.name, plan.name) == 0 ? nothing : plan;
 }
 
-struct height_plan asked_installed(const struct cosmovisor *tree)
+struct height_plan upgrade_info_read_installed(const struct cosmovisor *tree)
 {
     static const struct height_plan nothing = {.height = 0};
-    struct height_plan plan = read_plan(tree, CURRENT "/" ASKED_NAME);
+    struct height_plan plan = read_plan(tree, CURRENT "/" UPGRADE_INFO_FILE);
     return plan.height > 0 && cosmovisor_is_current(tree, plan.name) ? plan : nothing;
 }
 
@@ -97,13 +97,14 @@ static struct height_plan read_version_plan(const struct cosmovisor *tree, const
     char folder[COSMOVISOR_FOLDER_MAX], path[COSMOVISOR_PATH_MAX];
     if (!cosmovisor_binary(tree, version, path, NULL) || !cosmovisor_folder(tree, version, folder))
         return (struct height_plan){.height = 0};
-    snprintf(path, sizeof path, "cosmovisor/%s/" ASKED_NAME, folder);
+    snprintf(path, sizeof path, "cosmovisor/%s/" UPGRADE_INFO_FILE, folder);
     return read_plan(tree, path);
 }
 
-bool asked_is_past(const struct cosmovisor *tree, const char *version, struct height_plan *since)
+bool upgrade_info_is_version_outdated(const struct cosmovisor *tree, const char *version,
+                                      struct height_plan *since)
 {
-    *since = read_plan(tree, CURRENT "/" ASKED_NAME);
+    *since = read_plan(tree, CURRENT "/" UPGRADE_INFO_FILE);
     bool done = since->height > 0 &&
                 strcasecmp(read_version_plan(tree, since->name).name, since->name) == 0;
     if (!done || strcasecmp(version, since->name) == 0 || cosmovisor_is_current(tree, version))
@@ -112,9 +113,9 @@ bool asked_is_past(const struct cosmovisor *tree, const char *version, struct he
     return height > 0 ? height < since->height : strcmp(version, COSMOVISOR_GENESIS) == 0;
 }
 
-void asked_info(const struct cosmovisor *tree, char *info, size_t room)
+void upgrade_info_read_info_field(const struct cosmovisor *tree, char *info, size_t room)
 {
-    json_t *object = load_json(tree, DATA "/" ASKED_NAME);
+    json_t *object = load_json(tree, DATA "/" UPGRADE_INFO_FILE);
     const char *found = json_string_value(json_object_get(object, "info"));
     snprintf(info, room, "%s", found && strlen(found) < room ? found : "");
     json_decref(object);
@@ -139,10 +140,11 @@ static bool write_json(const struct cosmovisor *tree, const char *place, const c
 
 /* The present file must stay until its block is stored, because the new binary takes its store upgrades from it. The batch file keeps
  * only plans that are still to come, as cosmovisor does: there a past plan would block those after it. */
-void asked_next(const struct cosmovisor *tree, uint64_t stored)
+void upgrade_info_advance_batch(const struct cosmovisor *tree, uint64_t stored)
 {
-    json_t *list = load_json(tree, DATA "/" ASKED_BATCH), *next = NULL, *left = json_array(), *at;
-    json_int_t first = 0, noted = (json_int_t)asked_last(tree).height;
+    json_t *list = load_json(tree, DATA "/" UPGRADE_INFO_BATCH_FILE), *next = NULL,
+           *left = json_array(), *at;
+    json_int_t first = 0, noted = (json_int_t)upgrade_info_read_plan(tree).height;
     struct fault unused; /* it is tried again */
     size_t i;
     json_array_foreach(list, i, at)
@@ -153,8 +155,8 @@ void asked_next(const struct cosmovisor *tree, uint64_t stored)
             first = height;
         }
     }
-    if (next && asked_read(tree).height == 0 && (uint64_t)noted < stored &&
-        write_json(tree, DATA, ASKED_NAME, json_incref(next), &unused))
+    if (next && upgrade_info_read_pending(tree).height == 0 && (uint64_t)noted < stored &&
+        write_json(tree, DATA, UPGRADE_INFO_FILE, json_incref(next), &unused))
         noted = first;
     json_array_foreach(list, i, at)
     {
@@ -163,24 +165,24 @@ void asked_next(const struct cosmovisor *tree, uint64_t stored)
             (void)json_array_append(left, at);
     }
     if (json_array_size(left) < json_array_size(list))
-        (void)!write_json(tree, DATA, ASKED_BATCH, json_incref(left), &unused);
+        (void)!write_json(tree, DATA, UPGRADE_INFO_BATCH_FILE, json_incref(left), &unused);
     json_decref(left);
     json_decref(list);
 }
 
-bool asked_pass(const struct cosmovisor *tree, struct fault *fault)
+bool upgrade_info_mark_handled(const struct cosmovisor *tree, struct fault *fault)
 {
-    json_t *info = load_json(tree, DATA "/" ASKED_NAME);
-    return !info || write_json(tree, CURRENT, ASKED_NAME, info, fault);
+    json_t *info = load_json(tree, DATA "/" UPGRADE_INFO_FILE);
+    return !info || write_json(tree, CURRENT, UPGRADE_INFO_FILE, info, fault);
 }
 
-bool asked_write(const struct cosmovisor *tree, const struct height_plan *plan, const char *info,
-                 struct fault *fault)
+bool upgrade_info_write_plan(const struct cosmovisor *tree, const struct height_plan *plan,
+                             const char *info, struct fault *fault)
 {
     char folder[COSMOVISOR_PATH_MAX];
     join_home_path(tree, DATA, folder);
     (void)mkdir(folder, 0700); /* a failure shows when the file is written */
-    return write_json(tree, DATA, ASKED_NAME,
+    return write_json(tree, DATA, UPGRADE_INFO_FILE,
                       json_pack("{s:s, s:s, s:I, s:o*}", "name", plan->name, "time", ZERO_TIME,
                                 "height", (json_int_t)plan->height, "info",
                                 *info ? json_string(info) : NULL),

@@ -13,9 +13,9 @@
 #include "node/base/watch.h"
 #include "node/home/cosmovisor.h"
 
-#define ASKED_NAME "upgrade-info.json"
-#define ASKED_BATCH "upgrade-info.json.batch" /* of cosmovisor 1.7 */
-#define HEIGHT_NAME_MAX 200                   /* of an upgrade, with its terminator */
+#define UPGRADE_INFO_FILE "upgrade-info.json"
+#define UPGRADE_INFO_BATCH_FILE "upgrade-info.json.batch" /* of cosmovisor 1.7 */
+#define HEIGHT_NAME_MAX 200                               /* of an upgrade, with its terminator */
 
 struct height_plan {
     char name[HEIGHT_NAME_MAX];
@@ -23,35 +23,41 @@ struct height_plan {
 };
 
 /* Returns the plan in data/upgrade-info.json. Its height is 0 if there is none. */
-struct height_plan asked_last(const struct cosmovisor *tree);
-/* Returns that plan only if it is still pending: the current version was not installed for it and has not skipped it. */
-struct height_plan asked_read(const struct cosmovisor *tree);
+struct height_plan upgrade_info_read_plan(const struct cosmovisor *tree);
+
+/* Returns the plan in data/upgrade-info.json if it is still pending: the current version was not
+ * installed for it and has not skipped it. Otherwise its height is 0. */
+struct height_plan upgrade_info_read_pending(const struct cosmovisor *tree);
 /* Returns the plan for which the current version was installed. Its height is 0 if there is none, or if a turn has installed a later
  * version. */
-struct height_plan asked_installed(const struct cosmovisor *tree);
+struct height_plan upgrade_info_read_installed(const struct cosmovisor *tree);
 
 /* If no plan is pending, moves the next plan of the batch file to data/upgrade-info.json, as cosmovisor does. `stored` is the node's
  * latest block. */
-void asked_next(const struct cosmovisor *tree, uint64_t stored);
+void upgrade_info_advance_batch(const struct cosmovisor *tree, uint64_t stored);
 
-/* Watches the folder in which the node will write the file. Call it periodically, since data/ can be replaced. */
-void asked_watch(const struct cosmovisor *tree, struct watch *watch);
+/* Watches the folder in which the node will write upgrade-info.json. Call it periodically, since
+ * data/ can be replaced. */
+void upgrade_info_renew_watch(const struct cosmovisor *tree, struct watch *watch);
 
-/* Returns whether the home holds only cosmovisor's tree, so that the node has its data, and that file, elsewhere. */
-bool asked_elsewhere(const struct cosmovisor *tree);
+/* Returns whether the home holds only cosmovisor's tree, so that the node has its data and its
+ * upgrade-info.json elsewhere. */
+bool upgrade_info_is_elsewhere(const struct cosmovisor *tree);
 
 /* Returns whether `version` predates an upgrade that this tree has carried out, so that the chain cannot run with it. Writes that
  * upgrade to `since`. */
-bool asked_is_past(const struct cosmovisor *tree, const char *version, struct height_plan *since);
+bool upgrade_info_is_version_outdated(const struct cosmovisor *tree, const char *version,
+                                      struct height_plan *since);
 
-/* Copies the `info` of the plan in data/; "" if it has none or it does not fit. */
-void asked_info(const struct cosmovisor *tree, char *info, size_t room);
+/* Copies the `info` field of data/upgrade-info.json; "" if it has none or it does not fit. */
+void upgrade_info_read_info_field(const struct cosmovisor *tree, char *info, size_t room);
 
 /* Marks the plan as handled by the current version, so that it is no longer pending, even for cosmovisor. */
-MUST_CHECK bool asked_pass(const struct cosmovisor *tree, struct fault *fault);
+MUST_CHECK bool upgrade_info_mark_handled(const struct cosmovisor *tree, struct fault *fault);
 
 /* Writes data/upgrade-info.json on the node's behalf, for the next binary to read. `info` can be "". */
-MUST_CHECK bool asked_write(const struct cosmovisor *tree, const struct height_plan *plan,
-                            const char *info, struct fault *fault);
+MUST_CHECK bool upgrade_info_write_plan(const struct cosmovisor *tree,
+                                        const struct height_plan *plan, const char *info,
+                                        struct fault *fault);
 
 #endif

@@ -1,4 +1,4 @@
-/* The limits on the name of a version (a "target"): an upgrade's name, an image, or a word for the operator's commands. Every name has
+/* Defines the limits on the name of a version (a "target"): an upgrade's name, an image, or a word for the operator's commands. Every name has
  * to fit into one word of a line in the journal (node/runtime/journal_note.h). */
 #ifndef STAGGER_NODE_HOME_VERSION_NAME_H
 #define STAGGER_NODE_HOME_VERSION_NAME_H

@@ -14,7 +14,7 @@
 
 #define SCRIPT_MAX 65536
 
-bool hooks_readable(const struct settings *settings, struct fault *fault)
+bool hook_check_syntax(const struct settings *settings, struct fault *fault)
 {
     enum setting i = SETTING_HOOKS_PRE_STOP;
     while (i <= SETTING_HOOKS_POST_START && runtime_run_check(settings, i, fault))
@@ -74,7 +74,7 @@ static const char *find_sudo_in_command(char **words)
     return found;
 }
 
-bool order_good(const struct settings *settings, enum setting setting, struct fault *fault)
+bool hook_check_command(const struct settings *settings, enum setting setting, struct fault *fault)
 {
     RIGHTS_AS(0);
     char quoted[INPUT_QUOTE_MAX];
@@ -98,16 +98,16 @@ bool order_good(const struct settings *settings, enum setting setting, struct fa
     return good;
 }
 
-/* Checks with order_good() that the commands in the settings from `first` to `last` can be started. */
+/* Checks with hook_check_command() that the commands in the settings from `first` to `last` can be started. */
 static bool check_command_range(const struct settings *settings, enum setting first,
                                 enum setting last, struct fault *fault)
 {
-    while (first <= last && order_good(settings, first, fault))
+    while (first <= last && hook_check_command(settings, first, fault))
         first++;
     return first > last;
 }
 
-bool orders_good(const struct settings *settings, struct fault *fault)
+bool hook_check_all_commands(const struct settings *settings, struct fault *fault)
 {
     const enum setting *own = runtime_driver(settings)->commands;
     return check_command_range(settings, SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_START, fault) &&

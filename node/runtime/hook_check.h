@@ -7,13 +7,14 @@
 
 /* Checks that a setting's command exists, and does not use `sudo` in a service that cannot gain privileges. The fault names the setting.
  * A setting that is unset or cannot be split into words passes. */
-MUST_CHECK bool order_good(const struct settings *settings, enum setting setting,
-                           struct fault *fault);
+MUST_CHECK bool hook_check_command(const struct settings *settings, enum setting setting,
+                                   struct fault *fault);
 
 /* Checks that each hook can be split into words. */
-MUST_CHECK bool hooks_readable(const struct settings *settings, struct fault *fault);
+MUST_CHECK bool hook_check_syntax(const struct settings *settings, struct fault *fault);
 
-/* Applies order_good() to all that a turn runs: the hooks and the driver's commands. */
-MUST_CHECK bool orders_good(const struct settings *settings, struct fault *fault);
+/* Checks that all hooks and all commands of the driver can be started, with
+ * hook_check_command(). */
+MUST_CHECK bool hook_check_all_commands(const struct settings *settings, struct fault *fault);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "proto/base/stranger.h"
 
-void variables_add(struct variables *variables, const char *format, ...)
+void hook_variables_add(struct hook_variables *variables, const char *format, ...)
 {
     va_list arguments;
     char *text = variables->text[variables->count];
@@ -20,7 +20,7 @@ void variables_add(struct variables *variables, const char *format, ...)
     variables->list[variables->count] = NULL;
 }
 
-void variables_escape(struct variables *variables, const char *name)
+void hook_variables_escape(struct hook_variables *variables, const char *name)
 {
     size_t length = strlen(name);
     for (size_t i = 0; i < variables->count; i++)
@@ -28,18 +28,19 @@ void variables_escape(struct variables *variables, const char *name)
             stranger_escape_name(variables->text[i] + length + 1, VARIABLE_MAX - length - 1);
 }
 
-void variables_turn(struct variables *variables, const struct runtime_facts *facts,
-                    const char *step, const char *hook, const char *target, const char *previous)
+void hook_variables_add_turn(struct hook_variables *variables, const struct runtime_facts *facts,
+                             const char *step, const char *hook, const char *target,
+                             const char *previous)
 {
-    variables_add(variables, "STAGGER_TURN_STEP=%s", step);
-    variables_add(variables, "STAGGER_TURN_HOOK=%s", hook);
-    variables_add(variables, "STAGGER_TURN_TARGET=%s", target);
-    variables_add(variables, "STAGGER_TURN_PREVIOUS=%s", previous);
-    variables_add(variables, "STAGGER_TURN_ATTEMPT=%" PRIu32, facts->attempt);
-    variables_add(variables, "STAGGER_TURN_CHAIN=%.63s", facts->chain_id);
-    variables_add(variables, "STAGGER_TURN_VALIDATOR=%.40s", facts->validator);
-    variables_add(variables, "STAGGER_TURN_HEIGHT=%" PRIu64, facts->height);
-    variables_escape(variables, "STAGGER_TURN_CHAIN");
+    hook_variables_add(variables, "STAGGER_TURN_STEP=%s", step);
+    hook_variables_add(variables, "STAGGER_TURN_HOOK=%s", hook);
+    hook_variables_add(variables, "STAGGER_TURN_TARGET=%s", target);
+    hook_variables_add(variables, "STAGGER_TURN_PREVIOUS=%s", previous);
+    hook_variables_add(variables, "STAGGER_TURN_ATTEMPT=%" PRIu32, facts->attempt);
+    hook_variables_add(variables, "STAGGER_TURN_CHAIN=%.63s", facts->chain_id);
+    hook_variables_add(variables, "STAGGER_TURN_VALIDATOR=%.40s", facts->validator);
+    hook_variables_add(variables, "STAGGER_TURN_HEIGHT=%" PRIu64, facts->height);
+    hook_variables_escape(variables, "STAGGER_TURN_CHAIN");
 }
 
 bool runtime_run_check(const struct settings *settings, enum setting setting, struct fault *fault)

@@ -7,21 +7,23 @@
 #define VARIABLES_MAX 20
 #define VARIABLE_MAX 1000
 
-struct variables {
+struct hook_variables {
     char text[VARIABLES_MAX][VARIABLE_MAX]; /* "NAME=value" */
     char *list[VARIABLES_MAX + 1];          /* points into `text`, and ends with NULL */
     size_t count;
 };
 
 /* Appends one variable, formatted as "NAME=value". */
-__attribute__((format(printf, 2, 3))) void variables_add(struct variables *variables,
-                                                         const char *format, ...);
+__attribute__((format(printf, 2, 3))) void hook_variables_add(struct hook_variables *variables,
+                                                              const char *format, ...);
 
 /* Adds the STAGGER_TURN_ variables of a step. `hook` is "pre", "post" or "". */
-void variables_turn(struct variables *variables, const struct runtime_facts *facts,
-                    const char *step, const char *hook, const char *target, const char *previous);
+void hook_variables_add_turn(struct hook_variables *variables, const struct runtime_facts *facts,
+                             const char *step, const char *hook, const char *target,
+                             const char *previous);
 
-/* Escapes the value of a variable that the chain has chosen (proto/base/stranger.h). */
-void variables_escape(struct variables *variables, const char *name);
+/* Escapes the value of the variable `name` in place, for one that comes from the chain and is not
+ * trusted (proto/base/stranger.h). */
+void hook_variables_escape(struct hook_variables *variables, const char *name);
 
 #endif

@@ -29,6 +29,8 @@ static void on_run_line(void *owner, const char *text)
     runtime_progress(run->runtime, -1, "%s.%s: %s", row->section, row->key, text);
 }
 
+/* Stores how a hook or command has ended: `ok`, and a message with its setting's name and, after a
+ * failure, its last line. */
 static void record_run_result(struct run *run, bool ok, const char *text)
 {
     const struct setting_row *row = setting_row(run->setting);
@@ -50,6 +52,7 @@ void runtime_tell_run(struct run *run)
     done(run->driver, run->ok, text);
 }
 
+/* Records the result of a hook or command that has exited, and passes it to the driver. */
 static void on_run_done(void *owner, bool ok, const char *text)
 {
     record_run_result(owner, ok, text);
@@ -58,7 +61,7 @@ static void on_run_done(void *owner, bool ok, const char *text)
 
 /* Adds the STAGGER_TURN_ variables for a hook or command. `job` is NULL for a health check. */
 static void build_run_environment(const struct runtime *runtime, const struct run *run,
-                                  const struct runtime_job *job, struct variables *variables)
+                                  const struct runtime_job *job, struct hook_variables *variables)
 {
     bool exports =
         run->setting == runtime_export_hooks.pre || run->setting == runtime_export_hooks.post;
@@ -71,13 +74,13 @@ static void build_run_environment(const struct runtime *runtime, const struct ru
     else if (run->setting == step->post)
         hook = "post";
     bool back = job && job->back && job->step == STEP_REINIT && !*hook;
-    variables_turn(variables, runtime->config.facts,
-                   back ? runtime_step_hooks[STEP_RESTORE].name : step->name, hook,
-                   job ? job->target : runtime->target, runtime->previous);
+    hook_variables_add_turn(variables, runtime->config.facts,
+                            back ? runtime_step_hooks[STEP_RESTORE].name : step->name, hook,
+                            job ? job->target : runtime->target, runtime->previous);
     if (job && job->upgrade) /* a plan with a height keeps its name, which is its folder's */
-        variables_escape(variables, "STAGGER_TURN_TARGET");
+        hook_variables_escape(variables, "STAGGER_TURN_TARGET");
     if (runtime_traits(runtime)->keeps_tree)
-        variables_escape(variables, "STAGGER_TURN_PREVIOUS");
+        hook_variables_escape(variables, "STAGGER_TURN_PREVIOUS");
 }
 
 /* Starts a hook or command as a child process. Returns NULL with a fault. */
@@ -85,7 +88,7 @@ static struct errand *start_run(struct run *run, char **words, const struct runt
                                 struct fault *fault)
 {
     const struct runtime *runtime = run->runtime;
-    struct variables variables = {.count = 0};
+    struct hook_variables variables = {.count = 0};
     build_run_environment(runtime, run, job, &variables);
     const struct errand_config config = {
         .loop = runtime->config.loop,

@@ -3,52 +3,53 @@
 #include <stdio.h>
 #include <sys/file.h>
 
-struct hold hold_prepare(const char *home, const char *agent_dir)
+struct host_lock host_lock_prepare(const char *home, const char *agent_dir)
 {
     struct stat about;
     bool is_known = agent_dir && stat(agent_dir, &about) == 0;
-    return (struct hold){home, is_known ? about.st_uid : 0, FOLDER_LOCK_NONE, ""};
+    return (struct host_lock){home, is_known ? about.st_uid : 0, FOLDER_LOCK_NONE, ""};
 }
 
-/* Takes the home's lock as LOCK_SH or LOCK_EX, or else describes its holder in hold->text. If a lock cannot change its kind, it is lost,
+/* Takes the home's lock as LOCK_SH or LOCK_EX, or else describes its holder in host_lock->text. If a lock cannot change its kind, it is lost,
  * and the other holder goes first. */
-static bool lock_home(struct hold *hold, int kind)
+static bool lock_home(struct host_lock *host_lock, int kind)
 {
     pid_t pid;
-    if (!hold->home || lock_take_folder(&hold->lock, hold->home, kind, hold->agent_user, &pid))
+    if (!host_lock->home ||
+        lock_take_folder(&host_lock->lock, host_lock->home, kind, host_lock->agent_user, &pid))
         return true;
-    snprintf(hold->text, sizeof hold->text,
+    snprintf(host_lock->text, sizeof host_lock->text,
              "another stagger is working on this node, and has to finish first%s%.0d%s",
              pid ? " (pid " : "", (int)pid, pid ? ")" : "");
     return false;
 }
 
-bool hold_take(struct hold *hold)
+bool host_lock_take(struct host_lock *host_lock)
 {
-    return lock_home(hold, LOCK_EX);
+    return lock_home(host_lock, LOCK_EX);
 }
 
-bool hold_share(struct hold *hold)
+bool host_lock_share(struct host_lock *host_lock)
 {
-    return lock_home(hold, LOCK_SH);
+    return lock_home(host_lock, LOCK_SH);
 }
 
-void hold_end(struct hold *hold)
+void host_lock_release(struct host_lock *host_lock)
 {
-    lock_release_folder(&hold->lock);
+    lock_release_folder(&host_lock->lock);
 }
 
-bool hold_pass(struct hold *hold)
+bool host_lock_yield(struct host_lock *host_lock)
 {
-    hold_end(hold);
-    return hold_is_free(hold);
+    host_lock_release(host_lock);
+    return host_lock_is_free(host_lock);
 }
 
-bool hold_is_free(const struct hold *hold)
+bool host_lock_is_free(const struct host_lock *host_lock)
 {
-    struct hold probe = *hold;
-    bool free = hold->lock.folder >= 0 || hold_take(&probe);
-    if (hold->lock.folder < 0)
-        hold_end(&probe);
+    struct host_lock probe = *host_lock;
+    bool free = host_lock->lock.folder >= 0 || host_lock_take(&probe);
+    if (host_lock->lock.folder < 0)
+        host_lock_release(&probe);
     return free;
 }

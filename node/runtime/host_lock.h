@@ -1,8 +1,8 @@
-/* The lock that lets only one stagger on a host work on a node at a time. Commands that people run by hand can share it.
+/* Provides the lock that lets only one stagger on a host work on a node at a time. Commands that people run by hand can share it.
  *
- *     this agent's turn -- hold_take() --> the node's home, locked --> its steps --> hold_end(): the node is up again
+ *     this agent's turn -- host_lock_take() --> the node's home, locked --> its steps --> host_lock_release(): the node is up again
  *     another agent ----------------------------+ --> "another stagger works on this node (pid 4711)": it waits
- *     `stagger backup` -- hold_share() ---------+ --> the same: it refuses. In a maintenance, which the agent shares, it works
+ *     `stagger backup` -- host_lock_share() ---------+ --> the same: it refuses. In a maintenance, which the agent shares, it works
  *
  * The lock is on the home (node/base/lock.h). So it does not depend on the agent's folder or driver, is visible through a container's
  * mounts, needs no write access, and ends with its holder. An agent also checks it before it restarts a node, which might be down for
@@ -12,9 +12,9 @@
 
 #include "node/base/lock.h"
 
-#define HOLD_AGAIN_MS 500 /* between two checks whether it is still held */
+#define HOST_LOCK_RETRY_MS 500 /* between two checks whether it is still held */
 
-struct hold {
+struct host_lock {
     const char *home; /* borrowed; NULL: none is known */
     uid_t agent_user; /* who might not be able to write to the home; 0: not known */
     struct folder_lock lock;
@@ -22,17 +22,17 @@ struct hold {
 };
 
 /* Returns a lock that is not taken yet. Both arguments can be NULL. */
-struct hold hold_prepare(const char *home, const char *agent_dir);
+struct host_lock host_lock_prepare(const char *home, const char *agent_dir);
 
 /* Takes the lock exclusively; it can be ours already. Returns false if another process holds or shares it. */
-bool hold_take(struct hold *hold);
+bool host_lock_take(struct host_lock *host_lock);
 /* Takes the lock shared, for work by hand. Returns false if another process holds it exclusively. */
-bool hold_share(struct hold *hold);
+bool host_lock_share(struct host_lock *host_lock);
 /* Releases the lock. */
-void hold_end(struct hold *hold);
+void host_lock_release(struct host_lock *host_lock);
 /* Releases the lock, and returns false if another process has it now. */
-bool hold_pass(struct hold *hold);
+bool host_lock_yield(struct host_lock *host_lock);
 /* Returns whether the lock is free or ours. */
-bool hold_is_free(const struct hold *hold);
+bool host_lock_is_free(const struct host_lock *host_lock);
 
 #endif

@@ -1,4 +1,4 @@
-/* The runtime's private state, which runtime.c and hooks.c share. */
+/* Declares the runtime's private state, which runtime.c and hooks.c share. */
 #ifndef STAGGER_NODE_RUNTIME_INTERNAL_H
 #define STAGGER_NODE_RUNTIME_INTERNAL_H
 
@@ -36,7 +36,7 @@ struct runtime {
     void *state;
     struct wake *wake;
     struct rollback *rollback; /* NULL: no node is started */
-    struct hold hold;          /* from a step, or work by hand, until it is meant to run again */
+    struct host_lock hold;     /* from a step, or work by hand, until it is meant to run again */
     char target[RUNTIME_TARGET_MAX], previous[RUNTIME_TARGET_MAX], word[RUNTIME_WORD_MAX];
     char version[RUNTIME_TARGET_MAX]; /* of an upgrade's step */
 
@@ -65,7 +65,7 @@ struct hooks {
 
 extern const struct hooks runtime_step_hooks[], runtime_export_hooks;
 
-/* Tells the driver how its command has ended. */
+/* Calls the done() of a hook or command that has ended, with its stored result. */
 void runtime_tell_run(struct run *run);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *kept_write(const char *word, char out[RUNTIME_TARGET_MAX])
+const char *journal_note_encode_word(const char *word, char out[RUNTIME_TARGET_MAX])
 {
     size_t at = 0;
     for (const char *c = *word ? word : VERSION_NAME_NONE; *c; c++) {
@@ -15,7 +15,7 @@ const char *kept_write(const char *word, char out[RUNTIME_TARGET_MAX])
     return out;
 }
 
-const char *kept_word(const char *line, char *out, size_t room)
+const char *journal_note_decode_word(const char *line, char *out, size_t room)
 {
     size_t length = strcspn(line, " "), size = 0;
     bool some = length < room && !(length == strlen(VERSION_NAME_NONE) &&

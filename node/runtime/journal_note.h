@@ -9,10 +9,11 @@
 
 #include "node/home/version_name.h"
 
-/* Encodes a word for the line, and returns `out`. */
-const char *kept_write(const char *word, char out[RUNTIME_TARGET_MAX]);
+/* Percent-encodes a word's blanks and percent signs for the journal's line, and returns `out`. An
+ * empty word becomes "-". */
+const char *journal_note_encode_word(const char *word, char out[RUNTIME_TARGET_MAX]);
 
 /* Decodes the first word of the line into `out`; "" if it is empty or too long. Returns where the next word begins. */
-const char *kept_word(const char *line, char *out, size_t room);
+const char *journal_note_decode_word(const char *line, char *out, size_t room);
 
 #endif

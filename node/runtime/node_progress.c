@@ -91,7 +91,7 @@ static int find_pid_by_lock(const char *home)
     return pid;
 }
 
-bool works_holds_databases(const char *home)
+bool node_progress_has_locked_databases(const char *home)
 {
     return find_pid_by_lock(home) > 0;
 }
@@ -105,19 +105,19 @@ static uint64_t read_lock_holder_ticks(const char *home)
     return process_stat(path, &about) ? about.ticks : 0;
 }
 
-bool works_look(struct works *works, int pid, const char *home)
+bool node_progress_is_active(struct node_progress *progress, int pid, const char *home)
 {
-    int64_t now_ms = zclock_mono(), passed_ms = now_ms - works->looked_ms;
-    bool first = works->looked_ms == 0;
+    int64_t now_ms = zclock_mono(), passed_ms = now_ms - progress->sampled_ms;
+    bool first = progress->sampled_ms == 0;
     if (!first && passed_ms < LOOK_MS)
-        return works->works;
+        return progress->is_active;
     uint64_t ticks = pid > 0 ? sum_session_ticks(pid) : read_lock_holder_ticks(home);
     int64_t written = find_data_mtime(home);
-    int64_t used_ms = (int64_t)(ticks - works->ticks) * 1000 / sysconf(_SC_CLK_TCK);
-    works->works =
-        first || written != works->written || (ticks > works->ticks && used_ms * SHARE > passed_ms);
-    works->looked_ms = now_ms;
-    works->ticks = ticks;
-    works->written = written;
-    return works->works;
+    int64_t used_ms = (int64_t)(ticks - progress->ticks) * 1000 / sysconf(_SC_CLK_TCK);
+    progress->is_active = first || written != progress->written_ns ||
+                          (ticks > progress->ticks && used_ms * SHARE > passed_ms);
+    progress->sampled_ms = now_ms;
+    progress->ticks = ticks;
+    progress->written_ns = written;
+    return progress->is_active;
 }

@@ -6,19 +6,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* All zero in the beginning. */
-struct works {
-    int64_t looked_ms; /* zclock_mono() */
-    uint64_t ticks;    /* of the processor, that its processes have used */
-    int64_t written;   /* when its databases last changed, in ns */
-    bool works;
+/* The latest sample of a node's activity. It starts as all zeros. */
+struct node_progress {
+    int64_t sampled_ms; /* zclock_mono() */
+    uint64_t ticks;     /* of the processor, that its processes have used */
+    int64_t written_ns; /* when its databases last changed, in ns */
+    bool is_active;
 };
 
 /* Returns whether the node is making progress. `pid` is its first process, or 0 to find it by the locks of its databases. `home` can be
  * NULL. It samples every few seconds, however often it is called, and assumes progress until it has two samples. */
-bool works_look(struct works *works, int pid, const char *home);
+bool node_progress_is_active(struct node_progress *progress, int pid, const char *home);
 
 /* Returns whether a process has locked one of the databases in this home. */
-bool works_holds_databases(const char *home);
+bool node_progress_has_locked_databases(const char *home);
 
 #endif

@@ -50,7 +50,7 @@ struct rollback {
     bool is_idle, was_on_trial, is_disk_full;
     struct wake *upkeep;
     struct backup_run *tidy, *look, *version_copy;
-    struct ahead ahead;
+    struct early_backup ahead;
     char checked_target[RUNTIME_TARGET_MAX];
 };
 
@@ -284,8 +284,8 @@ void rollback_check(struct rollback *rollback, void *driver, const char *target)
 void rollback_ahead(struct rollback *rollback, const char *target)
 {
     if (needs_backup(rollback, target))
-        ahead_begin(&rollback->ahead, rollback->runtime, rollback->config->loop,
-                    rollback->config->settings, target, rollback->last);
+        early_backup_start(&rollback->ahead, rollback->runtime, rollback->config->loop,
+                           rollback->config->settings, target, rollback->last);
 }
 
 /* --- before a version is installed --- */
@@ -348,7 +348,7 @@ static void make_copies(struct rollback *rollback)
     rollback->is_copying = true;
     rollback->has_noted = !*rollback->name && are_backups_wanted(rollback);
     if (rollback->has_noted) {
-        ahead_take(&rollback->ahead, rollback->last, name);
+        early_backup_take_name(&rollback->ahead, rollback->last, name);
         memcpy(rollback->last, name, sizeof name);
     }
     if (rollback->has_noted && !save_backup_name(rollback, name))
@@ -509,7 +509,7 @@ void rollback_destroy(struct rollback **pointer)
     backup_run_stop(&rollback->tidy);
     backup_run_stop(&rollback->look);
     backup_run_stop(&rollback->version_copy);
-    ahead_stop(&rollback->ahead);
+    early_backup_cancel(&rollback->ahead);
     backup_run_await_stopped();
     wake_destroy(&rollback->upkeep);
     free(rollback);

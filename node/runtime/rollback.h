@@ -17,22 +17,25 @@
 
 struct rollback;
 
-/* Finishes a restore that was interrupted. Returns NULL if the agent starts no node. What `config` points to is borrowed. */
+/* Creates the runtime's rollback state, and finishes a restore that was interrupted. Returns NULL
+ * if the agent starts no node. What `config` points to is borrowed. */
 struct rollback *rollback_create(struct runtime *runtime, const struct runtime_driver *driver,
                                  const struct runtime_config *config);
 void rollback_destroy(struct rollback **rollback);
 
-/* Has the driver check a target, unless no backup could be made before it is installed. */
+/* Checks that a backup can be made if installing `target` needs one, then lets the driver check the
+ * target. The result goes to runtime_checked(). */
 void rollback_check(struct rollback *rollback, void *driver, const char *target);
 
-/* Does what comes before the driver's part of a step, and then calls runtime_drive(). */
+/* Makes the backup or does the restore that a step needs before the driver's part, and then calls
+ * runtime_drive(). */
 void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job);
 
-/* Takes the end of a driver's step. Returns true if that was the stop before a backup or restore, so the step itself goes on. Otherwise it
- * appends to `text` what became of the data. */
+/* Handles the end of a driver's step. Returns true if that was the stop before a backup or restore,
+ * so that the step itself continues. Otherwise it appends to `text` what became of the data. */
 bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room);
 
-/* Ends a step that is making a backup. */
+/* Cancels a backup in progress, and ends its step as failed. A restore continues. */
 void rollback_hurry(struct rollback *rollback);
 
 /* Begins the backup for a target while the node still runs. Further calls for the same target do nothing. */
@@ -41,7 +44,8 @@ void rollback_ahead(struct rollback *rollback, const char *target);
 /* Forgets the previous version's data and settings: they are never put back. */
 void rollback_forget(struct rollback *rollback);
 
-/* Notes whether the node is meant to run outside of a turn. Then its version is copied, and backups make room on a full disk. */
+/* Records whether the node is meant to run outside of a turn. Only then is its version copied, and
+ * are backups removed from a full disk. */
 void rollback_idle(struct rollback *rollback, bool idle);
 
 /* Returns whether there is a backup to return to. */

@@ -26,8 +26,9 @@ static bool keep(struct runtime *runtime, const char *target, const char *previo
 {
     char line[RUNTIME_KEPT_MAX], words[3][RUNTIME_TARGET_MAX];
     int length = snprintf(line, sizeof line, "%s %s %s %s", runtime->driver->name,
-                          kept_write(target, words[0]), kept_write(previous, words[1]),
-                          kept_write(word, words[2]));
+                          journal_note_encode_word(target, words[0]),
+                          journal_note_encode_word(previous, words[1]),
+                          journal_note_encode_word(word, words[2]));
     assert(length < (int)sizeof line);
     if (!runtime->config.keep(runtime->config.owner, line))
         return false;
@@ -41,14 +42,14 @@ static bool keep(struct runtime *runtime, const char *target, const char *previo
 static void kept_read(struct runtime *runtime, const char *line)
 {
     char name[16];
-    line = kept_word(line, name, sizeof name);
-    line = kept_word(line, runtime->target, sizeof runtime->target);
+    line = journal_note_decode_word(line, name, sizeof name);
+    line = journal_note_decode_word(line, runtime->target, sizeof runtime->target);
     if (!runtime_target_is_valid(runtime->target))
         runtime->target[0] = '\0';
     if (strcmp(name, runtime->driver->name) != 0)
         return;
-    line = kept_word(line, runtime->previous, sizeof runtime->previous);
-    (void)kept_word(line, runtime->word, sizeof runtime->word);
+    line = journal_note_decode_word(line, runtime->previous, sizeof runtime->previous);
+    (void)journal_note_decode_word(line, runtime->word, sizeof runtime->word);
 }
 
 static bool aim(struct runtime *runtime, const char *target, const char *previous, const char *word,
@@ -215,7 +216,7 @@ static bool starts(enum coord_step_kind step)
 
 enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
 {
-    const struct start_facts known = {.is_held_by_other = !hold_is_free(&runtime->hold)};
+    const struct start_facts known = {.is_held_by_other = !host_lock_is_free(&runtime->hold)};
     return start_gate_ask(runtime, &runtime->config, known, why);
 }
 
@@ -223,7 +224,7 @@ enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
 static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
 {
     struct fault why;
-    enum start_answer answer = hold_take(&runtime->hold) ? START_NOW : START_NOT_WHILE_HELD;
+    enum start_answer answer = host_lock_take(&runtime->hold) ? START_NOW : START_NOT_WHILE_HELD;
     if (answer != START_NOW)
         (void)fault_set(&why, "%s", runtime->hold.text);
     else if (asks && !runtime_sees_node(runtime))
@@ -233,7 +234,7 @@ static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
     if (answer != START_NOT_ON_DATA_IN_USE || runtime->refused_ms == 0)
         runtime->refused_ms = answer == START_NOT_ON_DATA_IN_USE ? zclock_mono() : 0;
     if (answer != START_NOT_YET)
-        hold_end(&runtime->hold);
+        host_lock_release(&runtime->hold);
     runtime->phase = waiting;
     wake_set(runtime->wake, START_GATE_AGAIN_MS);
     if (runtime->refused_ms > 0 && zclock_mono() - runtime->refused_ms >= LEAVING_MS)
@@ -314,7 +315,7 @@ void runtime_check(struct runtime *runtime, const char *target,
     struct fault fault;
     if (!runtime_target_is_valid(target))
         runtime_checked(runtime, false, "\"%.40s\" is not a target", target);
-    else if (!orders_good(runtime->config.settings, &fault))
+    else if (!hook_check_all_commands(runtime->config.settings, &fault))
         runtime_checked(runtime, false, "%s", fault.text);
     else if (runtime->rollback)
         rollback_check(runtime->rollback, runtime->state, target);
@@ -451,20 +452,20 @@ static void on_wake(void *owner)
 bool runtime_settings_good(const struct settings *settings, struct fault *fault)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
-    return hooks_readable(settings, fault) &&
+    return hook_check_syntax(settings, fault) &&
            (!driver->settings_good || driver->settings_good(settings, fault));
 }
 
 struct runtime *runtime_create(const struct runtime_config *config, struct fault *fault)
 {
     const struct runtime_driver *driver = runtime_driver(config->settings);
-    if (!hooks_readable(config->settings, fault))
+    if (!hook_check_syntax(config->settings, fault))
         return NULL;
     struct runtime *runtime = calloc(1, sizeof *runtime);
     assert(runtime);
     runtime->config = *config;
     runtime->driver = driver;
-    runtime->hold = hold_prepare(place_home(config->settings), config->dir);
+    runtime->hold = host_lock_prepare(place_home(config->settings), config->dir);
     runtime->dir = strdup(config->dir);
     runtime->wake = wake_create(config->loop, on_wake, runtime);
     assert(runtime->dir);
@@ -492,7 +493,7 @@ void runtime_destroy(struct runtime **pointer, bool stop_node)
     errand_leave(&runtime->runs[0].errand);
     errand_cancel(&runtime->runs[1].errand);
     wake_destroy(&runtime->wake);
-    hold_end(&runtime->hold);
+    host_lock_release(&runtime->hold);
     free(runtime->dir);
     free(runtime);
     *pointer = NULL;
@@ -510,7 +511,7 @@ const char *runtime_name(const struct runtime *runtime)
 
 void runtime_supervise(struct runtime *runtime)
 {
-    if (!hold_pass(&runtime->hold))
+    if (!host_lock_yield(&runtime->hold))
         return;
     if (runtime->rollback)
         rollback_idle(runtime->rollback, true);
@@ -520,7 +521,7 @@ void runtime_supervise(struct runtime *runtime)
 
 void runtime_rest(struct runtime *runtime)
 {
-    (void)hold_share(&runtime->hold);
+    (void)host_lock_share(&runtime->hold);
     if (runtime->rollback)
         rollback_idle(runtime->rollback, false);
     if (runtime->driver->rest)

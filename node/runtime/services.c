@@ -198,17 +198,18 @@ void services_plan(struct services *services, const struct services_plan *plan)
 
 /* --- one command --- */
 
-bool services_way_good(const char *way, struct fault *fault)
+bool services_check_install_method(const char *way, struct fault *fault)
 {
     RIGHTS_AS(0);
     char path[PATH_ROOM];
-    if (compose_does(way))
+    if (compose_is_install_method(way))
         return spawn_find("docker", path) ||
                fault_set(fault, "%.200s: there is no command docker here: apt install docker.io",
                          way);
     return access(way, X_OK) == 0 || fault_set(fault, "%.200s is not an executable file", way);
 }
 
+/* Returns the Docker Compose parameters for a service's saved record. */
 static struct compose describe_container(const struct services *services, const json_t *service)
 {
     return (struct compose){in_text(service, "way"), in_text(service, "image"),
@@ -216,7 +217,8 @@ static struct compose describe_container(const struct services *services, const 
                             services->config.dir, NULL};
 }
 
-/* Adds our `upgrade prepare` by its real path, as no child can read /proc/PID/exe (secret.c). The script adds the image's name. */
+/* Appends the `stagger upgrade prepare` command that builds a service's image; the script adds the
+ * image's name. It uses our real path, as no child can read /proc/PID/exe (secret.c). */
 static void add_build_command(const struct settings *settings, const json_t *service,
                               struct argv *words)
 {
@@ -247,6 +249,8 @@ static int64_t get_timeout_ms(const struct services *services)
     return !services->job->upgrade || left_ms > ms ? ms : left_ms;
 }
 
+/* Starts the child process that checks, installs or restores one service, with its
+ * STAGGER_RESOURCE_ variables. Returns NULL with a fault. */
 static struct errand *start_service_command(struct services *services, const json_t *service,
                                             const char *step,
                                             void (*done)(void *owner, bool ok, const char *text),
@@ -257,24 +261,24 @@ static struct errand *start_service_command(struct services *services, const jso
     const json_t *from = json_object_get(service, services->back ? "new" : "old");
     const char *way = in_text(service, "way");
     struct compose container = describe_container(services, service);
-    struct variables variables = {.count = 0};
+    struct hook_variables variables = {.count = 0};
     struct argv build = {.count = 0}, words = {.count = 0};
-    variables_turn(&variables, services->config.facts, step, "", job ? job->target : "",
-                   job ? job->previous : "");
-    variables_add(&variables, "STAGGER_RESOURCE_ID=%s", in_text(service, "id"));
-    variables_add(&variables, "STAGGER_RESOURCE_URL=%s", in_text(to, "url"));
-    variables_add(&variables, "STAGGER_RESOURCE_VERSION=%s", in_text(to, "version"));
-    variables_add(&variables, "STAGGER_RESOURCE_CHECKSUM=%s", in_text(to, "checksum"));
-    variables_add(&variables, "STAGGER_RESOURCE_PREVIOUS=%s", in_text(from, "version"));
-    if (compose_does(way)) {
-        variables_add(&variables, "DOCKER_HOST=unix://%s",
-                      settings_text(services->config.settings, SETTING_DOCKER_SOCKET));
+    hook_variables_add_turn(&variables, services->config.facts, step, "", job ? job->target : "",
+                            job ? job->previous : "");
+    hook_variables_add(&variables, "STAGGER_RESOURCE_ID=%s", in_text(service, "id"));
+    hook_variables_add(&variables, "STAGGER_RESOURCE_URL=%s", in_text(to, "url"));
+    hook_variables_add(&variables, "STAGGER_RESOURCE_VERSION=%s", in_text(to, "version"));
+    hook_variables_add(&variables, "STAGGER_RESOURCE_CHECKSUM=%s", in_text(to, "checksum"));
+    hook_variables_add(&variables, "STAGGER_RESOURCE_PREVIOUS=%s", in_text(from, "version"));
+    if (compose_is_install_method(way)) {
+        hook_variables_add(&variables, "DOCKER_HOST=unix://%s",
+                           settings_text(services->config.settings, SETTING_DOCKER_SOCKET));
         if (!services->back && settings_given(services->config.settings, SETTING_UPGRADE_BUILD) &&
             json_is_string(json_object_get(service, "commit"))) {
             add_build_command(services->config.settings, service, &build);
             container.build = build.list;
         }
-        compose_command(&container, step, &words);
+        compose_add_command(&container, step, &words);
     } else {
         argv_add(&words, "%s", way);
     }
@@ -289,11 +293,12 @@ static struct errand *start_service_command(struct services *services, const jso
                                          .owner = services,
                                          .last = services->line,
                                          .done = done};
-    return services_way_good(way, fault) ? errand_run(&config, fault) : NULL;
+    return services_check_install_method(way, fault) ? errand_run(&config, fault) : NULL;
 }
 
 /* --- a step --- */
 
+/* Ends the services' part of the step, and reports its result through done(). */
 static void finish_step(struct services *services, bool ok, const char *text)
 {
     services->job = NULL;
@@ -303,6 +308,7 @@ static void finish_step(struct services *services, bool ok, const char *text)
     services->done(services->driver, ok, text);
 }
 
+/* Passes a formatted message to the owner's say(). `well` is false for a problem. */
 __attribute__((format(printf, 3, 4))) static void report_message(const struct services *services,
                                                                  bool well, const char *format, ...)
 {
@@ -335,6 +341,8 @@ static bool record_result(struct services *services, json_t *service, const char
     return false;
 }
 
+/* Reports and saves the result of a service's install or restore command, then continues with the
+ * next service unless the step has failed. */
 static void on_installed(void *owner, bool ok, const char *text)
 {
     struct services *services = owner;
@@ -358,12 +366,14 @@ static void on_installed(void *owner, bool ok, const char *text)
         continue_step(services);
 }
 
+/* Starts the command that installs or restores a service. Before an installation it saves the
+ * service as begun. */
 static bool start_install(struct services *services, json_t *service, struct fault *fault)
 {
     const struct compose container = describe_container(services, service);
     if (!services->back) {
-        if (has_state(service, WAITS) && compose_does(container.way))
-            compose_forget(&container);
+        if (has_state(service, WAITS) && compose_is_install_method(container.way))
+            compose_forget_previous_image(&container);
         json_object_set_new(service, "state", json_string(BEGUN));
         json_object_set_new(service, "turn", json_boolean(!services->job->upgrade));
         if (!save_state(services, fault))
@@ -374,6 +384,8 @@ static bool start_install(struct services *services, json_t *service, struct fau
     return services->errand != NULL;
 }
 
+/* Returns whether the present step still has to install this service, or to restore it in a
+ * rollback. */
 static bool needs_command(const struct services *services, const json_t *service)
 {
     bool touched = !has_state(service, WAITS);
@@ -383,7 +395,7 @@ static bool needs_command(const struct services *services, const json_t *service
 
 /* --- rebooting the host --- */
 
-bool services_may_boot(const struct settings *settings)
+bool services_may_reboot_host(const struct settings *settings)
 {
     return settings_given(settings, SETTING_AGENT_REBOOT_REQUIRED);
 }
@@ -397,6 +409,8 @@ static void give_up_reboot(struct services *services, const char *why)
     finish_step(services, true, "");
 }
 
+/* Waits for the host to go down if the reboot command has succeeded, and otherwise gives up the
+ * reboot. */
 static void on_reboot_command_exited(void *owner, bool ok, const char *text)
 {
     struct services *services = owner;
@@ -424,6 +438,7 @@ static bool defer_reboot_for_packages(struct services *services)
     return true;
 }
 
+/* Runs agent.reboot_command, as soon as no packages are being installed. */
 static void reboot_host(struct services *services)
 {
     if (defer_reboot_for_packages(services))
@@ -465,7 +480,7 @@ static void reboot_or_finish(struct services *services)
         json_object_set_new(services->kept, "boot", json_string(boot));
     if ((wanted || services->back) && !save_state(services, &fault))
         report_message(services, false, "%s", fault.text);
-    if (!wanted || *fault.text || services->job->upgrade || !services_may_boot(settings))
+    if (!wanted || *fault.text || services->job->upgrade || !services_may_reboot_host(settings))
         finish_step(services, true, "");
     else
         reboot_host(services);
@@ -538,6 +553,8 @@ void services_step(struct services *services, const struct runtime_job *job, run
 
 /* --- checks before the turn --- */
 
+/* Stores why a service's image could not be prepared, if so, and continues with the next
+ * service. */
 static void on_service_checked(void *owner, bool ok, const char *text)
 {
     struct services *services = owner;
@@ -546,10 +563,10 @@ static void on_service_checked(void *owner, bool ok, const char *text)
     const char *why = *services->line ? services->line : text;
     if (service && has_state(service, WAITS))
         json_object_set_new(service, "text", json_text(ok ? "" : why));
-    services_look(services);
+    services_check_installable(services);
 }
 
-void services_look(struct services *services)
+void services_check_installable(struct services *services)
 {
     json_t *service;
     struct fault fault;
@@ -558,8 +575,8 @@ void services_look(struct services *services)
     services->back = false;
     while ((service = json_array_get(get_service_list(services->kept), services->at))) {
         const char *way = in_text(service, "way");
-        bool good = services_way_good(way, &fault);
-        if (has_state(service, WAITS) && good && compose_does(way))
+        bool good = services_check_install_method(way, &fault);
+        if (has_state(service, WAITS) && good && compose_is_install_method(way))
             services->errand =
                 start_service_command(services, service, "look", on_service_checked, &fault);
         if (services->errand)
@@ -575,6 +592,8 @@ void services_look(struct services *services)
 
 /* --- status --- */
 
+/* Returns whether the plan requires a reboot, everything is installed, and the host has not
+ * rebooted since. */
 static bool is_reboot_pending(const struct services *services)
 {
     char boot[BOOT_ID_MAX];
@@ -583,11 +602,11 @@ static bool is_reboot_pending(const struct services *services)
            strcmp(in_text(services->kept, "boot"), boot) == 0;
 }
 
-bool services_due(const struct services *services)
+bool services_need_turn(const struct services *services)
 {
     const json_t *service;
     size_t i;
-    bool due = is_reboot_pending(services) && services_may_boot(services->config.settings);
+    bool due = is_reboot_pending(services) && services_may_reboot_host(services->config.settings);
     json_array_foreach(get_service_list(services->kept), i, service)
     {
         due |= !has_state(service, INSTALLED);
@@ -595,7 +614,7 @@ bool services_due(const struct services *services)
     return due && !in_bool(services->kept, "asked");
 }
 
-void services_asked(struct services *services)
+void services_mark_turn_requested(struct services *services)
 {
     struct fault fault;
     json_object_set_new(services->kept, "asked", json_true());
@@ -603,19 +622,19 @@ void services_asked(struct services *services)
         report_message(services, false, "%s", fault.text);
 }
 
-bool services_fetches(const struct services *services)
+bool services_are_pulling_images(const struct services *services)
 {
     const json_t *service;
     size_t i;
     bool some = false;
     json_array_foreach(get_service_list(services->kept), i, service)
     {
-        some |= has_state(service, WAITS) && compose_does(in_text(service, "way"));
+        some |= has_state(service, WAITS) && compose_is_install_method(in_text(service, "way"));
     }
     return some && !services->looked;
 }
 
-const char *services_trouble(const struct services *services)
+const char *services_find_obstacle(const struct services *services)
 {
     const json_t *service;
     size_t i;
@@ -624,14 +643,16 @@ const char *services_trouble(const struct services *services)
         if (!has_state(service, INSTALLED) && *in_text(service, "text"))
             return in_text(service, "text");
     }
-    return services_fetches(services) ? "downloading images for other parts of the plan" : "";
+    return services_are_pulling_images(services) ? "downloading images for other parts of the plan"
+                                                 : "";
 }
 
-bool services_boot(const struct services *services, char text[FAULT_MAX], bool *now)
+bool services_describe_pending_reboot(const struct services *services, char text[FAULT_MAX],
+                                      bool *now)
 {
     const json_t *kept = services->kept;
     const struct settings *settings = services->config.settings;
-    bool wanted = is_reboot_pending(services), may = services_may_boot(settings);
+    bool wanted = is_reboot_pending(services), may = services_may_reboot_host(settings);
     bool open = in_bool(kept, "boots") && !*in_text(kept, "boot") && !in_bool(kept, "over");
     *now =
         wanted && !services->booting && (!may || in_bool(kept, "asked") || in_bool(kept, "over"));
@@ -665,6 +686,8 @@ json_t *services_json(const struct services *services)
 
 /* --- creation and destruction --- */
 
+/* Gives up a reboot that has not happened in time, or retries one that was deferred for
+ * packages. */
 static void on_reboot_timer(void *owner)
 {
     struct services *services = owner;

@@ -4,17 +4,17 @@
  *     services_plan()   what is wanted of each, and how --> FILE
  *     STOP              a turn begins: what earlier ones have installed stays, whatever becomes of this one; unless the version of the
  *                       latest is still on trial
- *     REINIT            each that is not there yet: its command; then the host is booted, if the plan wants it and the operator lets us
+ *     REINIT            each that is not there yet: its command; then the host is rebooted, if the plan wants it and the operator lets us
  *     RESTORE           each that this turn has touched: its command, with the values of before
  *     REINIT of the program before an upgrade      each that the upgrade has touched, in whichever turn
  *
  * A command is the operator's, and is told by variables what it is to install: STAGGER_RESOURCE_ID, _URL, _VERSION, _CHECKSUM, and
  * _PREVIOUS, the version that it replaces. For "container NAME" it is ours (compose.h).
  *
- *   S1 what is about to be changed stands in FILE before: whoever goes on after a crash does it again, or puts it back.
- *   S2 what fails in a turn fails its step. On the way back, and where the whole chain waits for the node, it is said, and the node goes on;
+ *   S1 what is about to be changed is saved in FILE first: after a crash the agent does it again, or puts it back.
+ *   S2 what fails in a turn fails its step. On the way back, and where the whole chain waits for the node, it is reported, and the node continues;
  *      there all of them together have two minutes.
- *   S3 a plan boots the host only in a turn, and not twice.
+ *   S3 a plan reboots the host only in a turn, and not twice.
  */
 #ifndef STAGGER_NODE_SERVICES_H
 #define STAGGER_NODE_SERVICES_H
@@ -38,7 +38,7 @@ struct service {
 struct services_plan {
     const char *name;   /* of the upgrade */
     const char *target; /* of the turn that installs them; NULL: the upgrade does */
-    bool boots;         /* the host is to be booted */
+    bool boots;         /* the host must be rebooted */
     bool trial;         /* the version of the latest turn is on trial */
     uint32_t count;
     struct service list[QUERY_RESOURCES_MAX];
@@ -58,35 +58,40 @@ struct services;
 
 /* Loads the saved state. Returns NULL with a fault. */
 struct services *services_create(const struct services_config *config, struct fault *fault);
-void services_destroy(struct services **services); /* a command under way runs on */
+void services_destroy(struct services **services); /* a command keeps running */
 
 /* Sets the plan that is scheduled now; NULL for none. Call it repeatedly. */
 void services_plan(struct services *services, const struct services_plan *plan);
 /* Checks that each service could be installed, and pulls images. Call it periodically while a plan is scheduled. */
-void services_look(struct services *services);
+void services_check_installable(struct services *services);
 
 /* Does the services' part of a step, and then calls done(). It serves as runtime_config.also. */
 void services_step(struct services *services, const struct runtime_job *job, runtime_run_done *done,
                    void *driver);
 
 /* Returns whether a separate turn is needed, for a service or for the reboot, and none has been requested yet. */
-bool services_due(const struct services *services);
-/* Records that this turn has been requested, whatever its outcome. */
-void services_asked(struct services *services);
+bool services_need_turn(const struct services *services);
+
+/* Records that the turn for the services or the reboot has been requested, whatever its outcome, so
+ * that it is not requested again. */
+void services_mark_turn_requested(struct services *services);
 
 /* Returns whether the first check of the services' images is still in progress. */
-bool services_fetches(const struct services *services);
+bool services_are_pulling_images(const struct services *services);
 /* Returns what prevents the installation, or "". The text is borrowed. */
-const char *services_trouble(const struct services *services);
+const char *services_find_obstacle(const struct services *services);
 /* Returns whether the plan still requires a reboot, and writes what the agent will do or the operator has to do. Sets *now if the
  * operator has to reboot now. */
-MUST_CHECK bool services_boot(const struct services *services, char text[FAULT_MAX], bool *now);
-/* Returns a new reference to [{id, version, way, state, text}]. The state is "waits", "begun" or "installed". */
+MUST_CHECK bool services_describe_pending_reboot(const struct services *services,
+                                                 char text[FAULT_MAX], bool *now);
+
+/* Returns the plan's services as a new JSON array of {id, version, way, state, text}. The state is
+ * "waits", "begun" or "installed". */
 json_t *services_json(const struct services *services);
 
 /* Returns whether the operator lets the agent reboot this host: agent.reboot_required is set. */
-bool services_may_boot(const struct settings *settings);
+bool services_may_reboot_host(const struct settings *settings);
 /* Checks that a service's install method can be run: an executable file, or `docker` for "container NAME". */
-MUST_CHECK bool services_way_good(const char *way, struct fault *fault);
+MUST_CHECK bool services_check_install_method(const char *way, struct fault *fault);
 
 #endif

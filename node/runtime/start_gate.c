@@ -22,8 +22,9 @@ static const char *const sentences[] = {
     [START_NOT_YET] = "it would exit, because of its double_sign_check_height",
 };
 
-/* Adds what the home shows. A driver that cannot tell whether its node runs finds out by the databases: their locks are its own node's then,
- * and starting that again does nothing. Returns false in that case. */
+/* Adds the facts that the node's home shows: databases in use, an unfinished restore, a reached
+ * halt height. Returns false if the databases are locked and the driver cannot tell whether its
+ * node runs: they are its own node's then, and starting that again does nothing. */
 static bool add_facts_of_home(struct runtime *runtime, const struct runtime_config *config,
                               struct start_facts *facts, struct fault *why)
 {
@@ -43,7 +44,8 @@ static bool add_facts_of_home(struct runtime *runtime, const struct runtime_conf
     if (!restore_settle(&backup, true, why) && swap_is_pending(home))
         facts->is_change_unfinished = true;
     else if (runtime_traits(runtime)->is_parent)
-        facts->is_at_halt_height = halted_at_start(config->settings, config->facts->shown, why);
+        facts->is_at_halt_height =
+            halt_settings_block_start(config->settings, config->facts->shown, why);
     return true;
 }
 

@@ -7,7 +7,8 @@
 
 #define START_GATE_AGAIN_MS 500
 
-/* `known` has what only the caller knows. Fills `why` unless the answer allows the start. */
+/* Decides whether the node can start now, from the caller's facts in `known`, the state of its home
+ * and the agent's facts. Fills in `why` unless the answer allows the start. */
 enum start_answer start_gate_ask(struct runtime *runtime, const struct runtime_config *config,
                                  struct start_facts known, struct fault *why);
 

@@ -38,7 +38,7 @@ static const char *get_discovered_value(const struct host_node *node, enum runti
     return texts[found];
 }
 
-bool answers_are_of(const struct settings *before, const struct host_node *node)
+bool answers_match_node(const struct settings *before, const struct host_node *node)
 {
     if (!is_setting_set(before, SETTING_RUNTIME_DRIVER))
         return false;
@@ -47,8 +47,9 @@ bool answers_are_of(const struct settings *before, const struct host_node *node)
     const char *text = driver->names_node ? settings_text(before, first->setting) : NULL;
     const char *found =
         driver->names_node && node ? get_discovered_value(node, first->found) : NULL;
-    bool same = text && found &&
-                (first->found == FOUND_UNIT ? unit_is(text, found) : strcmp(text, found) == 0);
+    bool same =
+        text && found &&
+        (first->found == FOUND_UNIT ? unit_matches_name(text, found) : strcmp(text, found) == 0);
     return same || !driver->names_node;
 }
 
@@ -101,21 +102,22 @@ static enum runtime_keeper choose_node_keeper(const struct host_node *node)
     return can_start ? KEEPER_PROCESS : KEEPER_NOBODY;
 }
 
-const struct runtime_driver *answers_runtime(const struct answers *answers)
+const struct runtime_driver *answers_choose_driver(const struct answers *answers)
 {
     if (is_set_by_operator(answers, SETTING_RUNTIME_DRIVER))
         return runtime_driver(answers->given);
-    if (answers_are_of(answers->before, answers->node))
+    if (answers_match_node(answers->before, answers->node))
         return runtime_driver(answers->before);
-    return runtime_keeping(answers->node ? choose_node_keeper(answers->node) : KEEPER_NOBODY);
+    return driver_find_for_supervisor(answers->node ? choose_node_keeper(answers->node)
+                                                    : KEEPER_NOBODY);
 }
 
-const char *answers_url(const struct answers *answers, bool *named)
+const char *answers_choose_rpc_url(const struct answers *answers, bool *named)
 {
     *named = is_set_by_operator(answers, SETTING_CHAIN_NODE);
     if (*named)
         return settings_text(answers->given, SETTING_CHAIN_NODE);
-    if (answers_are_of(answers->before, answers->node) &&
+    if (answers_match_node(answers->before, answers->node) &&
         is_setting_set(answers->before, SETTING_CHAIN_NODE)) {
         *named = true;
         return settings_text(answers->before, SETTING_CHAIN_NODE);
@@ -189,7 +191,7 @@ static bool set_driver_settings(const struct answers *answers, struct settings *
                                 struct fault *fault)
 {
     const struct host_node *node = answers->node;
-    const struct runtime_driver *driver = answers_runtime(answers);
+    const struct runtime_driver *driver = answers_choose_driver(answers);
     const struct runtime_setting *one = driver->settings;
     bool good = set_if_not_empty(settings, SETTING_RUNTIME_DRIVER, driver->name, fault);
     for (; node && good && one->found != FOUND_NOTHING; one++)
@@ -236,14 +238,15 @@ static bool set_chain_settings(const struct answers *answers, bool same_node,
     if (network->answers)
         id = network->chain_id;
     const char *kind = network->kind;
-    return set_if_not_empty(settings, SETTING_CHAIN_NODE, answers_url(answers, &named), fault) &&
+    return set_if_not_empty(settings, SETTING_CHAIN_NODE, answers_choose_rpc_url(answers, &named),
+                            fault) &&
            set_if_not_empty(settings, SETTING_CHAIN_KIND,
                             *kind ? kind : settings_chain(settings)->name,
                             fault) && /* even the default, so that the file shows it */
            set_if_not_empty(settings, SETTING_CHAIN_ID, id, fault);
 }
 
-/* --- all of it --- */
+/* --- the merged settings --- */
 
 /* Sets the agent's folder, key and passphrase file where they are not set. */
 static bool set_default_paths(const struct answers *answers, struct settings *settings,
@@ -267,9 +270,9 @@ static bool set_default_paths(const struct answers *answers, struct settings *se
                              fault));
 }
 
-struct settings *answers_settings(const struct answers *answers, struct fault *fault)
+struct settings *answers_build_settings(const struct answers *answers, struct fault *fault)
 {
-    bool same_node = answers_are_of(answers->before, answers->node);
+    bool same_node = answers_match_node(answers->before, answers->node);
     if (same_node && is_set_by_operator(answers, SETTING_RUNTIME_DRIVER))
         same_node = settings_same(answers->before, answers->given, SETTING_RUNTIME_DRIVER);
     struct settings *settings = settings_create();

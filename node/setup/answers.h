@@ -1,9 +1,10 @@
-/* From what stands on the host, what stood in the configuration before, and what the operator says, to the new configuration.
+/* Builds the new configuration from what is found on the host, the old configuration, and the
+ * operator's options.
  *
  *     found  <  the configuration that is there  <  STAGGER_SECTION_KEY  <  --flag
  *
- * What the old one says of the node counts as long as it speaks of the same one: a unit, container or home that is gone, or
- * another node that was chosen, is no answer. The chain's id and kind are those that the node's RPC tells.
+ * The old one's node settings count only for the same node: not if its unit, container or home is
+ * missing, or a different node was chosen. The chain's id and kind are those that the node's RPC tells.
  */
 #ifndef STAGGER_NODE_SETUP_ANSWERS_H
 #define STAGGER_NODE_SETUP_ANSWERS_H
@@ -17,21 +18,22 @@ struct answers {
     const struct network *network; /* as it was asked */
     const struct settings *before; /* NULL: there is no configuration */
     const struct settings *given;  /* environment and flags */
-    /* where the agent has its files unless somebody says otherwise; dir may be NULL */
+    /* where the agent has its files by default; dir may be NULL */
     const char *dir, *keys_dir, *passphrase_file;
     const char *key; /* its name in the store */
 };
 
 /* Returns whether the old configuration is for this node. */
-bool answers_are_of(const struct settings *before, const struct host_node *node);
+bool answers_match_node(const struct settings *before, const struct host_node *node);
 
 /* Returns the driver that is to stop and start the node. */
-const struct runtime_driver *answers_runtime(const struct answers *answers);
+const struct runtime_driver *answers_choose_driver(const struct answers *answers);
 
 /* Returns the node's RPC URL, or "". Sets `named` if the operator has specified it. */
-const char *answers_url(const struct answers *answers, bool *named);
+const char *answers_choose_rpc_url(const struct answers *answers, bool *named);
 
-/* Returns the new settings, or NULL with a fault. */
-struct settings *answers_settings(const struct answers *answers, struct fault *fault);
+/* Returns new settings that merge the discovered node, the old configuration and the operator's
+ * options; NULL with a fault. */
+struct settings *answers_build_settings(const struct answers *answers, struct fault *fault);
 
 #endif

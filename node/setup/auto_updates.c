@@ -41,13 +41,14 @@ static bool is_yes(const char *value)
 static void read_setting_from_files(const struct host *host, const char *pattern, const char *name,
                                     char value[HOST_WORD_MAX])
 {
-    json_t *files = host_texts(host, pattern), *text;
+    json_t *files = host_read_matching_files(host, pattern), *text;
     const char *path;
     json_object_foreach(files, path, text)
         find_last_assignment(json_string_value(text), name, value);
     json_decref(files);
 }
 
+/* Returns whether unattended-upgrades is set to reboot the host automatically. */
 static bool apt_reboots(const struct host *host)
 {
     char value[HOST_WORD_MAX] = "";
@@ -55,6 +56,7 @@ static bool apt_reboots(const struct host *host)
     return is_yes(value);
 }
 
+/* Returns whether dnf-automatic is set to reboot the host after updates. */
 static bool dnf_reboots(const struct host *host)
 {
     char value[HOST_WORD_MAX] = "";
@@ -62,20 +64,22 @@ static bool dnf_reboots(const struct host *host)
     return strncmp(value, "when-", 5) == 0;
 }
 
+/* Returns whether zincati is installed, and reboots the host without asking a fleet lock. */
 static bool coreos_reboots(const struct host *host)
 {
     char value[HOST_WORD_MAX] = "";
     read_setting_from_files(host, "/etc/zincati/config.d/*.toml", "strategy", value);
     return strcmp(value, "fleet_lock") != 0 &&
-           host_has(host, "/usr/lib/systemd/system/zincati.service");
+           host_has_path(host, "/usr/lib/systemd/system/zincati.service");
 }
 
+/* Returns whether podman-auto-update.timer is enabled. */
 static bool podman_updates(const struct host *host)
 {
-    return host_has(host, "/etc/systemd/system/timers.target.wants/podman-auto-update.timer");
+    return host_has_path(host, "/etc/systemd/system/timers.target.wants/podman-auto-update.timer");
 }
 
-const struct upkeep upkeep_list[] = {
+const struct auto_updater auto_updaters[] = {
     {"unattended-upgrades reboots this host", apt_reboots, false,
      "echo 'Unattended-Upgrade::Automatic-Reboot \"false\";' | sudo tee /etc/apt/apt.conf.d/zz-stagger",
      "; `sudo stagger setup --reboot-required /run/reboot-required` has the agent do it in its turn"},
@@ -89,7 +93,8 @@ const struct upkeep upkeep_list[] = {
      "sudo systemctl disable --now podman-auto-update.timer", ""},
     {0}};
 
-/* Whether a rule is about it: $nrconf{override_rc}{qr(^gaiad)} = 0; */
+/* Returns whether a needrestart configuration has a rule for this service, such as
+ * $nrconf{override_rc}{qr(^gaiad)} = 0; */
 static bool has_needrestart_override(const char *text, const char *stem)
 {
     char rule[HOST_WORD_MAX + 8];
@@ -97,7 +102,8 @@ static bool has_needrestart_override(const char *text, const char *stem)
     return strstr(text, rule) != NULL;
 }
 
-bool upkeep_restarts(const struct host *host, const char *unit, char stem[HOST_WORD_MAX])
+bool auto_updates_needrestart_applies(const struct host *host, const char *unit,
+                                      char stem[HOST_WORD_MAX])
 {
     static const char *const places[] = {"/etc/needrestart/needrestart.conf",
                                          "/etc/needrestart/conf.d/*.conf"};
@@ -105,7 +111,7 @@ bool upkeep_restarts(const struct host *host, const char *unit, char stem[HOST_W
     bool spared = false;
     snprintf(stem, HOST_WORD_MAX, "%.*s", (int)strcspn(unit, "@."), unit);
     for (size_t p = 0; p < sizeof places / sizeof *places; p++) {
-        json_t *files = host_texts(host, places[p]), *text;
+        json_t *files = host_read_matching_files(host, places[p]), *text;
         const char *path;
         json_object_foreach(files, path, text)
         {
@@ -114,7 +120,8 @@ bool upkeep_restarts(const struct host *host, const char *unit, char stem[HOST_W
         }
         json_decref(files);
     }
-    return *stem && !spared && strcmp(mode, "l") != 0 && host_has(host, "/usr/sbin/needrestart");
+    return *stem && !spared && strcmp(mode, "l") != 0 &&
+           host_has_path(host, "/usr/sbin/needrestart");
 }
 
 /* --- cron --- */
@@ -129,7 +136,7 @@ static bool does_line_restart_node(char *line, const struct host_node *node)
         return false;
     for (char *word = strtok_r(line, " \t\r\"'`;&|()", &rest); word;
          word = strtok_r(NULL, " \t\r\"'`;&|()", &rest)) {
-        const char *name = launch_name(word);
+        const char *name = launch_base_name(word);
         if (strcmp(name, "stagger") == 0)
             return false;
         reboots = reboots || strcmp(name, "reboot") == 0;
@@ -137,19 +144,20 @@ static bool does_line_restart_node(char *line, const struct host_node *node)
         again = again || strcmp(name, "-r") == 0;
         restarts = restarts || strcmp(name, "restart") == 0;
         named =
-            named || (node && (strcmp(name, node->container) == 0 || unit_is(name, node->unit)));
+            named ||
+            (node && (strcmp(name, node->container) == 0 || unit_matches_name(name, node->unit)));
     }
     return reboots || (shuts && again) || (restarts && named);
 }
 
-uint32_t upkeep_cron(const struct host *host, const struct host_node *node,
-                     char file[HOST_PATH_MAX])
+uint32_t auto_updates_find_cron_line(const struct host *host, const struct host_node *node,
+                                     char file[HOST_PATH_MAX])
 {
     static const char *const places[] = {"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/*",
                                          "/var/spool/cron/crontabs/*"};
     uint32_t number = 0;
     for (size_t p = 0; !number && p < sizeof places / sizeof *places; p++) {
-        json_t *files = host_texts(host, places[p]), *text;
+        json_t *files = host_read_matching_files(host, places[p]), *text;
         const char *path;
         json_object_foreach(files, path, text)
         {
@@ -174,6 +182,8 @@ uint32_t upkeep_cron(const struct host *host, const struct host_node *node,
 
 /* --- systemd --- */
 
+/* Returns whether an ExecStart line of this systemd service reboots the host or restarts the
+ * node. */
 static bool does_service_restart_node(const struct host *host, const char *name,
                                       const struct host_node *node)
 {
@@ -192,7 +202,8 @@ static bool does_service_restart_node(const struct host *host, const char *name,
     return restarts;
 }
 
-/* What a timer starts: Unit=, or the service of its name. */
+/* Writes the service that a systemd timer starts: its Unit=, or the service with the timer's
+ * name. */
 static void find_timer_service(const struct host *host, const char *timer,
                                char service[HOST_WORD_MAX])
 {
@@ -200,7 +211,7 @@ static void find_timer_service(const struct host *host, const char *timer,
     char path[HOST_PATH_MAX], *text = NULL;
     for (size_t i = 0; !text && i < sizeof folders / sizeof *folders; i++) {
         snprintf(path, sizeof path, "%s/%s", folders[i], timer);
-        text = host_text(host, path);
+        text = host_read_text(host, path);
     }
     snprintf(service, HOST_WORD_MAX, "%.*s.service", (int)(strlen(timer) - strlen(".timer")),
              timer);
@@ -209,12 +220,13 @@ static void find_timer_service(const struct host *host, const char *timer,
     free(text);
 }
 
-bool upkeep_timer(const struct host *host, const struct host_node *node, char timer[HOST_WORD_MAX])
+bool auto_updates_find_timer(const struct host *host, const struct host_node *node,
+                             char timer[HOST_WORD_MAX])
 {
     char path[HOST_PATH_MAX];
     glob_t found;
     bool restarts = false;
-    host_path(host, "/etc/systemd/system/timers.target.wants/*.timer", path);
+    host_resolve_path(host, "/etc/systemd/system/timers.target.wants/*.timer", path);
     size_t count = glob(path, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
     for (size_t i = 0; !restarts && i < count; i++) {
         char service[HOST_WORD_MAX];
@@ -226,7 +238,8 @@ bool upkeep_timer(const struct host *host, const struct host_node *node, char ti
     return restarts;
 }
 
-bool upkeep_ends(const struct host *host, const char *name, char after[HOST_WORD_MAX])
+bool auto_updates_find_runtime_limit(const struct host *host, const char *name,
+                                     char after[HOST_WORD_MAX])
 {
     struct unit unit;
     after[0] = '\0';

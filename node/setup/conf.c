@@ -51,7 +51,7 @@ static char *format_settings(const struct settings *settings, const char *head, 
     return text;
 }
 
-char *conf_text(const struct settings *settings, const char *path, struct fault *fault)
+char *conf_format_settings(const struct settings *settings, const char *path, struct fault *fault)
 {
     char *text = format_settings(settings, HEAD, true);
     struct settings *again = settings_create();
@@ -68,7 +68,7 @@ char *conf_text(const struct settings *settings, const char *path, struct fault 
 }
 
 /* What is shown lacks the secrets. */
-bool conf_is_secret(const struct settings *settings)
+bool conf_has_secrets(const struct settings *settings)
 {
     char *whole = format_settings(settings, "", true),
          *shown = format_settings(settings, "", false);
@@ -85,8 +85,8 @@ struct settings *conf_read(const struct host *host, const char *name, bool *miss
 {
     char error[INPUT_ERROR_MAX], *text;
     size_t size;
-    WAY_ENTER(way, host, name);
-    const char *path = way.path;
+    ACCESS_ENTER(resolved, host, name);
+    const char *path = resolved.path;
     *missing = !disk_allows(path, F_OK) && errno == ENOENT;
     if (!input_file(path, SETTINGS_FILE_MAX, true, &text, &size, error)) {
         fault_set(fault, "%.200s: %.150s", name, error);
@@ -116,7 +116,8 @@ static void add_diff_lines(json_t *lines, const char *mark, const struct setting
     free(text);
 }
 
-void conf_difference(const struct settings *before, const struct settings *after, json_t *lines)
+void conf_list_differences(const struct settings *before, const struct settings *after,
+                           json_t *lines)
 {
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
         if (before && settings_same(before, after, i))
@@ -213,13 +214,13 @@ static bool replace_file(int folder, const char *name, const char *text,
     return false;
 }
 
-bool conf_put(const struct host *host, const char *path, const char *text,
-              const struct conf_owner *owner, char *backup, struct fault *fault)
+bool conf_replace_file(const struct host *host, const char *path, const char *text,
+                       const struct conf_owner *owner, char *backup, struct fault *fault)
 {
     char above[HOST_PATH_MAX];
     struct rights_owner writer;
     const char *name = host_split_path(path, above);
-    int OPENED folder = way_open_parent(host, path, &writer, fault);
+    int OPENED folder = access_open_parent(host, path, &writer, fault);
     if (folder < 0)
         return false;
     RIGHTS_OF(writer);

@@ -1,4 +1,4 @@
-/* What the service of a new installation is kept from doing, beyond stagger.service. The lines are part of the drop-in and not of the
+/* Chooses the systemd restrictions for a new installation's service, beyond stagger.service. The lines are part of the drop-in and not of the
  * installed unit, so that an update takes nothing from a host that works.
  *
  * They hold for hooks too, and with the driver `process` for the node. So they leave alone what those commonly need: files anywhere that
@@ -16,7 +16,8 @@ bool confine_runs_commands(const struct settings *settings);
 /* Returns whether the agent builds binaries, which it does in namespaces of its own. */
 bool confine_needs_namespaces(const struct settings *settings);
 
-/* Adds the lines for an agent that is not root. A key that occurs in the list of lines `others` is left to that one. */
+/* Appends the systemd sandboxing lines for an agent that is not root to `lines`. It leaves out keys
+ * that the list of lines `others` sets. */
 void confine_add_lines(const struct settings *settings, const json_t *others, json_t *lines);
 
 #endif

@@ -1,4 +1,4 @@
-/* Nodes in containers, as the Docker Engine tells of them.
+/* Discovers nodes in containers by asking the Docker Engine.
  *
  *     GET /containers/json?all=1 --> each: GET /containers/ID/json --> its command line, variables, mounts, ports
  *                                          GET /containers/ID/top  --> what runs in it, where the command is no node's
@@ -27,6 +27,7 @@ struct engine {
     const char *podman; /* its socket; NULL: Docker's */
 };
 
+/* Ends the event loop, so that query_engine() returns. */
 static int on_leave_timer(zloop_t *loop, int timer, void *owner)
 {
     (void)loop;
@@ -35,6 +36,7 @@ static int on_leave_timer(zloop_t *loop, int timer, void *owner)
     return -1;
 }
 
+/* Stores the body of the Engine's reply, or its error, and schedules the end of the event loop. */
 static void on_engine_replied(void *owner, const struct docker_reply *reply)
 {
     struct engine *engine = owner;
@@ -98,7 +100,7 @@ static bool find_node_process(struct engine *engine, const struct host *host, co
     json_array_foreach(json_object_get(top, "Processes"), index, process)
     {
         json_t *words = words_split(in_list(process, json_array_size(process) - 1));
-        found = found || program_read(host, words, node->environment, node);
+        found = found || program_find_node(host, words, node->environment, node);
         json_decref(words);
     }
     json_decref(top);
@@ -120,8 +122,8 @@ static void map_home_to_host(const struct host *container, struct host_node *nod
 {
     char path[HOST_PATH_MAX];
     size_t root = strlen(container->outside->root);
-    host_path(container, node->home, path);
-    if (!host_has(container, node->home)) { /* in the container's own layer */
+    host_resolve_path(container, node->home, path);
+    if (!host_has_path(container, node->home)) { /* in the container's own layer */
         *node->home = '\0';
         return;
     }
@@ -159,11 +161,11 @@ static void add_container_node(struct engine *engine, const json_t *about, struc
     snprintf(node.service, sizeof node.service, "%s",
              in_text(labels, "com.docker.compose.service"));
     words_assign_all(node.environment, get_nested_value(about, "Config", "Env"));
-    bool found = program_read(&container, words, node.environment, &node) ||
+    bool found = program_find_node(&container, words, node.environment, &node) ||
                  find_node_process(engine, &container, in_text(about, "Id"), &node);
     json_decref(words);
     const char *folder = in_text(json_object_get(about, "Config"), "WorkingDir");
-    if (found ? !node_complete(&container, folder, NULL, &node)
+    if (found ? !node_find_home(&container, folder, NULL, &node)
               : !find_mounted_home(&container, &node)) {
         host_node_clear(&node);
         return;
@@ -175,7 +177,7 @@ static void add_container_node(struct engine *engine, const json_t *about, struc
     host_nodes_add(engine->host, nodes, &node);
 }
 
-void host_containers(const struct host *host, const char *socket, struct host_nodes *nodes)
+void host_add_container_nodes(const struct host *host, const char *socket, struct host_nodes *nodes)
 {
     struct engine engine = {.host = host,
                             .fault = nodes->docker,
@@ -185,7 +187,7 @@ void host_containers(const struct host *host, const char *socket, struct host_no
     struct fault fault;
     const json_t *one;
     size_t index;
-    host_path(host, socket, place);
+    host_resolve_path(host, socket, place);
     if (stat(place, &about) != 0)
         return;
     zsys_handler_set(NULL); /* Ctrl-C ends the command */

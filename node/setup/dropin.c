@@ -17,7 +17,7 @@ char *dropin_read_text(const struct host *host, const char *service)
 {
     char path[HOST_PATH_MAX];
     snprintf(path, sizeof path, SERVICE_DROPINS "/setup.conf", service);
-    return host_text(host, path);
+    return host_read_text(host, path);
 }
 
 /* Returns where the drop-in's confinement lines start in its text, or NULL. */
@@ -49,7 +49,9 @@ json_t *dropin_list_first_part(const char *text)
 
 /* --- the first part, for a new node --- */
 
-/* Adds what cosmovisor had in a file of its own, and what a script or a shell told the node. `known` is what the unit has already. */
+/* Adds the node's variables for cosmovisor and for its binary to the drop-in's lines or secrets,
+ * unless the unit has them in `known`. They can come from cosmovisor's own file, a script or a
+ * shell. */
 static void copy_node_variables(const struct service_plan *plan, const json_t *known, json_t *lines,
                                 json_t *secrets)
 {
@@ -188,7 +190,7 @@ static void add_operator_lines(const struct service_plan *plan, json_t *lines)
     char pattern[HOST_PATH_MAX];
     for (size_t i = 0; i < 2 && services[i]; i++) {
         snprintf(pattern, sizeof pattern, SERVICE_DROPINS "/*.conf", services[i]);
-        json_t *texts = host_texts(plan->host, pattern), *text;
+        json_t *texts = host_read_matching_files(plan->host, pattern), *text;
         const char *path;
         json_object_foreach(texts, path, text)
         {
@@ -244,7 +246,7 @@ void dropin_write_texts(const struct service_plan *plan, struct service_file *dr
     char *there = dropin_read_text(plan->host, plan->service);
     json_t *lines = dropin_list_first_part(there), *secrets = json_object();
     bool keeps = keeps_first_part(plan, lines), is_ours = there && strstr(there, SERVICE_MARK);
-    char *hidden = keeps ? host_text(plan->host, variables->path) : NULL;
+    char *hidden = keeps ? host_read_text(plan->host, variables->path) : NULL;
     if (!keeps) {
         (void)json_array_clear(lines);
         if (!runtime_driver(plan->settings)->is_parent)

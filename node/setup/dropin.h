@@ -1,4 +1,4 @@
-/* The drop-in setup.conf of the agent's service. It has two parts:
+/* Builds the drop-in setup.conf of the agent's service. It has two parts:
  *
  *     user, groups, and what the node's old unit had     written once for a node; afterwards the operator's, and only added to
  *     DROPIN_CONFINED, and the lines of confine.h        follow the settings at each `setup`; missing where an earlier release began
@@ -13,13 +13,13 @@
 /* Returns the text of the service's drop-in as it is on the host (free), or NULL. */
 char *dropin_read_text(const struct host *host, const char *service);
 
-/* Returns whether such a text, which can be NULL, has the second part. */
+/* Returns whether a drop-in's text, which can be NULL, has the confinement section. */
 bool dropin_is_confined(const char *text);
 
-/* Returns a new list of the lines of its first part. */
+/* Returns a new list of the drop-in's lines before its confinement section. */
 json_t *dropin_list_first_part(const char *text);
 
-/* Returns whether `setup` would write the second part as it is. */
+/* Returns whether the drop-in's confinement section is exactly what `setup` would write now. */
 bool dropin_is_current(const struct service_plan *plan, const char *text);
 
 /* Moves secret variables from the lines of a drop-in to `secrets`: an earlier release wrote every variable there. */

@@ -65,7 +65,7 @@ struct rights_owner environment_find_writer(const struct host *host, const char 
     static const char key[] = "EnvironmentFile=";
     if (strncmp(line, key, strlen(key)) != 0)
         return (struct rights_owner){.uid = 0};
-    return way_find_controller(host, line + strlen(key) + (line[strlen(key)] == '-'));
+    return access_find_controller(host, line + strlen(key) + (line[strlen(key)] == '-'));
 }
 
 const char *environment_find_secret(const json_t *variables)

@@ -1,4 +1,4 @@
-/* Variables on their way into the agent's service. Every user of a host can read what Environment= holds (`systemctl show`), so only
+/* Passes environment variables to the agent's service. Every user of a host can read what Environment= holds (`systemctl show`), so only
  * variables that are known to be harmless are written there. The others go into a file that only root can read. */
 #ifndef STAGGER_NODE_SETUP_ENVIRONMENT_H
 #define STAGGER_NODE_SETUP_ENVIRONMENT_H
@@ -12,7 +12,8 @@ bool environment_is_public(const char *name, const char *value);
  * variables that steer the loader or the agent never are. */
 bool environment_is_of_binary(const struct host_node *node, const char *name);
 
-/* Adds a line Environment= to `lines`, or the variable to the object `secrets`. False: no line can hold the value. */
+/* Adds a harmless variable to `lines` as Environment=, and any other one to the object `secrets`.
+ * Returns false if no line can hold the value. */
 bool environment_add(const char *name, const char *value, json_t *lines, json_t *secrets);
 
 /* Returns a new object with the variables of a line Environment=, which is empty for any other line. */

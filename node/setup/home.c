@@ -17,8 +17,8 @@ static void read_binary_name(const struct host *host, struct host_node *node)
     char folder[HOST_PATH_MAX];
     uint32_t count = 0;
     snprintf(folder, sizeof folder, "%.4000s/cosmovisor/genesis/bin", node->home);
-    WAY_ENTER(way, host, folder);
-    DIR *LISTED list = opendir(way.path);
+    ACCESS_ENTER(resolved, host, folder);
+    DIR *LISTED list = opendir(resolved.path);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         if (*name == '.')
             continue;
@@ -29,7 +29,7 @@ static void read_binary_name(const struct host *host, struct host_node *node)
         *node->name = '\0';
 }
 
-bool host_home(const struct host *host, const char *home, struct host_node *node)
+bool host_read_node_at_home(const struct host *host, const char *home, struct host_node *node)
 {
     struct host_user user;
     *node = (struct host_node){.keeper = KEEPER_NOBODY};
@@ -44,11 +44,11 @@ bool host_home(const struct host *host, const char *home, struct host_node *node
     words_add(node->args, "start");
     words_add(node->args, "--home");
     words_add(node->args, home);
-    host_node_check(node);
+    host_node_sanitize(node);
     return true;
 }
 
-void host_homes(const struct host *host, struct host_nodes *nodes)
+void host_add_home_nodes(const struct host *host, struct host_nodes *nodes)
 {
     static const char *const places[] = {HOST_HOMES};
     size_t root = strlen(host->root);
@@ -63,7 +63,7 @@ void host_homes(const struct host *host, struct host_nodes *nodes)
             char *path = found.gl_pathv[j] + root;
             path[strlen(path) - strlen(CONFIG)] = '\0';
             /* ".*" finds "." and ".." too */
-            if (path[strlen(path) - 1] != '.' && host_home(host, path, &node))
+            if (path[strlen(path) - 1] != '.' && host_read_node_at_home(host, path, &node))
                 host_nodes_add(host, nodes, &node);
         }
         globfree(&found);

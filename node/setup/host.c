@@ -73,13 +73,13 @@ static void map_container_path(const struct host *host, const char *path, char o
     }
     if (best) {
         snprintf(source, sizeof source, "%.2000s%.2000s", in_text(best, "Source"), path + longest);
-        host_path(host->outside, source, out);
+        host_resolve_path(host->outside, source, out);
     } else {
         snprintf(out, HOST_PATH_MAX, NOWHERE);
     }
 }
 
-void host_path(const struct host *host, const char *path, char out[HOST_PATH_MAX])
+void host_resolve_path(const struct host *host, const char *path, char out[HOST_PATH_MAX])
 {
     char parent[HOST_PATH_MAX], above[HOST_PATH_MAX];
     if (host && host->outside) {
@@ -114,10 +114,10 @@ const char *host_split_path(const char *path, char folder[HOST_PATH_MAX])
     return slash ? slash + 1 : path;
 }
 
-bool host_has(const struct host *host, const char *path)
+bool host_has_path(const struct host *host, const char *path)
 {
     char whole[HOST_PATH_MAX];
-    host_path(host, path, whole);
+    host_resolve_path(host, path, whole);
     return access(whole, F_OK) == 0;
 }
 
@@ -126,30 +126,30 @@ bool host_has_systemd(const struct host *host)
     return host->root_fd < 0 && access("/run/systemd/system", F_OK) == 0;
 }
 
-char *host_text(const struct host *host, const char *path)
+char *host_read_text(const struct host *host, const char *path)
 {
     char error[INPUT_ERROR_MAX], *text = NULL;
     size_t size;
-    WAY_ENTER(way, host, path);
-    return input_text(way.path, HOST_TEXT_MAX, true, &text, &size, error) ? text : NULL;
+    ACCESS_ENTER(resolved, host, path);
+    return input_text(resolved.path, HOST_TEXT_MAX, true, &text, &size, error) ? text : NULL;
 }
 
-json_t *host_texts(const struct host *host, const char *pattern)
+json_t *host_read_matching_files(const struct host *host, const char *pattern)
 {
     char path[HOST_PATH_MAX];
     json_t *texts = json_object();
     glob_t found;
     struct host named = *host;
-    host_path(host, pattern, path);
+    host_resolve_path(host, pattern, path);
     /* In a tree, the paths that are found no longer show the link that has led to them. */
     if (*host->root && named.reader.uid == 0) {
-        const struct way way = way_find(host, pattern);
-        named.reader = way.user;
-        way_close(&way);
+        const struct access_path resolved = access_find_path(host, pattern);
+        named.reader = resolved.user;
+        access_close_path(&resolved);
     }
     size_t count = glob(path, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
     for (size_t i = 0; i < count; i++) {
-        char *text = host_text(&named, found.gl_pathv[i] + strlen(host->root));
+        char *text = host_read_text(&named, found.gl_pathv[i] + strlen(host->root));
         if (text)
             (void)json_object_set_new_nocheck(texts, found.gl_pathv[i], json_string_nocheck(text));
         free(text);
@@ -178,7 +178,7 @@ bool host_user(const struct host *host, const char *name, struct host_user *user
     bool numeric = input_whole(name, &number);
     if (host->root_fd < 0 && !host->outside)
         return copy_passwd_entry(numeric ? getpwuid((uid_t)number) : getpwnam(name), user);
-    host_path(host, "/etc/passwd", path);
+    host_resolve_path(host, "/etc/passwd", path);
     FILE *STREAMED file = fopen(path, "re");
     const struct passwd *entry = NULL;
     while (file && (entry = fgetpwent(file)))
@@ -191,7 +191,7 @@ bool host_owner(const struct host *host, const char *path, struct host_user *use
 {
     char whole[HOST_PATH_MAX], number[16];
     struct stat about;
-    host_path(host, path, whole);
+    host_resolve_path(host, path, whole);
     if (stat(whole, &about) != 0)
         return false;
     snprintf(number, sizeof number, "%u", (unsigned)about.st_uid);
@@ -202,11 +202,11 @@ bool host_has_own_group(const struct host *host, const struct host_user *user)
 {
     char path[HOST_PATH_MAX];
     bool is_own = user->gid != 0;
-    host_path(host, "/etc/passwd", path);
+    host_resolve_path(host, "/etc/passwd", path);
     FILE *STREAMED users = fopen(path, "re");
     for (const struct passwd *entry; users && (entry = fgetpwent(users));)
         is_own = is_own && (entry->pw_gid != user->gid || entry->pw_uid == user->uid);
-    host_path(host, "/etc/group", path);
+    host_resolve_path(host, "/etc/group", path);
     FILE *STREAMED groups = fopen(path, "re");
     for (const struct group *entry; groups && (entry = fgetgrent(groups));)
         for (char **member = entry->gr_mem; entry->gr_gid == user->gid && *member; member++)
@@ -214,7 +214,7 @@ bool host_has_own_group(const struct host *host, const struct host_user *user)
     return is_own;
 }
 
-bool host_group(const struct host *host, const char *name, gid_t *gid)
+bool host_find_group(const struct host *host, const char *name, gid_t *gid)
 {
     char path[HOST_PATH_MAX];
     const struct group *entry = NULL;
@@ -222,7 +222,7 @@ bool host_group(const struct host *host, const char *name, gid_t *gid)
     if (host->root_fd < 0) {
         entry = getgrnam(name);
     } else {
-        host_path(host, "/etc/group", path);
+        host_resolve_path(host, "/etc/group", path);
         file = fopen(path, "re");
         while (file && (entry = fgetgrent(file)) && strcmp(entry->gr_name, name) != 0)
             ;
@@ -241,7 +241,7 @@ void host_node_clear(struct host_node *node)
     node->args = node->environment = NULL;
 }
 
-void host_node_check(struct host_node *node)
+void host_node_sanitize(struct host_node *node)
 {
     char *const texts[] = {node->home,    node->program, node->log,     node->container,
                            node->service, node->listens, node->chain_id};
@@ -277,23 +277,23 @@ static void merge_nodes(const struct host *host, struct host_node *known, struct
         node->pid = known->pid;
         if (!*node->user && is_its_own) /* the unit's command changes the user itself */
             snprintf(node->user, sizeof node->user, "%s", known->user);
-        if (!*node->program || (known->works && *known->program))
+        if (!*node->program || (known->has_open_databases && *known->program))
             snprintf(node->program, sizeof node->program, "%s", known->program);
         if (*known->log)
             snprintf(node->log, sizeof node->log, "%s", known->log);
-    } else if (node->works && !known->works && known->keeper == KEEPER_PROCESS &&
-               !known->cosmovisor) {
+    } else if (node->has_open_databases && !known->has_open_databases &&
+               known->keeper == KEEPER_PROCESS && !known->cosmovisor) {
         replaces = true; /* a terminal or a shell, whose words only name the node */
     } else if (known->cosmovisor && !node->cosmovisor && below) {
         known->pid = node->pid; /* the node itself, below cosmovisor */
-        if (node->works) /* what was taken for cosmovisor can be root's sudo in front of it */
+        if (node->has_open_databases) /* what was taken for cosmovisor can be root's sudo in front of it */
             snprintf(known->user, sizeof known->user, "%s", node->user);
         snprintf(known->program, sizeof known->program, "%s", node->program);
     } else if (!known->cosmovisor && node->cosmovisor && below) {
         replaces = true;
         snprintf(node->program, sizeof node->program, "%s", known->program);
         node->pid = known->pid;
-        if (known->works)
+        if (known->has_open_databases)
             snprintf(node->user, sizeof node->user, "%s", known->user);
     }
     host_node_clear(replaces ? known : node);
@@ -301,27 +301,28 @@ static void merge_nodes(const struct host *host, struct host_node *known, struct
         *known = *node;
 }
 
-bool host_same(const struct host *host, const char *one, const char *other)
+bool host_is_same_folder(const struct host *host, const char *one, const char *other)
 {
     char paths[2][HOST_PATH_MAX];
     if (!*one || !*other || strcmp(one, other) == 0)
         return *one && *other;
-    host_path(host, one, paths[0]);
-    host_path(host, other, paths[1]);
+    host_resolve_path(host, one, paths[0]);
+    host_resolve_path(host, other, paths[1]);
     return disk_same(paths[0], paths[1]);
 }
 
 void host_nodes_add(const struct host *host, struct host_nodes *nodes, struct host_node *node)
 {
-    host_node_check(node);
+    host_node_sanitize(node);
     for (uint32_t i = 0; i < nodes->count; i++) {
         struct host_node *known = &nodes->list[i];
         if (known->runs && !node->runs && *node->unit && *known->home &&
-            strcmp(known->unit, node->unit) == 0 && !host_same(host, known->home, node->home)) {
+            strcmp(known->unit, node->unit) == 0 &&
+            !host_is_same_folder(host, known->home, node->home)) {
             host_node_clear(node); /* its unit has been changed since, or says too little */
             return;
         }
-        if (host_same(host, known->home, node->home) ||
+        if (host_is_same_folder(host, known->home, node->home) ||
             (*node->unit && strcmp(known->unit, node->unit) == 0 &&
              (!*node->home || !*known->home))) {
             merge_nodes(host, known, node);
@@ -334,18 +335,18 @@ void host_nodes_add(const struct host *host, struct host_nodes *nodes, struct ho
         host_node_clear(node);
 }
 
-void host_look(const struct host *host, const char *socket, struct host_nodes *nodes)
+void host_find_nodes(const struct host *host, const char *socket, struct host_nodes *nodes)
 {
     nodes->count = 0;
     *nodes->docker = '\0';
-    host_containers(host, socket, nodes);
-    host_containers(host, HOST_PODMAN, nodes);
-    host_processes(host, nodes);
-    host_units(host, nodes);
+    host_add_container_nodes(host, socket, nodes);
+    host_add_container_nodes(host, HOST_PODMAN, nodes);
+    host_add_process_nodes(host, nodes);
+    host_add_unit_nodes(host, nodes);
     /* whatever its command is, systemd has started it */
     for (uint32_t i = 0; i < nodes->count; i++)
         if (nodes->list[i].keeper == KEEPER_PROCESS && *nodes->list[i].unit)
             nodes->list[i].keeper = KEEPER_UNIT;
     if (nodes->count == 0)
-        host_homes(host, nodes);
+        host_add_home_nodes(host, nodes);
 }

@@ -1,7 +1,8 @@
-/* What stands on a host, looked at for `stagger setup`: the nodes of chains of Cosmos SDK, and who runs each of them.
+/* Inspects a host for `stagger setup`: finds the nodes of Cosmos SDK chains, and what runs each
+ * of them.
  *
  *     units of systemd   --> unit.h  --+                              +--> home, config.toml, genesis.json
- *     processes          ---------------> words of a command line --> | program.h, node.h
+ *     processes          ---------------> words of a command line --> | program.h, node.c
  *     containers         --> docker.h -+                              +--> where its RPC listens
  *
  * A node is known by its home. What several find is one node: a unit, its process, and cosmovisor between them. Who can
@@ -10,8 +11,8 @@
  * The host may be a tree of files, such as an image that is being built (`--root`): then every path is looked up in it, links
  * included, nothing is executed, and systemd is not asked.
  *
- * Nothing here changes anything. Whatever stands in files is taken as far as it can be understood: who finds nothing says
- * what was looked for.
+ * Nothing here changes anything. Files are used as far as they can be understood. A caller that finds
+ * nothing reports what was searched.
  */
 #ifndef STAGGER_NODE_SETUP_HOST_H
 #define STAGGER_NODE_SETUP_HOST_H
@@ -38,27 +39,30 @@ struct host {
     struct rights_owner reader;
 };
 
+/* Initialises `host` for this machine, or for the tree of files at `root` if that is not NULL. */
 MUST_CHECK bool host_open(struct host *host, const char *root, struct fault *fault);
 
 /* Writes the path at which this process reaches a path of the host. The last part need not
  * exist. */
-void host_path(const struct host *host, const char *path, char out[HOST_PATH_MAX]);
+void host_resolve_path(const struct host *host, const char *path, char out[HOST_PATH_MAX]);
 
 /* Writes the folder in which a path lies, and returns the name in it. */
 const char *host_split_path(const char *path, char folder[HOST_PATH_MAX]);
 
-bool host_has(const struct host *host, const char *path);
+bool host_has_path(const struct host *host, const char *path);
 
-/* Whether systemd runs here. */
+/* Returns whether systemd runs on this host. It never does in a --root tree. */
 bool host_has_systemd(const struct host *host);
 
-/* The text of a file as people save it (free); NULL: there is none, it is larger than HOST_TEXT_MAX, or the user who controls the path
- * cannot read it. */
 #define HOST_TEXT_MAX ((size_t)1 << 20)
-char *host_text(const struct host *host, const char *path);
 
-/* The texts of all files that a pattern finds, in the order of their paths, as we reach them: {PATH: TEXT}. */
-json_t *host_texts(const struct host *host, const char *pattern);
+/* Returns the text of a file of the host, to be freed. Returns NULL if it is missing or larger than
+ * HOST_TEXT_MAX, or the user who controls the path cannot read it. */
+char *host_read_text(const struct host *host, const char *path);
+
+/* Returns a new object {PATH: TEXT} of all files of the host that match a glob pattern, in the
+ * order of their paths. PATH is where this process reaches the file. */
+json_t *host_read_matching_files(const struct host *host, const char *pattern);
 
 struct host_user {
     char name[65], home[HOST_PATH_MAX];
@@ -72,13 +76,15 @@ bool host_user(const struct host *host, const char *name, struct host_user *user
 bool host_owner(const struct host *host, const char *path, struct host_user *user);
 /* Returns whether no other user is in this user's own group. */
 bool host_has_own_group(const struct host *host, const struct host_user *user);
-bool host_group(const struct host *host, const char *name, gid_t *gid);
+
+/* Looks up a group's id by its name. Returns false if there is none. */
+bool host_find_group(const struct host *host, const char *name, gid_t *gid);
 
 struct host_node {
-    enum runtime_keeper keeper;    /* none of KEEPER_COMMANDS */
-    bool cosmovisor;               /* stands between the keeper and the node */
-    bool runs, by_agent;           /* by_agent: an agent has started it (driver process) */
-    bool works;                    /* the process has the databases open */
+    enum runtime_keeper keeper; /* none of KEEPER_COMMANDS */
+    bool cosmovisor;            /* it runs between the supervisor and the node */
+    bool runs, by_agent;        /* by_agent: an agent has started it (driver process) */
+    bool has_open_databases;
     pid_t pid;                     /* 0: not known */
     char unit[HOST_WORD_MAX];      /* "dcld.service" */
     char container[HOST_WORD_MAX]; /* its name */
@@ -86,7 +92,7 @@ struct host_node {
     const char *engine;            /* its socket, where that is none of Docker's; NULL */
     /* commands of whatever else keeps it alive, such as supervisord; "" */
     char stop[HOST_WORD_MAX], start[HOST_WORD_MAX], health[HOST_WORD_MAX];
-    uid_t supervisor;                      /* whose that supervisor is */
+    uid_t supervisor;                      /* the user that runs that supervisor */
     char user[65];                         /* "" is root */
     char name[65], program[HOST_PATH_MAX]; /* of the binary, and where it lies */
     char home[HOST_PATH_MAX];              /* on the host; "": not known */
@@ -106,25 +112,25 @@ struct host_nodes {
 
 /* Discovers the host's nodes. `socket` is the Docker Engine's. Free them with
  * host_nodes_clear(). */
-void host_look(const struct host *host, const char *socket, struct host_nodes *nodes);
+void host_find_nodes(const struct host *host, const char *socket, struct host_nodes *nodes);
 void host_nodes_clear(struct host_nodes *nodes);
 
 /* Returns whether both paths are the same folder, even through a link. */
-bool host_same(const struct host *host, const char *one, const char *other);
+bool host_is_same_folder(const struct host *host, const char *one, const char *other);
 
 /* Fills in the node of this home, with the binary in cosmovisor's folders, if any. Returns false if
  * it is not a node's home. */
-bool host_home(const struct host *host, const char *home, struct host_node *node);
+bool host_read_node_at_home(const struct host *host, const char *home, struct host_node *node);
 
 /* Returns the pid of the shell script that has started this process, and might do so again; 0 if
  * none has. */
-pid_t host_script_of(const struct host *host, pid_t pid);
+pid_t host_find_parent_script(const struct host *host, pid_t pid);
 
-/* --- for the files that look --- */
+/* --- for the files that discover nodes --- */
 
 /* Clears the node's strings that cannot be written or shown safely: the node's user has chosen
  * them. */
-void host_node_check(struct host_node *node);
+void host_node_sanitize(struct host_node *node);
 
 /* Adds the node to the list, or merges it with the same node there. Takes ownership of its
  * contents. */
@@ -132,13 +138,22 @@ void host_nodes_add(const struct host *host, struct host_nodes *nodes, struct ho
 void host_node_clear(struct host_node *node);
 
 #define HOST_PODMAN "/run/podman/podman.sock" /* `systemctl enable --now podman.socket` */
-void host_containers(const struct host *host, const char *socket, struct host_nodes *nodes);
-void host_processes(const struct host *host, struct host_nodes *nodes);
-void host_units(const struct host *host, struct host_nodes *nodes);
-/* Homes of nodes that nobody runs, in HOST_HOMES. */
+
+/* Adds the nodes in the containers of the Engine at `socket` to the list. */
+void host_add_container_nodes(const struct host *host, const char *socket,
+                              struct host_nodes *nodes);
+
+/* Adds the nodes among the host's running processes to the list. */
+void host_add_process_nodes(const struct host *host, struct host_nodes *nodes);
+
+/* Adds the nodes that the host's systemd services start to the list. */
+void host_add_unit_nodes(const struct host *host, struct host_nodes *nodes);
+/* The usual places of a node's home. */
 #define HOST_HOMES                                                                                 \
     "/root/.*", "/home/*/.*", "/home/*", "/var/lib/*", "/var/lib/*/.*", "/opt/*", "/srv/*",        \
         "/data/*"
-void host_homes(const struct host *host, struct host_nodes *nodes);
+
+/* Adds a node for each home found in HOST_HOMES to the list, whether it runs or not. */
+void host_add_home_nodes(const struct host *host, struct host_nodes *nodes);
 
 #endif

@@ -31,7 +31,7 @@ static bool make_folder(const struct host *host, const char *path, const struct 
     char above[HOST_PATH_MAX];
     struct rights_owner writer;
     const char *name = host_split_path(path, above);
-    int OPENED parent = way_open_parent(host, path, &writer, fault);
+    int OPENED parent = access_open_parent(host, path, &writer, fault);
     if (parent < 0)
         return false;
     RIGHTS_OF(writer);
@@ -53,7 +53,7 @@ bool install_folder(const struct host *host, const char *path, const struct conf
         if (path[i] != '/' && path[i] != '\0')
             continue;
         snprintf(part, sizeof part, "%.*s", (int)i, path);
-        if (!host_has(host, part) && !make_folder(host, part, path[i] ? &above : owner, fault))
+        if (!host_has_path(host, part) && !make_folder(host, part, path[i] ? &above : owner, fault))
             return false;
     }
     return true;
@@ -80,16 +80,16 @@ static bool chown_recursively(int folder, const char *name, uid_t previous,
     return fchownat(entry, "", owner->uid, owner->gid, AT_EMPTY_PATH) == 0;
 }
 
-bool install_hand_over(const struct host *host, const char *path, const struct conf_owner *owner,
-                       struct fault *fault)
+bool install_change_folder_owner(const struct host *host, const char *path,
+                                 const struct conf_owner *owner, struct fault *fault)
 {
     struct stat about;
     int OPENED folder = -1;
     uid_t user;
     {
-        WAY_ENTER(way, host, path);
-        folder = open(way.path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-        user = way.user.uid;
+        ACCESS_ENTER(resolved, host, path);
+        folder = open(resolved.path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+        user = resolved.user.uid;
     }
     if (geteuid() != 0 || folder < 0 || fstat(folder, &about) != 0 || about.st_uid == owner->uid)
         return true;
@@ -99,25 +99,25 @@ bool install_hand_over(const struct host *host, const char *path, const struct c
     return chown_recursively(folder, ".", about.st_uid, owner, 0) || disk_fault(path, fault);
 }
 
-bool install_allows(const struct host *host, const char *path, const struct host_user *user,
-                    int mode)
+bool install_user_has_access(const struct host *host, const char *path,
+                             const struct host_user *user, int mode)
 {
     struct host as_user = *host;
     as_user.reader = (struct rights_owner){.uid = user->uid, .gid = user->gid};
     if (user->uid == 0)
         return true;
-    WAY_ENTER(way, &as_user, path);
-    return disk_allows(way.path, mode);
+    ACCESS_ENTER(resolved, &as_user, path);
+    return disk_allows(resolved.path, mode);
 }
 
-bool install_owner(const struct host *host, const char *path, const struct conf_owner *owner)
+bool install_set_rights(const struct host *host, const char *path, const struct conf_owner *owner)
 {
     char above[HOST_PATH_MAX];
     struct rights_owner writer;
     struct fault unused;
     struct stat about;
     const char *name = host_split_path(path, above);
-    int OPENED parent = way_open_parent(host, path, &writer, &unused);
+    int OPENED parent = access_open_parent(host, path, &writer, &unused);
     RIGHTS_OF(writer);
     int OPENED fd = openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     /* A file with a second name can be anyone's. */
@@ -131,8 +131,8 @@ bool install_owner(const struct host *host, const char *path, const struct conf_
 
 /* --- users --- */
 
-bool install_user(const struct host *host, const char *name, const char *home,
-                  struct host_user *user, struct fault *fault)
+bool install_create_user(const struct host *host, const char *name, const char *home,
+                         struct host_user *user, struct fault *fault)
 {
     char said[4096];
     const char *words[] = {"useradd",    "--system", "--user-group", "--no-create-home",
@@ -166,7 +166,7 @@ bool install_become(const struct host *host, const struct host_user *user,
             count = 1;
         groups[0] = count == 1 ? user->gid : groups[0];
         service_find_engine_group(host, settings, engine);
-        if (*engine && host_group(host, engine, &docker))
+        if (*engine && host_find_group(host, engine, &docker))
             groups[count++] = docker; /* as the drop-in has it */
     } else if (host->root_fd >= 0 && unshare(CLONE_NEWUSER) != 0) {
         return false;
@@ -200,7 +200,7 @@ static int open_binary(const struct host *host, const struct host_node *node)
     }
     for (size_t i = *node->program == '/' ? 0 : 1; *node->program && fd < 0 && i < 4; i++) {
         snprintf(path, sizeof path, "%s%.4000s", places[i], node->program);
-        fd = way_open_file(&as_user, path);
+        fd = access_open_file(&as_user, path);
     }
     return fd;
 }
@@ -212,7 +212,7 @@ static bool copy_binary(const struct host *host, int from, const char *path,
     struct rights_owner writer;
     struct stat about;
     const char *name = host_split_path(path, above);
-    int OPENED folder = way_open_parent(host, path, &writer, fault);
+    int OPENED folder = access_open_parent(host, path, &writer, fault);
     if (folder < 0)
         return false;
     RIGHTS_OF(writer);
@@ -236,7 +236,7 @@ static bool link_tree(const struct host *host, const char *tree, const char *pat
     char above[HOST_PATH_MAX];
     struct rights_owner writer;
     const char *name = host_split_path(path, above);
-    int OPENED folder = way_open_parent(host, path, &writer, fault);
+    int OPENED folder = access_open_parent(host, path, &writer, fault);
     if (folder < 0)
         return false;
     RIGHTS_OF(writer);
@@ -246,26 +246,26 @@ static bool link_tree(const struct host *host, const char *tree, const char *pat
            fault_set(fault, "%.200s cannot be made a link: %s", path, strerror(errno));
 }
 
-bool install_tree_elsewhere(const struct host *host, const struct host_node *node,
-                            char tree[HOST_PATH_MAX])
+bool install_find_external_tree(const struct host *host, const struct host_node *node,
+                                char tree[HOST_PATH_MAX])
 {
     const char *home = in_text(node->environment, "DAEMON_HOME");
     snprintf(tree, HOST_PATH_MAX, "%.4000s%scosmovisor", home,
              *home && home[strlen(home) - 1] == '/' ? "" : "/");
-    return node->cosmovisor && *home == '/' && !host_same(host, home, node->home) &&
-           host_has(host, tree);
+    return node->cosmovisor && *home == '/' && !host_is_same_folder(host, home, node->home) &&
+           host_has_path(host, tree);
 }
 
-bool install_tree(const struct host *host, const struct host_node *node,
-                  const struct conf_owner *owner, bool *changed, struct fault *fault)
+bool install_cosmovisor_tree(const struct host *host, const struct host_node *node,
+                             const struct conf_owner *owner, bool *changed, struct fault *fault)
 {
     static const char *const folders[] = {"/cosmovisor", "/cosmovisor/genesis",
                                           "/cosmovisor/genesis/bin"};
     char from[HOST_PATH_MAX], path[HOST_PATH_MAX];
     snprintf(path, sizeof path, "%.4000s%s", node->home, folders[0]);
-    if (host_has(host, path))
+    if (host_has_path(host, path))
         return true;
-    if (install_tree_elsewhere(host, node, from)) {
+    if (install_find_external_tree(host, node, from)) {
         *changed = true;
         return link_tree(host, from, path, owner, fault);
     }

@@ -1,4 +1,5 @@
-/* Folders, users and cosmovisor's tree, made where they are missing, for the agent of `stagger setup`. Paths are the host's. */
+/* Creates the folders, users and cosmovisor tree that the agent needs, if they are missing. Paths
+ * are the host's. */
 #ifndef STAGGER_NODE_SETUP_INSTALL_H
 #define STAGGER_NODE_SETUP_INSTALL_H
 
@@ -9,19 +10,19 @@ MUST_CHECK bool install_folder(const struct host *host, const char *path,
                                const struct conf_owner *owner, struct fault *fault);
 
 /* Gives the agent's folder to another user, with all in it that was its previous owner's. */
-MUST_CHECK bool install_hand_over(const struct host *host, const char *path,
-                                  const struct conf_owner *owner, struct fault *fault);
+MUST_CHECK bool install_change_folder_owner(const struct host *host, const char *path,
+                                            const struct conf_owner *owner, struct fault *fault);
 
-/* Returns whether this user may do that with a path: R_OK, X_OK. */
-bool install_allows(const struct host *host, const char *path, const struct host_user *user,
-                    int mode);
+/* Returns whether this user has the access `mode` (R_OK, X_OK) to a path of the host. */
+bool install_user_has_access(const struct host *host, const char *path,
+                             const struct host_user *user, int mode);
 
 /* Gives a file or folder these rights, unless it is a link. Returns whether anything had to be changed. */
-bool install_owner(const struct host *host, const char *path, const struct conf_owner *owner);
+bool install_set_rights(const struct host *host, const char *path, const struct conf_owner *owner);
 
 /* Creates a system user with useradd(8), and looks it up. */
-MUST_CHECK bool install_user(const struct host *host, const char *name, const char *home,
-                             struct host_user *user, struct fault *fault);
+MUST_CHECK bool install_create_user(const struct host *host, const char *name, const char *home,
+                                    struct host_user *user, struct fault *fault);
 
 /* Switches this process to the user for good, inside the --root tree if there is one: for a child,
  * or a process about to exit. It gets the Engine socket's group if the service does. */
@@ -30,11 +31,12 @@ MUST_CHECK bool install_become(const struct host *host, const struct host_user *
 
 /* Returns whether cosmovisor keeps its folders outside the node's home (DAEMON_HOME), and writes
  * their path. */
-bool install_tree_elsewhere(const struct host *host, const struct host_node *node,
-                            char tree[HOST_PATH_MAX]);
+bool install_find_external_tree(const struct host *host, const struct host_node *node,
+                                char tree[HOST_PATH_MAX]);
 /* Creates cosmovisor's folders in the node's home, with the present binary as the first version, or
  * a link to them if they are elsewhere. Does nothing if they exist. */
-MUST_CHECK bool install_tree(const struct host *host, const struct host_node *node,
-                             const struct conf_owner *owner, bool *changed, struct fault *fault);
+MUST_CHECK bool install_cosmovisor_tree(const struct host *host, const struct host_node *node,
+                                        const struct conf_owner *owner, bool *changed,
+                                        struct fault *fault);
 
 #endif

@@ -8,23 +8,23 @@
 #include "node/setup/answers.h"
 #include "node/setup/conf.h"
 
-bool several_is_of(const struct settings *settings, const struct host_node *node)
+bool instances_config_matches_node(const struct settings *settings, const struct host_node *node)
 {
     const char *url = settings_text(settings, SETTING_CHAIN_NODE);
     if (!runtime_driver(settings)->names_node)
-        return url && *node->rpc && network_same_url(url, node->rpc);
-    return answers_are_of(settings, node);
+        return url && *node->rpc && network_is_same_url(url, node->rpc);
+    return answers_match_node(settings, node);
 }
 
-bool several_find(const struct host *host, const char *installed, const struct host_node *node,
-                  char config[HOST_PATH_MAX])
+bool instances_find_config(const struct host *host, const char *installed,
+                           const struct host_node *node, char config[HOST_PATH_MAX])
 {
     char folder[HOST_PATH_MAX], pattern[HOST_PATH_MAX];
     int length = (int)(strrchr(installed, '/') - installed);
     bool found = false;
     glob_t files;
     snprintf(config, HOST_PATH_MAX, "%.*s", length, installed);
-    host_path(host, config, folder);
+    host_resolve_path(host, config, folder);
     snprintf(pattern, sizeof pattern, "%.4000s/*.conf", folder);
     if (glob(pattern, 0, NULL, &files) != 0)
         return false;
@@ -34,15 +34,15 @@ bool several_find(const struct host *host, const char *installed, const struct h
         snprintf(config, HOST_PATH_MAX, "%.*s%.200s", length, installed,
                  strrchr(files.gl_pathv[i], '/'));
         struct settings *settings = conf_read(host, config, &missing, &unused);
-        found = settings && several_is_of(settings, node);
+        found = settings && instances_config_matches_node(settings, node);
         settings_destroy(&settings);
     }
     globfree(&files);
     return found;
 }
 
-void several_name(const struct host *host, const char *installed, const struct host_node *node,
-                  char config[HOST_PATH_MAX])
+void instances_choose_config_path(const struct host *host, const char *installed,
+                                  const struct host_node *node, char config[HOST_PATH_MAX])
 {
     const char *const names[] = {node->chain_id, node->unit, node->container, node->name, "second"};
     const size_t count = sizeof names / sizeof *names;
@@ -52,7 +52,7 @@ void several_name(const struct host *host, const char *installed, const struct h
         const char *name = names[i % count], *dot = strstr(name, ".service");
         snprintf(config, HOST_PATH_MAX, "%.*s%.*s%s.conf", folder, installed,
                  dot ? (int)(dot - name) : 60, name, i < count ? "" : "-2");
-        if (*name && settings_service(config, service) && !host_has(host, config))
+        if (*name && settings_service(config, service) && !host_has_path(host, config))
             return;
     }
 }

@@ -1,4 +1,4 @@
-/* Several validators on one host: which configuration is whose.
+/* Matches configuration files to nodes on a host with several validators.
  *
  *     /etc/stagger/agent.conf    unit = gaiad.service     the first agent's
  *     /etc/stagger/juno-1.conf   home = /var/lib/juno/.juno  another one's, with a service of its own (service.h)
@@ -10,16 +10,16 @@
 #include "node/settings/settings.h"
 
 /* Returns whether the configuration is for this node and no other. */
-bool several_is_of(const struct settings *settings, const struct host_node *node);
+bool instances_config_matches_node(const struct settings *settings, const struct host_node *node);
 
 /* Finds this node's configuration in the folder of `installed`, and writes its path. Returns false
  * if it has none. */
-bool several_find(const struct host *host, const char *installed, const struct host_node *node,
-                  char config[HOST_PATH_MAX]);
+bool instances_find_config(const struct host *host, const char *installed,
+                           const struct host_node *node, char config[HOST_PATH_MAX]);
 
 /* Writes an unused path for the node's configuration, named after its chain, unit, container or
  * binary. */
-void several_name(const struct host *host, const char *installed, const struct host_node *node,
-                  char config[HOST_PATH_MAX]);
+void instances_choose_config_path(const struct host *host, const char *installed,
+                                  const struct host_node *node, char config[HOST_PATH_MAX]);
 
 #endif

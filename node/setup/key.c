@@ -16,21 +16,21 @@
 #define KEY_NAME "validator"
 #define PASSPHRASE_SIZE 32 /* random bytes */
 
-void key_name(const struct host *host, const char *directory, char out[65])
+void key_choose_name(const struct host *host, const char *directory, char out[65])
 {
     char(*names)[KEYS_NAME_MAX + 1] = NULL;
     size_t count = 0;
-    WAY_ENTER(way, host, directory);
-    bool good = keys_names(way.path, &names, &count, NULL);
+    ACCESS_ENTER(resolved, host, directory);
+    bool good = keys_names(resolved.path, &names, &count, NULL);
     snprintf(out, 65, "%s", good && count == 1 ? names[0] : KEY_NAME);
     free(names);
 }
 
-bool key_is_there(const struct key_place *place)
+bool key_is_in_store(const struct key_place *place)
 {
     char path[HOST_PATH_MAX];
     snprintf(path, sizeof path, "%.3000s/%.64s.key", place->directory, place->name);
-    return host_has(&place->directory_host, path);
+    return host_has_path(&place->directory_host, path);
 }
 
 bool key_read(const char *option, const char *from, const struct hd_path *path,
@@ -53,14 +53,14 @@ static bool create_passphrase_file(const struct key_place *place, struct fault *
 {
     uint8_t bytes[PASSPHRASE_SIZE];
     char text[HEX_TEXT(PASSPHRASE_SIZE) + 1];
-    if (host_has(&place->passphrase_host, place->passphrase_file))
+    if (host_has_path(&place->passphrase_host, place->passphrase_file))
         return true;
     if (RAND_bytes(bytes, sizeof bytes) != 1)
         return fault_set(fault, "the system provides no random numbers");
     hex_encode(bytes, sizeof bytes, text);
     memcpy(text + sizeof text - 2, "\n", 2);
-    bool good =
-        conf_put(&place->passphrase_host, place->passphrase_file, text, &place->owner, NULL, fault);
+    bool good = conf_replace_file(&place->passphrase_host, place->passphrase_file, text,
+                                  &place->owner, NULL, fault);
     OPENSSL_cleanse(bytes, sizeof bytes);
     OPENSSL_cleanse(text, sizeof text);
     return good;
@@ -71,9 +71,9 @@ static bool check_stored_key_matches(const struct key_place *place, const struct
 {
     uint8_t public_key[ACCOUNT_PUBLIC_SIZE];
     struct sealed_key sealed;
-    WAY_ENTER(way, &place->directory_host, place->directory);
-    return (disk_allows(way.path, R_OK) || disk_fault(place->directory, fault)) &&
-           keys_load(way.path, place->name, &sealed, fault) &&
+    ACCESS_ENTER(resolved, &place->directory_host, place->directory);
+    return (disk_allows(resolved.path, R_OK) || disk_fault(place->directory, fault)) &&
+           keys_load(resolved.path, place->name, &sealed, fault) &&
            ((account_public(key->bytes, public_key) &&
              memcmp(public_key, sealed.public_key, sizeof public_key) == 0) ||
             fault_set(fault,
@@ -82,6 +82,8 @@ static bool check_stored_key_matches(const struct key_place *place, const struct
                       place->name));
 }
 
+/* Reads the key for --import from a file, standard input or the terminal. A mnemonic uses the
+ * default HD path. */
 static bool read_imported_key(const char *from, struct secret_key *key, struct fault *fault)
 {
     struct hd_path path;
@@ -90,16 +92,16 @@ static bool read_imported_key(const char *from, struct secret_key *key, struct f
         return false;
     if (strcmp(from, KEY_STDIN) == 0 || strcmp(from, KEY_TERMINAL) == 0)
         return key_read("--import", from, &path, key, &kind, fault);
-    WAY_ENTER(way, NULL, from);
-    return key_read("--import", way.path, &path, key, &kind, fault);
+    ACCESS_ENTER(resolved, NULL, from);
+    return key_read("--import", resolved.path, &path, key, &kind, fault);
 }
 
 static bool read_passphrase(const struct key_place *place, struct secret *passphrase,
                             struct fault *fault)
 {
-    WAY_ENTER(way, &place->passphrase_host, place->passphrase_file);
-    struct passphrase_source source = {.file = way.path, .fd = -1};
-    return (disk_allows(way.path, R_OK) || disk_fault(place->passphrase_file, fault)) &&
+    ACCESS_ENTER(resolved, &place->passphrase_host, place->passphrase_file);
+    struct passphrase_source source = {.file = resolved.path, .fd = -1};
+    return (disk_allows(resolved.path, R_OK) || disk_fault(place->passphrase_file, fault)) &&
            passphrase_read(&source, PASSPHRASE_SEALS, place->name, passphrase, fault);
 }
 
@@ -112,13 +114,14 @@ static bool save_key(const struct key_place *place, const struct sealed_key *sea
     owner.mode = 0700;
     if (!install_folder(&place->directory_host, place->directory, &owner, fault))
         return false;
-    (void)install_owner(&place->directory_host, place->directory, &owner);
-    WAY_ENTER(way, &place->directory_host, place->directory);
-    return (disk_allows(way.path, W_OK) || disk_fault(place->directory, fault)) &&
-           keys_save(way.path, sealed, fault);
+    (void)install_set_rights(&place->directory_host, place->directory, &owner);
+    ACCESS_ENTER(resolved, &place->directory_host, place->directory);
+    return (disk_allows(resolved.path, W_OK) || disk_fault(place->directory, fault)) &&
+           keys_save(resolved.path, sealed, fault);
 }
 
-bool key_import(const struct key_place *place, const char *from, bool *changed, struct fault *fault)
+bool key_import_into_store(const struct key_place *place, const char *from, bool *changed,
+                           struct fault *fault)
 {
     struct secret passphrase SECRET_WIPED = SECRET_NONE;
     struct secret_key key SECRET_KEY_WIPED = {{0}};
@@ -126,7 +129,7 @@ bool key_import(const struct key_place *place, const char *from, bool *changed, 
     secret_guard();
     if (!keys_name_check(place->name, fault) || !read_imported_key(from, &key, fault))
         return false;
-    if (key_is_there(place))
+    if (key_is_in_store(place))
         return check_stored_key_matches(place, &key, fault);
     *changed = true;
     return create_passphrase_file(place, fault) && read_passphrase(place, &passphrase, fault) &&

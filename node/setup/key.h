@@ -1,4 +1,5 @@
-/* The account's key on its way into the store: a mnemonic or raw key is sealed with a passphrase that nobody has to think of.
+/* Imports the account's key into the key store. A mnemonic or raw key is encrypted with a
+ * generated passphrase.
  *
  *     FILE, standard input, terminal --> sealed with PASSPHRASE_FILE, which is made when it is not there --> KEYS_DIR/NAME.key
  */
@@ -20,18 +21,20 @@ struct key_place {
 };
 
 /* Writes the name of the store's only key, or else "validator". */
-void key_name(const struct host *host, const char *directory, char out[65]);
+void key_choose_name(const struct host *host, const char *directory, char out[65]);
 
-bool key_is_there(const struct key_place *place);
+/* Returns whether the key store has a key with the name in `place`. */
+bool key_is_in_store(const struct key_place *place);
 
 /* Reads a mnemonic or raw key from the file that `option` specifies, or from KEY_STDIN or
  * KEY_TERMINAL. */
 MUST_CHECK bool key_read(const char *option, const char *from, const struct hd_path *path,
                          struct secret_key *key, enum keys_text *kind, struct fault *fault);
 
-/* Encrypts the key in `from` into the store and sets `changed`, unless it is there already. Fails
- * if a different key has that name. */
-MUST_CHECK bool key_import(const struct key_place *place, const char *from, bool *changed,
-                           struct fault *fault);
+/* Reads a mnemonic or private key from `from` (a file's path, KEY_STDIN or KEY_TERMINAL), and saves
+ * it encrypted in the key store, creating the passphrase file if needed. Sets *changed unless the
+ * store has that key already. Fails if a different key has its name. */
+MUST_CHECK bool key_import_into_store(const struct key_place *place, const char *from,
+                                      bool *changed, struct fault *fault);
 
 #endif

@@ -34,7 +34,7 @@ static const char *find_url_port(const char *url)
     return end ? end : "";
 }
 
-bool network_same_url(const char *one, const char *other)
+bool network_is_same_url(const char *one, const char *other)
 {
     size_t length = strcspn(find_url_port(one), "/");
     return strcmp(one, other) == 0 ||
@@ -70,7 +70,7 @@ static bool query_chain_kind(struct session *session, struct network *network, s
     return good;
 }
 
-void network_ask(const char *url, bool named, struct network *network)
+void network_query_chain(const char *url, bool named, struct network *network)
 {
     struct fault fault;
     struct settings *settings = settings_create();
@@ -131,7 +131,7 @@ static enum network_account match_account_to_node(const struct chain *chain,
     return ours && !facts->status.catching_up ? ACCOUNT_WRONG : ACCOUNT_UNSURE;
 }
 
-enum network_account network_account(const struct settings *settings, struct fault *fault)
+enum network_account network_check_account(const struct settings *settings, struct fault *fault)
 {
     static const enum setting kept[] = {SETTING_CHAIN_KIND, SETTING_CHAIN_NODE,
                                         SETTING_CHAIN_CA_FILE, SETTING_CHAIN_PREFIX, SETTING_COUNT};
@@ -173,9 +173,10 @@ static const struct chain_driver *detect_chain_from_genesis(FILE *file, char *te
     return state && size == 0 ? *driver : NULL;
 }
 
-void network_guess(const struct host *host, const struct host_node *node, struct network *network)
+void network_guess_chain_kind(const struct host *host, const struct host_node *node,
+                              struct network *network)
 {
-    FILE *STREAMED file = node_genesis(host, node);
+    FILE *STREAMED file = node_open_genesis(host, node);
     char *text = file ? malloc(GENESIS_PART) : NULL;
     const struct chain_driver *chain = text ? detect_chain_from_genesis(file, text) : NULL;
     free(text);

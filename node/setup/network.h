@@ -1,5 +1,6 @@
-/* What a node's RPC says of its chain. It is asked when it listens on this host alone (127.0.0.1, ::1, localhost), or when the
- * operator has named it: nobody else hears of `stagger setup`. */
+/* Asks a node's RPC about its chain. It does so only for a loopback address (127.0.0.1, ::1,
+ * localhost) or one that the operator has specified, so that no other host hears of `stagger
+ * setup`. */
 #ifndef STAGGER_NODE_SETUP_NETWORK_H
 #define STAGGER_NODE_SETUP_NETWORK_H
 
@@ -15,17 +16,20 @@ struct network {
 
 /* Queries the node at `url` ("": none) for its chain. `named` means that the operator has specified
  * the URL. */
-void network_ask(const char *url, bool named, struct network *network);
+void network_query_chain(const char *url, bool named, struct network *network);
 
 /* Returns whether the URLs are equal, or are loopback URLs with the same port. */
-bool network_same_url(const char *one, const char *other);
+bool network_is_same_url(const char *one, const char *other);
 
-/* Whether the account that signs owns the validator that this node signs for; nothing is asked for that needs a passphrase. A
- * chain that has not heard of either yet gives a note, and so does one that could not be asked. */
 enum network_account { ACCOUNT_FITS, ACCOUNT_UNSURE, ACCOUNT_WRONG };
-enum network_account network_account(const struct settings *settings, struct fault *fault);
+
+/* Checks that the signing account owns the validator for which this node signs. It needs no
+ * passphrase. Returns ACCOUNT_UNSURE with a note in `fault` if the chain knows neither yet, or
+ * cannot be asked. */
+enum network_account network_check_account(const struct settings *settings, struct fault *fault);
 
 /* Guesses the kind of chain from the node's genesis or binary, for a node that does not answer. */
-void network_guess(const struct host *host, const struct host_node *node, struct network *network);
+void network_guess_chain_kind(const struct host *host, const struct host_node *node,
+                              struct network *network);
 
 #endif

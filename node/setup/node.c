@@ -14,7 +14,7 @@
 
 /* --- where it listens --- */
 
-void node_rpc_url(const char *listens, char out[HOST_WORD_MAX])
+void node_format_rpc_url(const char *listens, char out[HOST_WORD_MAX])
 {
     const char *host = strstr(listens, "://"), *port = strrchr(listens, ':');
     bool tcp = !host || strncmp(listens, "tcp", 3) == 0 || strncmp(listens, "http", 4) == 0;
@@ -58,17 +58,17 @@ static void find_top_level_string(const char *text, const char *key, char *out, 
     }
 }
 
-FILE *node_genesis(const struct host *host, const struct host_node *node)
+FILE *node_open_genesis(const struct host *host, const struct host_node *node)
 {
     char path[HOST_PATH_MAX];
     snprintf(path, sizeof path, "%.4000s/config/genesis.json", node->home);
-    int fd = way_open_file(host, path);
+    int fd = access_open_file(host, path);
     return fd < 0 ? NULL : fdopen(fd, "r");
 }
 
 static void read_chain_id(const struct host *host, struct host_node *node)
 {
-    FILE *STREAMED file = node_genesis(host, node);
+    FILE *STREAMED file = node_open_genesis(host, node);
     char *text = file ? calloc(1, GENESIS_LOOK + 1) : NULL;
     if (text && fread(text, 1, GENESIS_LOOK, file) > 0)
         find_top_level_string(text, "chain_id", node->chain_id, sizeof node->chain_id);
@@ -79,7 +79,7 @@ static void read_chain_id(const struct host *host, struct host_node *node)
 
 static void read_rpc_address(const struct host *host, const char *config, struct host_node *node)
 {
-    char *text = host_text(host, config);
+    char *text = host_read_text(host, config);
     char *value = text ? (char *)node_config_find(text, "rpc.laddr") : NULL;
     if (value) {
         value[strcspn(value, "#\n")] = '\0';
@@ -94,11 +94,11 @@ bool node_home_read(const struct host *host, struct host_node *node)
 {
     char path[HOST_PATH_MAX];
     snprintf(path, sizeof path, "%.4000s/config/config.toml", node->home);
-    if (!*node->home || !host_has(host, path))
+    if (!*node->home || !host_has_path(host, path))
         return false;
     if (!*node->listens)
         read_rpc_address(host, path, node);
-    node_rpc_url(node->listens, node->rpc);
+    node_format_rpc_url(node->listens, node->rpc);
     read_chain_id(host, node);
     return true;
 }
@@ -133,7 +133,7 @@ static void free_argv_and_envp(char **args, char **environment)
     free(args);
 }
 
-void node_unit_tell(const char *name, said_take *take)
+void node_read_unit_command(const char *name, node_options_command_fn *take)
 {
     const struct host here = {.root_fd = -1};
     struct host_node node = {.keeper = KEEPER_UNIT};
@@ -142,8 +142,8 @@ void node_unit_tell(const char *name, said_take *take)
     snprintf(whole, sizeof whole, "%.200s%s", name, strstr(name, ".service") ? "" : ".service");
     if (!unit_read(&here, whole, &unit))
         return;
-    node.environment = unit_environment(&here, &unit);
-    if (program_read(&here, unit.words, node.environment, &node)) {
+    node.environment = unit_build_environment(&here, &unit);
+    if (program_find_node(&here, unit.words, node.environment, &node)) {
         make_argv_and_envp(&node, &args, &environment);
         take(node.name, args, environment);
         free_argv_and_envp(args, environment);
@@ -211,7 +211,7 @@ static bool find_default_home(const struct host *host, struct host_node *node,
         name[strlen(name) - 1] = '\0';
     if (strlen(name) > 1 && try_as_home(host, node, user_home, name))
         return true;
-    host_path(host, user_home, path);
+    host_resolve_path(host, user_home, path);
     DIR *LISTED folder = opendir(path);
     for (const char *entry; (entry = disk_next(folder)) != NULL;) {
         if (*entry != '.' || !resembles_binary_name(entry, node->name) ||
@@ -231,7 +231,7 @@ static bool is_known_node_binary(const struct host_node *node)
 
 /* Finds the home from a file that the process has open, such as /srv/node/data/cs.wal/wal. Fails if
  * it is not visible, or data/ is a link. */
-static bool find_home_from_open_files(const struct host *host, const struct said_files *held,
+static bool find_home_from_open_files(const struct host *host, const struct node_open_files *held,
                                       struct host_node *node)
 {
     char path[HOST_PATH_MAX];
@@ -259,8 +259,8 @@ static void get_user_home(const struct host *host, const struct host_node *node,
     snprintf(home, HOST_PATH_MAX, "%s", own);
 }
 
-bool node_complete(const struct host *host, const char *folder, const struct said_files *held,
-                   struct host_node *node)
+bool node_find_home(const struct host *host, const char *folder, const struct node_open_files *held,
+                    struct host_node *node)
 {
     /* what programs of Cosmos SDK and CometBFT read besides; Node.js has the first one too */
     static const char *const variables[] = {"NODE_HOME", "CMTHOME", "CMT_HOME", "TMHOME",
@@ -268,8 +268,9 @@ bool node_complete(const struct host *host, const char *folder, const struct sai
     char said[NODE_CONFIG_VALUE_MAX] = "", listens[NODE_CONFIG_VALUE_MAX] = "";
     char usual[HOST_PATH_MAX], **args, **environment;
     make_argv_and_envp(node, &args, &environment);
-    (void)said_by_words(node->name, args, environment, "home", said); /* --home, SEKAID_HOME */
-    (void)said_by_words(node->name, args, environment, "rpc.laddr", listens);
+    (void)node_options_find_in_command(node->name, args, environment, "home",
+                                       said); /* --home, SEKAID_HOME */
+    (void)node_options_find_in_command(node->name, args, environment, "rpc.laddr", listens);
     free_argv_and_envp(args, environment);
     snprintf(node->listens, sizeof node->listens, "%.250s", listens);
     get_user_home(host, node, usual);

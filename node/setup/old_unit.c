@@ -107,6 +107,7 @@ static const struct rule line_rules[] = {
     {"*", FATE_LOST, "lost: add it with `systemctl edit`, if the agent can work with it"},
 };
 
+/* Returns the first rule whose pattern matches the text. The last rule matches everything. */
 static struct rule find_rule(const struct rule *rules, const char *text)
 {
     while (fnmatch(rules->pattern, text, 0) != 0)
@@ -138,6 +139,8 @@ static bool needs_folder(const struct service_plan *plan, const char *folder, bo
     return needs;
 }
 
+/* Returns whether a unit's ProtectHome= or Inaccessible line would hide a file that the agent
+ * needs. */
 static bool hides_needed_files(const struct service_plan *plan, const char *line)
 {
     const char *value = strchr(line, '=') + 1;
@@ -157,7 +160,8 @@ static bool hides_needed_files(const struct service_plan *plan, const char *line
     return hides;
 }
 
-/* Returns why a line that confines the node cannot continue, or NULL. */
+/* Returns why a sandboxing line of the node's old unit cannot be copied to the agent's service, or
+ * NULL if it can. */
 static const char *find_obstacle(const struct service_plan *plan, const char *line)
 {
     static const char *const against_builds[] = {"RestrictNamespaces=*", "SystemCallFilter=*",
@@ -206,6 +210,7 @@ static struct rule classify_unit_line(const struct service_plan *plan, const cha
 
 /* --- what continues --- */
 
+/* Appends a line to `lines`, escaped for a systemd unit. */
 static void copy_line(const char *line, json_t *lines)
 {
     char *escaped = words_escape_for_unit(line, "");
@@ -250,7 +255,7 @@ static void allow_agent_writing(const struct service_plan *plan, json_t *lines)
     old_unit_allow_writing(settings_text(plan->settings, SETTING_AGENT_DIR), lines);
     old_unit_allow_writing(settings_text(plan->settings, SETTING_PROCESS_BACKUP_DIR), lines);
     snprintf(path, sizeof path, "%.4000s/data", plan->node->home);
-    host_path(plan->host, path, whole);
+    host_resolve_path(plan->host, path, whole);
     char *inside = realpath(whole, data) ? data + strlen(plan->host->root) : NULL;
     if (!inside || !is_path_under(data, plan->host->root) || !strchr(inside, '/'))
         return;
@@ -306,6 +311,8 @@ void old_unit_copy_confinement(const struct service_plan *plan, const struct uni
 
 /* --- what the operator is told --- */
 
+/* Prints a line of the old unit with a mark and an explanation of whether it is kept, replaced or
+ * lost. */
 static void print_verdict(struct rule rule, const char *line, FILE *out)
 {
     static const char marks[] = {

@@ -1,4 +1,4 @@
-/* What becomes of each line of the node's unit when the agent starts the node in its place: it continues in the agent's service, a setting
+/* Decides what becomes of each line of the node's unit when the agent starts the node in its place: it continues in the agent's service, a setting
  * or the agent replaces it, or it is lost, which the operator is told. */
 #ifndef STAGGER_NODE_SETUP_OLD_UNIT_H
 #define STAGGER_NODE_SETUP_OLD_UNIT_H
@@ -9,17 +9,20 @@
 void old_unit_copy_settings(const struct service_plan *plan, const struct unit *unit, json_t *lines,
                             json_t *secrets);
 
-/* Adds what has confined the node, as far as the agent can work under it, and a note about the rest. */
+/* Adds the old unit's sandboxing lines to `lines`, as far as the agent can work under them. Adds a
+ * note for the operator about those that are lost. */
 void old_unit_copy_confinement(const struct service_plan *plan, const struct unit *unit,
                                json_t *lines);
 
 /* Returns whether the line names a user's file of variables, which has applied to that user so far and would now apply to root. */
 bool old_unit_would_steer_root(const struct service_plan *plan, const char *line);
 
-/* Adds a line that lets the service write to this path, if a line can hold it. */
+/* Adds a ReadWritePaths= line for this path to `lines`, unless the path cannot be written in a
+ * unit. */
 void old_unit_allow_writing(const char *path, json_t *lines);
 
-/* Prints what becomes of each line, and the way back to the unit. */
+/* Prints whether each line of the node's old unit is kept, replaced or lost, and the commands that
+ * return to that unit. */
 void old_unit_explain_switch(const struct service_plan *plan, FILE *out);
 
 #endif

@@ -43,7 +43,7 @@ static void read_cgroup(const char *folder, char out[HOST_PATH_MAX])
     json_decref(parts);
 }
 
-/* The id of the container that a control group belongs to; NULL: none. */
+/* Returns where a container's 64-digit id begins in a control group's path, or NULL. */
 static const char *find_container_id(const char *cgroup)
 {
     size_t digits = 0;
@@ -99,7 +99,7 @@ static bool is_impostor(const struct host *host, uid_t uid, const char *home)
     bool is_foreign = false;
     for (size_t i = 0; uid != 0 && i < sizeof folders / sizeof *folders; i++) {
         snprintf(path, sizeof path, "%.4000s%s", home, folders[i]);
-        host_path(host, path, whole);
+        host_resolve_path(host, path, whole);
         if (stat(whole, &about) != 0)
             continue;
         if (about.st_uid == uid || (about.st_mode & (S_IWGRP | S_IWOTH)))
@@ -109,7 +109,7 @@ static bool is_impostor(const struct host *host, uid_t uid, const char *home)
     return is_foreign;
 }
 
-/* What /proc says of where a process is and what it executes, in the place of what it calls itself. */
+/* Reads a link such as "cwd" or "exe" in a process's /proc folder; "" if that fails. */
 static void read_proc_link(const char *folder, const char *name, char out[HOST_PATH_MAX])
 {
     char path[HOST_PATH_MAX];
@@ -123,7 +123,7 @@ static bool is_started_by_agent(const struct host *host, const struct host_node 
     char path[HOST_PATH_MAX];
     long pid = 0;
     snprintf(path, sizeof path, "%.4000s/stagger.pid", node->home);
-    char *text = host_text(host, path);
+    char *text = host_read_text(host, path);
     bool same = text && sscanf(text, "pid %9ld", &pid) == 1 && pid == node->pid;
     free(text);
     return same;
@@ -135,7 +135,7 @@ static bool identify_node_by_exe(const char *folder, const json_t *words, struct
 {
     char program[HOST_PATH_MAX];
     read_proc_link(folder, "exe", program);
-    const char *name = launch_name(program);
+    const char *name = launch_base_name(program);
     snprintf(node->name, sizeof node->name, "%.*s", (int)strcspn(name, " "), name);
     json_decref(node->args);
     node->args = json_array();
@@ -151,14 +151,14 @@ static void find_home_by_databases(const struct host *host, const char *folder,
                                    struct host_node *node)
 {
     struct host_nodes *all = calloc(1, sizeof *all);
-    struct said_files held;
+    struct node_open_files held;
     assert(all);
-    if (!said_files(folder, node->home, &held) || held.is_of)
+    if (!node_options_read_open_files(folder, node->home, &held) || held.is_of_home)
         all->count = 0;
     else
-        host_homes(host, all);
+        host_add_home_nodes(host, all);
     for (uint32_t i = 0; i < all->count; i++) {
-        if (!said_files(folder, all->list[i].home, &held) || !held.is_of)
+        if (!node_options_read_open_files(folder, all->list[i].home, &held) || !held.is_of_home)
             continue;
         snprintf(node->home, sizeof node->home, "%s", all->list[i].home);
         *node->listens = *node->chain_id = '\0';
@@ -189,12 +189,12 @@ static void add_process_node(const struct host *whole, const char *folder, pid_t
     read_cgroup(folder, cgroup);
     const char *container = find_container_id(cgroup);
     bool elsewhere = container && !strstr(own_cgroup, container); /* the Engine tells of it */
-    struct said_files held;
-    bool works = !elsewhere && said_files(folder, "", &held);
-    bool found = !elsewhere && (program_read(host, words, node.environment, &node) ||
+    struct node_open_files held;
+    bool works = !elsewhere && node_options_read_open_files(folder, "", &held);
+    bool found = !elsewhere && (program_find_node(host, words, node.environment, &node) ||
                                 (works && identify_node_by_exe(folder, words, &node)));
     if (found) {
-        node.works = works;
+        node.has_open_databases = works;
         if (has_user)
             get_user_name(host, named.reader.uid, node.user);
         find_cgroup_unit(cgroup, node.unit);
@@ -205,7 +205,7 @@ static void add_process_node(const struct host *whole, const char *folder, pid_t
             snprintf(node.program, sizeof node.program, "/proc/%ld/exe", (long)pid);
         else if (*program && !node.cosmovisor && host->root_fd < 0)
             snprintf(node.program, sizeof node.program, "%s", program);
-        found = node_complete(host, cwd, works ? &held : NULL, &node) && *node.home &&
+        found = node_find_home(host, cwd, works ? &held : NULL, &node) && *node.home &&
                 words_can_show(node.home);
         if (found && works)
             find_home_by_databases(host, folder, &node);
@@ -223,12 +223,12 @@ static void add_process_node(const struct host *whole, const char *folder, pid_t
     json_decref(variables);
 }
 
-pid_t host_script_of(const struct host *host, pid_t pid)
+pid_t host_find_parent_script(const struct host *host, pid_t pid)
 {
     static const char *const busybox[] = {"busybox", NULL};
     char proc[HOST_PATH_MAX], path[HOST_PATH_MAX];
     struct process_stat about;
-    host_path(host, "/proc", proc);
+    host_resolve_path(host, "/proc", proc);
     snprintf(path, sizeof path, "%.4000s/%ld/stat", proc, (long)pid);
     if (!process_stat(path, &about) || about.parent <= 1)
         return 0;
@@ -237,15 +237,15 @@ pid_t host_script_of(const struct host *host, pid_t pid)
     json_t *words = read_proc_strings(path, "cmdline");
     const char *shell = in_list(words, 0);
     bool is_script =
-        json_array_size(words) > 1 && (launch_is_shell(shell) || launch_is(shell, busybox));
+        json_array_size(words) > 1 && (launch_is_shell(shell) || launch_is_one_of(shell, busybox));
     json_decref(words);
     return is_script ? (pid_t)about.parent : 0;
 }
 
-void host_processes(const struct host *host, struct host_nodes *nodes)
+void host_add_process_nodes(const struct host *host, struct host_nodes *nodes)
 {
     char path[HOST_PATH_MAX], folder[HOST_PATH_MAX], own[HOST_PATH_MAX];
-    host_path(host, "/proc", path);
+    host_resolve_path(host, "/proc", path);
     read_cgroup("/proc/self", own);
     DIR *LISTED list = opendir(path);
     for (const char *name; (name = disk_next(list)) != NULL;) {
@@ -287,25 +287,25 @@ static void add_unit_node(const struct host *host, const char *name, struct host
         return;
     snprintf(node.unit, sizeof node.unit, "%s", name);
     snprintf(node.user, sizeof node.user, "%s", unit_value(&unit, "User"));
-    node.environment = unit_environment(host, &unit);
+    node.environment = unit_build_environment(host, &unit);
     get_unit_log_path(&unit, node.log);
     struct host named = *host;
     named.reader = find_command_writer(host, &unit);
-    bool found = program_read(&named, unit.words, node.environment, &node);
+    bool found = program_find_node(&named, unit.words, node.environment, &node);
     const char *folder = in_text(node.environment, "PWD"); /* where a script has gone */
     if (!*folder)
         folder = unit_value(&unit, "WorkingDirectory");
     folder += strspn(folder, "-~");
-    if (found && node_complete(host, folder, NULL, &node))
+    if (found && node_find_home(host, folder, NULL, &node))
         host_nodes_add(host, nodes, &node);
     else
         host_node_clear(&node);
     unit_clear(&unit);
 }
 
-void host_units(const struct host *host, struct host_nodes *nodes)
+void host_add_unit_nodes(const struct host *host, struct host_nodes *nodes)
 {
-    json_t *names = unit_names(host);
+    json_t *names = unit_list_services(host);
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = in_list(names, i);
         if (strcmp(name, "stagger.service") != 0 && strncmp(name, "stagger@", 8) != 0)

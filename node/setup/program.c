@@ -24,7 +24,8 @@ static bool is_one_of(const char *word, const char *const list[])
     return false;
 }
 
-/* Programs that have a `start` of their own, and start no node by it that could be found here. */
+/* Returns whether the program is a tool such as docker or systemctl, whose `start` starts no node
+ * that could be found here. */
 static bool is_non_node_program(const char *name)
 {
     static const char *const others[] = {"docker",  "podman", "systemctl", "service",
@@ -35,7 +36,7 @@ static bool is_non_node_program(const char *name)
 
 static bool is_cosmovisor(const char *word)
 {
-    return strncmp(launch_name(word), COSMOVISOR, strlen(COSMOVISOR)) == 0;
+    return strncmp(launch_base_name(word), COSMOVISOR, strlen(COSMOVISOR)) == 0;
 }
 
 /* Returns the index of the node's subcommand, or 0: `start`, CometBFT's `node`, Story's and Omni's
@@ -44,7 +45,7 @@ static size_t find_start_subcommand(const json_t *words)
 {
     size_t run = 0;
     for (size_t i = 1; i < json_array_size(words); i++) {
-        const char *before = launch_name(in_list(words, i - 1)), *word = in_list(words, i);
+        const char *before = launch_base_name(in_list(words, i - 1)), *word = in_list(words, i);
         bool comet = strcmp(before, "cometbft") == 0 || strcmp(before, "tendermint") == 0;
         if (is_cosmovisor(before) && strcmp(word, "run") == 0)
             return i + 1 < json_array_size(words) ? i + 1 : 0;
@@ -67,7 +68,7 @@ static size_t find_binary_index(const json_t *words, size_t start)
     size_t before = start - 1;
     if (before > 0 && is_cosmovisor(in_list(words, before - 1)))
         before--; /* in front of its own `run` */
-    return launch_is(in_list(words, 0), wrappers) ? before : 0;
+    return launch_is_one_of(in_list(words, 0), wrappers) ? before : 0;
 }
 
 /* --- cosmovisor's settings in a file --- */
@@ -99,11 +100,11 @@ static void parse_cosmovisor_setting(char *line, json_t *environment)
 
 static void read_cosmovisor_config(const struct host *host, const char *path, json_t *environment)
 {
-    char *text = *path == '/' ? host_text(host, path) : NULL, *line = NULL;
+    char *text = *path == '/' ? host_read_text(host, path) : NULL, *line = NULL;
     const char *rest = text;
     if (text)
         line = malloc(strlen(text) + 1);
-    while (line && words_line(&rest, line))
+    while (line && words_read_line(&rest, line))
         parse_cosmovisor_setting(line, environment);
     free(line);
     free(text);
@@ -139,7 +140,7 @@ static bool parse_node_command(const struct host *host, const json_t *words, jso
     if (!start)
         return false;
     size_t at = find_binary_index(words, start);
-    const char *name = launch_name(in_list(words, at));
+    const char *name = launch_base_name(in_list(words, at));
     for (size_t i = 0; i < at; i++)
         (void)words_assign(environment, in_list(words, i));
     if (!*name || is_non_node_program(name))
@@ -208,17 +209,19 @@ static bool find_node_in_command(const struct host *host, const json_t *words, j
         if (strchr(in_list(words, i), ' ') &&
             find_node_in_script(host, in_list(words, i), environment, node, depth + 1))
             return true;
-    char *text = *in_list(words, script) == '/' ? host_text(host, in_list(words, script)) : NULL;
+    char *text =
+        *in_list(words, script) == '/' ? host_read_text(host, in_list(words, script)) : NULL;
     struct host named = *host; /* who can write the script names the files in it */
     if (text && named.reader.uid == 0)
-        named.reader = way_find_controller(host, in_list(words, script));
+        named.reader = access_find_controller(host, in_list(words, script));
     bool good = text && strncmp(text, "#!", 2) == 0 && depth < DEPTH_MAX &&
                 find_node_in_script(&named, text, environment, node, depth + 1);
     free(text);
     return good;
 }
 
-/* Whether this is how the node is started after an upgrade that failed, and not how it usually is. */
+/* Returns whether the node's arguments have --unsafe-skip-upgrades. A script uses that after a
+ * failed upgrade, so it is not the usual command. */
 static bool skips_upgrades(const struct host_node *node)
 {
     static const char option[] = "--unsafe-skip-upgrades";
@@ -281,13 +284,15 @@ static bool interpret_script_command(const struct host *host, json_t *command, j
     return found;
 }
 
+/* Follows a shell script's commands until one starts a node, and fills in `node`. Returns whether
+ * it has found one. */
 static bool find_node_in_script(const struct host *host, const char *text, json_t *environment,
                                 struct host_node *node, int depth)
 {
     char *line = malloc(strlen(text) + 1);
     bool found = false;
     assert(line);
-    while ((!found || skips_upgrades(node)) && words_line(&text, line)) {
+    while ((!found || skips_upgrades(node)) && words_read_line(&text, line)) {
         json_t *split = words_split(line);
         for (size_t at = 0; at < json_array_size(split) && (!found || skips_upgrades(node));)
             found = interpret_script_command(host, take_next_command(split, &at), environment, node,
@@ -299,14 +304,14 @@ static bool find_node_in_script(const struct host *host, const char *text, json_
     return found;
 }
 
-bool program_read(const struct host *host, const json_t *words, json_t *environment,
-                  struct host_node *node)
+bool program_find_node(const struct host *host, const json_t *words, json_t *environment,
+                       struct host_node *node)
 {
     if (find_node_in_command(host, words, environment, node, 0))
         return true;
     /* cosmovisor behind a script that cannot be followed: its variables say enough */
     if (!*in_text(environment, "DAEMON_NAME") || !*in_text(environment, "DAEMON_HOME") ||
-        unit_all_have(host, "DAEMON_NAME"))
+        unit_is_default_variable(host, "DAEMON_NAME"))
         return false;
     node->cosmovisor = true;
     snprintf(node->name, sizeof node->name, "%s", in_text(environment, "DAEMON_NAME"));

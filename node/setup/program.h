@@ -1,4 +1,4 @@
-/* Which node a command line starts, whatever stands around it:
+/* Finds out which node a command line starts, even through wrappers:
  *
  *     /usr/local/bin/sekaid start --home /var/lib/sekai
  *     /usr/bin/env GOGC=50 nice -n 5 dcld start                        wrappers
@@ -12,34 +12,39 @@
 #include "node/base/node_options.h"
 #include "node/setup/host.h"
 
-/* Fills name, program, args and cosmovisor of the node. `environment` gains what the command line sets. False: it starts
- * nothing that looks like a node; what it starts may be another service all the same, until its home is found. */
-bool program_read(const struct host *host, const json_t *words, json_t *environment,
-                  struct host_node *node);
+/* Finds the node that a command line starts, and fills in its name, program, args and cosmovisor.
+ * Adds the variables that the command sets to `environment`. Returns false if it starts nothing
+ * like a node. A match can still be a different service, until its home is found. */
+bool program_find_node(const struct host *host, const json_t *words, json_t *environment,
+                       struct host_node *node);
 
-/* Completes a node by its command line, environment, open files and user: home, RPC, chain. `folder` is where it is started; held is
- * NULL where it does not run here. False: that is no node: there is no config.toml where it would have its home. */
-bool node_complete(const struct host *host, const char *folder, const struct said_files *held,
-                   struct host_node *node);
+/* Finds a node's home from its command line, environment, open files and user, and reads its RPC
+ * address and chain id there. `folder` is its working directory; `held` is NULL if it does not run
+ * here. Returns false if it is not a node: no config.toml is where its home would be. */
+bool node_find_home(const struct host *host, const char *folder, const struct node_open_files *held,
+                    struct host_node *node);
 
 /* Reads the RPC address and chain id from the node's home. Returns false if it has no
  * config.toml. */
 bool node_home_read(const struct host *host, struct host_node *node);
 
-/* Reads the real user of a process by its folder in /proc. False with root: it cannot be read. */
+/* Reads the real user of the process with this /proc folder. Returns false, with root as the user,
+ * if it cannot be read. */
 bool process_read_user(const char *folder, uid_t *uid);
 
-/* Fills what stops and starts a process that something else than systemd keeps alive; `process` is its folder in /proc. */
+/* Detects a supervisor such as supervisord or runit for the node's process, and fills in its stop,
+ * start and health commands. `process` is its folder in /proc. */
 void supervisor_find(const char *process, const char *cgroup, struct host_node *node);
 
-/* A said_reader: how this host's unit starts its node. */
-void node_unit_tell(const char *unit, said_take *take);
+/* Passes the binary, arguments and environment with which this host's systemd unit starts its node
+ * to take(). It is a node_options_unit_reader. */
+void node_read_unit_command(const char *unit, node_options_command_fn *take);
 
 /* Converts a listen address such as "tcp://0.0.0.0:26657" to the URL that this host uses,
  * "http://127.0.0.1:26657"; "" if there is none. */
-void node_rpc_url(const char *listens, char out[HOST_WORD_MAX]);
+void node_format_rpc_url(const char *listens, char out[HOST_WORD_MAX]);
 
 /* Opens the genesis.json in the node's home for reading; NULL if that fails. */
-FILE *node_genesis(const struct host *host, const struct host_node *node);
+FILE *node_open_genesis(const struct host *host, const struct host_node *node);
 
 #endif

@@ -30,7 +30,7 @@ static bool find_engine_socket(const struct host *host, const struct settings *s
 {
     enum setting socket = runtime_setting(runtime_driver(settings), FOUND_ENGINE);
     if (socket != SETTING_COUNT)
-        host_path(host, settings_text(settings, socket), path);
+        host_resolve_path(host, settings_text(settings, socket), path);
     return socket != SETTING_COUNT;
 }
 
@@ -55,7 +55,7 @@ void service_find_engine_group(const struct host *host, const struct settings *s
         host->root_fd < 0 && stat(path, &about) == 0 ? getgrgid(about.st_gid) : NULL;
     if (entry && entry->gr_gid)
         snprintf(group, 65, "%s", entry->gr_name);
-    else if (host_group(host, "docker", &gid))
+    else if (host_find_group(host, "docker", &gid))
         snprintf(group, 65, "docker");
 }
 
@@ -68,10 +68,13 @@ static bool can_already_manage_unit(const struct host *host, const char *service
 {
     static const char *const installed[] = {SERVICE_INSTALLED_RULES};
     return strcmp(user, "root") == 0 ||
-           (strcmp(user, SERVICE_USER) == 0 && !strchr(service, '@') && !conf_is_secret(settings) &&
-            (host_has(host, installed[0]) || host_has(host, installed[1])));
+           (strcmp(user, SERVICE_USER) == 0 && !strchr(service, '@') &&
+            !conf_has_secrets(settings) &&
+            (host_has_path(host, installed[0]) || host_has_path(host, installed[1])));
 }
 
+/* Prints a polkit rule that lets the user who matches the condition `user` manage only the node's
+ * unit. */
 static void print_polkit_rule(const struct host_node *node, const char *user, FILE *out)
 {
     char unit[2 * HOST_WORD_MAX], *to = unit;
@@ -92,11 +95,13 @@ static void print_polkit_rule(const struct host_node *node, const char *user, FI
 /* Returns whether polkit predates JavaScript rules: Debian 11, and Ubuntu up to 22.04. */
 static bool polkit_is_old(const struct host *host)
 {
-    return host_has(host, "/etc/polkit-1/localauthority") &&
-           !host_has(host, "/usr/share/polkit-1/rules.d/50-default.rules") &&
-           !host_has(host, "/etc/polkit-1/rules.d/50-default.rules");
+    return host_has_path(host, "/etc/polkit-1/localauthority") &&
+           !host_has_path(host, "/usr/share/polkit-1/rules.d/50-default.rules") &&
+           !host_has_path(host, "/etc/polkit-1/rules.d/50-default.rules");
 }
 
+/* Prints the .pkla entry for an old polkit that lets the user manage units, reboot the host, or
+ * both. Prints nothing if neither is needed. */
 static void print_pkla_rule(const struct settings *settings, bool manages, const char *user,
                             FILE *out)
 {
@@ -113,7 +118,7 @@ static void print_pkla_rule(const struct settings *settings, bool manages, const
             boots ? "org.freedesktop.login1.reboot*" : "");
 }
 
-void service_name_old_rules(const char *service, struct service_file *file)
+void service_set_pkla_path(const char *service, struct service_file *file)
 {
     const char *at = strchr(service, '@');
     snprintf(file->path, sizeof file->path,
@@ -121,11 +126,13 @@ void service_name_old_rules(const char *service, struct service_file *file)
              at ? at + 1 : "");
 }
 
-/* Next to a configuration that continues, a file stays as the operator has left it, unless it is ours and lacks `user`. */
+/* Replaces the planned text of a file by the existing one if the node and driver stay the same, so
+ * that the operator's edits survive. A file of ours that lacks `user` is outdated, and is not
+ * kept. */
 static void keep_operators_text(const struct service_plan *plan, const char *user,
                                 struct service_file *file)
 {
-    char *there = file->text ? host_text(plan->host, file->path) : NULL;
+    char *there = file->text ? host_read_text(plan->host, file->path) : NULL;
     bool is_outdated = there && strstr(there, SERVICE_MARK) && !strstr(there, user);
     bool stays = there && plan->continues && !plan->names_user && !is_outdated;
     free(stays ? file->text : there);
@@ -140,7 +147,7 @@ static void build_polkit_file(const struct service_plan *plan,
     const struct host_node *node = plan->node;
     bool manages = runtime_driver(plan->settings)->keeper == KEEPER_UNIT && node && *node->unit;
     bool is_old = polkit_is_old(plan->host) && strcmp(plan->user, "root") != 0;
-    struct service_file *file = &files[is_old ? SERVICE_OLD_LEAVE : SERVICE_LEAVE];
+    struct service_file *file = &files[is_old ? SERVICE_POLKIT_PKLA : SERVICE_POLKIT_RULES];
     char user[100];
     size_t size = 0;
     FILE *out = open_memstream(&file->text, &size);
@@ -162,14 +169,15 @@ static void build_polkit_file(const struct service_plan *plan,
 
 /* --- proxies --- */
 
-/* PAM reads these variables for people, and nothing does for services. Returns a new object. */
+/* Returns a new object with the host's proxy variables, from our environment or /etc/environment.
+ * PAM reads that file for logins, and nothing does for services. */
 static json_t *find_proxies(const struct host *host)
 {
     static const char *const names[] = {"http_proxy", "https_proxy", "all_proxy", "no_proxy",
                                         "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"};
-    char *text = host_text(host, "/etc/environment"), *line = text ? strdup(text) : NULL;
+    char *text = host_read_text(host, "/etc/environment"), *line = text ? strdup(text) : NULL;
     json_t *known = json_object(), *proxies = json_object();
-    for (const char *rest = text; line && words_line(&rest, line);) {
+    for (const char *rest = text; line && words_read_line(&rest, line);) {
         json_t *words = words_split(line);
         words_assign_all(known, words);
         json_decref(words);
@@ -191,10 +199,10 @@ static void build_proxy_files(const struct service_plan *plan, struct service_fi
                               struct service_file *variables)
 {
     json_t *proxies = find_proxies(plan->host), *secrets = json_object(), *value;
-    char *there = host_text(plan->host, dropin->path);
+    char *there = host_read_text(plan->host, dropin->path);
     bool keeps = there && plan->continues && !plan->names_user &&
                  (json_object_size(proxies) > 0 || !strstr(there, SERVICE_MARK));
-    char *hidden = keeps ? host_text(plan->host, variables->path) : NULL;
+    char *hidden = keeps ? host_read_text(plan->host, variables->path) : NULL;
     json_t *lines = dropin_list_first_part(keeps ? there : NULL);
     const char *name;
     if (keeps && plan->tightens)
@@ -216,7 +224,7 @@ static void build_proxy_files(const struct service_plan *plan, struct service_fi
     free(there);
 }
 
-void service_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES])
+void service_build_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES])
 {
     static const char *const dropins[SERVICE_FILES] = {[SERVICE_VARIABLES] = "setup.env",
                                                        [SERVICE_UNIT] = "setup.conf",
@@ -230,9 +238,9 @@ void service_files(const struct service_plan *plan, struct service_file files[SE
             snprintf(files[i].path, sizeof files->path, SERVICE_DROPINS "/%s", plan->service,
                      dropins[i]);
     }
-    snprintf(files[SERVICE_LEAVE].path, sizeof files->path,
+    snprintf(files[SERVICE_POLKIT_RULES].path, sizeof files->path,
              "/etc/polkit-1/rules.d/50-stagger%s%s.rules", at ? "-" : "", at ? at + 1 : "");
-    service_name_old_rules(plan->service, &files[SERVICE_OLD_LEAVE]);
+    service_set_pkla_path(plan->service, &files[SERVICE_POLKIT_PKLA]);
     dropin_write_texts(plan, &files[SERVICE_UNIT], &files[SERVICE_VARIABLES]);
     build_polkit_file(plan, files);
     build_proxy_files(plan, &files[SERVICE_PROXY], &files[SERVICE_PROXY_VARIABLES]);

@@ -1,9 +1,9 @@
-/* The agent as a service of this host, and what it needs of it besides its configuration:
+/* Builds the files that the agent's service needs in addition to its configuration:
  *
  *     the node is           the agent runs as    and gets
- *     a unit                stagger              leave to stop and start that unit      50-stagger.rules, where the installed
+ *     a unit                stagger              right to stop and start that unit      50-stagger.rules, where the installed
  *                                                                                       rules cannot read it from agent.conf
- *       with polkit of before 0.106                      leave to stop and start all    50-stagger.pkla
+ *       with polkit of before 0.106                      right to stop and start all    50-stagger.pkla
  *     a container           stagger              the group of the Engine's socket       stagger.service.d/setup.conf
  *     the agent's process   the node's user      limits and variables of the old unit   stagger.service.d/setup.conf
  *     any of them           --user NAME          User=                                  stagger.service.d/setup.conf
@@ -35,12 +35,12 @@
  *     stagger         /etc/stagger/agent.conf    /var/lib/stagger         stagger.service.d         50-stagger.rules
  *     stagger@gaia    /etc/stagger/gaia.conf     /var/lib/stagger-gaia    stagger@gaia.service.d    50-stagger-gaia.rules
  *
- * These are the files beside the configuration, for this service, node and user. */
+ * These are the files other than the configuration, for this service, node and user. */
 enum {
     SERVICE_VARIABLES, /* before the drop-in that needs it */
     SERVICE_UNIT,
-    SERVICE_LEAVE,
-    SERVICE_OLD_LEAVE,
+    SERVICE_POLKIT_RULES,
+    SERVICE_POLKIT_PKLA,
     SERVICE_PROXY_VARIABLES,
     SERVICE_PROXY,
     SERVICE_FILES
@@ -65,12 +65,13 @@ struct service_plan {
 };
 
 /* Computes the path, mode and text of each of the service's files. Writes nothing. */
-void service_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES]);
+void service_build_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES]);
 
 /* Writes the path of the file that gives this service's user the permission of a polkit before 0.106. */
-void service_name_old_rules(const char *service, struct service_file *file);
+void service_set_pkla_path(const char *service, struct service_file *file);
 
-/* Calls environment_add(), and adds a note if the variable is left out. */
+/* Adds a variable to the drop-in's `lines` or to `secrets`, and a note for the operator if its
+ * value cannot be written. */
 void service_add_variable(const struct service_plan *plan, const char *name, const char *value,
                           json_t *lines, json_t *secrets);
 
@@ -78,7 +79,8 @@ void service_add_variable(const struct service_plan *plan, const char *name, con
 void service_find_engine_group(const struct host *host, const struct settings *settings,
                                char group[65]);
 
-/* Whether the Engine's socket, as podman's, is open to root alone. */
+/* Returns whether the agent must run as root because only root can use the Engine's socket, as with
+ * podman. */
 bool service_needs_root(const struct host *host, const struct settings *settings);
 
 #endif

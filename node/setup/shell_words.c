@@ -14,7 +14,7 @@
 
 #define BLANKS " \t"
 
-bool words_line(const char **text, char *line)
+bool words_read_line(const char **text, char *line)
 {
     size_t used = 0;
     bool more = true;
@@ -39,7 +39,8 @@ bool words_line(const char **text, char *line)
     return used > 0;
 }
 
-/* The character behind a backslash, as systemd reads it; returns how many bytes it took, 0: it is no escape. */
+/* Decodes the escape sequence after a backslash into `out`, as systemd does. Returns its length, or
+ * 0 if it is not valid. */
 static size_t decode_escape(const char *text, char *out)
 {
     static const char names[] = "abfnrtvs\\\"'", values[] = "\a\b\f\n\r\t\v \\\"'";
@@ -242,7 +243,7 @@ static int compare_strings(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-json_t *words_sorted(const json_t *object)
+json_t *words_list_sorted_keys(const json_t *object)
 {
     size_t count = json_object_size(object), i = 0;
     const char **names = calloc(count + 1, sizeof *names), *name;

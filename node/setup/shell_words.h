@@ -1,4 +1,4 @@
-/* Command lines and variables as systemd and shells write them, for what is read of units and scripts.
+/* Parses and formats command lines and variables as systemd and shells write them.
  *
  * Words are a JSON list of texts, an environment is an object: both own what they hold.
  */
@@ -10,12 +10,15 @@
 /* Copies the next line of a text, with its backslash continuations, and advances `text`. Skips
  * comments (#, ;) and blank lines. `line` must be as large as the text. Returns false at the
  * end. */
-bool words_line(const char **text, char *line);
+bool words_read_line(const char **text, char *line);
 
 /* Splits a text at blanks into a new list. Quotes group words, and backslash escapes are C's. */
 json_t *words_split(const char *text);
 
+/* Appends a copy of a string to a JSON list. */
 void words_add(json_t *words, const char *word);
+
+/* Appends the first `length` bytes of a string to a JSON list. */
 void words_add_part(json_t *words, const char *word, size_t length);
 
 /* Adds a formatted line, unless the list has it already. */
@@ -54,7 +57,7 @@ char *words_unescape_from_unit(const char *line);
 bool words_join(const json_t *words, char *out, size_t room);
 
 /* Returns the object's keys as a new sorted list. */
-json_t *words_sorted(const json_t *object);
+json_t *words_list_sorted_keys(const json_t *object);
 
 /* Stores "NAME=value" in the environment. Returns false if the word is no assignment. */
 bool words_assign(json_t *environment, const char *word);

@@ -25,7 +25,7 @@ struct review {
 static bool stat_host_file(const struct host *host, const char *path, struct stat *about)
 {
     char whole[HOST_PATH_MAX];
-    host_path(host, path, whole);
+    host_resolve_path(host, path, whole);
     return stat(whole, about) == 0;
 }
 
@@ -48,7 +48,7 @@ static void review_config(const struct review *review)
                        "a user other than root can change %s: see that it has no command or path "
                        "that you did not write, then `%s` makes it root's",
                        plan->config, review->setup);
-    else if (review->has_service && conf_is_secret(plan->settings) && (file.st_mode & S_IROTH) &&
+    else if (review->has_service && conf_has_secrets(plan->settings) && (file.st_mode & S_IROTH) &&
              (above.st_mode & S_IXOTH))
         words_add_once(
             plan->notes,
@@ -65,7 +65,7 @@ static void review_dropin(const struct review *review, const char *name)
     const struct service_plan *plan = &review->plan;
     char path[HOST_PATH_MAX];
     snprintf(path, sizeof path, SERVICE_DROPINS "/%s", plan->service, name);
-    char *text = host_text(plan->host, path);
+    char *text = host_read_text(plan->host, path);
     json_t *lines = json_array();
     if (text && strstr(text, SERVICE_MARK))
         unit_add_service_lines(text, lines);
@@ -126,11 +126,12 @@ static void review_confinement(struct review *review)
     free(text);
 }
 
+/* Adds a note if a .pkla file of an old polkit lets the agent's user manage all units. */
 static void review_old_rules(const struct service_plan *plan)
 {
     struct service_file rules;
-    service_name_old_rules(plan->service, &rules);
-    char *text = host_text(plan->host, rules.path);
+    service_set_pkla_path(plan->service, &rules);
+    char *text = host_read_text(plan->host, rules.path);
     if (text && strstr(text, "manage-units"))
         words_add_once(plan->notes,
                        "%s: polkit on this host cannot tell units apart, so the agent's user can "
@@ -153,7 +154,7 @@ void tighten_list_advice(const struct host *host, const char *config,
                                      .settings = settings,
                                      .notes = notes},
                             .has_service = settings_service(config, service) &&
-                                           host_has(host, "/etc/systemd/system")};
+                                           host_has_path(host, "/etc/systemd/system")};
     bool is_default = review.has_service && !strchr(service, '@');
     snprintf(review.setup, sizeof review.setup, "sudo stagger setup --tighten%s%s%s%s",
              is_default ? "" : " --config ", is_default ? "" : shell_quote_word(config, file),

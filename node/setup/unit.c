@@ -34,14 +34,15 @@ bool unit_is_name(const char *name)
     return is_service(name) && words_is_name(name, ":-_.@\\");
 }
 
-bool unit_is(const char *text, const char *unit)
+bool unit_matches_name(const char *text, const char *unit)
 {
     size_t length = strlen(text);
     return strncmp(text, unit, length) == 0 &&
            (!unit[length] || strcmp(unit + length, ".service") == 0);
 }
 
-/* "node@0.service" is made from "node@.service". */
+/* Writes the template of an instance, such as "node@.service" for "node@0.service". Any other name
+ * is copied. */
 static void get_template_name(const char *name, char out[HOST_WORD_MAX])
 {
     const char *at = strchr(name, '@');
@@ -61,23 +62,25 @@ static bool find_unit_file(const struct host *host, const char *name, char path[
         snprintf(seen, sizeof seen, "%.2000s%.2000s", host->root, path);
         if (disk_link(AT_FDCWD, seen, target, sizeof target) && strcmp(target, "/dev/null") == 0)
             return false;
-        if (host_has(host, path))
+        if (host_has_path(host, path))
             return true;
     }
     return false;
 }
 
-/* A link to a unit of another name is another name of that unit. */
+/* Returns whether the file is a link to a service with a different name, and so only an alias of
+ * it. */
 static bool is_alias(const char *path, const char *name)
 {
     char target[HOST_PATH_MAX];
     if (!disk_link(AT_FDCWD, path, target, sizeof target))
         return false;
-    const char *other = launch_name(target);
+    const char *other = launch_base_name(target);
     return is_service(other) && strcmp(other, name) != 0 && !strchr(other, '@');
 }
 
-/* Services in a folder, and in those of what wants them, where instances of templates are found. */
+/* Adds the services in a folder to the object `names`, with those in its .wants and .requires
+ * folders, where instances of templates are found. */
 static void collect_service_names(const char *path, bool inside, json_t *names)
 {
     DIR *LISTED list = opendir(path);
@@ -92,23 +95,24 @@ static void collect_service_names(const char *path, bool inside, json_t *names)
     }
 }
 
-json_t *unit_names(const struct host *host)
+json_t *unit_list_services(const struct host *host)
 {
     json_t *names = json_object();
     char path[HOST_PATH_MAX];
     assert(names);
     for (size_t i = 0; i < FOLDER_COUNT; i++) {
-        host_path(host, folders[i], path);
+        host_resolve_path(host, folders[i], path);
         collect_service_names(path, false, names);
     }
-    json_t *sorted = words_sorted(names);
+    json_t *sorted = words_list_sorted_keys(names);
     json_decref(names);
     return sorted;
 }
 
 /* --- specifiers --- */
 
-/* What %c stands for in the unit `name`; NULL: it is left as it is. */
+/* Returns what the systemd specifier %c stands for in the unit `name`, or NULL if it is left as it
+ * is. The result can be in `out`. */
 static const char *expand_specifier(const char *name, const char *home, char c,
                                     char out[HOST_WORD_MAX])
 {
@@ -140,7 +144,7 @@ static const char *expand_specifier(const char *name, const char *home, char c,
     }
 }
 
-/* A copy with the specifiers replaced (free). */
+/* Returns a copy of the text with systemd's % specifiers replaced, to be freed. */
 static char *expand_specifiers(const char *name, const char *home, const char *text)
 {
     char *whole = NULL, memory[HOST_WORD_MAX];
@@ -162,7 +166,8 @@ static char *expand_specifiers(const char *name, const char *home, const char *t
 
 /* --- its lines --- */
 
-/* "Key = value" becomes "Key=value" in its place. Returns the value; NULL: it is none. */
+/* Rewrites "Key = value" as "Key=value" in place. Returns the value, or NULL if the line is not an
+ * assignment. */
 static char *trim_assignment(char *line)
 {
     char *equals = strchr(line, '=');
@@ -176,7 +181,7 @@ static char *trim_assignment(char *line)
     return end;
 }
 
-/* The value of a line "Key=value"; NULL: it has another key. */
+/* Returns the value of a line "Key=value", or NULL if it has a different key. */
 static const char *get_value_for_key(const char *line, const char *key)
 {
     size_t length = strlen(key);
@@ -201,7 +206,7 @@ static void add_section_lines(const char *text, const char *section, bool keeps_
     char *line = malloc(strlen(text) + 1);
     bool inside = false;
     assert(line);
-    while (words_line(&text, line)) {
+    while (words_read_line(&text, line)) {
         char *first = line + strspn(line, BLANKS);
         if (*first == '[') {
             inside = strncmp(first, section, strlen(section)) == 0;
@@ -219,10 +224,11 @@ void unit_add_service_lines(const char *text, json_t *lines)
     add_section_lines(text, "[Service]", true, lines);
 }
 
+/* Applies the assignments in one section of a unit file to `lines`. */
 static void add_file_section(const struct host *host, const char *path, const char *section,
                              json_t *lines)
 {
-    char *text = host_text(host, path);
+    char *text = host_read_text(host, path);
     if (text)
         add_section_lines(text, section, false, lines);
     free(text);
@@ -230,13 +236,14 @@ static void add_file_section(const struct host *host, const char *path, const ch
 
 /* --- drop-ins --- */
 
-/* The names in NAME.d of all folders, each with the first path that has it. */
+/* Adds each .conf file in NAME.d of all unit folders to the object `found`, with the first path
+ * that has that file name. */
 static void collect_dropin_paths(const struct host *host, const char *name, json_t *found)
 {
     char folder[HOST_PATH_MAX], path[HOST_PATH_MAX];
     for (size_t i = 0; i < FOLDER_COUNT; i++) {
         snprintf(folder, sizeof folder, "%s/%s.d", folders[i], name);
-        host_path(host, folder, path);
+        host_resolve_path(host, folder, path);
         DIR *LISTED list = opendir(path);
         for (const char *file; (file = disk_next(list)) != NULL;) {
             const char *dot = strrchr(file, '.');
@@ -248,6 +255,8 @@ static void collect_dropin_paths(const struct host *host, const char *name, json
     }
 }
 
+/* Applies one section of all drop-ins of a unit and of its template to `lines`, in the order of
+ * their names. */
 static void add_dropin_sections(const struct host *host, const char *name, const char *section,
                                 json_t *lines)
 {
@@ -258,7 +267,7 @@ static void add_dropin_sections(const struct host *host, const char *name, const
     collect_dropin_paths(host, name, found);
     if (strcmp(from, name) != 0)
         collect_dropin_paths(host, from, found);
-    json_t *names = words_sorted(found);
+    json_t *names = words_list_sorted_keys(found);
     for (size_t i = 0; i < json_array_size(names); i++)
         add_file_section(host, in_text(found, in_list(names, i)), section, lines);
     json_decref(names);
@@ -267,6 +276,8 @@ static void add_dropin_sections(const struct host *host, const char *name, const
 
 /* --- variables --- */
 
+/* Adds the variables that the lines with this key assign, such as Environment=, to
+ * `environment`. */
 static void add_assigned_variables(const json_t *lines, const char *key, json_t *environment)
 {
     for (size_t i = 0; i < json_array_size(lines); i++) {
@@ -294,7 +305,7 @@ static void parse_environment_file(const char *text, json_t *environment)
 {
     char *line = malloc(strlen(text) + 1);
     assert(line);
-    while (words_line(&text, line)) {
+    while (words_read_line(&text, line)) {
         char *first = line + strspn(line, BLANKS);
         char *value = trim_assignment(first);
         if (value && strpbrk(value, "\"'\\")) { /* else blanks may stand in it */
@@ -314,14 +325,16 @@ static void read_environment_files(const struct host *host, struct unit *unit)
 {
     for (size_t i = 0; i < json_array_size(unit->lines); i++) {
         const char *pattern = get_value_for_key(in_list(unit->lines, i), "EnvironmentFile"), *path;
-        json_t *texts = pattern ? host_texts(host, pattern + (*pattern == '-')) : NULL, *text;
+        json_t *texts =
+                   pattern ? host_read_matching_files(host, pattern + (*pattern == '-')) : NULL,
+               *text;
         json_object_foreach(texts, path, text)
             parse_environment_file(json_string_value(text), unit->environment);
         json_decref(texts);
     }
 }
 
-json_t *unit_environment(const struct host *host, const struct unit *unit)
+json_t *unit_build_environment(const struct host *host, const struct unit *unit)
 {
     json_t *environment = json_copy(unit->environment);
     const char *name = unit_value(unit, "User");
@@ -331,7 +344,7 @@ json_t *unit_environment(const struct host *host, const struct unit *unit)
     return environment;
 }
 
-bool unit_all_have(const struct host *host, const char *variable)
+bool unit_is_default_variable(const struct host *host, const char *variable)
 {
     json_t *environment = read_default_environment(host);
     bool all = *in_text(environment, variable);
@@ -339,9 +352,10 @@ bool unit_all_have(const struct host *host, const char *variable)
     return all;
 }
 
-/* --- all of it --- */
+/* --- the whole unit --- */
 
-/* The program and its arguments up to a ';' alone. Each is split off before anything is replaced, so that a blank in it stays. */
+/* Returns a new list of the program and arguments in an ExecStart value, up to a lone ';'. Words
+ * are split before specifiers are replaced, so that a blank in one stays. */
 static json_t *split_exec_start(const char *name, const char *home, const char *exec)
 {
     const char *text = exec + strspn(exec, MARKS);
@@ -358,7 +372,8 @@ static json_t *split_exec_start(const char *name, const char *home, const char *
     return replaced;
 }
 
-/* What systemd opens itself, before it becomes the user. */
+/* Returns whether a unit's line specifies a file that systemd opens itself, before it switches to
+ * the user. */
 static bool is_opened_as_root(const char *line)
 {
     return get_value_for_key(line, "EnvironmentFile") || strncmp(line, "Standard", 8) == 0;
@@ -386,7 +401,7 @@ static bool has_unit_paths_in_home(const struct host *host, const struct unit *u
         for (const char *at = whole; !found && (at = strstr(at, "%h/")); at++) {
             snprintf(path, sizeof path, "%.2000s%.*s", home, (int)strcspn(at + 2, BLANKS "\"';:"),
                      at + 2);
-            found = host_has(host, path);
+            found = host_has_path(host, path);
         }
         free(whole);
     }
@@ -451,7 +466,7 @@ bool unit_read(const struct host *host, const char *name, struct unit *unit)
     unit->environment = read_default_environment(host);
     add_assigned_variables(unit->lines, "Environment", unit->environment);
     read_environment_files(host, unit);
-    json_t *environment = unit_environment(host, unit);
+    json_t *environment = unit_build_environment(host, unit);
     unit->words = words_expand(command, environment, true);
     json_decref(environment);
     json_decref(command);

@@ -1,4 +1,4 @@
-/* A service of systemd's as its files describe it: the unit, then its drop-ins in the order of their names.
+/* Reads a systemd service from its files: the unit, then its drop-ins in the order of their names.
  *
  *     /etc/systemd/system/dcld.service         the first of UNIT_FOLDERS that has it
  *     .../dcld.service.d/10-limits.conf        from all of them; of two with one name the first counts
@@ -27,7 +27,9 @@ struct unit {
  * nothing. */
 bool unit_read(const struct host *host, const char *name, struct unit *unit);
 void unit_clear(struct unit *unit);
-const char *unit_value(const struct unit *unit, const char *key); /* the latest of [Service]; "" */
+
+/* Returns the last value of a key in the unit's [Service] section, or "". */
+const char *unit_value(const struct unit *unit, const char *key);
 
 /* Returns whether systemd accepts this as the name of a service. */
 bool unit_is_name(const char *name);
@@ -36,16 +38,16 @@ bool unit_is_name(const char *name);
 void unit_add_service_lines(const char *text, json_t *lines);
 
 /* Returns whether `text` names this unit, with or without ".service". */
-bool unit_is(const char *text, const char *unit);
+bool unit_matches_name(const char *text, const char *unit);
 
 /* Returns a new object with the variables that the unit's command gets, including its user's
  * HOME. */
-json_t *unit_environment(const struct host *host, const struct unit *unit);
+json_t *unit_build_environment(const struct host *host, const struct unit *unit);
 
 /* Returns whether systemd gives this variable to all services, so that it identifies none. */
-bool unit_all_have(const struct host *host, const char *variable);
+bool unit_is_default_variable(const struct host *host, const char *variable);
 
 /* Returns a new sorted list of all services: unit files, and enabled instances of templates. */
-json_t *unit_names(const struct host *host);
+json_t *unit_list_services(const struct host *host);
 
 #endif

@@ -107,7 +107,7 @@ struct guarded_trial {
     struct verdict_evidence evidence;
     enum verdict verdict;
     uint64_t unseen;
-    struct works works;
+    struct node_progress works;
     uint64_t falls;
     struct instant
         signs_since; /* in blocks of a time when no agent ran; 0: it did not sign the latest */

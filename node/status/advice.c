@@ -90,10 +90,11 @@ struct advice advise_start(const struct agent *agent)
                        agent->guard.trial.record.stage == TRIAL_RETURNING ||
                        agent->node.step != STEP_NONE;
     if (!needs_check || runtime_driver(agent->settings)->is_parent)
-        return remedy_start(agent->settings);
+        return remedy_advise_start(agent->settings);
     const struct advice reboot =
         advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), " starts it safely");
-    return *reboot.text && agent->node.step == STEP_NONE ? reboot : remedy_log(agent->settings);
+    return *reboot.text && agent->node.step == STEP_NONE ? reboot
+                                                         : remedy_advise_log(agent->settings);
 }
 
 struct candidates {
@@ -116,8 +117,8 @@ struct advice advise_release(const struct agent *agent)
 {
     struct candidates all = {.agent = agent};
     if (runtime_driver(agent->settings)->keeps_tree)
-        halted_list_unused(agent->settings, agent->guard.progress.height, on_unused_version_found,
-                           &all);
+        halt_settings_list_unused_versions(agent->settings, agent->guard.progress.height,
+                                           on_unused_version_found, &all);
     if (all.count != 1)
         return (struct advice){.text = ""};
     return advise_if_safe(agent, SHELL_LINE("stagger", "reboot", "--to", all.name),

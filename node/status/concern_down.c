@@ -130,7 +130,8 @@ bool agent_is_worked_on(const struct agent *agent)
 
 static struct advice advise_on_hanging_node(const struct agent *agent)
 {
-    const struct advice mend = advise_undo_or_restart(agent), log = remedy_log(agent->settings);
+    const struct advice mend = advise_undo_or_restart(agent),
+                        log = remedy_advise_log(agent->settings);
     struct advice advice = {.remedy = shell_has_command(&mend.remedy) ? mend.remedy : log.remedy};
     text_fit(advice.text, sizeof advice.text,
              "its node is running, but neither answers nor signs: if it hangs, %s; it may still be "

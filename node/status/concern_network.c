@@ -72,8 +72,8 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
 {
     const struct view *view = agent_view(agent);
     uint64_t head = view_head(view).n, theirs = find_height_ahead(agent, head);
-    const struct advice log = remedy_log(agent->settings), mend = advise_undo_or_restart(agent),
-                        restart = advise_restart(agent);
+    const struct advice log = remedy_advise_log(agent->settings),
+                        mend = advise_undo_or_restart(agent), restart = advise_restart(agent);
     char down[DOWN_MAX];
     if (theirs > 0)
         concern_advise(agent,

@@ -69,7 +69,7 @@ static void report_missed_upgrade(const struct agent *agent, const char *name, b
 static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
                             struct concerns *all)
 {
-    const struct advice log = remedy_log(agent->settings);
+    const struct advice log = remedy_advise_log(agent->settings);
     const struct advice mend = silent ? advise_undo_or_restart(agent) : (struct advice){.text = ""};
     struct concern *concern = concern_add(
         all, MESSAGE_NODE, silent ? MESSAGE_CRITICAL : MESSAGE_WARNING, "down", 0,
@@ -97,7 +97,8 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
     bool lags = fresh && !own->catching_up && rests && own->latest.n + most < head;
     const char *missed = agent->node.missed;
     char halted[FAULT_MAX];
-    if (agent->node.halted && halted_now(agent->settings, own->latest.n, halted, sizeof halted)) {
+    if (agent->node.halted &&
+        halt_settings_have_stopped_node(agent->settings, own->latest.n, halted, sizeof halted)) {
         const struct advice release = advise_release(agent);
         concern_advise(agent,
                        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0, "%s%s%s", halted,
@@ -190,7 +191,7 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
         [FAILURE_DISK_FULL] = "its node's disk is full"};
     const struct failure_line *cause = &agent->guard.cause.line;
     const struct advice advice = advise_against_cause(agent, cause->kind),
-                        log = remedy_log(agent->settings);
+                        log = remedy_advise_log(agent->settings);
     struct concern *concern =
         concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
                     "%s: \"%s\"; %s", meanings[cause->kind], cause->text, advice.text);

@@ -158,9 +158,10 @@ static void check_own_readiness(const struct agent *agent, const json_t *plan, s
     if (json_is_object(plan) && is_node_unready(plan))
         report_node_unready(agent, plan, estimate_time_left_ms(agent, plan), all);
     else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
-             services_boot(agent->node.services, boot, &now) && now) /* a turn refuses the pause */
+             services_describe_pending_reboot(agent->node.services, boot, &now) &&
+             now) /* a turn refuses the pause */
         concern_advise(agent, concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot),
-                       remedy_boot(agent->settings));
+                       remedy_make_reboot_command(agent->settings));
 }
 
 /* Warns in the last hours before an upgrade if too little voting power is ready. */
@@ -193,7 +194,7 @@ static void check_network_readiness(const struct agent *agent, const json_t *pla
 static void report_node_stuck(const struct agent *agent, const json_t *plan, struct concerns *all)
 {
     const char *needs = get_needs_text(plan);
-    const struct advice log = remedy_log(agent->settings);
+    const struct advice log = remedy_advise_log(agent->settings);
     const struct shell_line remedy = find_plan_remedy(agent, plan);
     bool has_remedy = shell_has_command(&remedy);
     char about[MESSAGE_ABOUT_MAX];

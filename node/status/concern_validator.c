@@ -68,7 +68,7 @@ static struct advice advise_on_missed_blocks(const struct agent *agent)
 static struct advice explain_missing_signatures(const struct agent *agent, bool at_all)
 {
     const struct feed_own *own = agent_own(agent);
-    const struct advice log = remedy_log(agent->settings);
+    const struct advice log = remedy_advise_log(agent->settings);
     uint64_t head = guard_chain_height(agent);
     bool is_behind = own->ours && own->latest.n + CONCERN_BEHIND_BLOCKS < head;
     const struct advice mend =
@@ -192,7 +192,7 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all,
 {
     const struct coord_memory *m = &agent->core.memory;
     const struct agent_stand stand = agent_stand(agent);
-    const struct advice undo = advise_undo(agent), log = remedy_log(agent->settings);
+    const struct advice undo = advise_undo(agent), log = remedy_advise_log(agent->settings);
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX], left[INPUT_DURATION_MAX];
     char jail[100] = "";
     int64_t since_ms = agent_clock(agent).ms - away_ms, jail_ms = agent_jail_in_ms(agent);
@@ -284,7 +284,7 @@ static void check_maintenance_without_pause(const struct agent *agent, struct co
 
 static void report_slow_migration(const struct agent *agent, struct concerns *all)
 {
-    const struct advice log = remedy_log(agent->settings);
+    const struct advice log = remedy_advise_log(agent->settings);
     concern_advise(
         agent,
         concern_add(
@@ -514,7 +514,7 @@ static void check_jail_distance(const struct agent *agent, struct concerns *all)
     const struct advice next =
         agent_is_in_maintenance(agent)
             ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
-            : remedy_log(agent->settings);
+            : remedy_advise_log(agent->settings);
     concern_advise(agent,
                    concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "!", 0,
                                "it is close to jail: the chain jails it in %s unless it signs; %s",
@@ -646,7 +646,7 @@ static void check_minor_concerns(const struct agent *agent, struct concerns *all
                        SHELL_LINE("stagger", "notify", "--test"));
     if (*agent->voice.host_trouble)
         concern_advise(agent, add_minor_concern(all, "host", agent->voice.host_trouble),
-                       remedy_boot(agent->settings));
+                       remedy_make_reboot_command(agent->settings));
     if (!agent->turn.started)
         return;
     check_host_clock(agent, all);

@@ -163,7 +163,8 @@ static void check_halt_settings(struct agent *agent, bool ours)
     facts->rests_ms = zclock_mono() - alone->shown_ms;
     bool lives = ours && own->answers && facts->rests_ms >= RESTS_MS;
     bool ends = facts->node == HEIGHT_NODE_ENDS;
-    facts->halted = (lives || ends) && halted_now(agent->settings, alone->shown, text, sizeof text);
+    facts->halted = (lives || ends) && halt_settings_have_stopped_node(
+                                           agent->settings, alone->shown, text, sizeof text);
     if (agent->node.halted && lives && !ends && !facts->halted)
         facts->anew = &restart_only;
     agent->node.halted = facts->halted || facts->anew;
@@ -193,7 +194,7 @@ static void recover_upgrade_info_from_log(struct agent *agent)
     if (!*plan.name || cosmovisor_is_current(tree, plan.name) ||
         (agent->upgrade->timed && fetch_is_from_plan(tree, plan.name)))
         return;
-    if (asked_write(tree, &plan, "", &fault))
+    if (upgrade_info_write_plan(tree, &plan, "", &fault))
         agent_say(agent, LEVEL_INFO,
                   "the node's data are of after upgrade %.60s, and need its program", plan.name);
     else
@@ -210,11 +211,11 @@ static void gather_facts(struct agent *agent, bool ours)
     if (has_recent_answer(agent) || alone->heard_ms == 0)
         alone->heard_ms = zclock_mono();
     if (ours && own->ours)
-        asked_next(tree, own->latest.n);
+        upgrade_info_advance_batch(tree, own->latest.n);
     *facts = (struct height_facts){.now = {zclock_mono()},
-                                   .asked = asked_read(tree),
+                                   .asked = upgrade_info_read_pending(tree),
                                    .planned = get_scheduled_plan(agent),
-                                   .elsewhere = asked_elsewhere(tree),
+                                   .elsewhere = upgrade_info_is_elsewhere(tree),
                                    .node = classify_node(agent, ours),
                                    .head = estimate_chain_height(agent),
                                    .alone = is_only_validator(agent),
@@ -226,7 +227,7 @@ static void gather_facts(struct agent *agent, bool ours)
     if (current && !alone->early)
         facts->planned.height = 0;
     facts->skipped =
-        facts->asked.height > 0 && halted_is_skipped(agent->settings, facts->asked.height);
+        facts->asked.height > 0 && halt_settings_skip_height(agent->settings, facts->asked.height);
     facts->off = is_upgrade_info_withdrawn(agent);
     facts->there = facts->asked.height > 0 && ready_is_binary_installed(tree, facts->asked.name);
     remember_early_upgrade_info(alone);
@@ -270,10 +271,10 @@ static void check_upgrade_readiness(struct agent *agent)
     bool scheduled = next && strcmp(plan->name, next->name) == 0;
     snprintf(info, sizeof info, "%s", scheduled ? next->info : "");
     if (!scheduled || alone->facts.asked.height == plan->height)
-        asked_info(tree, info, sizeof info);
+        upgrade_info_read_info_field(tree, info, sizeof info);
     next_prepare_binary(agent, plan->height > 0 ? plan->name : "", info);
     if (plan->height > 0)
-        room_look(&agent->upgrade->room, agent->loop, agent->settings);
+        space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
     if (plan->height > 0 && preupgrade_check(tree, &now))
         (void)fault_set(&now, "%s", agent->upgrade->room.text);
     if (*now.text && strcmp(now.text, alone->hindrance.text) != 0)
@@ -304,7 +305,8 @@ static void write_upgrade_info(struct agent *agent)
     const struct query_plan *next = plan_next(agent, WAY_ALONE);
     const struct height_plan *plan = &alone->machine.plan;
     struct fault fault;
-    if (!asked_write(&agent->upgrade->program.tree, plan, next ? next->info : "", &fault)) {
+    if (!upgrade_info_write_plan(&agent->upgrade->program.tree, plan, next ? next->info : "",
+                                 &fault)) {
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
         return;
     }
@@ -326,7 +328,7 @@ static void record_passed_upgrade(struct agent *agent)
 {
     const struct height_plan *asked = &agent->upgrade->alone.facts.asked;
     struct fault fault;
-    if (asked_pass(&agent->upgrade->program.tree, &fault))
+    if (upgrade_info_mark_handled(&agent->upgrade->program.tree, &fault))
         agent_say(agent, LEVEL_INFO, "the node is beyond height %" PRIu64 " without upgrade %.60s",
                   asked->height, asked->name);
     else
@@ -396,7 +398,7 @@ static void prepare_near_height(struct agent *agent, bool ours)
     const struct height_plan *next = facts->by_hand ? &facts->asked : &facts->planned;
     uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
     if (ours && facts->there && head < next->height && head + NEAR_BLOCKS >= next->height &&
-        !halted_is_skipped(agent->settings, next->height))
+        !halt_settings_skip_height(agent->settings, next->height))
         runtime_ahead(agent->runtime, next->name);
 }
 
@@ -414,7 +416,7 @@ void alone_look(void *owner)
         upgrade_tell_halt(agent);
         return;
     }
-    asked_watch(&agent->upgrade->program.tree, alone->asked);
+    upgrade_info_renew_watch(&agent->upgrade->program.tree, alone->asked);
     gather_facts(agent, ours);
     if (ours || height_works(&alone->machine)) {
         enum height_effect effect = height_look(&alone->machine, &alone->facts);
@@ -574,7 +576,7 @@ bool alone_open(struct agent *agent, struct fault *fault)
     struct upgrade_alone *alone = &agent->upgrade->alone;
     alone->manages = runtime_driver(agent->settings)->keeps_tree;
     if (alone->manages) {
-        alone->asked = watch_create(agent->loop, ASKED_NAME, on_upgrade_info_changed, agent);
+        alone->asked = watch_create(agent->loop, UPGRADE_INFO_FILE, on_upgrade_info_changed, agent);
         fresh_resume_trial(agent);
     }
     return wake_open(&alone->soon, agent->loop, alone_look, agent, fault);

@@ -61,7 +61,7 @@ static bool read_plan_note(const char *folder, const char *name, const char *pla
     char path[COSMOVISOR_PATH_MAX], line[SMALL];
     size_t size = strlen(plan);
     snprintf(path, sizeof path, "%s/%s", folder, name);
-    disk_line(path, line, sizeof line);
+    disk_read_first_line(path, line, sizeof line);
     bool ours = strncmp(line, plan, size) == 0 && line[size] == ' ';
     snprintf(note, SMALL, "%s", ours ? line + size + 1 : "");
     return ours;
@@ -111,7 +111,7 @@ static void mark_legacy_store(const char *data)
     struct mark mark;
     snprintf(store, sizeof store, "%s" STORE_END, data);
     snprintf(path, sizeof path, "%s/" PLAN, store);
-    disk_line(path, line, sizeof line);
+    disk_read_first_line(path, line, sizeof line);
     size_t digits = strspn(line, "0123456789abcdef");
     if (digits == 0 || line[digits] != ' ' || marked_read(AT_FDCWD, store, &mark))
         return;
@@ -147,7 +147,8 @@ static bool open_attempt_work(struct attempt_work *work)
     const struct attempt *attempt = work->attempt;
     char before[SMALL];
     struct stat about;
-    if (!place_signed_check(attempt->home, work->fault) || !locate_store(attempt->home, work))
+    if (!place_check_signing_state_path(attempt->home, work->fault) ||
+        !locate_store(attempt->home, work))
         return false;
     bool aside =
         read_attempt_number(attempt->plan, work->data) >= 0 || access(work->data, F_OK) != 0;
@@ -251,9 +252,9 @@ bool attempt_signed(const char *home, const char *plan, int *attempt, struct lad
                     struct fault *fault)
 {
     char data[2100], value[NODE_CONFIG_VALUE_MAX];
-    if (said_value(home, "priv_validator_laddr", value))
+    if (node_options_find_value(home, "priv_validator_laddr", value))
         return fault_set(fault, "a remote signer has the signing state");
-    if (!place_signed_check(home, fault) || !place_data(home, data, sizeof data, fault))
+    if (!place_check_signing_state_path(home, fault) || !place_data(home, data, sizeof data, fault))
         return false;
     *attempt = read_attempt_number(plan, data);
     return read_signing_state(data, own) ||
@@ -305,9 +306,9 @@ static bool check_disk_space(const char *home, const char *data, struct fault *f
 bool attempt_fits(const char *home, struct fault *fault)
 {
     char data[2100];
-    return place_signed_check(home, fault) && place_data(home, data, sizeof data, fault) &&
-           check_folder_rights(home, data, fault) && places_together(home, data, fault) &&
-           check_disk_space(home, data, fault);
+    return place_check_signing_state_path(home, fault) &&
+           place_data(home, data, sizeof data, fault) && check_folder_rights(home, data, fault) &&
+           places_check_data_replaceable(home, data, fault) && check_disk_space(home, data, fault);
 }
 
 /* --- building an attempt --- */

@@ -328,7 +328,7 @@ static void check_node_home(struct halt *halt)
     if (!halt_is_planned(halt) || zclock_mono() < halt->home_at_ms)
         return;
     halt->home_at_ms = zclock_mono() + HOME_MS;
-    halt->remote = said_value(halt->home, "priv_validator_laddr", signer);
+    halt->remote = node_options_find_value(halt->home, "priv_validator_laddr", signer);
     bool fits =
         *halt->home ? attempt_fits(halt->home, &fault) : fault_set(&fault, "%s", HALT_HOMELESS);
     if (fits && agent->runtime)

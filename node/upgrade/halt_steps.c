@@ -164,7 +164,7 @@ static bool build_step_arguments(const struct halt *halt, struct argv *words, st
     char plan[HEX_TEXT(HASH_SIZE)], before[RUNTIME_TARGET_MAX];
     hex_encode(m->plan.id, HASH_SIZE, plan);
     get_previous_version(halt, before);
-    argv_begin(words, "upgrade", "step");
+    argv_add_own_command(words, "upgrade", "step");
     argv_add(words, halt->work.want == WANT_MADE ? "make" : "install");
     argv_add(words, "--process-home=%s", halt->home);
     argv_add(words, "--plan=%s", plan);

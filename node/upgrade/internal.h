@@ -125,7 +125,7 @@ void verdict_record_attempt(struct halt *halt, const struct ladder_memory *befor
 /* What one run of an upgrade's program has shown. */
 struct fresh_life {
     struct trial trial;
-    struct works works;
+    struct node_progress works;
     uint64_t shown;  /* its latest block */
     int64_t well_ms; /* since when it answers; 0: it does not */
 };
@@ -255,7 +255,7 @@ json_t *told_refuse_turn(const struct agent *agent);
 struct upgrade {
     bool timed; /* the chain's plans name a time */
     struct upgrade_program program;
-    struct room room; /* for the backup before it is installed */
+    struct space_check room; /* for the backup before it is installed */
     struct upgrade_open open;
     struct upgrade_node node;
     struct upgrade_alone alone;

@@ -54,7 +54,8 @@ void next_read_plan(struct agent *agent, const struct query_plan *plan)
     struct upgrade_program *program = &agent->upgrade->program;
     struct fault fault = {""};
     bool named = resource_find_binary(plan, agent->settings, &program->source, &fault);
-    beside_upgrade(agent->settings, plan->name, program->image, sizeof program->image);
+    binary_command_name_upgrade_image(agent->settings, plan->name, program->image,
+                                      sizeof program->image);
     text_fit(program->trouble, sizeof program->trouble, "%s", named ? "" : fault.text);
     resource_list_ids(plan, agent->settings, RESOURCE_SERVICE, program->services);
     program->undecided =

@@ -51,7 +51,7 @@ static void start_rehearsal(struct halt *halt)
     const struct cosmovisor *tree = &halt->program->tree;
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
     struct argv words = {.count = 0};
-    argv_begin(&words, "upgrade", "rehearse");
+    argv_add_own_command(&words, "upgrade", "rehearse");
     argv_add(&words, "--process-home=%s", tree->home);
     argv_add(&words, "--process-name=%s", tree->name);
     argv_add(&words, "--name=%s", halt->kept.name);
@@ -109,7 +109,7 @@ void rehearse_compute_checksum(struct halt *halt)
         on_checksum_computed(halt, false, HALT_HOMELESS);
         return;
     }
-    argv_begin(&words, "genesis", "rollback");
+    argv_add_own_command(&words, "genesis", "rollback");
     argv_add(&words, "--upgrade-time=%" PRId64, time_s);
     argv_add(&words, "--announce=%s/config/genesis.json", halt->home);
     start_child_command(halt, &announced->errand, words.list, CHECKSUM_MS, announced->text,

@@ -46,7 +46,7 @@ void reopen_pass(struct halt *halt)
 {
     const char *home = halt->home;
     struct fault fault;
-    if (halt->agent->send.opens.n > 0 && mempool_closed(home).n == 0 &&
+    if (halt->agent->send.opens.n > 0 && mempool_read_closed_until(home).n == 0 &&
         !mempool_close(home, halt->agent->send.opens, &fault))
         agent_say(halt->agent, LEVEL_UNUSUAL,
                   "%s: the node accepts no transactions until you restart it", fault.text);
@@ -113,7 +113,7 @@ void reopen_restore_state(struct halt *halt)
 {
     const char *home = place_home(halt->agent->settings);
     if (settings_chain(halt->agent->settings)->plans_have_time && home)
-        halt->agent->send.opens = mempool_closed(home);
+        halt->agent->send.opens = mempool_read_closed_until(home);
 }
 
 /* Returns whether a restart would open the mempool. A line that the operator has edited stays,
@@ -124,7 +124,8 @@ static bool can_open_mempool(struct halt *halt)
     struct halt_reopen *reopen = &halt->reopen;
     const char *home = place_home(agent->settings);
     struct fault fault;
-    bool can = mempool_closed(home).n == 0 || mempool_close(home, agent->send.opens, &fault);
+    bool can =
+        mempool_read_closed_until(home).n == 0 || mempool_close(home, agent->send.opens, &fault);
     if (!can && !reopen->told)
         agent_say(agent, LEVEL_UNUSUAL, "%s: until then the node accepts no transactions",
                   fault.text);
@@ -168,7 +169,7 @@ void reopen_ended(struct halt *halt, bool ok)
     const char *home = place_home(agent->settings);
     struct fault fault;
     if (reopen->change.step == STEP_START)
-        agent->send.opens = mempool_closed(home);
+        agent->send.opens = mempool_read_closed_until(home);
     if (change_ended(&reopen->change, ok, CHANGE_NO_WAY_BACK) != CHANGE_STEPS) {
         finish_restart(halt);
         return;

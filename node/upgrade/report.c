@@ -51,7 +51,7 @@ static json_t *build_rolling_json(const struct agent *agent)
                                  : ", one by one",
              state, needs);
     enum ready_state binary = READY_NOTHING;
-    if (services_fetches(agent->node.services))
+    if (services_are_pulling_images(agent->node.services))
         binary = READY_FETCHING;
     else if (rolling_needs_binary(agent))
         binary = ready_get_state(agent->upgrade->program.ready);

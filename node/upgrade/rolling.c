@@ -150,7 +150,8 @@ bool rolling_ready(const struct agent *agent, const char **needs)
 {
     const struct upgrade_program *program = &agent->upgrade->program;
     const struct runtime_driver *driver = runtime_traits(agent->runtime);
-    const char *beside = services_trouble(agent->node.services), *room = agent->upgrade->room.text;
+    const char *beside = services_find_obstacle(agent->node.services),
+               *room = agent->upgrade->room.text;
     bool fetched = driver->takes_image && !program->unneeded && !rolling_needs_binary(agent);
     bool there =
         !rolling_needs_binary(agent) || ready_get_state(agent->upgrade->program.ready) == READY_OK;
@@ -228,7 +229,7 @@ void rolling_prepare(struct agent *agent)
         return;
     follow_rolling_plan(agent);
     if (rolling_is_pending(agent) && !agent->upgrade->program.unneeded)
-        room_look(&agent->upgrade->room, agent->loop, agent->settings);
+        space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
 }
 
 void rolling_request_if_due(struct agent *agent)

@@ -39,11 +39,11 @@ static void schedule_services_turn(struct agent *agent, const struct query_plan 
         beside->ordered = false;
         request_turn(agent, NULL);
     }
-    if (!services_due(services) || is_too_late_for_turn(agent, plan))
+    if (!services_need_turn(services) || is_too_late_for_turn(agent, plan))
         return;
     if (wanted) {
-        services_asked(services);
-    } else if (m->errand == ERRAND_NONE && !*services_trouble(services) &&
+        services_mark_turn_requested(services);
+    } else if (m->errand == ERRAND_NONE && !*services_find_obstacle(services) &&
                zclock_mono() >= beside->again_ms) {
         beside->again_ms = zclock_mono() + AGAIN_MS;
         beside->ordered = true;
@@ -67,7 +67,7 @@ bool beside_has_work(const struct agent *agent, const struct query_plan *plan)
     resource_list_managed_services(plan, &chain_facts(agent->chain)->current, agent->settings,
                                    &found);
     return found.count > 0 ||
-           (needs_host_reboot(agent, plan) && services_may_boot(agent->settings));
+           (needs_host_reboot(agent, plan) && services_may_reboot_host(agent->settings));
 }
 
 void beside_look(struct agent *agent)
@@ -95,7 +95,7 @@ void beside_look(struct agent *agent)
     }
     services_plan(services, plan ? &found : NULL);
     if (plan)
-        services_look(services);
+        services_check_installable(services);
     if (halt && found.target)
         schedule_services_turn(agent, halt);
 }
@@ -111,7 +111,7 @@ static json_t *list_proposed_services(const struct agent *agent, const struct qu
     for (uint32_t i = 0; i < found.count; i++) {
         const struct service *service = &found.list[i];
         struct fault fault = {""};
-        (void)!services_way_good(service->way, &fault);
+        (void)!services_check_install_method(service->way, &fault);
         json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:s, s:o}", "id",
                                               json_text(service->wanted->id), "version",
                                               json_text(service->wanted->version), "way",

@@ -87,7 +87,7 @@ bool target_is_past(const struct agent *agent, const char *target, char *text, s
     bool in_tree = !same && !runtime_traits(agent->runtime)->takes_image &&
                    cosmovisor_find(&tree, agent->settings, NULL);
     if (same || !(history_is_past(dir, target, since.name, sizeof since.name) ||
-                  (in_tree && asked_is_past(&tree, target, &since))))
+                  (in_tree && upgrade_info_is_version_outdated(&tree, target, &since))))
         return false;
     snprintf(
         text, size,
@@ -109,7 +109,7 @@ bool target_install(struct agent *agent, const char *target)
         return false;
     uint64_t signed_to = place_signed_height(tree.home);
     plan.height = signed_to > plan.height ? signed_to : plan.height;
-    if (plan.height == 0 || !asked_write(&tree, &plan, "", &fault))
+    if (plan.height == 0 || !upgrade_info_write_plan(&tree, &plan, "", &fault))
         return false;
     upgrade_look(agent);
     return true;

@@ -45,7 +45,7 @@ void fresh_start(struct agent *agent)
 void fresh_resume_trial(struct agent *agent)
 {
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
-    const struct height_plan plan = asked_installed(tree);
+    const struct height_plan plan = upgrade_info_read_installed(tree);
     uint64_t signed_to = place_signed_height(tree->home);
     if (plan.height == 0 || signed_to == 0 || signed_to >= plan.height + PROOF_BLOCKS)
         return;
@@ -77,8 +77,8 @@ static bool is_stalled(struct agent *agent, bool in_sync)
     bool rises = own->latest.n > life->shown;
     life->shown = own->latest.n;
 
-    bool works = !has_migrated &&
-                 works_look(&life->works, runtime_pid(agent->runtime), place_home(agent->settings));
+    bool works = !has_migrated && node_progress_is_active(&life->works, runtime_pid(agent->runtime),
+                                                          place_home(agent->settings));
     const struct trial_facts known = {
         .now = {zclock_mono()},
         .in_step = in_sync,

@@ -241,7 +241,7 @@ void upgrade_destroy(struct agent *agent)
     node_close(agent);
     alone_close(agent);
     halt_close(&agent->upgrade->halt);
-    room_end(&agent->upgrade->room);
+    space_check_cancel(&agent->upgrade->room);
     ready_destroy(&agent->upgrade->program.ready);
     free(agent->upgrade);
     agent->upgrade = NULL;

@@ -163,7 +163,7 @@ STAND_IN(bool, runtime_sees_node, const struct runtime *runtime)
     return night.chain.node.up || night.process_runs;
 }
 
-STAND_IN(const char *, services_trouble, const struct services *services)
+STAND_IN(const char *, services_find_obstacle, const struct services *services)
 {
     (void)services;
     return "";

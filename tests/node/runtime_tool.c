@@ -279,7 +279,7 @@ static void fetch(struct tool *tool, char *version)
     char *url = strchr(version, ' ');
     assert(url);
     *url++ = '\0';
-    if (beside_pull(&found, tool->settings, version, url, &fault))
+    if (binary_command_pull_image(&found, tool->settings, version, url, &fault))
         say("fetch %s", found.command);
     else
         say("fault %s", fault.text);
@@ -357,7 +357,7 @@ static void say_services(const struct tool *tool)
 static void say_boot(const struct tool *tool)
 {
     char text[FAULT_MAX];
-    bool now, wanted = services_boot(tool->services, text, &now);
+    bool now, wanted = services_describe_pending_reboot(tool->services, text, &now);
     say("boot %s %s", !wanted ? "none" : now ? "now" : "later", wanted ? text : "");
 }
 
@@ -412,8 +412,8 @@ static int obey(struct tool *tool, char *line)
     else if (strcmp(line, "services") == 0)
         say_services(tool);
     else if (strcmp(line, "look") == 0) {
-        services_look(tool->services);
-        say("looked %s", services_trouble(tool->services));
+        services_check_installable(tool->services);
+        say("looked %s", services_find_obstacle(tool->services));
     } else if (strcmp(line, "boot") == 0)
         say_boot(tool);
     else if (strcmp(line, "node") == 0)

@@ -70,7 +70,7 @@ static bool is_halted_with(const char *app, const char *height, const char *args
     write_home_file("config/app.toml", app);
     write_home_file("data/priv_validator_state.json", signed_last);
     struct settings *settings = create_settings(args);
-    bool is = halted_at_start(settings, shown_height, &why);
+    bool is = halt_settings_block_start(settings, shown_height, &why);
     settings_destroy(&settings);
     assert_int_equal(is, *why.text != '\0');
     return is;
@@ -116,7 +116,7 @@ static void expect_unused_versions(const char *command, const char *expected)
     snprintf(line, sizeof line, "cd %s && mkdir -p cosmovisor && cd cosmovisor && %s", home,
              command);
     assert_int_equal(system(line), 0); /* NOLINT(cert-env33-c): a folder of our own */
-    halted_list_unused(settings, 30, on_version_listed, names);
+    halt_settings_list_unused_versions(settings, 30, on_version_listed, names);
     assert_string_equal(names, expected);
     settings_destroy(&settings);
 }

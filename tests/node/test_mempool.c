@@ -75,12 +75,12 @@ static void closing_and_opening_restores_the_file(void **state)
     struct fault fault = {""};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         write_config(cases[i].before);
-        assert_int_equal(mempool_closed(home).n, 0);
+        assert_int_equal(mempool_read_closed_until(home).n, 0);
         assert_true(mempool_close(home, height_at(61), &fault));
         assert_string_equal(read_config(), cases[i].closed);
-        assert_int_equal(mempool_closed(home).n, 61);
+        assert_int_equal(mempool_read_closed_until(home).n, 61);
         assert_true(mempool_close(home, height_at(99), &fault)); /* the next upgrade */
-        assert_int_equal(mempool_closed(home).n, 99);
+        assert_int_equal(mempool_read_closed_until(home).n, 99);
         for (int again = 0; again < 2; again++) {
             assert_true(mempool_open(home, &fault));
             assert_string_equal(read_config(), cases[i].before);
@@ -99,7 +99,7 @@ static void operator_edits_are_kept(void **state)
     struct fault fault = {""};
     for (size_t i = 0; i < sizeof edited / sizeof *edited; i++) {
         write_config(edited[i]);
-        assert_int_equal(mempool_closed(home).n, 0);
+        assert_int_equal(mempool_read_closed_until(home).n, 0);
         assert_true(mempool_open(home, &fault));
         assert_string_equal(read_config(), edited[i]);
     }
@@ -121,7 +121,7 @@ static void symlink_and_mode_are_kept(void **state)
     assert_true(S_ISLNK(about.st_mode));
     assert_int_equal(stat(config, &about), 0);
     assert_int_equal(about.st_mode & 07777, 0640);
-    assert_int_equal(mempool_closed(home).n, 61);
+    assert_int_equal(mempool_read_closed_until(home).n, 61);
     assert_int_equal(unlink(config), 0);
 }
 
@@ -129,7 +129,7 @@ static void closing_fails_without_file_or_size(void **state)
 {
     (void)state;
     struct fault fault = {""};
-    assert_int_equal(mempool_closed(home).n, 0);
+    assert_int_equal(mempool_read_closed_until(home).n, 0);
     assert_false(mempool_close(home, height_at(61), &fault));
     assert_non_null(strstr(fault.text, "config.toml: No such file"));
     assert_true(mempool_open(home, &fault));

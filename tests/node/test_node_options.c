@@ -34,7 +34,7 @@ static void write_home_file(const char *name, const char *text)
 static void assert_node_option(const char *key, const char *expected)
 {
     char value[NODE_CONFIG_VALUE_MAX] = "";
-    assert_int_equal(said_value(home, key, value), *expected != '\0');
+    assert_int_equal(node_options_find_value(home, key, value), *expected != '\0');
     assert_string_equal(value, expected);
 }
 
@@ -50,22 +50,22 @@ static void flag_overrides_variable_overrides_file(void **state)
     assert_node_option("db_dir", "/file");
     assert_node_option("wal_file", "w");
     assert_node_option("priv_validator_state_file", "x/y");
-    assert_int_equal(said_unsigned_blocks(home), 10);
+    assert_int_equal(node_options_read_double_sign_check(home), 10);
     assert_int_equal(setenv("SEI_D_DB_DIR", "/variable", 1), 0);
     assert_int_equal(setenv("SEI_D_CONSENSUS_DOUBLE_SIGN_CHECK_HEIGHT", "7", 1), 0);
-    said_start("sei-d", NULL);
+    node_options_set_command("sei-d", NULL);
     assert_node_option("db_dir", "/variable");
-    assert_int_equal(said_unsigned_blocks(home), 7);
-    said_start("sei-d", whole);
+    assert_int_equal(node_options_read_double_sign_check(home), 7);
+    node_options_set_command("sei-d", whole);
     assert_node_option("db_dir", "/flag");
-    said_start("sei-d", apart);
+    node_options_set_command("sei-d", apart);
     assert_node_option("db_dir", "/word");
-    said_start(NULL, NULL);
+    node_options_set_command(NULL, NULL);
     assert_node_option("db_dir", "/file");
 }
 
 /* Hands over the binary, arguments and environment of a made-up systemd unit "sei". */
-static void read_fake_unit(const char *unit, said_take *take)
+static void read_fake_unit(const char *unit, node_options_command_fn *take)
 {
     char start[] = "start", flag[] = "--db_dir=/unit", variable[] = "SEID_HALT_HEIGHT=9";
     char *const args[] = {start, flag, NULL}, *const environment[] = {variable, NULL};
@@ -80,14 +80,14 @@ static void options_come_from_systemd_unit(void **state)
     char *const args[] = {start, flag, NULL};
     (void)state;
     write_home_file("config/config.toml", "db_dir = \"/file\"\n");
-    said_units_by(read_fake_unit);
-    said_unit("sei");
+    node_options_set_unit_reader(read_fake_unit);
+    node_options_set_unit("sei");
     assert_node_option("db_dir", "/unit");
     assert_node_option("halt-height", "9");
-    said_start(NULL, args);
+    node_options_set_command(NULL, args);
     assert_node_option("db_dir", "/flag");
-    said_start(NULL, NULL);
-    said_unit("");
+    node_options_set_command(NULL, NULL);
+    node_options_set_unit("");
 }
 
 /* A running node's open databases show its data folder, whatever the file specifies by now. That is

@@ -38,17 +38,17 @@ static void create_empty_file(const char *path)
 
 /* Advances the clock past the interval between checks, and returns whether the node counts as
  * working. */
-static bool is_working_after_interval(struct works *works)
+static bool is_working_after_interval(struct node_progress *works)
 {
     now_ms += 6000;
-    return works_look(works, 0, ".");
+    return node_progress_is_active(works, 0, ".");
 }
 
 static void only_database_changes_count_as_work(void **state)
 {
     (void)state;
-    struct works works = {0};
-    assert_true(works_look(&works, 0, "."));
+    struct node_progress works = {0};
+    assert_true(node_progress_is_active(&works, 0, "."));
     assert_false(is_working_after_interval(&works));
     set_modification_time("data/application.db/000001.log", 2000); /* it writes to its log */
     assert_true(is_working_after_interval(&works));
@@ -60,16 +60,16 @@ static void only_database_changes_count_as_work(void **state)
     assert_false(is_working_after_interval(&works));
     now_ms += 100; /* between two checks the answer stays */
     set_modification_time("data/blockstore.db", 5000);
-    assert_false(works_look(&works, 0, "."));
+    assert_false(node_progress_is_active(&works, 0, "."));
 }
 
 static void node_without_home_shows_no_work(void **state)
 {
     (void)state;
-    struct works works = {0};
-    assert_true(works_look(&works, 0, NULL));
+    struct node_progress works = {0};
+    assert_true(node_progress_is_active(&works, 0, NULL));
     now_ms += 6000;
-    assert_false(works_look(&works, 0, NULL));
+    assert_false(node_progress_is_active(&works, 0, NULL));
 }
 
 /* Creates a node's home with databases that were last changed long ago, and makes it the working

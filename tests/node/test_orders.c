@@ -21,7 +21,7 @@ static bool are_commands_runnable(const char *conf, char text[FAULT_MAX])
     struct settings *settings = settings_create();
     struct fault fault = {""};
     assert_true(settings_read_text(settings, "a.conf", conf, strlen(conf), &fault));
-    bool good = orders_good(settings, &fault);
+    bool good = hook_check_all_commands(settings, &fault);
     snprintf(text, FAULT_MAX, "%s", fault.text);
     settings_destroy(&settings);
     return good;

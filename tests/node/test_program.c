@@ -21,7 +21,7 @@ static bool file_lacks_pre_upgrade(const char *text)
     assert_non_null(file);
     assert_true(fputs(text, file) >= 0);
     assert_int_equal(fclose(file), 0);
-    bool answer = program_lacks(path, "pre-upgrade");
+    bool answer = binary_lacks_command(path, "pre-upgrade");
     assert_int_equal(unlink(path), 0);
     return answer;
 }
@@ -36,8 +36,8 @@ static void test_a_command_is_lacking_for_certain(void **state)
     assert_false(file_lacks_pre_upgrade("pre-upgrade" COBRA));
     assert_false(file_lacks_pre_upgrade("#!/bin/sh\nexec node \"$@\"\n"));
     assert_false(file_lacks_pre_upgrade(""));
-    assert_false(program_lacks("/nowhere/at/all", "pre-upgrade"));
-    assert_false(program_lacks("/", "pre-upgrade"));
+    assert_false(binary_lacks_command("/nowhere/at/all", "pre-upgrade"));
+    assert_false(binary_lacks_command("/", "pre-upgrade"));
 }
 
 int main(void)

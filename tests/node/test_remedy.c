@@ -37,16 +37,17 @@ static void advice_names_the_right_log(void **state)
     char stream[64];
     (void)state;
     unsetenv("JOURNAL_STREAM");
-    assert_advice(remedy_log, conf, "`tail /a/node.log`");
+    assert_advice(remedy_advise_log, conf, "`tail /a/node.log`");
     assert_int_equal(fstat(STDERR_FILENO, &about), 0);
     snprintf(stream, sizeof stream, "%ju:%ju", (uintmax_t)about.st_dev, (uintmax_t)about.st_ino);
     assert_int_equal(setenv("JOURNAL_STREAM", stream, 1), 0);
-    assert_advice(remedy_log, conf, "`journalctl -n 50 -u stagger`");
-    assert_advice(remedy_start, conf,
+    assert_advice(remedy_advise_log, conf, "`journalctl -n 50 -u stagger`");
+    assert_advice(remedy_advise_start, conf,
                   "`journalctl -n 50 -u stagger` shows why, and the agent starts it again");
-    assert_advice(remedy_log, "[runtime]\ndriver = systemd\n[systemd]\nunit = gaiad\n",
+    assert_advice(remedy_advise_log, "[runtime]\ndriver = systemd\n[systemd]\nunit = gaiad\n",
                   "`journalctl -n 50 -u gaiad`");
-    assert_advice(remedy_log, "[runtime]\ndriver = systemd\n[process]\nlog = /var/log/gaiad.log\n",
+    assert_advice(remedy_advise_log,
+                  "[runtime]\ndriver = systemd\n[process]\nlog = /var/log/gaiad.log\n",
                   "`tail -n 50 /var/log/gaiad.log`");
     unsetenv("JOURNAL_STREAM");
 }
@@ -59,7 +60,7 @@ static void advice_names_node_left_running(void **state)
     assert_non_null(mkdtemp(home));
     snprintf(path, sizeof path, "%s/stagger.pid", home);
     snprintf(conf, sizeof conf, "[runtime]\ndriver = process\n[process]\nhome = %s\n", home);
-    assert_advice(remedy_left, conf, "");
+    assert_advice(remedy_warn_node_outlives_agent, conf, "");
     FILE *file = fopen(path, "w+e");
     assert_non_null(file);
     assert_true(identity_of(getpid(), &identity) && identity_write(&identity, fileno(file)));
@@ -67,16 +68,16 @@ static void advice_names_node_left_running(void **state)
         expected, sizeof expected,
         "the node still runs, and signs: before its key is used on a different host, `kill %d`",
         (int)getpid());
-    assert_advice(remedy_left, conf, expected);
+    assert_advice(remedy_warn_node_outlives_agent, conf, expected);
     identity.start++; /* the process id has been reused */
     assert_true(identity_write(&identity, fileno(file)));
-    assert_advice(remedy_left, conf, "");
+    assert_advice(remedy_warn_node_outlives_agent, conf, "");
     (void)fclose(file);
     (void)unlink(path);
     (void)rmdir(home);
-    assert_advice(remedy_left, "[runtime]\ndriver = none\n", "");
+    assert_advice(remedy_warn_node_outlives_agent, "[runtime]\ndriver = none\n", "");
     assert_advice(
-        remedy_left, "[runtime]\ndriver = systemd\n[systemd]\nunit = gaiad\n",
+        remedy_warn_node_outlives_agent, "[runtime]\ndriver = systemd\n[systemd]\nunit = gaiad\n",
         "the node does not stop with its agent: before its key is used on a different host, "
         "`systemctl disable --now gaiad`");
 }

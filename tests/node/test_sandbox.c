@@ -198,10 +198,10 @@ static void test_what_it_cannot_hide(void **state)
 static void test_an_image_gets_no_files(void **state)
 {
     struct runtime_beside run = {.bad = false};
-    const struct beside_image about = {"/socket", place, "node", "upgrade:v2", "noded", ""};
+    const struct binary_image about = {"/socket", place, "node", "upgrade:v2", "noded", ""};
     struct fault fault;
     (void)state;
-    assert_true(beside_image(&run, &about, &fault));
+    assert_true(binary_command_run_image(&run, &about, &fault));
     assert_true(strstr(run.command, "--volumes-from") && strstr(run.command, "--mount"));
     assert_false(strstr(run.confined, "--volume") || strstr(run.confined, "--mount") ||
                  strstr(run.confined, "--cap-add"));

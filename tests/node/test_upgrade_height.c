@@ -441,8 +441,8 @@ static void test_batch_of_plans_is_taken_in_order(void **state)
                  "cd %s/cosmovisor && ln -sfn upgrades/%s current && mkdir -p upgrades/%s", folder,
                  steps[i].current, steps[i].current);
         assert_int_equal(system(path), 0);
-        asked_next(&tree, steps[i].stored);
-        assert_int_equal(asked_read(&tree).height, steps[i].asked);
+        upgrade_info_advance_batch(&tree, steps[i].stored);
+        assert_int_equal(upgrade_info_read_pending(&tree).height, steps[i].asked);
         snprintf(path, sizeof path,
                  "[ $(grep -o name %s/data/upgrade-info.json.batch | wc -l) = %d ]", folder,
                  steps[i].left);
@@ -476,11 +476,11 @@ static void test_versions_before_last_upgrade_are_past(void **state)
     snprintf(line, sizeof line, make, folder);
     assert_int_equal(system(line), 0);
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
-        if (asked_is_past(&tree, rows[i].version, &since) != rows[i].past)
+        if (upgrade_info_is_version_outdated(&tree, rows[i].version, &since) != rows[i].past)
             fail_msg("%s", rows[i].version);
     snprintf(line, sizeof line, "rm %s/cosmovisor/upgrades/v2/upgrade-info.json", folder);
     assert_int_equal(system(line), 0); /* as if the node had skipped it */
-    assert_false(asked_is_past(&tree, "v1", &since));
+    assert_false(upgrade_info_is_version_outdated(&tree, "v1", &since));
     snprintf(line, sizeof line, "rm -r %s", folder);
     assert_int_equal(system(line), 0);
 }

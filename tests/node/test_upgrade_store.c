@@ -365,7 +365,7 @@ static void expect_mempool_closed_until(const char *home, uint32_t attempt, uint
                                                 height_at(100), LADDER_TRIAL, attempt);
     char text[UPGRADE_TEXT_MAX] = "";
     reopen_prepare(&agent->upgrade->halt, &rung);
-    assert_int_equal(mempool_closed(home).n, until);
+    assert_int_equal(mempool_read_closed_until(home).n, until);
     assert_int_equal(reopen_sentence(&agent->upgrade->halt, text, sizeof text), *told != '\0');
     assert_string_equal(text, told);
 }
@@ -389,7 +389,7 @@ static void mempool_is_closed_during_trial(void **state)
         "with 3 of 4 voting power");
     write_mempool_size(home, "200"); /* by an operator who has not seen why it was 0 */
     reopen_pass(&agent->upgrade->halt);
-    assert_int_equal(mempool_closed(home).n, 161);
+    assert_int_equal(mempool_read_closed_until(home).n, 161);
     assert_true(mempool_open(home, &fault));
     m->attempt = 1; /* the rollback */
     expect_mempool_closed_until(home, 1, 0, "");
