@@ -322,6 +322,7 @@ add_library(stagger_node STATIC
     runtime/rollback.c
     runtime/runtime.c
     runtime/services.c
+    runtime/services_record.c
     runtime/start_gate.c
     settings/file.c
     settings/installed.c

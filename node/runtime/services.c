@@ -16,6 +16,7 @@
 #include "node/docker/compose.h"
 #include "node/base/errand.h"
 #include "node/runtime/hook_variables.h"
+#include "node/runtime/services_record.h"
 #include "node/base/rights.h"
 
 #define KEPT "services"
@@ -28,13 +29,6 @@
 #define HALT_MS 120000   /* for all of them, while the whole chain waits */
 #define PATH_ROOM 4096
 
-/* The states of a service in FILE. */
-#define WAITS "waits"
-#define BEGUN "begun"
-#define INSTALLED "installed"
-
-/* FILE is {plan, over, target, asked, boots, boot: the host's when all was installed, services: [{id, way, image, commit, new, old, state, turn,
- * text}]}, with url, version and checksum in `new` and `old`. turn: the present one has touched it. */
 struct services {
     struct services_config config;
     json_t *kept;
@@ -55,16 +49,6 @@ struct services {
 
 /* --- the saved state --- */
 
-static bool has_state(const json_t *service, const char *state)
-{
-    return strcmp(in_text(service, "state"), state) == 0;
-}
-
-static json_t *get_service_list(const json_t *kept)
-{
-    return json_object_get(kept, "services");
-}
-
 static bool save_state(struct services *services, struct fault *fault)
 {
     char *text = json_dumps(services->kept, JSON_COMPACT);
@@ -81,7 +65,8 @@ static void load_state(struct services *services)
     assert(text);
     if (file_load(services->config.dir, KEPT, text, KEPT_MAX, &size, &missing, NULL))
         services->kept = json_loadb(text, size, 0, NULL);
-    if (!json_is_object(services->kept) || !json_is_array(get_service_list(services->kept))) {
+    if (!json_is_object(services->kept) ||
+        !json_is_array(services_record_get_list(services->kept))) {
         json_decref(services->kept);
         services->kept = json_pack("{s:[]}", "services");
     }
@@ -90,95 +75,13 @@ static void load_state(struct services *services)
 
 /* --- the plan --- */
 
-static json_t *resource_to_json(const struct query_resource *resource)
-{
-    return json_pack("{s:o, s:o, s:o}", "url", json_text(resource->url), "version",
-                     json_text(resource->version), "checksum", json_text(resource->checksum));
-}
-
-static json_t *find_service(const json_t *kept, const char *id)
-{
-    json_t *service;
-    size_t i;
-    json_array_foreach(get_service_list(kept), i, service)
-    {
-        if (strcmp(in_text(service, "id"), id) == 0)
-            return service;
-    }
-    return NULL;
-}
-
-/* Returns a service's record for a plan. The same plan keeps its progress; in a trial it might still have to be put back. */
-static json_t *build_service_record(const json_t *kept, const struct service *service,
-                                    bool same_plan, bool trial)
-{
-    json_t *wanted = resource_to_json(service->wanted),
-           *known = find_service(kept, service->wanted->id);
-    bool back = trial && known && in_bool(known, "turn") && !has_state(known, WAITS);
-    json_t *latest = NULL;
-    if (known)
-        latest = json_object_get(known, has_state(known, INSTALLED) && !back ? "new" : "old");
-    bool same = same_plan && known && json_equal(wanted, json_object_get(known, "new")) &&
-                strcmp(in_text(known, "way"), service->way) == 0;
-    json_t *commit = service->built ? json_string(service->commit) : json_null();
-    if (same) {
-        json_decref(wanted);
-        known = json_copy(known);
-        json_object_set_new(known, "commit", commit);
-        return known;
-    }
-    json_t *old = json_incref(latest);
-    if (!latest)
-        old = service->before ? resource_to_json(service->before) : json_object();
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:s, s:b, s:s}", "id",
-                     json_text(service->wanted->id), "way", json_text(service->way), "image",
-                     service->image, "commit", commit, "new", wanted, "old", old, "state",
-                     back ? BEGUN : WAITS, "turn", back, "text", "");
-}
-
-/* Adds to `list` the services that the turn of a version on trial has touched, and that the next plan does not list. */
-static void add_trial_leftovers(const json_t *kept, json_t *list)
-{
-    json_t *service, *other;
-    size_t i, k;
-    json_array_foreach(get_service_list(kept), i, service)
-    {
-        bool named = !in_bool(service, "turn") || has_state(service, WAITS);
-        json_array_foreach(list, k, other)
-        {
-            named |= strcmp(in_text(other, "id"), in_text(service, "id")) == 0;
-        }
-        if (!named)
-            json_array_append(list, service);
-    }
-}
-
-/* Returns the state to save for a plan. If nothing is to be installed and the node changes at the halt, any reboot from now on counts. */
-static json_t *build_plan_record(const json_t *kept, const struct services_plan *plan)
-{
-    bool same = strcmp(in_text(kept, "plan"), plan->name) == 0;
-    bool now = plan->boots && plan->count == 0 && (!plan->target || !*plan->target);
-    char boot[BOOT_ID_MAX] = "";
-    json_t *list = json_array();
-    if (now)
-        boot_id_read(boot);
-    for (uint32_t i = 0; i < plan->count; i++)
-        json_array_append_new(list, build_service_record(kept, &plan->list[i], same, plan->trial));
-    if (plan->trial)
-        add_trial_leftovers(kept, list);
-    return json_pack("{s:o, s:b, s:o, s:b, s:b, s:s, s:o}", "plan", json_text(plan->name), "over",
-                     0, "target", plan->target ? json_text(plan->target) : json_null(), "asked",
-                     same && in_bool(kept, "asked"), "boots", plan->boots, "boot",
-                     same && *in_text(kept, "boot") ? in_text(kept, "boot") : boot, "services",
-                     list);
-}
-
 void services_plan(struct services *services, const struct services_plan *plan)
 {
     struct fault fault;
     if (services->job)
         return;
-    json_t *kept = plan ? build_plan_record(services->kept, plan) : json_deep_copy(services->kept);
+    json_t *kept =
+        plan ? services_record_build(services->kept, plan) : json_deep_copy(services->kept);
     if (!plan && *in_text(kept, "plan")) {
         json_object_set_new(kept, "over", json_true());
         json_object_set_new(kept, "target", json_null());
@@ -346,7 +249,7 @@ static bool record_result(struct services *services, json_t *service, const char
 static void on_installed(void *owner, bool ok, const char *text)
 {
     struct services *services = owner;
-    json_t *service = json_array_get(get_service_list(services->kept), services->at++);
+    json_t *service = json_array_get(services_record_get_list(services->kept), services->at++);
     const char *id = in_text(service, "id");
     char why[RUNTIME_TEXT_MAX] = "";
     services->errand = NULL;
@@ -359,9 +262,9 @@ static void on_installed(void *owner, bool ok, const char *text)
     else
         report_message(services, false, "%.60s could not be %s: %s", id,
                        services->back ? "put back" : "installed", why);
-    const char *state = BEGUN;
+    const char *state = SERVICE_BEGUN;
     if (ok)
-        state = services->back ? WAITS : INSTALLED;
+        state = services->back ? SERVICE_WAITS : SERVICE_INSTALLED;
     if (record_result(services, service, state, why))
         continue_step(services);
 }
@@ -372,9 +275,10 @@ static bool start_install(struct services *services, json_t *service, struct fau
 {
     const struct compose container = describe_container(services, service);
     if (!services->back) {
-        if (has_state(service, WAITS) && compose_is_install_method(container.way))
+        if (services_record_has_state(service, SERVICE_WAITS) &&
+            compose_is_install_method(container.way))
             compose_forget_previous_image(&container);
-        json_object_set_new(service, "state", json_string(BEGUN));
+        json_object_set_new(service, "state", json_string(SERVICE_BEGUN));
         json_object_set_new(service, "turn", json_boolean(!services->job->upgrade));
         if (!save_state(services, fault))
             return false;
@@ -388,9 +292,9 @@ static bool start_install(struct services *services, json_t *service, struct fau
  * rollback. */
 static bool needs_command(const struct services *services, const json_t *service)
 {
-    bool touched = !has_state(service, WAITS);
+    bool touched = !services_record_has_state(service, SERVICE_WAITS);
     return services->back ? touched && (services->job->upgrade || in_bool(service, "turn"))
-                          : !has_state(service, INSTALLED);
+                          : !services_record_has_state(service, SERVICE_INSTALLED);
 }
 
 /* --- rebooting the host --- */
@@ -493,7 +397,7 @@ static void continue_step(struct services *services)
 {
     json_t *service;
     struct fault fault;
-    while ((service = json_array_get(get_service_list(services->kept), services->at))) {
+    while ((service = json_array_get(services_record_get_list(services->kept), services->at))) {
         if (!needs_command(services, service)) {
             services->at++;
             continue;
@@ -519,7 +423,7 @@ static void begin_turn(struct services *services)
     struct fault fault;
     size_t i;
     bool has_changed = false;
-    json_array_foreach(get_service_list(services->kept), i, service)
+    json_array_foreach(services_record_get_list(services->kept), i, service)
     {
         has_changed |= in_bool(service, "turn");
         json_object_set_new(service, "turn", json_false());
@@ -558,10 +462,10 @@ void services_step(struct services *services, const struct runtime_job *job, run
 static void on_service_checked(void *owner, bool ok, const char *text)
 {
     struct services *services = owner;
-    json_t *service = json_array_get(get_service_list(services->kept), services->at++);
+    json_t *service = json_array_get(services_record_get_list(services->kept), services->at++);
     services->errand = NULL;
     const char *why = *services->line ? services->line : text;
-    if (service && has_state(service, WAITS))
+    if (service && services_record_has_state(service, SERVICE_WAITS))
         json_object_set_new(service, "text", json_text(ok ? "" : why));
     services_check_installable(services);
 }
@@ -573,15 +477,16 @@ void services_check_installable(struct services *services)
     if (services->job || services->errand || zclock_mono() < services->look_ms)
         return;
     services->back = false;
-    while ((service = json_array_get(get_service_list(services->kept), services->at))) {
+    while ((service = json_array_get(services_record_get_list(services->kept), services->at))) {
         const char *way = in_text(service, "way");
         bool good = services_check_install_method(way, &fault);
-        if (has_state(service, WAITS) && good && compose_is_install_method(way))
+        if (services_record_has_state(service, SERVICE_WAITS) && good &&
+            compose_is_install_method(way))
             services->errand =
                 start_service_command(services, service, "look", on_service_checked, &fault);
         if (services->errand)
             return;
-        if (has_state(service, WAITS))
+        if (services_record_has_state(service, SERVICE_WAITS))
             json_object_set_new(service, "text", json_text(good ? "" : fault.text));
         services->at++;
     }
@@ -607,9 +512,9 @@ bool services_need_turn(const struct services *services)
     const json_t *service;
     size_t i;
     bool due = is_reboot_pending(services) && services_may_reboot_host(services->config.settings);
-    json_array_foreach(get_service_list(services->kept), i, service)
+    json_array_foreach(services_record_get_list(services->kept), i, service)
     {
-        due |= !has_state(service, INSTALLED);
+        due |= !services_record_has_state(service, SERVICE_INSTALLED);
     }
     return due && !in_bool(services->kept, "asked");
 }
@@ -627,9 +532,10 @@ bool services_are_pulling_images(const struct services *services)
     const json_t *service;
     size_t i;
     bool some = false;
-    json_array_foreach(get_service_list(services->kept), i, service)
+    json_array_foreach(services_record_get_list(services->kept), i, service)
     {
-        some |= has_state(service, WAITS) && compose_is_install_method(in_text(service, "way"));
+        some |= services_record_has_state(service, SERVICE_WAITS) &&
+                compose_is_install_method(in_text(service, "way"));
     }
     return some && !services->looked;
 }
@@ -638,9 +544,9 @@ const char *services_find_obstacle(const struct services *services)
 {
     const json_t *service;
     size_t i;
-    json_array_foreach(get_service_list(services->kept), i, service)
+    json_array_foreach(services_record_get_list(services->kept), i, service)
     {
-        if (!has_state(service, INSTALLED) && *in_text(service, "text"))
+        if (!services_record_has_state(service, SERVICE_INSTALLED) && *in_text(service, "text"))
             return in_text(service, "text");
     }
     return services_are_pulling_images(services) ? "downloading images for other parts of the plan"
@@ -673,7 +579,7 @@ json_t *services_json(const struct services *services)
     const json_t *service;
     json_t *list = json_array();
     size_t i;
-    json_array_foreach(get_service_list(services->kept), i, service)
+    json_array_foreach(services_record_get_list(services->kept), i, service)
     {
         json_array_append_new(
             list, json_pack("{s:s, s:s, s:s, s:s, s:o}", "id", in_text(service, "id"), "version",
