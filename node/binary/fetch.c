@@ -151,7 +151,8 @@ static bool write_plan_note(const struct install *install, struct fault *fault)
     int OPENED fd = openat(install->draft, "bin/" NOTE,
                            O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
     return (fd >= 0 &&
-            dprintf(fd, "%s\n", install->fetch->anew ? FROM_OPERATOR : hash_key_if_secret(key)) >
+            dprintf(fd, "%s\n",
+                    install->fetch->replace_existing ? FROM_OPERATOR : hash_key_if_secret(key)) >
                 0 &&
             fsync(fd) == 0) ||
            disk_fault(NOTE, fault);
@@ -259,8 +260,9 @@ bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_M
                           struct fault *fault)
 {
     char root[COSMOVISOR_PATH_MAX];
-    struct install install = {
-        fetch, -1, -1, fetch->anew || fetch_is_binary_outdated(fetch), "", FOLDER_LOCK_NONE};
+    struct install install = {fetch, -1,
+                              -1,    fetch->replace_existing || fetch_is_binary_outdated(fetch),
+                              "",    FOLDER_LOCK_NONE};
     struct fault missing, ignored;
     bool named = cosmovisor_folder(fetch->tree, fetch->name, install.folder);
     *path = '\0';
@@ -268,11 +270,12 @@ bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_M
         return true;
     if (!named || (access(path, F_OK) == 0 && !install.replace))
         return *fault = missing, false;
-    if (!fetch->anew &&
+    if (!fetch->replace_existing &&
         strcmp(install.folder, COSMOVISOR_GENESIS) == 0) /* it runs without a link */
         return fault_set(fault, "the plan has the name of the first version, " COSMOVISOR_GENESIS
                                 ": propose it again with a different name");
-    if (!fetch->anew && install.replace && cosmovisor_is_current(fetch->tree, fetch->name))
+    if (!fetch->replace_existing && install.replace &&
+        cosmovisor_is_current(fetch->tree, fetch->name))
         return fault_set(fault,
                          "the plan %.60s has the name of the version that is running, but a "
                          "different binary: propose it again with a different name",

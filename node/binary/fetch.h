@@ -38,8 +38,8 @@ struct fetch {
     const struct cosmovisor *tree;
     const char *name; /* of the upgrade */
     struct fetch_source source;
-    bool anew;         /* replace a binary that is already there */
-    const char *build; /* how sources are built; NULL: not at all */
+    bool replace_existing; /* replace a binary that is already there */
+    const char *build;     /* how sources are built; NULL: not at all */
     const char *ca_file;
     bool must_have_checksum;
     void (*say)(const char *line); /* reports progress */

@@ -90,7 +90,7 @@ static void build_test_message(struct message *message)
     *message = (struct message){.kind = MESSAGE_TEST, .time_ms = zclock_time()};
     snprintf(message->id, sizeof message->id, "test-%lld", (long long)message->time_ms);
     memcpy(message->began, message->id, sizeof message->began);
-    snprintf(message->who, sizeof message->who, "stagger on %s", host);
+    snprintf(message->moniker, sizeof message->moniker, "stagger on %s", host);
     snprintf(message->text, sizeof message->text, "messages of the agent reach you here");
     message_sanitize(message);
 }

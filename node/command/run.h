@@ -11,9 +11,8 @@
 struct run_way {
     /* Overrides or rejects settings, each time they are read. */
     bool (*settle)(void *owner, struct settings *settings, struct fault *fault);
-    void (*begin)(void *owner,
-                  struct agent_config
-                      *config); /* can replace callbacks; `owner` only together with all of them */
+    /* Can replace the agent's callbacks. To replace their owner, it must replace them all. */
+    void (*begin)(void *owner, struct agent_config *config);
     void (*begun)(void *owner, struct agent *agent);
     enum command_status (*ended)(void *owner);
 };

@@ -340,7 +340,7 @@ static int run_upgrade_prepare(struct command_call *call)
     struct fault *fault = &call->fault;
     struct cosmovisor tree;
     struct fetch fetch = {.tree = &tree,
-                          .anew = args->file != NULL,
+                          .replace_existing = args->file != NULL,
                           .build = settings_text(settings, SETTING_UPGRADE_BUILD),
                           .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
                           .say = print_progress};

@@ -124,7 +124,7 @@ void message_sanitize(struct message *message)
 {
     sanitize_in_place(message->id, sizeof message->id);
     sanitize_in_place(message->began, sizeof message->began);
-    sanitize_in_place(message->who, sizeof message->who);
+    sanitize_in_place(message->moniker, sizeof message->moniker);
     sanitize_in_place(message->chain_id, sizeof message->chain_id);
     sanitize_in_place(message->text, sizeof message->text);
 }
@@ -132,8 +132,8 @@ void message_sanitize(struct message *message)
 const char *message_format_line(const struct message *message, char *out, size_t size)
 {
     char line[LINE_MAX_BYTES];
-    const char *who = *message->who ? message->who : "a validator";
-    snprintf(line, sizeof line, "%s%s%s%s: %s%s%s", who, *message->chain_id ? " (" : "",
+    const char *moniker = *message->moniker ? message->moniker : "a validator";
+    snprintf(line, sizeof line, "%s%s%s%s: %s%s%s", moniker, *message->chain_id ? " (" : "",
              message->chain_id, *message->chain_id ? ")" : "", message_get_headline(message),
              *message->text ? ": " : "", message->text);
     return text_shown(line, out, size);
@@ -190,9 +190,10 @@ static json_t *make_webhook_body(const struct message *message)
     return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "version", 1,
                      "id", message->id, "began", message->began, "kind", kinds[message->kind].name,
                      "state", message->over ? "over" : "begins", "level", levels[message->level],
-                     "time", utc_text(message->time_ms, time), "moniker", message->who, "chain_id",
-                     message->chain_id, "headline", message_get_headline(message), "text",
-                     message->text, "line", message_format_line(message, line, sizeof line));
+                     "time", utc_text(message->time_ms, time), "moniker", message->moniker,
+                     "chain_id", message->chain_id, "headline", message_get_headline(message),
+                     "text", message->text, "line",
+                     message_format_line(message, line, sizeof line));
 }
 
 /* Returns an event for PagerDuty's Events API v2 that triggers an incident, or resolves it if the
@@ -200,7 +201,7 @@ static json_t *make_webhook_body(const struct message *message)
 static json_t *make_pagerduty_event(const struct message *message, const char *key)
 {
     char time[UTC_TEXT_MAX], line[SUMMARY_MAX];
-    const char *source = *message->who ? message->who : "stagger";
+    const char *source = *message->moniker ? message->moniker : "stagger";
     return json_pack("{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:{s:s}}}",
                      "routing_key", key, "event_action", message->over ? "resolve" : "trigger",
                      "dedup_key", message->began, "client", "stagger", "payload", "summary",

@@ -60,13 +60,13 @@ struct concern {
     enum message_kind kind;
     enum concern_subject whose;
     enum message_level level;
-    bool once;         /* a single event, whose end is not reported */
-    bool returns;      /* fixed, but this validator does not sign yet */
-    bool is_earlier;   /* seen by a previous agent, and nothing is known since */
-    int64_t settle_ms; /* it is not reported before it lasts this long; 0: the default */
-    int64_t since_ms;  /* Unix time */
-    int64_t listed_ms; /* how long it has been in the list */
-    int64_t due_ms;    /* Unix time: when the upgrade comes that it is about; 0: none */
+    bool once;          /* a single event, whose end is not reported */
+    bool is_recovering; /* fixed, but this validator does not sign yet */
+    bool is_earlier;    /* seen by a previous agent, and nothing is known since */
+    int64_t settle_ms;  /* it is not reported before it lasts this long; 0: the default */
+    int64_t since_ms;   /* Unix time */
+    int64_t listed_ms;  /* how long it has been in the list */
+    int64_t due_ms;     /* Unix time: when the upgrade comes that it is about; 0: none */
     char about
         [MESSAGE_ABOUT_MAX]; /* tells one case of a kind from the next: message_is_same_case() */
     char text[MESSAGE_TEXT_MAX];
@@ -88,9 +88,9 @@ struct message {
     bool over;               /* reports the end of what an earlier message reported */
     int64_t time_ms;         /* Unix time */
     char id[MESSAGE_ID_MAX]; /* of this message */
-    char began
-        [MESSAGE_ID_MAX]; /* id of the message that reported the beginning, which can be this one */
-    char who[MESSAGE_MONIKER_MAX]; /* the validator's moniker */
+    /* The id of the message that reported the beginning, which can be this one. */
+    char began[MESSAGE_ID_MAX];
+    char moniker[MESSAGE_MONIKER_MAX]; /* the validator's moniker */
     char chain_id[MESSAGE_MONIKER_MAX];
     char text[MESSAGE_TEXT_MAX]; /* what happened, what it means, what to do */
 };

@@ -31,7 +31,7 @@ struct message_queue {
     struct message_queue_config config;
     const char *dir;
     char output[FILE_PATH_MAX];
-    const char *who, *chain_id; /* within message_queue_report_changes() */
+    const char *moniker, *chain_id; /* within message_queue_report_changes() */
     struct receivers receivers;
     struct sender *sender;
     struct queue_file file;
@@ -104,7 +104,7 @@ static void enqueue_message(struct message_queue *queue, struct message *message
     if (!*reported->id)
         memcpy(reported->id, message->id, sizeof reported->id);
     memcpy(message->began, reported->id, sizeof message->began);
-    snprintf(message->who, sizeof message->who, "%s", queue->who);
+    snprintf(message->moniker, sizeof message->moniker, "%s", queue->moniker);
     snprintf(message->chain_id, sizeof message->chain_id, "%s", queue->chain_id);
     message_sanitize(message);
     uint32_t due = receivers_select_for_message(&queue->receivers, message);
@@ -279,7 +279,7 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
     if (reported)
         reported->gone_ms = 0;
-    if (concern->returns || (reported && strlen(concern->about) <= strlen(reported->about)) ||
+    if (concern->is_recovering || (reported && strlen(concern->about) <= strlen(reported->about)) ||
         (!reported && file->reported_count == REPORTED_MAX) ||
         (!concern->once && concern->listed_ms < settle_ms))
         return false;
@@ -317,7 +317,7 @@ void message_queue_report_changes(struct message_queue *queue, const char *monik
 {
     struct queue_file *file = &queue->file;
     bool changed = false;
-    queue->who = moniker;
+    queue->moniker = moniker;
     queue->chain_id = chain_id;
     for (uint32_t i = 0; i < file->reported_count; i++) {
         struct reported_concern *reported = &file->reported[i];
@@ -405,7 +405,7 @@ struct message_queue *message_queue_create(const struct message_queue_config *co
         .ca_file = settings_text(config->settings, SETTING_NOTIFY_CA_FILE),
         .output = queue->output,
         .owner = queue,
-        .leaves = on_sending_started,
+        .sending = on_sending_started,
         .done = on_delivery_done,
     };
     queue->sender = sender_create(&sender);

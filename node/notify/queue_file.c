@@ -84,7 +84,7 @@ static void load_queued_message(struct queue_file *file, const json_t *object)
     message->time_ms = in_number(object, "time_ms");
     copy_string_member(object, "id", message->id, sizeof message->id);
     copy_string_member(object, "began", message->began, sizeof message->began);
-    copy_string_member(object, "who", message->who, sizeof message->who);
+    copy_string_member(object, "who", message->moniker, sizeof message->moniker);
     copy_string_member(object, "chain_id", message->chain_id, sizeof message->chain_id);
     copy_string_member(object, "text", message->text, sizeof message->text);
     message_sanitize(message);
@@ -157,7 +157,7 @@ static json_t *make_queued_message_json(const struct queued_message *queued)
     return json_pack("{s:s, s:s, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:o, s:o}", "kind",
                      message_kind_name(m->kind), "id", m->id, "began", m->began, "level",
                      message_level_name(m->level), "over", m->over, "time_ms",
-                     (json_int_t)m->time_ms, "who", m->who, "chain_id", m->chain_id, "text",
+                     (json_int_t)m->time_ms, "who", m->moniker, "chain_id", m->chain_id, "text",
                      m->text, "due", make_receiver_list(queued->due), "begun",
                      make_receiver_list(queued->begun));
 }

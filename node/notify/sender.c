@@ -243,8 +243,8 @@ static void on_sending_started(void *owner, void *subject)
 {
     const struct sender *sender = owner;
     const struct delivery *delivery = subject;
-    if (sender->config.leaves)
-        sender->config.leaves(sender->config.owner, delivery->type);
+    if (sender->config.sending)
+        sender->config.sending(sender->config.owner, delivery->type);
 }
 
 /* Sets the delivery's URL and credentials. For Matrix it appends the message's id, by which the
@@ -341,7 +341,7 @@ static void send_through_command(struct sender *sender, struct delivery *deliver
         {"TIME", utc_text(message->time_ms, time)},
         {"ID", message->id},
         {"BEGAN", message->began},
-        {"MONIKER", message->who},
+        {"MONIKER", message->moniker},
         {"CHAIN", message->chain_id},
         {"TEXT", message->text},
         {"LINE", message_format_line(message, line, sizeof line)},

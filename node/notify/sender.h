@@ -32,7 +32,7 @@ struct sender_config {
     const char *output;                /* the file for the command's output; borrowed */
     void *owner;
     /* Is called once the receiver might have the message. It can be NULL. */
-    void (*leaves)(void *owner, enum receiver_type type);
+    void (*sending)(void *owner, enum receiver_type type);
     void (*done)(void *owner, enum receiver_type type, const struct sender_result *answer);
 };
 

@@ -129,10 +129,10 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
                                   .since_ms = concern->since_ms,
                                   .due_ms = concern->due_ms,
                                   .listed_ms = before ? before->listed_ms : agent_now().ms};
-    if (concern->returns)
+    if (concern->is_recovering)
         known.returns_ms = before && before->returns_ms > 0 ? before->returns_ms : agent_now().ms;
     memcpy(known.about, concern->about, sizeof known.about);
-    if ((concern->returns || concern->is_earlier) && before)
+    if ((concern->is_recovering || concern->is_earlier) && before)
         memcpy(known.gist, before->gist, sizeof known.gist);
     else
         snprintf(known.gist, sizeof known.gist, "%.*s", (int)concern_gist(concern->text),

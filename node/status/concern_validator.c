@@ -237,7 +237,7 @@ static bool report_awaited_signature(const struct agent *agent, struct concerns 
                               "what kept it from signing is fixed; waiting for its first signature")
                 : NULL;
         if (concern)
-            return concern->returns = true;
+            return concern->is_recovering = true;
     }
     return false;
 }

@@ -58,7 +58,7 @@ static void compact_points(struct day_chart *chart, struct instant now)
         chart->width_ms *= 2;
         for (uint32_t i = 1; i < chart->count; i++) {
             const struct day_chart_point *point = &chart->points[i];
-            if (point->still_ms == 0 &&
+            if (point->stalled_ms == 0 &&
                 in_same_interval(chart, chart->points[kept].worst.time, point->worst.time))
                 keep_worse_block(&chart->points[kept], &point->worst);
             else
@@ -113,8 +113,8 @@ json_t *day_chart_to_json(const struct day_chart *chart)
         json_t *entry =
             json_pack("[I, I, I, I]", (json_int_t)(worst->time.ms / 1000), (json_int_t)worst->live,
                       (json_int_t)worst->floor, (json_int_t)worst->members);
-        if (point->still_ms > 0)
-            json_array_append_new(entry, json_integer((point->still_ms + 999) / 1000));
+        if (point->stalled_ms > 0)
+            json_array_append_new(entry, json_integer((point->stalled_ms + 999) / 1000));
         json_array_append_new(list, entry);
     }
     return list;
@@ -127,7 +127,7 @@ static bool parse_point_line(const char *line, struct day_chart_point *point)
     struct day_chart_block *worst = &point->worst;
     return sscanf(line, "%" SCNd64 " %" SCNu64 " %" SCNd64 " %" SCNd64 " %" SCNd64 " %" SCNd64,
                   &worst->time.ms, &worst->height.n, &worst->live, &worst->floor, &worst->members,
-                  &point->still_ms) == 6;
+                  &point->stalled_ms) == 6;
 }
 
 /* Reads the header and the points from the file's text, which it modifies. It stops at the first
@@ -172,7 +172,7 @@ bool day_chart_save(const struct day_chart *chart, const char *folder, struct fa
             fprintf(out,
                     "%" PRId64 " %" PRIu64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 "\n",
                     worst->time.ms, worst->height.n, worst->live, worst->floor, worst->members,
-                    point->still_ms);
+                    point->stalled_ms);
         }
         fclose(out);
     }

@@ -30,7 +30,7 @@ struct day_chart_point {
     struct day_chart_block worst;
     /* How long the chain had stopped before this interval; 0 if it had not, or that is not
      * known. */
-    int64_t still_ms;
+    int64_t stalled_ms;
 };
 
 struct day_chart {

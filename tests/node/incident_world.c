@@ -36,7 +36,7 @@ static zloop_t *loop;
 static struct settings *settings;
 static struct query_record records[MEMBERS];
 static struct feed_validator seen[MEMBERS];
-static struct sender_config carrier;
+static struct sender_config sender;
 static bool is_sending; /* a message awaits its answer */
 static json_t *page;
 static char *body;          /* the body of the latest HTTP answer */
@@ -252,7 +252,7 @@ STAND_IN(enum gossip_double, gossip_double, const struct gossip *gossip)
 
 STAND_IN(struct sender *, sender_create, const struct sender_config *config)
 {
-    carrier = *config;
+    sender = *config;
     return (struct sender *)placeholder;
 }
 
@@ -277,7 +277,7 @@ STAND_IN(void, sender_start_delivery, struct sender *own, enum receiver_type sha
 {
     (void)own;
     assert_int_equal(shape, RECEIVER_WEBHOOK);
-    carrier.leaves(carrier.owner, shape);
+    sender.sending(sender.owner, shape);
     is_sending = true;
     if (night.receiver_refuses)
         return;
@@ -294,7 +294,7 @@ static void answer_messages(void)
         answer = (struct sender_result){.outcome = SENDER_RETRY, .text = "HTTP 503"};
     for (; is_sending;) {
         is_sending = false;
-        carrier.done(carrier.owner, RECEIVER_WEBHOOK, &answer);
+        sender.done(sender.owner, RECEIVER_WEBHOOK, &answer);
     }
 }
 

@@ -116,7 +116,7 @@ static void test_day_keeps_the_worst(void **unused)
     assert_in_range(day.count, DAY_CHART_POINTS_MAX / 4, DAY_CHART_POINTS_MAX);
     for (uint32_t i = 0; i < day.count; i++) {
         least = day.points[i].worst.live < least ? day.points[i].worst.live : least;
-        still += day.points[i].still_ms;
+        still += day.points[i].stalled_ms;
         assert_true(i == 0 || day.points[i - 1].worst.time.ms < day.points[i].worst.time.ms);
     }
     assert_int_equal(least, 3);

@@ -20,7 +20,7 @@ static struct message make_message(const char *who, const char *text)
     struct message message = {.kind = MESSAGE_FAILED, .level = MESSAGE_ERROR, .time_ms = 1};
     snprintf(message.id, sizeof message.id, "a-1");
     snprintf(message.began, sizeof message.began, "a-1");
-    snprintf(message.who, sizeof message.who, "%s", who);
+    snprintf(message.moniker, sizeof message.moniker, "%s", who);
     snprintf(message.text, sizeof message.text, "%s", text);
     message_sanitize(&message);
     return message;
