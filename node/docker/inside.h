@@ -2,9 +2,10 @@
  * KIRA's stack that is `docker exec NAME /scaller start`. After such a container is stopped or
  * recreated, the node must be started in it again.
  *
- *     docker_inside_inspect()    GET /containers/ID/top     the node's process, and its first ancestor
- *                             GET /exec/ID/json          the exec that started it: command and user
- *     docker_inside_stop_node()     POST /containers/ID/exec, /exec/ID/start    SIGTERM to the node: a container's stop would kill it
+ *     docker_inside_inspect()      GET /containers/ID/top   the node's process, and its first ancestor
+ *                                  GET /exec/ID/json        the exec that started it: command and user
+ *     docker_inside_stop_node()    POST /containers/ID/exec, /exec/ID/start
+ *                                  SIGTERM to the node: a container's stop would kill it
  *     docker_inside_start_node()   the same, with the observed, saved or configured command
  *
  * N1 If the container's own command runs the node, none of this applies, and the saved command is erased.

@@ -1,6 +1,7 @@
 /* Starts the next backup while the node still runs, to shorten the time for which others wait while it is down.
  *
- *     early_backup_start(), some blocks before --> thread: backup_ahead() ... node down: early_backup_take_name() --> backup_make() of that name
+ *     some blocks before   early_backup_start() --> thread: backup_ahead()
+ *     the node is down     early_backup_take_name() --> backup_make() of that name
  */
 #ifndef STAGGER_NODE_RUNTIME_EARLY_BACKUP_H
 #define STAGGER_NODE_RUNTIME_EARLY_BACKUP_H

@@ -1,8 +1,10 @@
 /* Provides the lock that lets only one stagger on a host work on a node at a time. Commands that people run by hand can share it.
  *
- *     this agent's turn -- host_lock_take() --> the node's home, locked --> its steps --> host_lock_release(): the node is up again
- *     another agent ----------------------------+ --> "another stagger works on this node (pid 4711)": it waits
- *     `stagger backup` -- host_lock_share() ---------+ --> the same: it refuses. In a maintenance, which the agent shares, it works
+ *     this agent's turn   host_lock_take(), then its steps, then host_lock_release() when the
+ *                         node is up again
+ *     another agent       waits: "another stagger is working on this node"
+ *     `stagger backup`    host_lock_share() fails likewise, so it refuses. In a maintenance the
+ *                         agent shares the lock, and it works
  *
  * The lock is on the home (node/base/lock.h). So it does not depend on the agent's folder or driver, is visible through a container's
  * mounts, needs no write access, and ends with its holder. An agent also checks it before it restarts a node, which might be down for
@@ -18,7 +20,7 @@ struct host_lock {
     const char *home; /* borrowed; NULL: none is known */
     uid_t agent_user; /* who might not be able to write to the home; 0: not known */
     struct folder_lock lock;
-    char text[100]; /* who has it, when that is another */
+    char text[100]; /* describes its holder, if that is a different process */
 };
 
 /* Returns a lock that is not taken yet. Both arguments can be NULL. */
