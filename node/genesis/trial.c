@@ -104,7 +104,8 @@ bool trial_wait_for_block(struct trial *trial, int64_t ms, struct fault *fault)
         int status;
         for (unsigned i = 0; i < trial->count; i++)
             if (program_wait_for_exit(trial->nodes[i].pid, i ? 0 : POLL_MS, &status))
-                return trial_report_failure(trial->nodes[i].log, fault);
+                return trial_report_failure(trial->nodes[i].log,
+                                            "the binary exited without a message", fault);
         answered |= query_height(trial->nodes[0].rpc, &height);
         if (answered && (!trial->blocks || height > trial->height)) {
             trial->height = height > trial->height ? height : trial->height;
@@ -115,5 +116,6 @@ bool trial_wait_for_block(struct trial *trial, int64_t ms, struct fault *fault)
         return fault_set(fault,
                          "the binary is running, but has not loaded the state within %" PRId64 " s",
                          ms / 1000);
-    return trial_report_failure(trial->nodes[0].log, fault);
+    return trial_report_failure(trial->nodes[0].log,
+                                "the binary is running, but has made no block in time", fault);
 }

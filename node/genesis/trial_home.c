@@ -194,7 +194,7 @@ static bool has_custom_prefix(const char *module)
     return false;
 }
 
-bool trial_report_failure(const char *log, struct fault *fault)
+bool trial_report_failure(const char *log, const char *otherwise, struct fault *fault)
 {
     static const char *const marks[] = {"panic: ", "CONSENSUS FAILURE",
                                         "Error: ", "error: ", "ERR "};
@@ -215,7 +215,7 @@ bool trial_report_failure(const char *log, struct fault *fault)
                         module, *field ? ", field " : "", field, *module || *field ? ": " : "",
                         (int)strcspn(message, "\r\n"), message);
     else
-        (void)fault_set(fault, "the binary exited without a message");
+        (void)fault_set(fault, "%s", otherwise);
     free(text);
     return false;
 }

@@ -48,11 +48,21 @@ static bool in_same_interval(const struct day_chart *chart, struct instant a, st
     return a.ms / chart->width_ms == b.ms / chart->width_ms;
 }
 
+/* Turns the oldest stops of the chain into ordinary points. Stops are never merged, so too many would leave no room. */
+static void forget_oldest_stalls(struct day_chart *chart)
+{
+    uint32_t stalls = 0;
+    for (uint32_t i = chart->count; i-- > 0;)
+        if (chart->points[i].stalled_ms > 0 && ++stalls > DAY_CHART_POINTS_MAX / 2)
+            chart->points[i].stalled_ms = 0;
+}
+
 /* Frees room for a new point: drops old points, then doubles the interval and merges points as
  * needed. A point that follows a stop of the chain stays separate. */
 static void compact_points(struct day_chart *chart, struct instant now)
 {
     drop_old_points(chart, now);
+    forget_oldest_stalls(chart);
     while (chart->count >= DAY_CHART_POINTS_MAX) {
         uint32_t kept = 0;
         chart->width_ms *= 2;

@@ -123,6 +123,21 @@ static void test_day_keeps_the_worst(void **unused)
     assert_int_equal(still, 606000);
 }
 
+/* A chain that stops before each block fills the chart with points that cannot be merged. */
+static void test_day_of_stalls_has_room(void **unused)
+{
+    struct day_chart day;
+    (void)unused;
+    day_chart_init(&day);
+    day.pace_ms = 1000;
+    for (uint64_t h = 1; h <= 1000; h++)
+        day_chart_add_block(
+            &day, &(struct day_chart_block){.time = {(int64_t)h * 60000}, .height = {h}}, 5000);
+    assert_in_range(day.count, DAY_CHART_POINTS_MAX / 2, DAY_CHART_POINTS_MAX);
+    assert_in_range(day.width_ms, 1000, DAY_MS / 24);
+    assert_int_equal(day.points[day.count - 1].stalled_ms, 60000);
+}
+
 /* --- metrics --- */
 
 /* Asserts that this Accept header gets metrics whose content type starts with `type`. */
@@ -157,6 +172,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_patches_add_up),
         cmocka_unit_test(test_day_keeps_the_worst),
+        cmocka_unit_test(test_day_of_stalls_has_room),
         cmocka_unit_test(test_metrics_format_and_escaping),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
