@@ -30,16 +30,16 @@ static void on_changed(struct agent *agent)
 {
     char status[200];
     agent_control_changed(agent);
-    agent_news_look(agent);
+    agent_notifications_poll(agent);
     if (!agent->config.notify)
         return;
     if (agent->turn.started && !agent->follow.blind && !agent->life.told_ready) {
         agent->life.told_ready = true;
         agent->config.notify(agent->config.owner, "READY=1");
     }
-    const char *what = agent->voice.waiting_for[0] ? agent->voice.waiting_for
-                       : agent->turn.started       ? coord_state_name(agent->core.memory.state)
-                                                   : "starting";
+    const char *what = agent->log.waiting_for[0] ? agent->log.waiting_for
+                       : agent->turn.started     ? coord_state_name(agent->core.memory.state)
+                                                 : "starting";
     snprintf(status, sizeof status, "STATUS=%.180s", what);
     if (strcmp(status, agent->life.notified) == 0)
         return;
@@ -105,21 +105,21 @@ static void on_beat(void *owner)
     struct fault fault;
     wake_set(agent->life.beat, BEAT_MS);
     if (has_new_key(agent)) {
-        agent_anew(agent);
+        agent_request_restart(agent);
         return;
     }
     agent_sync_beat(agent);
-    guard_look(agent);
+    guard_poll(agent);
     restart_for_signing(agent);
     agent_chain_beat(agent);
     agent_blocks_beat(agent);
-    agent_blind_beat(agent);
+    agent_blind_poll(agent);
     upgrade_look(agent);
-    agent_down_beat(agent);
+    status_track_node_downtime(agent);
     if (agent->turn.started)
         agent_runtime_follow(agent);
-    agent_page_beat(agent);
-    agent_news_look(agent);
+    agent_page_poll(agent);
+    agent_notifications_poll(agent);
     alerts_poll_if_due(agent->alerts, agent->turn.hasty);
     agent_host_beat(agent);
     if (agent->journal && journal_is_long(agent->journal) && agent->follow.ready &&
@@ -212,14 +212,14 @@ static bool open_all(struct agent *agent, struct fault *fault)
     const char *dir = agent_dir(agent);
     if (!wake_open(&agent->life.beat, agent->loop, on_beat, agent, fault) ||
         !wake_open(&agent->turn.wake, agent->loop, agent_time, agent, fault) ||
-        !wake_open(&agent->follow.again, agent->loop, agent_follow_again, agent, fault) ||
+        !wake_open(&agent->follow.again, agent->loop, agent_retry_following, agent, fault) ||
         !take_limits(agent, agent->settings, fault) ||
         !(folder_make_for_agent(dir, fault) || fault_within(fault, "agent.dir")) ||
         !open_account(agent, fault) || !agent_file_read(agent, fault) ||
         !open_network(agent, fault) || !agent_control_start(agent, fault) ||
         !agent_web_start(agent, fault))
         return false;
-    agent_news_start(agent);
+    agent_notifications_start(agent);
     agent_host_start(agent);
     guard_open(agent);
     return upgrade_create(agent, fault) && agent_open_known(agent, fault);
@@ -228,24 +228,24 @@ static bool open_all(struct agent *agent, struct fault *fault)
 struct agent *agent_create(const struct agent_config *config, struct fault *fault)
 {
     struct agent *agent = calloc(1, sizeof *agent);
-    const char *die_at = getenv("STAGGER_TEST_DIE_AT"); /* agent_point() */
+    const char *die_at = getenv("STAGGER_TEST_DIE_AT"); /* agent_mark_crash_point() */
     assert(agent);
     agent->config = *config;
-    agent->ways = (struct agent_ways){.step = agent_step,
-                                      .changed = on_changed,
-                                      .block = agent_page_block,
-                                      .accepts = agent_accepts,
-                                      .node = agent_runtime_upgrade,
-                                      .turn = order_reboot,
-                                      .talk = agent_peers_start,
-                                      .announce = announce,
-                                      .rest = agent_rest};
+    agent->callbacks = (struct agent_callbacks){.step = agent_step,
+                                                .changed = on_changed,
+                                                .block = agent_page_record_block,
+                                                .accepts = agent_accepts,
+                                                .node = agent_runtime_upgrade,
+                                                .turn = order_reboot,
+                                                .talk = agent_peers_start,
+                                                .announce = announce,
+                                                .rest = agent_suspend_for_upgrade};
     agent->loop = config->loop;
     agent->settings = config->settings;
-    agent->voice.clock_base_ms = zclock_time() - zclock_mono();
+    agent->log.clock_base_ms = zclock_time() - zclock_mono();
     agent->node.percent = -1;
     agent->follow.unheard_ms = zclock_mono();
-    agent->voice.die_at = die_at ? strtoull(die_at, NULL, 10) : 0;
+    agent->log.die_at = die_at ? strtoull(die_at, NULL, 10) : 0;
     if (!open_all(agent, fault)) {
         agent_destroy(&agent);
         return NULL;
@@ -287,7 +287,7 @@ void agent_destroy(struct agent **a)
     alerts_destroy(&agent->alerts);
     agent_host_end(agent);
     view_destroy(&agent->follow.blind);
-    runtime_destroy(&agent->runtime, !agent->life.anew);
+    runtime_destroy(&agent->runtime, !agent->life.restarts);
     guard_close(agent);
     services_destroy(&agent->node.services);
     chain_destroy(&agent->chain);

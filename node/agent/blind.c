@@ -22,14 +22,14 @@ static void start_core_without_blocks(struct agent *agent)
         return;
     agent_say(agent, LEVEL_UNUSUAL, "%s: a turn in progress is finished, and no other starts",
               agent->follow.read_ms ? "still reading blocks" : "no blocks can be read");
-    agent->asks.node_since = HEIGHT_NONE;
+    agent->queries.node_since = HEIGHT_NONE;
     agent_core_begin(agent, view_enrol(agent->follow.blind, agent->self.validator));
 }
 
-/* Starts the core without blocks at once if a turn or a maintenance has the node down. That node
- * might be the only one that could answer, and only the core can decide to start it. */
-void agent_blind_hurry(struct agent *agent)
+void agent_blind_start_if_node_down(struct agent *agent)
 {
+    /* That node might be the only one that could answer, and only the core can decide to start
+     * it. */
     if (agent->journal && !agent->turn.started && !agent_node_is_wanted(agent))
         start_core_without_blocks(agent);
 }
@@ -51,10 +51,10 @@ void agent_suspend(struct agent *agent)
     agent->follow.unheard_ms = zclock_mono();
 }
 
-void agent_rest(struct agent *agent)
+void agent_suspend_for_upgrade(struct agent *agent)
 {
     agent_runtime_replaced(agent); /* the upgrade will replace the version */
-    guard_drop_signing(agent);
+    guard_drop_signing_copy(agent);
     agent_blind_end(agent);
     agent_suspend(agent);
     agent_blocks_stop(agent);
@@ -69,19 +69,19 @@ static void on_endpoints_compared(void *owner)
     agent->follow.blind_ticket = 0;
     if (!agent->follow.blind)
         return;
-    struct coord_event event = {.kind = EVENT_NODE, .node = agent_node_shown(agent)};
+    struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};
     if (!agent_judge_upgrade(agent, &event.node))
         guard_judge_trial(agent, &event.node);
     agent_event(agent, &event);
 }
 
-void agent_blind_beat(struct agent *agent)
+void agent_blind_poll(struct agent *agent)
 {
     int64_t now_ms = zclock_mono();
     /* While blocks arrive, however slowly, only a turn in progress cannot wait for the last one. */
     bool waits =
         now_ms - agent->follow.read_ms < BLIND_MS && coord_between_turns(agent->found.memory.state);
-    if (!agent->journal || (agent->turn.started && !agent->follow.blind) || agent->life.rests)
+    if (!agent->journal || (agent->turn.started && !agent->follow.blind) || agent->life.suspended)
         return;
     if (!agent->follow.blind && now_ms - agent->follow.unheard_ms >= BLIND_MS && !waits)
         start_core_without_blocks(agent);

@@ -78,8 +78,8 @@ static void on_progress(void *owner, const struct feed_progress *progress)
     agent->follow.read_ms = zclock_mono();
     if (agent->follow.ready || progress->head.n % PROGRESS_BLOCKS != 0)
         return;
-    agent_progress(agent, "reading blocks: %" PRIu64 " of %" PRIu64, progress->head.n,
-                   progress->top.n);
+    agent_report_progress(agent, "reading blocks: %" PRIu64 " of %" PRIu64, progress->head.n,
+                          progress->top.n);
 }
 
 /* A block that has just been made shows what time it was when the one before it was signed. */
@@ -102,7 +102,7 @@ static void compare_clocks(struct agent *agent, struct height height)
     agent->follow.clock_odd = is_odd; /* the first block after a long pause of the chain is */
     agent->follow.clock_off_ms = is_off ? off_ms : 0;
     if (is_off && !was_off)
-        agent->voice.urgent++; /* the operator hears of it at once */
+        agent->log.urgent++; /* the operator hears of it at once */
     else if (!is_off && was_off)
         agent_say(agent, LEVEL_INFO, "this host's clock agrees with the chain's again");
 }
@@ -121,7 +121,7 @@ static void look_permit(struct agent *agent)
 static void on_block(void *owner, const struct feed *feed, struct height height)
 {
     struct agent *agent = owner;
-    agent->ways.block(agent);
+    agent->callbacks.block(agent);
     guard_count_block(agent, feed_view(feed), height);
     if (!agent->turn.started || agent->follow.blind || !feed_is_level(feed))
         return;
@@ -220,7 +220,7 @@ bool agent_blocks_start(struct agent *agent, struct fault *fault)
 
 void agent_blocks_stop(struct agent *agent)
 {
-    agent_page_keep(agent);
+    agent_page_cache_network(agent);
     feed_destroy(&agent->feed);
     agent->follow.boundaries = NULL;
     agent->follow.ready = false;
@@ -230,7 +230,7 @@ void agent_blocks_stop(struct agent *agent)
 void agent_blocks_again(struct agent *agent)
 {
     struct fault fault;
-    if (agent->life.rests || agent_blocks_start(agent, &fault))
+    if (agent->life.suspended || agent_blocks_start(agent, &fault))
         return;
     agent_wait_for(agent, "%s", fault.text);
     wake_set(agent->follow.again, BEGIN_ANEW_MS);
@@ -267,7 +267,7 @@ static void on_ready(struct agent *agent)
 /* Without blocks there is no core but a blind one. */
 static void suspend(struct agent *agent)
 {
-    agent_page_keep(agent);
+    agent_page_cache_network(agent);
     agent->follow.ready = false;
     if (agent->follow.blind)
         return;

@@ -24,9 +24,9 @@ static void tell_self(struct agent *agent, const struct coord_self *own)
 {
     struct coord_event event = {.kind = EVENT_SELF, .own = *own};
     upgrade_explain(agent, &event.own);
-    if (!agent->asks.self_wanted && same_self(&agent->core.own, &event.own))
+    if (!agent->queries.self_wanted && same_self(&agent->core.own, &event.own))
         return;
-    agent->asks.self_wanted = false;
+    agent->queries.self_wanted = false;
     agent_event(agent, &event);
 }
 
@@ -47,7 +47,7 @@ static void on_record(void *owner, const struct fault *trouble)
     const struct query_record *record =
         chain_record_of(chain_facts(agent->chain), agent->self.account);
     struct coord_self own = {.known = true, .funded = true};
-    if (!agent->turn.started || !agent->asks.self_wanted)
+    if (!agent->turn.started || !agent->queries.self_wanted)
         return;
     if (!trouble && record) {
         own.status = record->status;
@@ -60,11 +60,11 @@ static void on_record(void *owner, const struct fault *trouble)
 static void on_self(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
-    agent->asks.self_ticket = 0;
+    agent->queries.self_ticket = 0;
     if (trouble) {
         agent_say(agent, LEVEL_DEBUG, "this validator's state: %s", trouble->text);
-        agent->asks.self_again = true; /* with the next beat */
-        if (agent->asks.self_wanted)
+        agent->queries.self_again = true; /* with the next beat */
+        if (agent->queries.self_wanted)
             chain_ask(agent->chain, CHAIN_RECORDS, NULL, on_record, agent);
         return;
     }
@@ -76,18 +76,18 @@ static void on_self(void *owner, const struct fault *trouble)
 
 static void look_at_self(struct agent *agent)
 {
-    agent->asks.self_again = agent->asks.self_ticket != 0;
-    agent->asks.self_asked_ms = zclock_mono();
-    if (agent->asks.self_ticket == 0)
-        agent->asks.self_ticket =
+    agent->queries.self_again = agent->queries.self_ticket != 0;
+    agent->queries.self_asked_ms = zclock_mono();
+    if (agent->queries.self_ticket == 0)
+        agent->queries.self_ticket =
             chain_ask(agent->chain, CHAIN_SELF, agent->self.account, on_self, agent);
 }
 
 void agent_ask_self(struct agent *agent)
 {
-    if (!agent->asks.self_wanted)
-        agent->asks.self_wanted_ms = zclock_mono();
-    agent->asks.self_wanted = true;
+    if (!agent->queries.self_wanted)
+        agent->queries.self_wanted_ms = zclock_mono();
+    agent->queries.self_wanted = true;
     look_at_self(agent);
 }
 
@@ -101,11 +101,11 @@ static void self_beat(struct agent *agent, int64_t now_ms)
                        agent->core.memory.errand == ERRAND_REBOOT &&
                        agent->core.memory.state < COORD_OFFLINE;
     int64_t pause_ms = own.known && (lost || awaits_turn || !own.funded) ? PLAN_HASTE_MS : SELF_MS;
-    if (agent->asks.self_wanted
-            ? now_ms - agent->asks.self_wanted_ms >= SELF_LATE_MS && is_known_by_turn(agent, &own)
-            : own.known) /* an upgrade may have been installed since */
+    if (agent->queries.self_wanted ? now_ms - agent->queries.self_wanted_ms >= SELF_LATE_MS &&
+                                         is_known_by_turn(agent, &own)
+                                   : own.known) /* an upgrade may have been installed since */
         tell_self(agent, &own);
-    if (agent->asks.self_again || now_ms - agent->asks.self_asked_ms >= pause_ms)
+    if (agent->queries.self_again || now_ms - agent->queries.self_asked_ms >= pause_ms)
         look_at_self(agent);
 }
 
@@ -135,12 +135,12 @@ void agent_tell_node(struct agent *agent)
 {
     if (!agent->turn.started || agent->follow.blind)
         return;
-    struct coord_event event = {.kind = EVENT_NODE, .node = agent_node_shown(agent)};
+    struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};
     if (!agent_judge_upgrade(agent, &event.node))
         agent_judge_trial(agent, &event.node);
     if (same_node(&agent->core.node, &event.node))
         return;
-    agent->asks.node_asked_ms = 0;
+    agent->queries.node_asked_ms = 0;
     if (event.node.reachable && !agent->core.node.reachable) /* the comparison is of before */
         chain_compare(agent->chain, NULL, NULL);
     agent_event(agent, &event);
@@ -153,15 +153,15 @@ void agent_ask_node(struct agent *agent)
         agent->follow.blind_asked_ms = 0;
         return;
     }
-    agent->asks.node_asked_ms = zclock_mono();
+    agent->queries.node_asked_ms = zclock_mono();
     feed_look(agent->feed);
 }
 
 void agent_node_restarted(struct agent *agent)
 {
     *agent->node.trouble = '\0'; /* not every driver tells that it is up */
-    agent->asks.node_since = HEIGHT_NONE;
-    agent->asks.node_started_ms = zclock_mono();
+    agent->queries.node_since = HEIGHT_NONE;
+    agent->queries.node_started_ms = zclock_mono();
     agent->node.answered = false;
     agent_ask_node(agent);
 }
@@ -181,7 +181,7 @@ void agent_tell_plan(struct agent *agent)
 static void on_plan(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
-    agent->asks.plan_ticket = 0;
+    agent->queries.plan_ticket = 0;
     if (trouble) {
         agent_say(agent, LEVEL_DEBUG, "the plan: %s", trouble->text);
         return;
@@ -194,21 +194,22 @@ static void on_plan(void *owner, const struct fault *trouble)
 
 void agent_ask_plan(struct agent *agent)
 {
-    if (agent->asks.plan_ticket != 0)
+    if (agent->queries.plan_ticket != 0)
         return;
-    agent->asks.plan_asked_ms = zclock_mono();
-    agent->asks.plan_ticket = chain_ask(agent->chain, CHAIN_PLAN | CHAIN_VOTES | CHAIN_PROPERTIES,
-                                        agent->self.account, on_plan, agent);
+    agent->queries.plan_asked_ms = zclock_mono();
+    agent->queries.plan_ticket =
+        chain_ask(agent->chain, CHAIN_PLAN | CHAIN_VOTES | CHAIN_PROPERTIES, agent->self.account,
+                  on_plan, agent);
 }
 
 /* One that is merely slow keeps its port open. Who works on the node by hand may stop it, and so may a step: only a node that has answered
  * since its latest start can have exited. */
 static void look_closed(struct agent *agent)
 {
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     bool answered = agent->node.answered && agent->node.step == STEP_NONE;
-    agent->node.answered =
-        own->answers && own->seen_ms > agent->asks.node_started_ms && agent->node.step == STEP_NONE;
+    agent->node.answered = own->answers && own->seen_ms > agent->queries.node_started_ms &&
+                           agent->node.step == STEP_NONE;
     if (agent->runtime && agent->feed && answered && !own->answers &&
         !strstr(own->why, "timed out") && agent->core.memory.trial &&
         !coord_in_maintenance(&agent->core.memory))
@@ -243,9 +244,9 @@ void agent_chain_beat(struct agent *agent)
     tell_falls(agent);
     self_beat(agent, now_ms);
     /* a node that stands shows nothing new while the others go on */
-    if (agent->asks.node_asked_ms > 0 ? now_ms - agent->asks.node_asked_ms >= NODE_ANSWER_MS
-                                      : agent->core.node.known)
+    if (agent->queries.node_asked_ms > 0 ? now_ms - agent->queries.node_asked_ms >= NODE_ANSWER_MS
+                                         : agent->core.node.known)
         agent_tell_node(agent);
-    if (now_ms - agent->asks.plan_asked_ms >= (hurries ? PLAN_HASTE_MS : PLAN_MS))
+    if (now_ms - agent->queries.plan_asked_ms >= (hurries ? PLAN_HASTE_MS : PLAN_MS))
         agent_ask_plan(agent);
 }

@@ -12,7 +12,7 @@ void agent_forget(struct agent *agent)
     agent_say(agent, LEVEL_UNUSUAL,
               "the agent forgets the chain and the key that it knew, and starts from scratch");
     agent->life.forgets = true;
-    agent_anew(agent);
+    agent_request_restart(agent);
 }
 
 void agent_forget_files(struct agent *agent)
@@ -27,16 +27,16 @@ void agent_forget_files(struct agent *agent)
  * agent remembers. */
 static bool node_contradicts_identity(const struct agent *agent)
 {
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     const struct chain_facts *facts = agent_facts(agent);
     if (!agent->self.known)
         return false;
     if (own->ours)
         return feed_ended(agent->feed) == FEED_FORK || own->conflict ||
-               !agent_is_ours(agent, own->address);
+               !agent_is_own_validator(agent, own->address);
     return facts->status_at.known && facts->status_at.endpoint == 0 &&
            (strcmp(facts->status.chain_id, agent->self.chain_id) != 0 ||
-            !agent_is_ours(agent, facts->status.address));
+            !agent_is_own_validator(agent, facts->status.address));
 }
 
 /* Returns the refusal of `stagger forget` if the node still has the remembered chain and key, or

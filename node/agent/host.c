@@ -37,7 +37,8 @@
 #define ID_MAX 100
 #define WHO_MAX (sizeof CLIENT + ID_MAX)
 #define LEASE_MS 1200000
-/* zincati waits for 30 minutes, and asks again five minutes after a refusal, for which the validator would be out for nothing. */
+/* zincati waits for 30 minutes, and asks again five minutes after a refusal, for which the
+ * validator would be out for nothing. */
 #define HOLD_MS 1500000
 /* A client must hold on this long first. One that hangs up sooner, as a proxy does, would not learn
  * that it can reboot, and the validator would be out for nothing. */
@@ -150,8 +151,8 @@ static enum reboot_answer request_reboot_turn(struct agent *agent, const char *w
     }
     if (is_out_for_maintenance(agent))
         return REBOOT_NOW;
-    const struct agent_stand stand = agent_stand(agent);
-    *why = stand.why.code ? stand.why : reason_format("turn", false, "%s", stand.sentence);
+    const struct validator_status status = status_compute(agent);
+    *why = status.why.code ? status.why : reason_format("turn", false, "%s", status.sentence);
     return REBOOT_WAITS;
 }
 
@@ -198,9 +199,9 @@ __attribute__((format(printf, 2, 3))) static void report_reboot_trouble(struct a
     va_start(list, format);
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
-    if (strcmp(agent->voice.host_trouble, text) != 0)
+    if (strcmp(agent->log.host_trouble, text) != 0)
         agent_say(agent, LEVEL_UNUSUAL, "%s", text);
-    memcpy(agent->voice.host_trouble, text, sizeof text);
+    memcpy(agent->log.host_trouble, text, sizeof text);
 }
 
 /* Returns whether the file with the modification time `file_ns` justifies a reboot: it is new, or
@@ -249,7 +250,7 @@ static void request_reboot_for_file(struct agent *agent, const char *path, int64
               save_reboot_state(agent, &fault);
     if (ok && request_reboot_turn(agent, path, &why) != REBOOT_REFUSED) {
         agent_say(agent, LEVEL_INFO, "%s exists: requesting a turn to reboot this host", path);
-        agent->voice.host_trouble[0] = '\0';
+        agent->log.host_trouble[0] = '\0';
         return;
     }
     report_reboot_trouble(agent, "%s", ok ? why.sentence : fault.text);
@@ -330,7 +331,7 @@ static void run_reboot_command(struct agent *agent, const char *path)
                                          .owner = agent,
                                          .done = on_reboot_command_exited};
     host->ordered_ms = zclock_mono();
-    host->errand = words ? agent_errand(agent, config, "commands.log", &fault) : NULL;
+    host->errand = words ? agent_start_child(agent, config, "commands.log", &fault) : NULL;
     free(words);
     if (host->errand)
         agent_say(agent, LEVEL_UNUSUAL, "out of the set: rebooting this host now, as %s requests",
@@ -358,7 +359,7 @@ static void poll_reboot_file(struct agent *agent, const char *path)
     else if (ours && !there && host->ordered_ms == 0)
         cancel_pause(agent); /* already rebooted, or no longer wanted */
     else if (!there)
-        agent->voice.host_trouble[0] = '\0';
+        agent->log.host_trouble[0] = '\0';
     else if (!ours && agent->core.memory.errand == ERRAND_NONE && zclock_mono() >= host->again_ms &&
              !must_wait_for_trial(agent) && check_reboot_file(agent, path, file_ns) &&
              !defer_reboot_for_packages(agent, path, false))
@@ -508,7 +509,7 @@ static void on_steady_state(void *owner, struct web_exchange *exchange)
     web_answer(exchange, 200, "application/json", strdup("{}"));
 }
 
-void agent_host_web(struct agent *agent)
+void agent_host_add_routes(struct agent *agent)
 {
     if (!settings_given(agent->settings, SETTING_WEB_FLEET_LOCK))
         return;
@@ -545,7 +546,8 @@ static void expire_fleet_lock_lease(struct agent *agent)
 void agent_host_beat(struct agent *agent)
 {
     const char *path = settings_text(agent->settings, SETTING_AGENT_REBOOT_REQUIRED);
-    if (!agent->turn.started || agent->follow.blind || !agent->follow.ready || agent->life.rests)
+    if (!agent->turn.started || agent->follow.blind || !agent->follow.ready ||
+        agent->life.suspended)
         return;
     if (path)
         poll_reboot_file(agent, path);

@@ -17,10 +17,11 @@
 
 /* Creates the state of host reboots, and loads the stored last request. */
 void agent_host_start(struct agent *agent);
+/* Frees the state of host reboots. A reboot command that has been started keeps running. */
 void agent_host_end(struct agent *agent);
 /* Checks the reboot-required file and the FleetLock client's lease. Call it each second. */
 void agent_host_beat(struct agent *agent);
 /* Adds the two FleetLock routes to the listener, if web.fleet_lock is set. */
-void agent_host_web(struct agent *agent);
+void agent_host_add_routes(struct agent *agent);
 
 #endif

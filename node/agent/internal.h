@@ -8,8 +8,8 @@
  *     runtime.c    the node's steps, and the runtime's state for the journal
  *     chain.c      periodic queries of the chain; node_state.c derives the node's state from them
  *
- * Others have a header of their own: desk.h (operators), peers.h (gossip), host.h (who wants to boot this host), page.h.
- */
+ * Others have a header of their own: desk.h (operators), peers.h (gossip), host.h (reboots of
+ * this host), page.h. */
 #ifndef STAGGER_NODE_AGENT_INTERNAL_H
 #define STAGGER_NODE_AGENT_INTERNAL_H
 
@@ -25,8 +25,12 @@
 /* Opens the journal and the runtime if agent.json has given the identity. Otherwise it creates only
  * a runtime, without stored state. */
 MUST_CHECK bool agent_open_known(struct agent *agent, struct fault *fault);
-void agent_connect(struct agent *agent); /* asks until everything needed at a start is known */
-void agent_follow_again(void *agent);    /* the timer follow.again: retries what failed */
+/* Starts a try to learn from the chain what the agent needs at its start. It is repeated until it
+ * succeeds. */
+void agent_connect(struct agent *agent);
+/* Retries what has failed, connecting to the chain or reading its blocks, when the timer
+ * follow.again fires. */
+void agent_retry_following(void *agent);
 
 /* --- blocks.c --- */
 
@@ -37,14 +41,20 @@ void agent_blocks_beat(struct agent *agent);  /* each second */
 
 /* --- blind.c --- */
 
-void agent_suspend(struct agent *agent);     /* stops the core; it restarts as after a crash */
-void agent_blind_hurry(struct agent *agent); /* no node answers */
-void agent_blind_end(struct agent *agent);   /* blocks can be read again */
-void agent_blind_beat(struct agent *agent);  /* each second */
+/* Stops the core, and keeps its memory so that it can restart as after a crash. */
+void agent_suspend(struct agent *agent);
+/* Starts the core without blocks at once if a turn or a maintenance has the node down. Call it when
+ * no node answers. */
+void agent_blind_start_if_node_down(struct agent *agent);
+/* Stops the core that runs without blocks, because blocks can be read again. */
+void agent_blind_end(struct agent *agent);
+/* Starts the core without blocks if none could be read for a while, and then polls the node's state
+ * for it. Call it each second. */
+void agent_blind_poll(struct agent *agent);
 
 /* Suspends turns and the reading of blocks until the agent is replaced, because the node is busy
  * with an upgrade. */
-void agent_rest(struct agent *agent);
+void agent_suspend_for_upgrade(struct agent *agent);
 
 /* --- forget.c --- */
 
@@ -87,7 +97,7 @@ void agent_runtime_block(struct agent *agent); /* the view has taken in one more
 void agent_runtime_follow(struct agent *agent);
 
 MUST_CHECK bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step,
-                                      struct fault *fault); /* ways.node */
+                                      struct fault *fault); /* callbacks.node */
 /* Forgets a turn's failure, because a different version is being installed. */
 void agent_runtime_replaced(struct agent *agent);
 
@@ -109,25 +119,33 @@ void agent_chain_beat(struct agent *agent); /* each second */
 /* --- node_state.c --- */
 
 /* Returns the node's state for the core, as far as its latest answer proves it. */
-struct coord_node agent_node_shown(struct agent *agent);
+struct coord_node agent_derive_node_state(struct agent *agent);
 /* Adds to `node` the verdict on a version on trial, and whether a restart costs no signature now
  * (`halted`). */
 void agent_judge_trial(struct agent *agent, struct coord_node *node);
 
 /* --- notifications.c: notifications to the operator --- */
 
-void agent_news_start(struct agent *agent);
+/* Loads the memory of concerns, and creates the notifier that sends messages to the operator. */
+void agent_notifications_start(struct agent *agent);
 /* Collects the concerns and reports the new ones, at once if one is urgent and otherwise every few
  * seconds. Call it after changes and each second. */
-void agent_news_look(struct agent *agent);
+void agent_notifications_poll(struct agent *agent);
 
 /* --- web.c, page.c, metrics.c: HTTP; they do nothing without a listener --- */
 
+/* Starts the HTTP listener, if one is configured, with the routes for health, metrics, FleetLock
+ * and the live page. */
 MUST_CHECK bool agent_web_start(struct agent *agent, struct fault *fault);
+/* Closes the HTTP listener and the live page. */
 void agent_web_stop(struct agent *agent);
-void agent_page_block(struct agent *agent); /* the feed's view has one more */
-void agent_page_beat(struct agent *agent);  /* each second */
-web_handler agent_on_metrics;               /* of the path /metrics */
+/* Adds the feed's newest block to the live page's history of the day and of this validator's
+ * signatures. */
+void agent_page_record_block(struct agent *agent);
+/* Sends the state to open live pages, and saves the day's history when that is due. Call it each
+ * second. */
+void agent_page_poll(struct agent *agent);
+web_handler agent_on_metrics; /* answers /metrics in Prometheus' format */
 
 /* --- status_explain.c --- */
 
@@ -136,18 +154,20 @@ void agent_add_core(json_t *reasons, enum coord_reason reason); /* unless it is 
 
 /* --- status_open.c: chains without a pause --- */
 
-/* Returns the members that `turns` adds or replaces on such a chain. Turns follow the open draw
- * there. The other draw is still reported, since programs read its floor and its live count. */
-json_t *agent_turns_open(const struct agent *agent);
+/* Returns the JSON keys that `turns` adds or replaces on a chain without a pause. Turns follow the
+ * open draw there. The other draw is still reported, since programs read its floor and its live
+ * count. */
+json_t *agent_open_draw_turns_json(const struct agent *agent);
 /* Returns {"open_draw": ...}, with null before the first draw. Returns NULL on a chain with a
  * pause. */
 json_t *agent_boundary_json(const struct agent *agent);
-/* Returns the members that the live page adds on such a chain, or NULL. */
-json_t *agent_open_page(const struct agent *agent);
+/* Returns the JSON keys that the live page adds on a chain without a pause, or NULL on any
+ * other. */
+json_t *agent_open_draw_page_json(const struct agent *agent);
 /* Decides `ok-to-stop`: returns why the node can stop, or NULL after adding the reasons against it
  * to `reasons`. */
-const char *agent_judge_open(const struct agent *agent, json_t *reasons);
+const char *agent_open_draw_judge_stop(const struct agent *agent, json_t *reasons);
 /* Writes the metrics of the open draw. It writes none on a chain with a pause. */
-void agent_open_metrics(const struct agent *agent, struct metrics *metrics);
+void agent_open_draw_write_metrics(const struct agent *agent, struct metrics *metrics);
 
 #endif

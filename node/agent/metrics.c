@@ -59,6 +59,7 @@ static void write_absence_metrics(struct metrics *metrics, const struct feed *fe
         metrics_write_sample(metrics, "reason", turns_absence_word(kinds[i]), count[kinds[i]]);
 }
 
+/* Writes the gauges of the chain: its height, its live and absent validators, and the draw. */
 static void write_network_metrics(struct metrics *metrics, const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
@@ -76,7 +77,7 @@ static void write_network_metrics(struct metrics *metrics, const struct agent *a
     if (agent_draw(agent))
         write_draw_metrics(metrics, agent_draw(agent));
     write_absence_metrics(metrics, agent->feed);
-    agent_open_metrics(agent, metrics);
+    agent_open_draw_write_metrics(agent, metrics);
 }
 
 /* --- this validator --- */
@@ -92,25 +93,26 @@ static int64_t measure_time_out_of_set(const struct agent *agent)
     return since_ms.ms > 0 ? instant_since(agent_chain_time(agent), since_ms) : 0;
 }
 
+/* Writes the gauges of this validator's turn and of its membership in the set. */
 static void write_turn_metrics(struct metrics *metrics, const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status status = status_compute(agent);
     metrics_begin_family(metrics, "stagger_turn_state", METRIC_GAUGE,
                          "1 for the state that this validator's turn is in.");
     for (enum coord_state state = 0; state < COORD_STATE_COUNT; state++)
         metrics_write_sample(metrics, "state", coord_state_name(state), m->state == state);
     if (!agent->follow.boundaries)
         metrics_write_gauge(metrics, "stagger_turn_place",
-                            "Position in the queue, from 1; 0: in none.", stand.place);
+                            "Position in the queue, from 1; 0: in none.", status.place);
     metrics_write_gauge(metrics, "stagger_turn_failed", "1: the last work failed.", m->failed);
     metrics_write_gauge(metrics, "stagger_held", "1: turns are on hold.", m->held);
     metrics_write_gauge(metrics, "stagger_frozen", "1: too many are overdue, and no turn starts.",
                         m->frozen);
     metrics_write_gauge(metrics, "stagger_signing", "1: the latest commits have its signature.",
-                        stand.set == SET_SIGNING);
+                        status.set == SET_SIGNING);
     metrics_write_gauge(metrics, "stagger_in_set", "1: this validator is in the set.",
-                        stand.set >= SET_SILENT);
+                        status.set >= SET_SILENT);
     write_seconds_gauge(metrics, "stagger_away_seconds",
                         "How long this validator has been out of the set; 0: it is in it.",
                         measure_time_out_of_set(agent));
@@ -149,6 +151,8 @@ static void write_upgrade_power_metrics(struct metrics *metrics, const json_t *p
     }
 }
 
+/* Writes the gauges of the next upgrade: a missing vote, what it needs, when it comes, and who is
+ * ready. */
 static void write_upgrade_metrics(struct metrics *metrics, const struct agent *agent)
 {
     struct advice vote;
@@ -158,7 +162,7 @@ static void write_upgrade_metrics(struct metrics *metrics, const struct agent *a
     bool lacks = json_is_string(json_object_get(upgrade, "needs")) || in_bool(upgrade, "asks");
     metrics_write_gauge(metrics, "stagger_vote_missing",
                         "1: an upgrade comes, and this validator has not voted YES.",
-                        agent->turn.started && agent_vote_sentence(agent, &vote));
+                        agent->turn.started && advise_vote(agent, &vote));
     metrics_write_gauge(metrics, "stagger_upgrade_needs_operator",
                         "1: this node lacks something for the upgrade that comes.", lacks);
     if (plan && plan->height > 0)
@@ -233,7 +237,8 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
     struct metrics *metrics = metrics_begin(web_get_header(exchange, "Accept"));
     const char *type = metrics_get_content_type(metrics);
     metrics_write_gauge(metrics, "stagger_ready",
-                        "1: the agent follows the chain, and its core runs.", agent_follows(agent));
+                        "1: the agent follows the chain, and its core runs.",
+                        agent_is_following(agent));
     write_concern_metrics(metrics, agent);
     if (agent_is_ready(agent) && agent->feed)
         write_network_metrics(metrics, agent);

@@ -25,7 +25,7 @@ static bool has_chain_stopped(const struct agent *agent, const struct coord_node
  * or has a stale signing state. Blocks do not show that if the node is their only source. */
 static bool is_restart_free(const struct agent *agent, const struct coord_node *node)
 {
-    bool is_stuck = guard_is_left_behind(agent) && guard_is_node_still(agent);
+    bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
     bool crashes = guard_is_crashing(agent) && !node->reachable;
     return agent->core.memory.errand == ERRAND_REBOOT && agent->node.holder == HELD_BY_TURN &&
            (is_stuck || crashes || agent->guard.signing.needs_restart);
@@ -56,7 +56,7 @@ static struct node_answer read_answer_from_feed(const struct agent *agent)
 {
     const struct feed_own *own = feed_own(agent->feed);
     return (struct node_answer){.given = own->answers && own->ours &&
-                                         own->seen_ms >= agent->asks.node_started_ms,
+                                         own->seen_ms >= agent->queries.node_started_ms,
                                 .catching_up = own->catching_up,
                                 .latest = own->latest,
                                 .head = feed_head(agent->feed),
@@ -88,7 +88,8 @@ static bool matches_validator_key(const struct agent *agent, const uint8_t addre
     static const uint8_t untold[ADDRESS_SIZE];
     enum coord_state state = agent->core.memory.state;
     bool away = state >= COORD_PAUSED && state <= COORD_SETTLING;
-    return agent_is_ours(agent, address) && (away || memcmp(address, untold, ADDRESS_SIZE) != 0);
+    return agent_is_own_validator(agent, address) &&
+           (away || memcmp(address, untold, ADDRESS_SIZE) != 0);
 }
 
 /* Returns the state of a node that does not answer. Without blocks, one that its driver considers
@@ -103,11 +104,11 @@ static struct coord_node infer_state_without_answer(const struct agent *agent)
     return (struct coord_node){.known = true, .reachable = runs, .catching_up = runs};
 }
 
-struct coord_node agent_node_shown(struct agent *agent)
+struct coord_node agent_derive_node_state(struct agent *agent)
 {
     const struct node_answer answer =
         agent->follow.blind ? read_answer_from_comparison(agent) : read_answer_from_feed(agent);
-    struct height *since = &agent->asks.node_since;
+    struct height *since = &agent->queries.node_since;
     if (!answer.given) {
         *since = HEIGHT_NONE;
         return infer_state_without_answer(agent);

@@ -1,5 +1,5 @@
-/* Reports the agent's concerns (concern.h) to the log and to the notifier (messages.h), which knows
- * what has been sent before. */
+/* Reports the agent's concerns (concern.h) to the log and to the notifier (notify/queue.h),
+ * which knows what has been sent before. */
 #include "node/agent/internal.h"
 #include "node/status/concern.h"
 #include "node/notify/queue.h"
@@ -9,10 +9,10 @@
 #define WARN_MS 10000
 
 /* Returns whether a warning with this text_gist() is among those that were logged lately. */
-static bool was_warned(const struct agent_voice *voice, uint32_t gist)
+static bool was_warned(const struct agent_log *log, uint32_t gist)
 {
     for (uint32_t i = 0; i < AGENT_WARNED_MAX; i++)
-        if (voice->warned[i] == gist)
+        if (log->warned[i] == gist)
             return true;
     return false;
 }
@@ -20,32 +20,32 @@ static bool was_warned(const struct agent_voice *voice, uint32_t gist)
 /* Logs each concern above the level info that has not been logged lately. */
 static void log_new_warnings(struct agent *agent, const struct concerns *all)
 {
-    struct agent_voice *voice = &agent->voice;
-    voice->warned_ms = zclock_mono();
+    struct agent_log *log = &agent->log;
+    log->warned_ms = zclock_mono();
     for (uint32_t i = 0; i < all->count; i++) {
         const struct concern *concern = &all->list[i];
         uint32_t gist = text_gist(concern->text);
-        if (concern->level <= MESSAGE_INFO || was_warned(voice, gist))
+        if (concern->level <= MESSAGE_INFO || was_warned(log, gist))
             continue;
-        voice->warned[voice->warned_count++ % AGENT_WARNED_MAX] = gist;
+        log->warned[log->warned_count++ % AGENT_WARNED_MAX] = gist;
         agent_say(agent, LEVEL_UNUSUAL, "%s", concern->text);
     }
 }
 
-void agent_news_look(struct agent *agent)
+void agent_notifications_poll(struct agent *agent)
 {
-    struct agent_voice *voice = &agent->voice;
-    bool urgent = voice->urgent != voice->told;
-    if (!agent->concerns || (!urgent && zclock_mono() - voice->told_ms < CHECK_MS))
+    struct agent_log *log = &agent->log;
+    bool urgent = log->urgent != log->urgent_seen;
+    if (!agent->concerns || (!urgent && zclock_mono() - log->notified_ms < CHECK_MS))
         return;
-    voice->told_ms = zclock_mono();
-    voice->told = voice->urgent;
-    if (!agent->messages ||
-        !message_queue_explain_failure(agent->messages, voice->unheard, sizeof voice->unheard))
-        voice->unheard[0] = '\0';
+    log->notified_ms = zclock_mono();
+    log->urgent_seen = log->urgent;
+    if (!agent->messages || !message_queue_explain_failure(agent->messages, log->notify_trouble,
+                                                           sizeof log->notify_trouble))
+        log->notify_trouble[0] = '\0';
     struct concerns *all = concerns_collect(agent);
     if (agent->follow.stage != AGENT_CONNECTING &&
-        (urgent || zclock_mono() - voice->warned_ms >= WARN_MS))
+        (urgent || zclock_mono() - log->warned_ms >= WARN_MS))
         log_new_warnings(agent, all);
     concerns_remember(agent, all);
     if (agent->messages)
@@ -54,18 +54,19 @@ void agent_news_look(struct agent *agent)
     free(all);
 }
 
+/* Passes a line from the notifier to the agent's log. */
 static void on_notifier_log(void *owner, enum coord_level level, const char *text)
 {
     agent_say(owner, level, "%s", text);
 }
 
-void agent_news_start(struct agent *agent)
+void agent_notifications_start(struct agent *agent)
 {
     const struct message_queue_config config = {.loop = agent->loop,
                                                 .settings = agent->settings,
                                                 .owner = agent,
                                                 .say = on_notifier_log,
-                                                .ended = concerns_end_of};
-    concerns_begin(agent);
+                                                .ended = concerns_describe_end};
+    concerns_load_memory(agent);
     agent->messages = message_queue_create(&config);
 }

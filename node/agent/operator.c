@@ -44,7 +44,7 @@ static void keep_boot(struct agent *agent, bool until_boot)
 static const char *note_of(const struct agent *agent, char text[FAULT_MAX])
 {
     bool reboot = agent->core.memory.errand == ERRAND_REBOOT;
-    uint32_t blocks = reboot ? guard_unsigned_blocks(agent) : 0;
+    uint32_t blocks = reboot ? guard_read_double_sign_check(agent) : 0;
     const char *target = reboot && agent->runtime ? runtime_target(agent->runtime) : "";
     if (agent->core.store_broken)
         return coord_reason_sentence(REASON_STORE);
@@ -96,7 +96,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
                     enum coord_reason refusal)
 {
     enum coord_command command = agent_request_command(request);
-    uint64_t before = agent->voice.said_count;
+    uint64_t before = agent->log.line_count;
     bool reasoned = request->question == ASK_PAUSE || request->question == ASK_REBOOT;
     bool obeyed = refusal == REASON_NONE, forced = command == COMMAND_FORCE;
     json_t *risks = forced && agent_is_ready(agent) ? risks_json(agent) : NULL;
@@ -109,11 +109,11 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
         agent_ask_plan(agent); /* an upgrade may have been proposed a moment ago */
     struct coord_event event = event_of(command, agent_expected_ms(agent, request));
     agent_event(agent, &event);
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status stand = status_compute(agent);
     json_t *object = obeyed ? json_pack("{s:b, s:s*}", "ok", 1, "note", note_of(agent, note))
                             : json_refusal(COMMAND_REFUSED, coord_reason_code(refusal), "%s",
                                            coord_reason_sentence(refusal));
-    json_object_update_new(object, agent_stand_json(agent, &stand));
+    json_object_update_new(object, status_build_json(agent, &stand));
     json_object_update_new(
         object,
         json_pack("{s:s, s:o, s:o*}", "state", coord_state_name(agent->core.memory.state), "said",
@@ -258,7 +258,7 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
     if (request->question == ASK_REBOOT && refusal == REASON_NONE)
         return check_reboot(agent, client, request);
     object = obey(agent, request, refusal);
-    if (refusal == REASON_NOTHING && guard_has_previous(agent))
+    if (refusal == REASON_NOTHING && guard_has_previous_version(agent))
         json_set(
             object, "text",
             json_string(

@@ -14,7 +14,7 @@
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
 
-#define SAID_SHOWN 12
+#define LOG_LINES_SHOWN 12
 #define ROUGHLY_MS 10000 /* an estimate that moves by less is the same */
 #define STILL_MIN_MS 5000
 #define RESTING_MS 660000 /* where blocks without transactions are rare */
@@ -31,7 +31,7 @@ static json_t *make_text_or_null(const char *text)
 /* --- this validator --- */
 
 /* Returns the next expected event of the turn with its rounded time, or NULL if there is none. */
-static json_t *make_estimate_json(const struct agent_estimate *estimate)
+static json_t *make_estimate_json(const struct status_estimate *estimate)
 {
     int64_t at_ms = agent_now().ms + estimate->in_ms;
     if (!estimate->what)
@@ -44,7 +44,7 @@ static json_t *make_estimate_json(const struct agent_estimate *estimate)
  * up. */
 static json_t *make_node_json(const struct agent *agent)
 {
-    const struct feed_own *own = agent->feed ? agent_own(agent) : NULL;
+    const struct feed_own *own = agent->feed ? agent_get_own_node(agent) : NULL;
     const struct runtime *runtime = agent->runtime;
     return json_pack("{s:o*, s:o*, s:o*, s:o*}", "version",
                      runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",
@@ -55,29 +55,30 @@ static json_t *make_node_json(const struct agent *agent)
 
 /* Returns the page's "mine" object: this validator's status, position in the queue, signatures and
  * node. */
-static json_t *make_own_validator_json(const struct agent *agent, const struct agent_stand *stand)
+static json_t *make_own_validator_json(const struct agent *agent,
+                                       const struct validator_status *status)
 {
-    const struct agent_estimate estimate = agent_estimate(agent, stand);
+    const struct status_estimate estimate = status_estimate_wait(agent, status);
     return json_pack(
         "{s:o*, s:o*, s:s, s:o*, s:o*, s:o*, s:b, s:o*, s:o*, s:s, s:o}", "name",
         make_text_or_null(agent->self.moniker), "number",
-        agent_is_ready(agent) ? json_integer(agent->core.self) : NULL, "sentence", stand->sentence,
-        "why", stand->why.code ? json_text(stand->why.sentence) : NULL, "when",
+        agent_is_ready(agent) ? json_integer(agent->core.self) : NULL, "sentence", status->sentence,
+        "why", status->why.code ? json_text(status->why.sentence) : NULL, "when",
         make_estimate_json(&estimate), "place",
-        stand->place > 0 ? json_integer(stand->place) : NULL, "permit", stand->permit, "target",
-        make_text_or_null(stand->target), "reason", make_text_or_null(agent->turn.reason), "signs",
+        status->place > 0 ? json_integer(status->place) : NULL, "permit", status->permit, "target",
+        make_text_or_null(status->target), "reason", make_text_or_null(agent->turn.reason), "signs",
         agent->page->signs, "node", make_node_json(agent));
 }
 
 /* Returns the latest log lines, keyed by their number so that a patch carries only the new ones. */
 static json_t *make_log_json(const struct agent *agent)
 {
-    const struct agent_voice *voice = &agent->voice;
+    const struct agent_log *log = &agent->log;
     json_t *all = json_object();
     char key[24];
-    for (uint64_t i = voice->said_count > SAID_SHOWN ? voice->said_count - SAID_SHOWN : 0;
-         i < voice->said_count; i++) {
-        const struct agent_said *said = &voice->said[i % AGENT_SAID_MAX];
+    for (uint64_t i = log->line_count > LOG_LINES_SHOWN ? log->line_count - LOG_LINES_SHOWN : 0;
+         i < log->line_count; i++) {
+        const struct agent_log_line *said = &log->lines[i % AGENT_LOG_LINES_MAX];
         snprintf(key, sizeof key, "%020llu", (unsigned long long)i);
         if (said->level >= LEVEL_INFO)
             json_object_set_new(all, key,
@@ -147,7 +148,7 @@ static json_t *make_verdict_json(const struct agent *agent)
 {
     const struct halt_told told = halt_told(agent);
     char text[200];
-    if (!told.ladder || told.ladder->memory.state != LADDER_PROVEN || agent->life.rests)
+    if (!told.ladder || told.ladder->memory.state != LADDER_PROVEN || agent->life.suspended)
         return NULL;
     snprintf(text, sizeof text,
              told.attempt.new_program ? "The new version is final: %" PRIu32
@@ -176,7 +177,7 @@ static json_t *make_missing_votes_json(const struct chain *chain, const struct c
     return json_pack("{s:o, s:i}", "names", names, "lacking", count);
 }
 
-json_t *page_plan(const struct chain *chain)
+json_t *page_build_plan_json(const struct chain *chain)
 {
     const struct chain_facts *facts = chain_facts(chain);
     const struct chain_ballot *ballot = facts->ballots;
@@ -194,7 +195,7 @@ json_t *page_plan(const struct chain *chain)
 
 /* --- the whole state --- */
 
-void agent_page_keep(struct agent *agent)
+void agent_page_cache_network(struct agent *agent)
 {
     struct agent_page *page = agent->page;
     json_t *now =
@@ -210,49 +211,51 @@ void agent_page_keep(struct agent *agent)
 static json_t *make_network_json(struct agent *agent)
 {
     const struct agent_page *page = agent->page;
-    agent_page_keep(agent);
+    agent_page_cache_network(agent);
     json_t *network = page->network ? json_copy(page->network) : json_object();
     json_object_update_new(network, make_upgrade_roll_json(agent));
-    json_object_update_new(network, agent_open_page(agent));
+    json_object_update_new(network, agent_open_draw_page_json(agent));
     return network;
 }
 
 /* Returns the whole state of the live page as a new JSON object. */
 static json_t *make_page_state(struct agent *agent)
 {
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status status = status_compute(agent);
     struct concerns *all = concerns_collect(agent);
     json_t *state = make_network_json(agent);
     json_object_update_new(state, concerns_json(agent, all));
     free(all);
-    json_object_update_new(state,
-                           json_pack("{s:b, s:o, s:o, s:o*, s:o*, s:o*}", "still",
-                                     stand.still || agent->follow.halted, "mine",
-                                     make_own_validator_json(agent, &stand), "said",
-                                     make_log_json(agent), "upgrade", make_upgrade_json(agent),
-                                     "plan", agent->chain ? page_plan(agent->chain) : NULL,
-                                     "verdict", make_verdict_json(agent)));
+    json_object_update_new(
+        state, json_pack("{s:b, s:o, s:o, s:o*, s:o*, s:o*}", "still",
+                         status.still || agent->follow.halted, "mine",
+                         make_own_validator_json(agent, &status), "said", make_log_json(agent),
+                         "upgrade", make_upgrade_json(agent), "plan",
+                         agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",
+                         make_verdict_json(agent)));
     return state;
 }
 
+/* Sends the current state to all browsers that have the live page open. */
 static void publish_page_state(void *owner)
 {
     struct agent *agent = owner;
-    page_publish_state(agent->page->page, make_page_state(agent), page_once(&agent->page->day));
+    page_publish_state(agent->page->page, make_page_state(agent),
+                       page_build_initial_json(&agent->page->day));
 }
 
-json_t *page_once(const struct day_chart *day)
+json_t *page_build_initial_json(const struct day_chart *day)
 {
     return json_pack("{s:o, s:I}", "day", day_chart_to_json(day), "now",
                      (json_int_t)agent_now().ms);
 }
 
-int64_t page_silence_ms(bool empty_blocks)
+int64_t page_get_halt_threshold_ms(bool empty_blocks)
 {
     return empty_blocks ? STILL_MIN_MS : RESTING_MS;
 }
 
-void page_block(struct day_chart *day, const struct view *view)
+void page_record_block(struct day_chart *day, const struct view *view)
 {
     const struct draw *draw = observer_get_current_draw(view);
     if (view_head(view).n == view_first(view).n)
@@ -264,7 +267,7 @@ void page_block(struct day_chart *day, const struct view *view)
         .floor = draw ? draw->floor : 0,
         .members = observer_count_members(view),
     };
-    day_chart_add_block(day, &block, page_silence_ms(view_empty_blocks(view)));
+    day_chart_add_block(day, &block, page_get_halt_threshold_ms(view_empty_blocks(view)));
 }
 
 /* Appends whether this validator signed the latest block to the page's history. An empty history is
@@ -288,11 +291,11 @@ static void record_own_signatures(struct agent *agent)
     }
 }
 
-void agent_page_block(struct agent *agent)
+void agent_page_record_block(struct agent *agent)
 {
     if (!agent->page)
         return;
-    page_block(&agent->page->day, feed_view(agent->feed));
+    page_record_block(&agent->page->day, feed_view(agent->feed));
     record_own_signatures(agent);
 }
 
@@ -304,7 +307,7 @@ static void save_day_history(struct agent *agent)
     agent->page->kept_ms = zclock_mono();
 }
 
-void agent_page_beat(struct agent *agent)
+void agent_page_poll(struct agent *agent)
 {
     if (!agent->page)
         return;

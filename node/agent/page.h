@@ -17,24 +17,26 @@ struct agent_page {
     char signs[PAGE_SIGNS + 1]; /* "1" signed, "0" missed, "." not in the set; the latest last */
 };
 
+/* Creates the live page on the listener, and loads the day's history. */
 void agent_page_start(struct agent *agent);
+/* Saves the day's history, and frees the live page. */
 void agent_page_stop(struct agent *agent);
 /* Saves the current summary of the network, so that the page can still show it once the feed is
  * gone. */
-void agent_page_keep(struct agent *agent);
+void agent_page_cache_network(struct agent *agent);
 
 /* --- for `stagger watch` as well --- */
 
 /* Adds the view's latest block to the day's history. */
-void page_block(struct day_chart *day, const struct view *view);
+void page_record_block(struct day_chart *day, const struct view *view);
 /* Returns the first pending upgrade as JSON: name, scheduled, stops (the chain halts for it), and
  * time (Unix ms) or height. On KIRA, lacking and names give the missing YES votes. Returns NULL if
  * none is pending, or CHAIN_VOTES was not queried. */
-json_t *page_plan(const struct chain *chain);
+json_t *page_build_plan_json(const struct chain *chain);
 /* Returns the shortest time without a block that can count as a stop of the chain. */
-int64_t page_silence_ms(bool empty_blocks);
+int64_t page_get_halt_threshold_ms(bool empty_blocks);
 /* Returns the members that only a client's first state has: the day's history and the current
  * time. */
-json_t *page_once(const struct day_chart *day);
+json_t *page_build_initial_json(const struct day_chart *day);
 
 #endif

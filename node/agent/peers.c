@@ -157,7 +157,7 @@ static void rival_gone(struct agent *agent)
     if (!peers->rival[0])
         return;
     agent_say(agent, LEVEL_INFO, "the other agent for this validator has stopped");
-    if (strcmp(agent->voice.waiting_for, peers->rival) == 0)
+    if (strcmp(agent->log.waiting_for, peers->rival) == 0)
         agent_wait_for(agent, "%s", "");
     peers->rival[0] = '\0';
     if (peers->holding && agent->turn.started)

@@ -52,7 +52,7 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
                      ? request->expected_ms
                      : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
     bool starts = request->question == ASK_REBOOT && agent_is_ready(agent);
-    return starts ? ms + guard_unsigned_blocks(agent) * agent_block_ms(agent) : ms;
+    return starts ? ms + guard_read_double_sign_check(agent) * agent_block_ms(agent) : ms;
 }
 
 /* Returns whether the request can be carried out without a chain: a change of version for a node
@@ -89,12 +89,12 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
         target_is_past(agent, request->target, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "past", "%s", text);
     bool begins = request->question == ASK_REBOOT || request->question == ASK_PAUSE;
-    if (agent->life.rests)
+    if (agent->life.suspended)
         return upgrade_refusal(agent, "turn");
     if (!agent_hears_commands(agent) && !agent_needs_no_chain(agent, request)) {
-        const struct agent_stand stand = agent_stand(agent);
+        const struct validator_status status = status_compute(agent);
         return json_refusal(COMMAND_NO_NETWORK, "not-ready", "the agent is not ready: %s",
-                            stand.why.code ? stand.why.sentence : stand.sentence);
+                            status.why.code ? status.why.sentence : status.sentence);
     }
     if (request->question == ASK_REBOOT && *request->target &&
         target_is_early(agent, request->target, text, sizeof text))
@@ -113,12 +113,12 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
  * rollback. */
 bool agent_cancels_version(const struct agent *agent, const struct agent_request *request)
 {
-    if (request->question != ASK_CANCEL || !guard_has_previous(agent))
+    if (request->question != ASK_CANCEL || !guard_has_previous_version(agent))
         return false;
     if (request->restore && coord_between_turns(agent->core.memory.state))
         return true;
     return agent_rehearse(agent, COMMAND_CANCEL) == REASON_NOTHING &&
-           (request->restore || (guard_can_return(agent) && !agent_version_signs(agent)));
+           (request->restore || (guard_can_roll_back(agent) && !status_is_version_working(agent)));
 }
 
 /* Converts a `cancel` request into the restart that restores the previous version. */

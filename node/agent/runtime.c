@@ -35,14 +35,14 @@ static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const
     agent->node.percent = -1;
     guard_end_step(agent, carried, ok);
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
-    guard_look_at_signing(agent, true);
+    guard_poll_signing_state(agent, true);
     agent_say(agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
     bool late = !ok && is_for_disk(agent, text);
     if (!ok && !late)
         text_fit(agent->node.failure, sizeof agent->node.failure, "%s", text);
     if (ok && step == STEP_RESTORE)
         memcpy(agent->node.failure, agent->node.cause, sizeof agent->node.failure);
-    bool upgrades = agent->node.holder == HELD_BY_UPGRADE, rests = agent->life.rests;
+    bool upgrades = agent->node.holder == HELD_BY_UPGRADE, rests = agent->life.suspended;
     struct fault ignored;
     if (upgrades && !rests && step == STEP_START) /* no turn of later leads back over it */
         (void)!runtime_aim(agent->runtime, "", &ignored);
@@ -71,7 +71,7 @@ static void look_silent(struct agent *agent)
         "aux | grep start`); end that, and let runtime.driver start the node",
         "this validator's turn has passed, and the node was not stopped; with runtime.driver = "
         "none do it at once: `stagger pause --reason TEXT --wait && systemctl stop NODE`"};
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     int64_t since_ms = zclock_mono() - agent->node.stopped_ms;
     bool speaks = own->answers, none = !runtime_traits(agent->runtime)->starts;
     if (speaks && since_ms < (none ? BY_HAND_MS : SILENT_MS)) {
@@ -90,7 +90,7 @@ static void on_ended(void *owner, enum coord_step_kind step, bool ok, const char
     struct agent *agent = owner;
     bool commands = runtime_traits(agent->runtime)->runs_commands;
     bool doubted = ok && step == STEP_STOP && agent->node.holder != HELD_BY_UPGRADE && !commands &&
-                   agent_own(agent)->answers;
+                   agent_get_own_node(agent)->answers;
     if (!doubted) {
         ended(agent, agent->node.step, ok, text);
         return;
@@ -120,11 +120,11 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
                  (int)(again ? (size_t)(again - text) : strlen(text)), text);
     agent_say(agent, expected ? LEVEL_DEBUG : (up ? LEVEL_INFO : LEVEL_UNUSUAL), "%s", text);
     if (!expected)
-        agent->asks.node_since = HEIGHT_NONE; /* what it has shown was before */
+        agent->queries.node_since = HEIGHT_NONE; /* what it has shown was before */
     if (agent->feed && !expected)
         feed_look(agent->feed);
     if (!up && !expected) {
-        guard_look_at_signing(agent, true);
+        guard_poll_signing_state(agent, true);
         upgrade_ended(agent, STEP_NONE, false, false, text);
     }
     agent_changed(agent);
@@ -194,7 +194,7 @@ bool agent_runtime_start(struct agent *agent, struct fault *fault)
 
         .note = on_note,
         .add_start_facts = guard_add_start_facts,
-        .take_start_answer = guard_take_start_answer,
+        .take_start_answer = guard_apply_start_answer,
         .stays_ms = on_stop,
     };
     if (!agent->node.wake && !wake_open(&agent->node.wake, agent->loop, on_wake, agent, fault))
@@ -317,13 +317,13 @@ bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step, st
 {
     assert(agent->runtime && agent->node.step == STEP_NONE);
     guard_drop_trial(agent);
-    bool whole = !agent->life.rests; /* else the data are the upgrade's own matter */
+    bool whole = !agent->life.suspended; /* else the data are the upgrade's own matter */
     if (whole && step->kind == STEP_REINIT && !runtime_aim(agent->runtime, step->version, fault))
         return false;
     agent->node.step = agent->node.carried_step = step->kind;
     agent->node.facts.health = BACKUP_UNKNOWN;
     if (step->kind == STEP_REINIT)
-        guard_forget_cause(agent);
+        guard_forget_failure_cause(agent);
     agent->node.facts.plain = step->plain;
     agent->node.facts.at_height = true;
     if (whole)

@@ -73,7 +73,7 @@ static const char *against(void *owner)
         return NULL;
     if (!view) /* an upgrade has the node by now */
         return "no chain is followed";
-    const struct coord_node node = agent_node_shown(agent);
+    const struct coord_node node = agent_derive_node_state(agent);
     return coord_may_return(&agent->core, &node, view, agent_clock(agent))
                ? NULL
                : "this node shows no new blocks, so the validator cannot return";

@@ -83,12 +83,12 @@ bool agent_open_known(struct agent *agent, struct fault *fault)
     if (!agent->self.known)
         return agent_runtime_start(agent, fault);
     return open_journal_and_runtime(agent, fault) &&
-           (!agent->life.rests || agent_peers_start(agent, fault));
+           (!agent->life.suspended || agent_peers_start(agent, fault));
 }
 
 /* --- identifying the validator on the chain --- */
 
-void agent_follow_again(void *owner)
+void agent_retry_following(void *owner)
 {
     struct agent *agent = owner;
     if (agent->follow.stage == AGENT_CONNECTING)
@@ -127,7 +127,7 @@ static bool adopt_new_key(struct agent *agent, struct fault *fault)
         !chain_record_at(facts, shown) || chain_record_at(facts, agent->self.validator))
         return true;
     if (agent->turn.started) { /* the core runs without blocks, under the old key */
-        agent_anew(agent);
+        agent_request_restart(agent);
         return fault_set(
             fault, "the validator has changed its consensus key: the agent starts from scratch");
     }
@@ -152,7 +152,7 @@ static bool identify_by_node_key(struct agent *agent, struct fault *fault)
         memcpy(agent->self.account, agent->self.validator, ADDRESS_SIZE);
         return true;
     }
-    if (!agent_names_validator(agent))
+    if (!status_has_node_reported_key(agent))
         return fault_set(
             fault,
             "%s does not answer: nothing new is started until it has reported which validator it is",
@@ -212,11 +212,11 @@ static bool start_following_chain(struct agent *agent, struct fault *fault)
 static void on_outside_state_fetched(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
-    if (agent->life.rests)
+    if (agent->life.suspended)
         return;
-    const struct advice outside = agent_outside_sentence(agent);
+    const struct advice outside = advise_outside_set(agent);
     agent_wait_for(agent, "%s", trouble ? trouble->text : outside.text);
-    agent_blind_hurry(agent);
+    agent_blind_start_if_node_down(agent);
     wake_set(agent->follow.again, OUTSIDE_RETRY_MS);
 }
 
@@ -226,20 +226,20 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
     struct fault fault;
-    if (agent->life.rests)
+    if (agent->life.suspended)
         return;
     if (!trouble && start_following_chain(agent, &fault)) {
         agent->follow.stage = AGENT_READING;
         agent->follow.records_asked_ms = zclock_mono();
-        agent_progress(agent, "reading blocks");
+        agent_report_progress(agent, "reading blocks");
         return;
     }
-    if (!trouble && agent_is_outside(agent)) {
+    if (!trouble && status_is_outside_at_start(agent)) {
         chain_ask(agent->chain, CHAIN_SELF, agent->self.account, on_outside_state_fetched, agent);
         return;
     }
     agent_wait_for(agent, "%s", trouble ? trouble->text : fault.text);
-    agent_blind_hurry(agent);
+    agent_blind_start_if_node_down(agent);
     wake_set(agent->follow.again, CONNECT_RETRY_MS);
 }
 
@@ -254,7 +254,7 @@ static void on_endpoints_compared(void *owner)
  * up now, above all the agent's own node. */
 void agent_connect(struct agent *agent)
 {
-    if (agent->life.rests)
+    if (agent->life.suspended)
         return; /* there is no chain to ask */
     chain_compare(agent->chain, on_endpoints_compared, agent);
 }

@@ -24,11 +24,12 @@ json_t *agent_said_since(const struct agent *agent, uint64_t count, enum coord_l
                          uint64_t from, uint64_t below)
 {
     static const char *const levels[] = {"debug", "info", "unusual", "broken"};
-    const struct agent_voice *voice = &agent->voice;
+    const struct agent_log *voice = &agent->log;
     json_t *list = json_array();
-    uint64_t oldest = voice->said_count > AGENT_SAID_MAX ? voice->said_count - AGENT_SAID_MAX : 0;
-    for (uint64_t i = count > oldest ? count : oldest; i < voice->said_count; i++) {
-        const struct agent_said *said = &voice->said[i % AGENT_SAID_MAX];
+    uint64_t oldest =
+        voice->line_count > AGENT_LOG_LINES_MAX ? voice->line_count - AGENT_LOG_LINES_MAX : 0;
+    for (uint64_t i = count > oldest ? count : oldest; i < voice->line_count; i++) {
+        const struct agent_log_line *said = &voice->lines[i % AGENT_LOG_LINES_MAX];
         if (said->level >= least && said->height >= from && said->height < below)
             json_array_append_new(
                 list, json_pack("{s:o, s:o, s:s, s:o}", "time", agent_time_json(said->at), "height",
@@ -43,7 +44,7 @@ json_t *agent_said_since(const struct agent *agent, uint64_t count, enum coord_l
 /* The feed looks back no further than it must, and a turn may have begun before that. */
 static struct feed_validator seen_of(const struct agent *agent, uint32_t validator)
 {
-    struct feed_validator seen = agent_seen(agent, validator);
+    struct feed_validator seen = status_get_validator(agent, validator);
     const struct coord_memory *m = &agent->core.memory;
     bool ours =
         validator == agent->core.self && m->state >= COORD_LEFT && m->state < COORD_SETTLING;
@@ -119,7 +120,7 @@ static json_t *draw_json(const struct agent *agent)
     return object;
 }
 
-static json_t *chain_json(const struct agent *agent, const struct agent_stand *stand)
+static json_t *chain_json(const struct agent *agent, const struct validator_status *stand)
 {
     struct height head = view_head(agent_view(agent));
     const struct view_pulse *pulse = view_pulse(agent_view(agent), head);
@@ -188,9 +189,9 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
 
 static json_t *node_json(const struct agent *agent)
 {
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     struct advice advice;
-    bool down = agent_down_sentence(agent, true, &advice);
+    bool down = status_explain_node_down(agent, true, &advice);
     if (!agent->feed && !down)
         return NULL;
     return json_pack("{s:b, s:o?, s:b, s:b, s:o, s:o?}", "answers", own->answers, "head",
@@ -208,7 +209,7 @@ static void write_missing_proof(const struct agent *agent, char *text, size_t si
     int64_t left_ms = VERDICT_PERIOD_MS - (evidence->period.ms ? zclock_mono() - began_ms : 0);
     bool signs = !agent_is_ready(agent) || agent_in_set(agent);
     char left[INPUT_DURATION_MAX];
-    concern_duration(left_ms > 0 ? left_ms : 0, left);
+    concern_format_duration(left_ms > 0 ? left_ms : 0, left);
     if (evidence->period.ms == 0)
         snprintf(text, size, "its node has to follow a chain that makes blocks, for %s", left);
     else if (left_ms > 0)
@@ -220,16 +221,16 @@ static void write_missing_proof(const struct agent *agent, char *text, size_t si
 
 static json_t *trial_json(const struct agent *agent)
 {
-    const struct guarded_trial *trial = &agent->guard.trial;
+    const struct guard_trial *trial = &agent->guard.trial;
     const struct verdict_account *account = &trial->record.account;
     char needs[FAULT_MAX];
-    if (!guard_has_previous(agent) || agent->core.memory.step == STEP_REINIT)
+    if (!guard_has_previous_version(agent) || agent->core.memory.step == STEP_REINIT)
         return json_null();
     write_missing_proof(agent, needs, sizeof needs);
     return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o?, s:I, s:I}", "version",
                      json_some(trial->record.version), "previous",
                      json_some(runtime_previous(agent->runtime)), "can_return",
-                     guard_can_return(agent), "needs", needs, "missed",
+                     guard_can_roll_back(agent), "needs", needs, "missed",
                      json_number(account->missed + trial->unseen), "budget",
                      number_if(account->budget != VERDICT_NO_BUDGET, account->budget), "signed",
                      (json_int_t)trial->evidence.signatures, "blocks",
@@ -338,16 +339,16 @@ json_t *agent_status(const struct agent *agent)
 {
     static const char *const stages[] = {"connecting", "reading", "running", "stopping"};
     const struct agent_self *self = &agent->self;
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status stand = status_compute(agent);
     json_t *object = json_pack(
         "{s:b, s:o, s:s, s:o, s:o, s:o, s:o?, s:o?}", "ok", 1, "time", agent_time_json(agent_now()),
-        "stage", stages[agent->follow.stage], "waiting_for", json_some(agent->voice.waiting_for),
+        "stage", stages[agent->follow.stage], "waiting_for", json_some(agent->log.waiting_for),
         "chain_id", json_some(self->chain_id), "moniker", json_some(self->moniker), "address",
         self->known ? json_hex(self->validator, ADDRESS_SIZE) : NULL, "account",
         account_json(agent));
     if (agent->turn.started)
         json_object_update_new(object, turn_json(agent));
-    json_object_update_new(object, agent_stand_json(agent, &stand));
+    json_object_update_new(object, status_build_json(agent, &stand));
     if (agent_is_ready(agent))
         json_object_update_new(object, chain_json(agent, &stand));
     json_object_update_new(object,

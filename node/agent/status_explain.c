@@ -12,7 +12,7 @@
 
 json_t *agent_validator_json(const struct agent *agent, uint32_t validator)
 {
-    const struct feed_validator seen = agent_seen(agent, validator);
+    const struct feed_validator seen = status_get_validator(agent, validator);
     const uint8_t *address = view_validator(agent_view(agent), validator)->address;
     return json_pack("{s:o, s:o, s:b}", "moniker",
                      json_text(seen.record ? seen.record->moniker : ""), "address",
@@ -63,18 +63,18 @@ static json_t *line_json(const struct agent *agent, const struct draw *d)
 json_t *agent_turns(const struct agent *agent)
 {
     const struct draw *d = agent_draw(agent);
-    const char *waits = agent->voice.waiting_for;
+    const char *waits = agent->log.waiting_for;
     if (!d)
         return json_refusal(COMMAND_NO_NETWORK, "no-draw", "%s",
                             *waits ? waits : "the agent has seen no draw yet");
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status stand = status_compute(agent);
     json_t *object = agent_draw_json(agent, d);
     json_object_update_new(object, mine_json(agent, d));
-    json_object_update_new(object, agent_stand_json(agent, &stand));
+    json_object_update_new(object, status_build_json(agent, &stand));
     json_object_update_new(object, json_pack("{s:b, s:s, s:o}", "ok", 1, "chain_id",
                                              agent->self.chain_id, "order", line_json(agent, d)));
     if (agent->follow.boundaries)
-        json_object_update_new(object, agent_turns_open(agent));
+        json_object_update_new(object, agent_open_draw_turns_json(agent));
     return object;
 }
 
@@ -125,7 +125,7 @@ static void look_at_draw(const struct agent *agent, json_t *reasons)
     if (reason == VIEW_PERMIT && !spent)
         agent_add_core(reasons, coord_may_pause(&agent->core, agent_view(agent), d, rank));
     else if (reason != VIEW_PERMIT && !asks_for_nothing(reason))
-        agent_add_reason(reasons, agent_no_place(d, reason, rank));
+        agent_add_reason(reasons, status_explain_no_permit(d, reason, rank));
     else if (!d->complete)
         agent_add_core(reasons, REASON_HISTORY);
     else if (!has_room(agent, d))
@@ -144,7 +144,7 @@ static const char *within_turn(const struct agent *agent, json_t *reasons)
         return "out of the set for this validator's turn: you can stop the node";
     if (!coord_between_turns(m->state))
         agent_add_reason(reasons, reason_format(coord_reason_code(REASON_BUSY), true, "%s",
-                                                agent_stand(agent).sentence));
+                                                status_compute(agent).sentence));
     else if (!agent_in_set(agent) && !behind && m->flight.kind == TX_OTHER)
         return "not in the set: the network does not need this node now";
     else if (!agent_in_set(agent))
@@ -190,7 +190,7 @@ static const char *judge_turn(const struct agent *agent, json_t *reasons)
                : NULL;
 }
 
-static const char *judge_stop(const struct agent *agent, const struct agent_stand *stand,
+static const char *judge_stop(const struct agent *agent, const struct validator_status *stand,
                               json_t *reasons)
 {
     bool watches = settings_watches_only(agent->settings);
@@ -204,16 +204,16 @@ static const char *judge_stop(const struct agent *agent, const struct agent_stan
     if (yes || json_array_size(reasons) > 0)
         return yes;
     look_at_silence(agent, reasons);
-    return watches ? agent_judge_open(agent, reasons) : judge_turn(agent, reasons);
+    return watches ? agent_open_draw_judge_stop(agent, reasons) : judge_turn(agent, reasons);
 }
 
 json_t *agent_ok_to_stop(const struct agent *agent)
 {
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status stand = status_compute(agent);
     json_t *reasons = json_array();
     const char *yes = judge_stop(agent, &stand, reasons);
     const json_t *first = json_object_get(json_array_get(reasons, 0), "sentence");
-    json_t *object = agent_stand_json(agent, &stand);
+    json_t *object = status_build_json(agent, &stand);
     json_object_update_new(object, json_pack("{s:b, s:b, s:o, s:s, s:o?}", "ok", 1, "ok_to_stop",
                                              yes != NULL, "reasons", reasons, "text",
                                              yes ? yes : json_string_value(first), "draw",
@@ -241,7 +241,7 @@ static json_t *no_such_epoch(const struct agent *agent, uint64_t epoch, const st
 json_t *agent_explain(const struct agent *agent, uint64_t epoch)
 {
     const struct draw *latest = agent_draw(agent), *d = latest;
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status stand = status_compute(agent);
     uint64_t blocks = agent->charter.epoch_blocks > 0 ? agent->charter.epoch_blocks : 1;
     json_t *said = agent_said_since(agent, 0, LEVEL_DEBUG, epoch * blocks,
                                     epoch > 0 ? (epoch + 1) * blocks : UINT64_MAX);

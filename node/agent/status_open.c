@@ -5,7 +5,7 @@
 #include "node/feed/turns.h"
 #include "node/state/permit.h"
 
-json_t *agent_turns_open(const struct agent *agent)
+json_t *agent_open_draw_turns_json(const struct agent *agent)
 {
     const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
     bool may = permit.why.code == NULL;
@@ -35,7 +35,7 @@ json_t *agent_boundary_json(const struct agent *agent)
 
 /* --- the live page, and the metrics --- */
 
-json_t *agent_open_page(const struct agent *agent)
+json_t *agent_open_draw_page_json(const struct agent *agent)
 {
     struct boundary latest;
     if (!agent->follow.boundaries || !agent_is_ready(agent))
@@ -52,7 +52,7 @@ json_t *agent_open_page(const struct agent *agent)
     return page;
 }
 
-void agent_open_metrics(const struct agent *agent, struct metrics *metrics)
+void agent_open_draw_write_metrics(const struct agent *agent, struct metrics *metrics)
 {
     const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
     int64_t left = agent_misses_left(agent);
@@ -90,7 +90,7 @@ static bool others_keep_quorum(const struct view *view, uint32_t self)
     return 3 * (pulse->live_weight - ours) > 2 * pulse->members_weight;
 }
 
-const char *agent_judge_open(const struct agent *agent, json_t *reasons)
+const char *agent_open_draw_judge_stop(const struct agent *agent, json_t *reasons)
 {
     struct boundary latest;
     const struct view *view = agent_view(agent);
@@ -104,7 +104,7 @@ const char *agent_judge_open(const struct agent *agent, json_t *reasons)
         agent_add_reason(reasons, permit.why);
     else if (!coord_between_turns(agent->core.memory.state))
         agent_add_reason(reasons, reason_format(coord_reason_code(REASON_BUSY), true, "%s",
-                                                agent_stand(agent).sentence));
+                                                status_compute(agent).sentence));
     else if (!agent_in_set(agent))
         return "not in the set: the network does not need this node now";
     else if (against != REASON_NONE)

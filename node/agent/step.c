@@ -14,7 +14,7 @@ static void say(struct agent *agent, const struct coord_say *what)
     char text[300];
     enum verdict verdict = agent->guard.trial.verdict;
     if (what->reason == REASON_JAILED && settings_watches_only(agent->settings)) {
-        agent_say(agent, what->level, "%s", agent_jail_sentence(agent).text);
+        agent_say(agent, what->level, "%s", advise_unjail(agent).text);
         return;
     }
     bool gives_up = what->line == SAY_STALLED || what->line == SAY_MUTE;
@@ -126,20 +126,20 @@ void agent_step(struct agent *agent, struct coord_event *event)
     agent->turn.stepping = true;
     event->now = agent_clock(agent);
     event->view = agent_view(agent);
-    agent_point(agent);
+    agent_mark_crash_point(agent);
     coord_step(&agent->core, event, &effects);
     if (!agent->follow.blind) /* a replay has the blocks */
         journal_append_event(agent->journal, &agent->core, event, &effects);
     bool durable = persist(agent, &effects);
     for (uint32_t i = 0; i < effects.count; i++) {
-        agent_point(agent);
+        agent_mark_crash_point(agent);
         if (durable)
             perform(agent, &effects.list[i]);
         else if (effects.list[i].kind != EFFECT_SAY || event->kind != EVENT_STORE)
             put_off(agent, &effects.list[i]); /* agent_sync() has said why */
-        agent_point(agent);
+        agent_mark_crash_point(agent);
     }
-    if (!agent->voice.unwritten)
+    if (!agent->log.journal_unsynced)
         send_late(agent);
     agent->turn.stepping = false;
     if (!durable && !agent->core.store_broken)
@@ -158,12 +158,12 @@ void agent_time(void *owner)
 /* The journal syncs by itself as well, and other parts of the agent do: the core hears of it here at the latest. */
 void agent_sync_beat(struct agent *agent)
 {
-    if (!agent->journal || (!agent->voice.unwritten && !journal_trouble(agent->journal)))
+    if (!agent->journal || (!agent->log.journal_unsynced && !journal_trouble(agent->journal)))
         return;
     struct coord_event event = {.kind = EVENT_STORE, .store_works = agent_sync(agent)};
-    if (event.store_works && agent->voice.unwritten && !agent->turn.started)
+    if (event.store_works && agent->log.journal_unsynced && !agent->turn.started)
         agent_say(agent, LEVEL_UNUSUAL, "the journal can be written again");
-    agent->voice.unwritten = !event.store_works;
+    agent->log.journal_unsynced = !event.store_works;
     if (event.store_works || !agent->core.store_broken)
         agent_event(agent, &event);
 }

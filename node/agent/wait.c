@@ -117,12 +117,12 @@ static struct agent_shown shown_now(const struct agent *agent)
 {
     const struct view *view = agent->follow.ready ? agent_view(agent) : NULL;
     const struct coord_memory *m = &agent->core.memory;
-    const struct agent_stand stand = agent_stand(agent);
-    struct agent_shown now = {.said_count = agent->voice.said_count,
+    const struct validator_status stand = status_compute(agent);
+    struct agent_shown now = {.said_count = agent->log.line_count,
                               .head = view ? view_head(view).n : 0};
     snprintf(now.line, sizeof now.line, "%d %d %d %d %s", (int)agent->follow.stage, (int)m->state,
              (int)m->step, agent->node.percent, stand.why.code ? stand.why.sentence : "");
-    const struct agent_estimate estimate = agent_estimate(agent, &stand);
+    const struct status_estimate estimate = status_estimate_wait(agent, &stand);
     now.due_ms = estimate.known ? agent_now().ms + estimate.in_ms : 0;
     return now;
 }
@@ -146,8 +146,8 @@ static json_t *news_of(const struct agent *agent, const struct agent_waiter *wai
 {
     if (waiter->watch)
         return agent_status(agent);
-    const struct agent_stand stand = agent_stand(agent);
-    json_t *object = agent_stand_json(agent, &stand);
+    const struct validator_status stand = status_compute(agent);
+    json_t *object = status_build_json(agent, &stand);
     json_object_set_new(object, "ok", json_true());
     return object;
 }

@@ -20,11 +20,11 @@ static void on_healthz(void *owner, struct web_exchange *exchange)
 static void on_readyz(void *owner, struct web_exchange *exchange)
 {
     const struct agent *agent = owner;
-    const char *waits = agent->voice.waiting_for;
-    if (agent_follows(agent))
+    const char *waits = agent->log.waiting_for;
+    if (agent_is_following(agent))
         web_answer_line(exchange, 200, "ready");
     else
-        web_answer_line(exchange, 503, *waits ? waits : agent_stand(agent).sentence);
+        web_answer_line(exchange, 503, *waits ? waits : status_compute(agent).sentence);
 }
 
 /* Answers /concerns with the agent's concerns as JSON, for `stagger watch --agent`, which shows
@@ -52,7 +52,7 @@ bool agent_web_start(struct agent *agent, struct fault *fault)
     web_add_route(agent->web, &(struct web_route){"/readyz", WEB_GET, on_readyz, agent});
     web_add_route(agent->web, &(struct web_route){"/metrics", WEB_GET, agent_on_metrics, agent});
     web_add_route(agent->web, &(struct web_route){"/concerns", WEB_GET, on_concerns, agent});
-    agent_host_web(agent);
+    agent_host_add_routes(agent);
     agent_page_start(agent);
     return true;
 }

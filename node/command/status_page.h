@@ -1,5 +1,5 @@
 /* The text of `stagger status`, formatted from the agent's answer. It decides nothing: two lines on
- * the same subject come from one value of the agent (struct agent_stand), and the text under "why"
+ * the same subject come from one value of the agent (struct validator_status), and the text under "why"
  * is not repeated. The first lines hold what someone in a hurry needs (state, reason, time and
  * problems), so a small terminal still shows them. */
 #ifndef STAGGER_NODE_COMMAND_STATUS_PAGE_H

@@ -95,18 +95,18 @@ static void publish_page_state(void *owner)
         watch->network = now;
     }
     json_t *state = watch->network ? json_copy(watch->network) : json_object();
-    json_t *plan = watch->chain ? page_plan(watch->chain) : NULL;
-    bool still =
-        watch->network && watch->chain &&
-        day_chart_is_chain_stalled(&watch->day, zclock_mono() - watch->block_ms,
-                                   page_silence_ms(chain_driver_of(watch->chain)->empty_blocks));
+    json_t *plan = watch->chain ? page_build_plan_json(watch->chain) : NULL;
+    bool still = watch->network && watch->chain &&
+                 day_chart_is_chain_stalled(
+                     &watch->day, zclock_mono() - watch->block_ms,
+                     page_get_halt_threshold_ms(chain_driver_of(watch->chain)->empty_blocks));
     if (plan)
         json_object_set_new(state, "plan", plan);
     if (watch->trouble[0])
         json_array_append_new(warnings, json_text(watch->trouble));
     json_object_set_new(state, "still", json_boolean(still));
     json_object_set_new(state, "warnings", warnings);
-    page_publish_state(watch->page, state, page_once(&watch->day));
+    page_publish_state(watch->page, state, page_build_initial_json(&watch->day));
 }
 
 /* --- following one chain --- */
@@ -142,7 +142,7 @@ static void on_block_read(void *owner, const struct feed *feed, struct height he
     struct watch *watch = owner;
     (void)height;
     watch->block_ms = zclock_mono();
-    page_block(&watch->day, feed_view(feed));
+    page_record_block(&watch->day, feed_view(feed));
 }
 
 /* Reconnects if reading blocks has failed, and else clears the page's warning. */

@@ -6,8 +6,10 @@
 
 /* --- when the change begins --- */
 
-/* On KIRA only blocks that are missed in a row count, and none while the validator is paused. */
-static int64_t count_forgiven(const struct agent *agent)
+/* Returns how many blocks the chain lets the validator miss: INT64_MAX for no limit, or -1 if that
+ * is not known. On KIRA only blocks that are missed in a row count, and none while the validator is
+ * paused. */
+static int64_t count_tolerated_misses(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     uint64_t allowed = facts->properties.max_mischance + facts->properties.mischance_confidence;
@@ -21,6 +23,8 @@ struct signatures {
     uint32_t blocks, signs; /* before those */
 };
 
+/* Counts the validator's signatures in the view's blocks, apart from the blocks that it has missed
+ * most recently in a row. */
 static struct signatures count_signatures(const struct agent *agent)
 {
     struct signatures count = {0};
@@ -36,11 +40,12 @@ static struct signatures count_signatures(const struct agent *agent)
     return count;
 }
 
-static enum backup_health judge_health(const struct agent *agent, struct signatures count)
+/* Returns whether the node signs, is only in sync, or is stuck, or that this is unknown. */
+static enum backup_health classify_node_health(const struct agent *agent, struct signatures count)
 {
-    const struct guarded_progress *progress = &agent->guard.progress;
+    const struct guard_progress *progress = &agent->guard.progress;
     bool follows = progress->answers && !progress->catches_up;
-    bool is_stuck = guard_is_left_behind(agent) && guard_is_node_still(agent);
+    bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
     bool is_mute = follows && count.latest_misses * agent_pace_ms(agent) >= SILENT_MS;
     if (agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE || agent->node.halted)
         return BACKUP_UNKNOWN; /* it has stopped where it should */
@@ -51,29 +56,30 @@ static enum backup_health judge_health(const struct agent *agent, struct signatu
     return count.signs > 0 && !is_mute && agent_in_set(agent) ? BACKUP_SIGNING : BACKUP_IN_SYNC;
 }
 
-static uint64_t find_budget(const struct agent *agent)
+/* Returns how many blocks the validator may miss before the change is given up. */
+static uint64_t compute_miss_budget(const struct agent *agent)
 {
-    int64_t forgiven = count_forgiven(agent);
+    int64_t forgiven = count_tolerated_misses(agent);
     bool has_limit = forgiven >= 0 && forgiven != INT64_MAX;
     return verdict_budget(has_limit ? (uint64_t)forgiven : VERDICT_NO_BUDGET,
                           agent->guard.trial.record.health != BACKUP_STUCK);
 }
 
-bool guard_has_mended_node(const struct agent *agent)
+bool guard_has_trial_fixed_node(const struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
-    enum backup_health health = judge_health(agent, count_signatures(agent));
+    enum backup_health health = classify_node_health(agent, count_signatures(agent));
     return record->stage == TRIAL_INSTALLED && record->health == BACKUP_STUCK &&
            record->has_signed_last && (health == BACKUP_SIGNING || health == BACKUP_IN_SYNC);
 }
 
-void guard_open_account(struct agent *agent)
+void guard_begin_budget(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct signatures count = count_signatures(agent);
-    record->health = judge_health(agent, count);
+    record->health = classify_node_health(agent, count);
     record->account = (struct verdict_account){
-        .budget = find_budget(agent),
+        .budget = compute_miss_budget(agent),
         .share_before = count.blocks > 0 ? count.signs * VERDICT_ALL / count.blocks : VERDICT_ALL};
     record->jailed_until.ms = agent_facts(agent)->patience.own.jailed_until_ms;
     record->counted = agent_is_ready(agent) ? view_head(agent_view(agent)) : HEIGHT_NONE;
@@ -91,16 +97,17 @@ void guard_end_waiver(struct agent *agent)
     struct verdict_account *account = &agent->guard.trial.record.account;
     if (account->budget != VERDICT_NO_BUDGET)
         return;
-    account->budget = find_budget(agent);
+    account->budget = compute_miss_budget(agent);
     account->missed = 0; /* the chain's count has them */
 }
 
-/* --- from then on --- */
+/* --- during the change --- */
 
-/* An agent that was down reads what has happened meanwhile. A whole period without a missed block is evidence too. */
-static void follow_past_block(struct agent *agent, struct instant time, bool is_signed)
+/* Counts a block from a time when no agent ran. A whole trial period without a missed block in that
+ * time proves the version too. */
+static void track_past_signatures(struct agent *agent, struct instant time, bool is_signed)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     if (!is_signed || trial->signs_since.ms == 0)
         trial->signs_since.ms = is_signed ? time.ms : 0;
     if (is_signed && instant_since(time, trial->signs_since) >= VERDICT_PERIOD_MS &&
@@ -109,17 +116,17 @@ static void follow_past_block(struct agent *agent, struct instant time, bool is_
         trial->is_proven = true;
 }
 
-/* Blocks that no one has read count like the one after them. A block that has just been made is dated by this host's clock, which the
- * estimates use too. */
 void guard_count_block(struct agent *agent, const struct view *view, struct height height)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    /* A block that has just been made is dated by this host's clock, which the estimates use
+     * too. */
+    struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     const struct view_pulse *pulse = view_pulse(view, height);
     if (record->stage == TRIAL_NONE || height.n <= record->counted.n || !pulse)
         return;
     char sign = turns_sign(view, view_find(view, agent->self.validator), height);
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     bool is_new =
         agent->follow.ready && feed_is_level(agent->feed) && !(own->answers && own->catching_up);
     bool counts = record->rests_since.ms == 0 && pulse->time.ms >= record->counts_from.ms;
@@ -129,7 +136,7 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
     if (counts && sign != '.')
         verdict_count_block(&record->account, &trial->evidence, sign == '1');
     if (!agent->follow.ready)
-        follow_past_block(agent, pulse->time, sign == '1');
+        track_past_signatures(agent, pulse->time, sign == '1');
     struct instant at = is_new ? agent_now() : pulse->time;
     record->counted = height;
     record->counted_at = at.ms > record->counted_at.ms ? at : record->counted_at;
@@ -138,8 +145,9 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
     record->has_signed_last = trial->evidence.has_signed_last;
 }
 
-/* What the chain forgives shrinks by the blocks of the maintenance, and the budget by half of them. */
-static void end_maintenance(struct agent *agent)
+/* Resumes counting missed blocks after a maintenance. What the chain tolerates has shrunk by the
+ * blocks of the maintenance, so the budget shrinks by half of them. */
+static void resume_budget_after_maintenance(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     int64_t ms = instant_since(agent_now(), record->rests_since);
@@ -151,11 +159,12 @@ static void end_maintenance(struct agent *agent)
     guard_save_trial(agent);
 }
 
-/* A chain that jails a validator forgets its missed blocks, and counts none until it is back. So the account begins again: otherwise the
- * first block that is missed after the return would cost a good version its place. */
-static void follow_jail(struct agent *agent)
+/* Restarts the count of missed blocks if the validator is jailed. The chain then forgets its missed
+ * blocks, and counts none until it is back. Otherwise the first block that is missed after the
+ * return would roll back a good version. */
+static void reset_budget_if_jailed(struct agent *agent)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     const struct chain_patience *patience = &agent_facts(agent)->patience;
     bool is_new = patience->known && patience->own.jailed_until_ms > record->jailed_until.ms;
@@ -163,8 +172,8 @@ static void follow_jail(struct agent *agent)
         patience->known && patience->who.jailed && agent_is_ready(agent) && !agent_in_set(agent);
     if (!is_new && !is_jailed)
         return;
-    uint64_t budget =
-        record->account.budget == VERDICT_NO_BUDGET ? VERDICT_NO_BUDGET : find_budget(agent);
+    uint64_t budget = record->account.budget == VERDICT_NO_BUDGET ? VERDICT_NO_BUDGET
+                                                                  : compute_miss_budget(agent);
     trial->is_unsaved |= is_new || record->account.missed > 0 || record->account.budget != budget;
     record->account.budget = budget;
     record->account.missed = 0;
@@ -172,9 +181,9 @@ static void follow_jail(struct agent *agent)
     record->counts_from = record->counted_at = agent_now();
 }
 
-void guard_look_at_account(struct agent *agent)
+void guard_poll_budget(struct agent *agent)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     bool rests = agent_is_in_maintenance(agent);
     if (record->stage == TRIAL_NONE)
@@ -184,10 +193,10 @@ void guard_look_at_account(struct agent *agent)
         record->rests_since = agent_now();
         guard_save_trial(agent);
     } else if (!rests && record->rests_since.ms != 0) {
-        end_maintenance(agent);
+        resume_budget_after_maintenance(agent);
     }
-    follow_jail(agent);
+    reset_budget_if_jailed(agent);
     if (guard_judge_chain(agent) == VERDICT_CHAIN_HALTED || guard_is_at_upgrade(agent))
         record->counted_at = agent_now();
-    trial->unseen = rests ? 0 : guard_count_unseen(agent, record->counted_at);
+    trial->unseen = rests ? 0 : guard_count_unseen_blocks(agent, record->counted_at);
 }

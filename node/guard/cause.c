@@ -1,5 +1,6 @@
-/* Finds out why the node is stuck or keeps exiting: from its output, and by comparing its app hash with the one in the chain's next block.
- * The cause is kept in a file, since a node that hangs says it only once. */
+/* Finds out why the node is stuck or keeps exiting: from its output, and by comparing its app
+ * hash with the one in the chain's next block. The cause is kept in a file, since a node that
+ * hangs says it only once. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -12,9 +13,11 @@
 #define READ_MS 5000
 #define CRASHING_EXITS 2
 
-static void take_cause(struct agent *agent, const struct failure_line *found)
+/* Keeps and saves `found` as the cause of the node's failure, if its kind outranks that of the
+ * known cause. */
+static void record_cause(struct agent *agent, const struct failure_line *found)
 {
-    struct guarded_cause *cause = &agent->guard.cause;
+    struct guard_cause *cause = &agent->guard.cause;
     if (found->kind <= cause->line.kind)
         return;
     cause->line = *found;
@@ -26,32 +29,34 @@ static void take_cause(struct agent *agent, const struct failure_line *found)
     agent_changed(agent);
 }
 
+/* Records the failure that the search of the node's log has found. */
 static void on_log_read(void *owner, const struct failure_line *found)
 {
-    take_cause(owner, found);
+    record_cause(owner, found);
 }
 
+/* Forgets the cause of the node's failure and its exits, and removes the cause's file. */
 static void clear_cause(struct agent *agent)
 {
-    struct guarded_cause *cause = &agent->guard.cause;
+    struct guard_cause *cause = &agent->guard.cause;
     if (cause->line.kind != FAILURE_NONE)
         file_remove(agent_dir(agent), NAME);
     cause->line = (struct failure_line){.kind = FAILURE_NONE};
     cause->exits = 0;
 }
 
-void guard_forget_cause(struct agent *agent)
+void guard_forget_failure_cause(struct agent *agent)
 {
-    struct guarded_cause *cause = &agent->guard.cause;
+    struct guard_cause *cause = &agent->guard.cause;
     clear_cause(agent);
     node_log_close(&cause->log);
     if (cause->log.settings)
         cause->since = cause->next_since = node_log_find_end(&cause->log);
 }
 
-void guard_open_cause(struct agent *agent)
+void guard_load_failure_cause(struct agent *agent)
 {
-    struct guarded_cause *cause = &agent->guard.cause;
+    struct guard_cause *cause = &agent->guard.cause;
     json_t *kept = json_load(agent_dir(agent), NAME);
     int64_t kind = in_number(kept, "kind");
     cause->log = (struct node_log){.loop = agent->loop,
@@ -70,9 +75,11 @@ void guard_open_cause(struct agent *agent)
 
 /* --- the app hash --- */
 
-static void compare_header(struct agent *agent, const json_t *header)
+/* Records a wrong app hash as the cause if the node is left behind and the next block's header has
+ * a different hash from the node's. */
+static void check_app_hash(struct agent *agent, const json_t *header)
 {
-    const struct guarded_cause *cause = &agent->guard.cause;
+    const struct guard_cause *cause = &agent->guard.cause;
     struct failure_line found = {.kind = FAILURE_WRONG_HASH};
     char height[24], ours[HEX_TEXT(GUARD_HASH_MAX)];
     const char *theirs = in_text(header, "app_hash");
@@ -84,10 +91,11 @@ static void compare_header(struct agent *agent, const json_t *header)
     text_fit(found.text, sizeof found.text,
              "its app hash after block %" PRIu64 " is %.8s, and the chain's is %.8s",
              cause->app_height, ours, theirs);
-    take_cause(agent, &found);
+    record_cause(agent, &found);
 }
 
-/* The answer is another node's block, or the one that this node's consensus could not commit. */
+/* Checks the node's app hash against the next block. The answer is another node's block, or the one
+ * that this node's consensus could not commit. */
 static void on_next_block(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
@@ -96,10 +104,11 @@ static void on_next_block(void *owner, const struct rpc_answer *answer)
     agent->guard.cause.ticket = 0;
     if (!block)
         block = json_object_get(json_object_get(result, "round_state"), "proposal_block");
-    compare_header(agent, json_object_get(block, "header"));
+    check_app_hash(agent, json_object_get(block, "header"));
 }
 
-/* Returns 0, the node itself, if no other one is well. */
+/* Returns the index of a different RPC endpoint that is healthy, or 0, the node itself, if there is
+ * none. */
 static uint32_t find_other_endpoint(const struct agent *agent)
 {
     const struct chain_comparison *all = chain_comparison(agent->chain);
@@ -109,10 +118,12 @@ static uint32_t find_other_endpoint(const struct agent *agent)
     return 0;
 }
 
+/* Stores the node's app hash and height from its answer to abci_info, and requests the next block
+ * to compare them with. */
 static void on_app_info(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
-    struct guarded_cause *cause = &agent->guard.cause;
+    struct guard_cause *cause = &agent->guard.cause;
     const json_t *info =
         answer->outcome == RPC_OK ? json_object_get(answer->result, "response") : NULL;
     const char *hash = in_text(info, "last_block_app_hash");
@@ -132,11 +143,12 @@ static void on_app_info(void *owner, const struct rpc_answer *answer)
 
 /* --- each second --- */
 
-/* The line about the next block can be written before the agent sees this one, so the output counts from the block before. */
-static void follow_height(struct agent *agent)
+/* Forgets the cause of a failure when the node shows a new block. The log line about the next block
+ * can be written before the agent sees this one, so the log counts from the block before. */
+static void clear_cause_if_height_rose(struct agent *agent)
 {
-    struct guarded_cause *cause = &agent->guard.cause;
-    const struct guarded_progress *progress = &agent->guard.progress;
+    struct guard_cause *cause = &agent->guard.cause;
+    const struct guard_progress *progress = &agent->guard.progress;
     uint64_t before = cause->seen_height > 0 ? cause->seen_height : cause->height;
     if (!progress->answers)
         return;
@@ -148,9 +160,11 @@ static void follow_height(struct agent *agent)
     cause->next_since = node_log_find_end(&cause->log);
 }
 
-static bool take_exits(struct agent *agent)
+/* Counts the node's exits since the last call, and keeps the message of the latest. Returns whether
+ * there were any. */
+static bool record_new_exits(struct agent *agent)
 {
-    struct guarded_cause *cause = &agent->guard.cause;
+    struct guard_cause *cause = &agent->guard.cause;
     uint64_t falls = runtime_falls(agent->runtime);
     bool has_exited = falls > cause->falls;
     const char *again = strstr(agent->node.trouble, RUNTIME_AGAIN);
@@ -163,16 +177,16 @@ static bool take_exits(struct agent *agent)
     return has_exited;
 }
 
-void guard_look_for_cause(struct agent *agent)
+void guard_find_failure_cause(struct agent *agent)
 {
-    struct guarded_cause *cause = &agent->guard.cause;
-    const struct guarded_progress *progress = &agent->guard.progress;
-    follow_height(agent);
-    bool has_exited = take_exits(agent);
+    struct guard_cause *cause = &agent->guard.cause;
+    const struct guard_progress *progress = &agent->guard.progress;
+    clear_cause_if_height_rose(agent);
+    bool has_exited = record_new_exits(agent);
     bool works = progress->answers &&
-                 (!guard_is_node_still(agent) || guard_judge_chain(agent) == VERDICT_CHAIN_IDLES);
+                 (!guard_is_node_stalled(agent) || guard_judge_chain(agent) == VERDICT_CHAIN_IDLES);
     if (agent_is_in_maintenance(agent))
-        guard_forget_cause(agent); /* its operator is changing the node */
+        guard_forget_failure_cause(agent); /* its operator is changing the node */
     else if (has_exited || (!works && zclock_mono() - cause->read_ms >= READ_MS)) {
         cause->read_ms = zclock_mono();
         node_log_read(&cause->log, cause->since);

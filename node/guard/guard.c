@@ -1,10 +1,11 @@
+/* Opens, closes and polls the parts of the guard (guard.h). */
 #include "node/guard/guard.h"
 
 void guard_open(struct agent *agent)
 {
     guard_load_trial(agent);
-    guard_open_cause(agent);
-    guard_open_signing(agent);
+    guard_load_failure_cause(agent);
+    guard_load_signing_copy(agent);
 }
 
 void guard_close(struct agent *agent)
@@ -15,14 +16,14 @@ void guard_close(struct agent *agent)
     node_log_close(&agent->guard.cause.log);
 }
 
-/* During an upgrade with a halt, coord/UPGRADE.md alone decides what becomes of the node. */
-void guard_look(struct agent *agent)
+void guard_poll(struct agent *agent)
 {
-    if (agent->life.rests || !agent->runtime)
+    /* During an upgrade with a halt, coord/UPGRADE.md alone decides what becomes of the node. */
+    if (agent->life.suspended || !agent->runtime)
         return;
-    guard_look_at_progress(agent);
-    guard_look_for_cause(agent);
-    guard_look_at_signing(agent, false);
-    guard_look_at_account(agent);
-    guard_look_at_trial(agent);
+    guard_poll_progress(agent);
+    guard_find_failure_cause(agent);
+    guard_poll_signing_state(agent, false);
+    guard_poll_budget(agent);
+    guard_poll_trial(agent);
 }

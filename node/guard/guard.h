@@ -1,13 +1,14 @@
-/* The guard keeps a version, a command or a crash from costing the validator its place. It gathers the facts for the two pure functions
- * that decide, and keeps what has to outlast the agent.
+/* The guard keeps a version, a command or a crash from costing the validator its place. It
+ * gathers the facts for the two pure functions that decide, and keeps what has to outlast the
+ * agent.
  *
- *     progress.c   does the chain move, and the node with it?     --+
- *     cause.c      why is the node stuck?                         --+--> trial.c     verdict_judge()   coord/verdict.h
- *     budget.c     which blocks has the change cost?              --+
- *     signing.c    what has the validator signed last?            -----> start.c     start_decide()    coord/start.h
+ *     progress.c  do the chain and the node move?    --+
+ *     cause.c     why is the node stuck?             --+--> trial.c  verdict_judge()  coord/verdict.h
+ *     budget.c    which blocks has the change cost?  --+
+ *     signing.c   what was signed last?              -----> start.c  start_decide()   coord/start.h
  *
- * Its state is agent->guard (node/state/guard_state.h), and its files in agent.dir are trial.json, signing-state.json and failure.json.
- */
+ * Its state is agent->guard (node/state/guard_state.h), and its files in agent.dir are
+ * trial.json, signing-state.json and failure.json. */
 #ifndef STAGGER_NODE_GUARD_GUARD_H
 #define STAGGER_NODE_GUARD_GUARD_H
 
@@ -15,17 +16,24 @@
 
 /* --- guard.c --- */
 
-/* Reads the files. Call this before the runtime is created. */
+/* Loads the guard's state from its files. Call this before the runtime is created. */
 void guard_open(struct agent *agent);
+/* Saves what is unsaved of the guard's state, and frees it. */
 void guard_close(struct agent *agent);
-void guard_look(struct agent *agent); /* each second */
+/* Runs all of the guard's periodic checks. Call it each second. */
+void guard_poll(struct agent *agent);
 
 /* --- progress.c --- */
 
-void guard_look_at_progress(struct agent *agent);
+/* Records the node's height. If its next block is late, asks its peers and the other nodes for
+ * their heights. */
+void guard_poll_progress(struct agent *agent);
+/* Returns whether the chain produces blocks, idles for lack of transactions, or has halted, or that
+ * this is unknown. */
 enum verdict_chain guard_judge_chain(const struct agent *agent);
 
-/* Returns the best height that is known of the chain. It can rest on the unsigned word of the node's peers. */
+/* Returns the best known height of the chain. It can rest on unsigned reports of the node's
+ * peers. */
 uint64_t guard_chain_height(const struct agent *agent);
 
 /* Returns whether the chain is known to continue while the node stays at its height. */
@@ -35,105 +43,145 @@ bool guard_is_left_behind(const struct agent *agent);
 bool guard_is_node_rising(const struct agent *agent);
 
 /* Returns whether the node has shown no new block for longer than a slow round takes. */
-bool guard_is_node_still(const struct agent *agent);
+bool guard_is_node_stalled(const struct agent *agent);
 
-/* Returns how many blocks the chain has made since `since` that the agent has not seen; an estimate unless the peers tell. */
-uint64_t guard_count_unseen(const struct agent *agent, struct instant since);
+/* Returns how many blocks the chain has produced since `since` that the agent has not seen. It is
+ * an estimate unless other nodes report their height. */
+uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since);
 
 /* --- cause.c --- */
 
-void guard_open_cause(struct agent *agent);
-void guard_look_for_cause(struct agent *agent);
-void guard_forget_cause(struct agent *agent);
+/* Loads the stored cause of the node's failure, and prepares to read the node's log from its
+ * present end. */
+void guard_load_failure_cause(struct agent *agent);
+/* Counts the node's exits. If it exits or is stuck, searches its log and compares its app hash to
+ * find out why. */
+void guard_find_failure_cause(struct agent *agent);
+/* Discards the known cause of the node's failure, and skips what its log holds so far. */
+void guard_forget_failure_cause(struct agent *agent);
 
 /* Returns whether the node has exited again and again without a new block. */
 bool guard_is_crashing(const struct agent *agent);
 
 /* --- signing.c --- */
 
-void guard_open_signing(struct agent *agent);
+/* Loads the agent's copy of the validator's signing state from its file. */
+void guard_load_signing_copy(struct agent *agent);
+/* Reads the node's signing state a last time, saves the agent's copy if that has changed, and frees
+ * it. */
 void guard_close_signing(struct agent *agent);
 
-/* Reads the node's signing state if it is time to, or if `at_once`. */
-void guard_look_at_signing(struct agent *agent, bool at_once);
-struct signing_facts guard_gather_signing(struct agent *agent);
+/* Reads the node's signing state if that is due, or if `at_once`, and keeps the highest one as the
+ * agent's copy. */
+void guard_poll_signing_state(struct agent *agent, bool at_once);
+/* Compares the node's signing state with the agent's copy now, and returns the facts that
+ * start_decide() needs. */
+struct signing_facts guard_gather_signing_facts(struct agent *agent);
 
 /* Replaces the node's lower signing state by the agent's copy. */
-MUST_CHECK bool guard_put_back_signing(struct agent *agent, struct fault *fault);
+MUST_CHECK bool guard_restore_signing_state(struct agent *agent, struct fault *fault);
 
-/* Drops the copy. If the node has the copy in place of its operator's file, it gets that file again. */
-MUST_CHECK bool guard_reset_signing(struct agent *agent, struct fault *fault);
-void guard_drop_signing(struct agent *agent);
+/* Discards the agent's copy of the signing state. If the copy has replaced the operator's file, the
+ * node gets that file again. */
+MUST_CHECK bool guard_reset_signing_state(struct agent *agent, struct fault *fault);
+/* Discards the agent's copy of the signing state, and leaves the node's file as it is. */
+void guard_drop_signing_copy(struct agent *agent);
 
-/* Notes that the node may sign from now on. */
-void guard_release_signing(struct agent *agent);
+/* Records that the node may sign from now on, so that the agent's copy of the signing state is no
+ * longer final. */
+void guard_note_signing_allowed(struct agent *agent);
 
 /* --- start.c: the agent's part of each start, for struct runtime_config --- */
 
+/* Adds what the agent knows to the facts that decide whether the node can start: maintenance, an
+ * unfinished rollback, the signing state, and whether it is too early. */
 void guard_add_start_facts(void *agent, struct start_facts *facts);
-enum start_answer guard_take_start_answer(void *agent, enum start_answer answer, struct fault *why);
+/* Carries out the decision about a start, by restoring or discarding the copy of the signing state.
+ * Returns the answer, which becomes a refusal if the copy cannot be restored. */
+enum start_answer guard_apply_start_answer(void *agent, enum start_answer answer,
+                                           struct fault *why);
 
 /* Returns whether the node stays down until its operator has chosen a signing state. */
-bool guard_awaits_choice(const struct agent *agent);
+bool guard_awaits_signing_choice(const struct agent *agent);
 
 /* Returns double_sign_check_height of the node's configuration; 0 if none is known. */
-uint32_t guard_unsigned_blocks(const struct agent *agent);
+uint32_t guard_read_double_sign_check(const struct agent *agent);
 
-/* Returns for how many blocks that keeps the node from starting, and how long they should take. */
+/* Returns for how many more blocks double_sign_check_height keeps the node from starting. `ms`
+ * receives how long they should take. */
 uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms);
 
 /* --- trial_file.c --- */
 
+/* Loads the record of the version's trial from trial.json. */
 void guard_load_trial(struct agent *agent);
+/* Writes the record of the version's trial to trial.json. While a trial lasts, disk space is
+ * reserved for the journal. */
 void guard_save_trial(struct agent *agent);
 
-/* Gives up the room that was set aside for the journal during a trial. Returns false if there is none. */
+/* Frees the disk space that was reserved for the journal during a trial. Returns false if there is
+ * none. */
 bool guard_free_reserve(const struct agent *agent);
 
 /* --- budget.c --- */
 
-/* Fixes the budget and the share of signatures, for a change that begins now. */
-void guard_open_account(struct agent *agent);
+/* Fixes how many blocks the validator may miss for a change that begins now, and records its health
+ * and share of signatures before the change. */
+void guard_begin_budget(struct agent *agent);
 
-/* Gives a further version the budget that was waived for the turn of the one on trial. */
+/* Sets a budget of missed blocks again when a further version follows one for which the operator
+ * had waived it. */
 void guard_end_waiver(struct agent *agent);
 
-/* Returns whether the validator signs with the version on trial, which has replaced one that was stuck. */
-bool guard_has_mended_node(const struct agent *agent);
+/* Returns whether the validator signs with the version on trial, which has replaced one that was
+ * stuck. */
+bool guard_has_trial_fixed_node(const struct agent *agent);
+/* Counts a block as signed or missed against the budget of the change in progress. Blocks that no
+ * one has read count like the one after them. */
 void guard_count_block(struct agent *agent, const struct view *view, struct height height);
 
-/* Keeps maintenances, halts and jail out of the account. */
-void guard_look_at_account(struct agent *agent);
+/* Updates the count of missed blocks, and keeps maintenances, halts and jail out of it. */
+void guard_poll_budget(struct agent *agent);
 
 /* --- trial.c --- */
 
-/* Notes a step of a turn before it begins, and returns the one that the runtime is to carry out. */
+/* Records a turn's step in the trial before it begins. Returns the step that the runtime must carry
+ * out, which is a rollback instead of a start if the version was given up. */
 enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind step);
+/* Records in the trial that a turn's step has ended. A rollback that has succeeded ends the
+ * trial. */
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok);
 
-/* Continues a trial that the journal of an earlier release has. */
+/* Continues a trial that an earlier release has recorded only in the journal. */
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory);
 
 /* Ends the trial without a verdict, since an upgrade replaces its version. */
 void guard_drop_trial(struct agent *agent);
-void guard_look_at_trial(struct agent *agent);
+/* Keeps the trial's record in line with the turn and the next upgrade's height, ends a trial that
+ * has passed, and saves changes. */
+void guard_poll_trial(struct agent *agent);
 
-/* Judges the version on trial by what the node has shown, and adds the verdict to that. */
+/* Judges the version on trial by what the node has shown, and writes the verdict into `node` for
+ * the core. */
 void guard_judge_trial(struct agent *agent, struct coord_node *node);
 
+/* Returns whether a newly installed version is on trial. */
 static inline bool guard_is_on_trial(const struct agent *agent)
 {
     return agent->guard.trial.record.stage == TRIAL_INSTALLED;
 }
 
-/* Returns whether the version on trial differs from the previous one; and whether that one could also follow the chain. */
-bool guard_has_previous(const struct agent *agent);
-bool guard_can_return(const struct agent *agent);
+/* Returns whether a version is on trial that differs from the previous one. */
+bool guard_has_previous_version(const struct agent *agent);
+/* Returns whether the version on trial can be rolled back: there is a previous one, and it could
+ * still follow the chain. */
+bool guard_can_roll_back(const struct agent *agent);
 
 /* Returns whether this version was given up on this node, and has not passed a trial since. */
-bool guard_has_failed(const struct agent *agent, const char *version);
+bool guard_has_version_failed(const struct agent *agent, const char *version);
 
-/* An upgrade has the node, or halts the chain: an exit then says nothing of a version on trial. */
+/* Returns whether an upgrade controls the node or has halted the chain. An exit of the node then
+ * says nothing about a version on trial. */
 static inline bool guard_is_at_upgrade(const struct agent *agent)
 {
     return agent->node.holder != HELD_BY_TURN ||

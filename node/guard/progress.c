@@ -1,9 +1,9 @@
-/* Tells "this node is stuck" from "the chain has halted". When the node shows no new block, its peers and the nodes of chain.others are
- * asked for their heights.
+/* Tells "this node is stuck" from "the chain has halted". When the node shows no new block, its
+ * peers and the nodes of chain.others are asked for their heights.
  *
- * The peers' word is unsigned, and on a halted chain all of them seem one block ahead. So only the height that a majority has reached
- * counts, and the chain moves only if that keeps rising, at least AHEAD_BLOCKS above the node's own.
- */
+ * The peers' word is unsigned, and on a halted chain all of them seem one block ahead. So only
+ * the height that a majority has reached counts, and the chain moves only if that keeps rising,
+ * at least AHEAD_BLOCKS above the node's own. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,9 +14,9 @@
 
 #define AHEAD_BLOCKS 3
 #define PEERS_MAX 512
-#define LATE_BLOCKS 3 /* without a new one, and the others are asked; */
+#define LATE_BLOCKS 3 /* after so long without a block, the others are asked */
 #define LATE_MS 2000
-#define STILL_BLOCKS 5 /* and then it is no slow round any more */
+#define STILL_BLOCKS 5 /* after so long without a block, it is not just a slow round */
 #define STILL_MS 10000
 #define ASK_ON_TRIAL_MS 1000
 #define ASK_MS 5000
@@ -25,32 +25,40 @@
 #define CONFIG_MS 60000
 #define NS_PER_MS 1000000
 
-static int64_t wait_for_blocks_ms(const struct agent *agent, int64_t blocks, int64_t least_ms)
+/* Returns how long this many blocks take on the chain, but at least `least_ms`. */
+static int64_t compute_blocks_duration_ms(const struct agent *agent, int64_t blocks,
+                                          int64_t least_ms)
 {
     int64_t ms = blocks * agent_pace_ms(agent);
     return ms > least_ms ? ms : least_ms;
 }
 
-static int64_t still_ms(const struct agent *agent)
+/* Returns after how long without a new block a node counts as stalled, and no longer as being in a
+ * slow round. */
+static int64_t compute_stall_threshold_ms(const struct agent *agent)
 {
-    return wait_for_blocks_ms(agent, STILL_BLOCKS, STILL_MS);
+    return compute_blocks_duration_ms(agent, STILL_BLOCKS, STILL_MS);
 }
 
-static int64_t late_ms(const struct agent *agent)
+/* Returns after how long without a new block the next one counts as late, so that other nodes are
+ * asked for their heights. */
+static int64_t compute_late_threshold_ms(const struct agent *agent)
 {
-    return wait_for_blocks_ms(agent, LATE_BLOCKS, LATE_MS);
+    return compute_blocks_duration_ms(agent, LATE_BLOCKS, LATE_MS);
 }
 
-static bool is_within(int64_t at_ms, int64_t span_ms)
+/* Returns whether the monotonic time `at_ms` is set and less than `span_ms` ago. */
+static bool is_recent(int64_t at_ms, int64_t span_ms)
 {
     return at_ms != 0 && zclock_mono() - at_ms < span_ms;
 }
 
 /* --- what others report --- */
 
-static void take_report(struct height_report *report, uint64_t height)
+/* Updates `report` with a height that was just heard, and notes whether it has risen. */
+static void record_reported_height(struct height_report *report, uint64_t height)
 {
-    bool is_fresh = is_within(report->heard_ms, FRESH_MS);
+    bool is_fresh = is_recent(report->heard_ms, FRESH_MS);
     if (!is_fresh || height != report->height)
         *report = (struct height_report){.height = height,
                                          .since_ms = zclock_mono(),
@@ -58,24 +66,27 @@ static void take_report(struct height_report *report, uint64_t height)
     report->heard_ms = zclock_mono();
 }
 
-static bool is_rising(const struct agent *agent, const struct height_report *report)
+/* Returns whether the report is recent and its height has risen lately. */
+static bool is_report_rising(const struct agent *agent, const struct height_report *report)
 {
-    return is_within(report->heard_ms, FRESH_MS) && report->has_risen &&
-           report->heard_ms - report->since_ms < still_ms(agent);
+    return is_recent(report->heard_ms, FRESH_MS) && report->has_risen &&
+           report->heard_ms - report->since_ms < compute_stall_threshold_ms(agent);
 }
 
-static bool is_ahead(const struct agent *agent, const struct height_report *report)
+/* Returns whether the reported height keeps rising, at least AHEAD_BLOCKS above the node's own. */
+static bool is_report_ahead(const struct agent *agent, const struct height_report *report)
 {
-    return is_rising(agent, report) &&
+    return is_report_rising(agent, report) &&
            report->height >= agent->guard.progress.height + AHEAD_BLOCKS;
 }
 
-/* Someone who is behind the node proves nothing. */
+/* Returns whether the reported height has stayed the same for long enough to show that the chain
+ * has halted. A node that lags behind this one proves nothing. */
 static bool confirms_halt(const struct agent *agent, const struct height_report *report)
 {
-    return is_within(report->heard_ms, FRESH_MS) &&
+    return is_recent(report->heard_ms, FRESH_MS) &&
            report->height + 1 >= agent->guard.progress.height &&
-           report->heard_ms - report->since_ms >= still_ms(agent) / 2;
+           report->heard_ms - report->since_ms >= compute_stall_threshold_ms(agent) / 2;
 }
 
 static int compare_heights(const void *one, const void *other)
@@ -84,8 +95,9 @@ static int compare_heights(const void *one, const void *other)
     return (*a > *b) - (*a < *b);
 }
 
-/* Returns the height that more than half of the peers have reached; 0 if there are none. A peer that has told nothing yet has height 0. */
-static uint64_t read_majority(const json_t *dump)
+/* Returns the height that more than half of the peers in a consensus dump have reached, or 0 if
+ * there are none. A peer that has reported nothing yet has height 0. */
+static uint64_t read_majority_height(const json_t *dump)
 {
     uint64_t heights[PEERS_MAX];
     size_t count = 0, index;
@@ -101,16 +113,19 @@ static uint64_t read_majority(const json_t *dump)
     return count > 0 ? heights[(count - 1) / 2] : 0;
 }
 
-static void on_peers(void *owner, const struct rpc_answer *answer)
+/* Records the height of the majority of the node's peers, from its answer to
+ * dump_consensus_state. */
+static void on_peer_heights(void *owner, const struct rpc_answer *answer)
 {
-    struct guarded_progress *progress = &((struct agent *)owner)->guard.progress;
-    uint64_t height = answer->outcome == RPC_OK ? read_majority(answer->result) : 0;
+    struct guard_progress *progress = &((struct agent *)owner)->guard.progress;
+    uint64_t height = answer->outcome == RPC_OK ? read_majority_height(answer->result) : 0;
     progress->peers_ticket = 0;
     if (height > 0)
-        take_report(&progress->peers, height);
+        record_reported_height(&progress->peers, height);
 }
 
-static void take_others(struct agent *agent)
+/* Records the greatest height among the healthy nodes of chain.others. */
+static void record_others_height(struct agent *agent)
 {
     const struct chain_comparison *all = chain_comparison(agent->chain);
     uint64_t best = 0;
@@ -121,41 +136,45 @@ static void take_others(struct agent *agent)
             best = (uint64_t)one->status.latest_height;
     }
     if (best > 0)
-        take_report(&agent->guard.progress.others, best);
+        record_reported_height(&agent->guard.progress.others, best);
 }
 
-static void on_compared(void *owner)
+/* Records the other nodes' height once the comparison of endpoints has ended. */
+static void on_endpoints_compared(void *owner)
 {
     struct agent *agent = owner;
     agent->guard.progress.others_ticket = 0;
-    take_others(agent);
+    record_others_height(agent);
 }
 
-/* The feed follows the other nodes by itself as long as they have blocks. */
-static void ask_others(struct agent *agent)
+/* Asks the node's peers and the nodes of chain.others for their heights. That is not needed while
+ * the feed gets blocks, because it follows the other nodes by itself. */
+static void request_other_heights(struct agent *agent)
 {
-    struct guarded_progress *progress = &agent->guard.progress;
-    bool is_fed = agent->follow.ready && is_within(agent->follow.block_seen_ms, late_ms(agent));
+    struct guard_progress *progress = &agent->guard.progress;
+    bool is_fed = agent->follow.ready &&
+                  is_recent(agent->follow.block_seen_ms, compute_late_threshold_ms(agent));
     progress->asked_ms = zclock_mono();
     if (is_fed && feed_head(agent->feed).n > progress->height)
-        take_report(&progress->others, feed_head(agent->feed).n);
+        record_reported_height(&progress->others, feed_head(agent->feed).n);
     if (is_fed)
         return;
     if (progress->answers && progress->peers_ticket == 0)
         progress->peers_ticket =
-            rpc_call(agent->rpc, "dump_consensus_state", NULL, 0, on_peers, agent);
+            rpc_call(agent->rpc, "dump_consensus_state", NULL, 0, on_peer_heights, agent);
     if (rpc_endpoint_count(agent->rpc) > 1 && progress->others_ticket == 0)
-        progress->others_ticket = chain_compare(agent->chain, on_compared, agent);
+        progress->others_ticket = chain_compare(agent->chain, on_endpoints_compared, agent);
 }
 
 /* --- the node itself --- */
 
-/* Where no blocks are followed, the comparison of the endpoints tells. */
-static void take_own_height(struct agent *agent)
+/* Records whether the node answers, its height, and when that last rose. It comes from the feed or,
+ * while no blocks are followed, from the comparison of endpoints. */
+static void record_own_height(struct agent *agent)
 {
-    struct guarded_progress *progress = &agent->guard.progress;
+    struct guard_progress *progress = &agent->guard.progress;
     const struct chain_comparison *all = chain_comparison(agent->chain);
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     bool is_fed = agent->follow.ready;
     uint64_t height = is_fed ? own->latest.n : (uint64_t)all->witnesses[0].status.latest_height;
     bool answered = progress->answers;
@@ -172,7 +191,9 @@ static void take_own_height(struct agent *agent)
     progress->height = height;
 }
 
-static int64_t read_idle_ms(const char *home)
+/* Returns how long the node's config.toml lets the chain wait for a transaction before it makes an
+ * empty block: 0 for not at all, or INT64_MAX for ever. */
+static int64_t read_empty_block_interval_ms(const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX];
     uint64_t ns = 0;
@@ -185,94 +206,99 @@ static int64_t read_idle_ms(const char *home)
                : 0;
 }
 
-void guard_look_at_progress(struct agent *agent)
+void guard_poll_progress(struct agent *agent)
 {
-    struct guarded_progress *progress = &agent->guard.progress;
+    struct guard_progress *progress = &agent->guard.progress;
     const char *home = place_home(agent->settings);
     bool is_on_trial = guard_is_on_trial(agent);
-    take_own_height(agent);
-    if (progress->answers && is_within(progress->height_ms, late_ms(agent)))
+    record_own_height(agent);
+    if (progress->answers && is_recent(progress->height_ms, compute_late_threshold_ms(agent)))
         return;
-    if (home && !is_within(progress->config_ms, CONFIG_MS)) {
-        progress->idle_ms = read_idle_ms(home);
+    if (home && !is_recent(progress->config_ms, CONFIG_MS)) {
+        progress->idle_ms = read_empty_block_interval_ms(home);
         progress->config_ms = zclock_mono();
     }
     bool idles = progress->answers && guard_judge_chain(agent) == VERDICT_CHAIN_IDLES;
     if ((is_on_trial || !idles) &&
-        !is_within(progress->asked_ms, is_on_trial ? ASK_ON_TRIAL_MS : ASK_MS))
-        ask_others(agent);
+        !is_recent(progress->asked_ms, is_on_trial ? ASK_ON_TRIAL_MS : ASK_MS))
+        request_other_heights(agent);
 }
 
-/* --- what follows from that --- */
+/* --- conclusions about the node and the chain --- */
 
-bool guard_is_node_still(const struct agent *agent)
+bool guard_is_node_stalled(const struct agent *agent)
 {
-    const struct guarded_progress *progress = &agent->guard.progress;
-    return progress->height_ms != 0 && !is_within(progress->height_ms, still_ms(agent));
+    const struct guard_progress *progress = &agent->guard.progress;
+    return progress->height_ms != 0 &&
+           !is_recent(progress->height_ms, compute_stall_threshold_ms(agent));
 }
 
 bool guard_is_node_rising(const struct agent *agent)
 {
-    return is_within(agent->guard.progress.rose_ms, late_ms(agent));
+    return is_recent(agent->guard.progress.rose_ms, compute_late_threshold_ms(agent));
 }
 
+/* Returns whether the node's peers or the nodes of chain.others continue beyond the node's
+ * height. */
 static bool is_anyone_ahead(const struct agent *agent)
 {
-    const struct guarded_progress *progress = &agent->guard.progress;
-    return is_ahead(agent, &progress->peers) || is_ahead(agent, &progress->others);
+    const struct guard_progress *progress = &agent->guard.progress;
+    return is_report_ahead(agent, &progress->peers) || is_report_ahead(agent, &progress->others);
 }
 
 bool guard_is_left_behind(const struct agent *agent)
 {
-    const struct guarded_progress *progress = &agent->guard.progress;
-    return progress->answers && !is_within(progress->height_ms, late_ms(agent)) &&
+    const struct guard_progress *progress = &agent->guard.progress;
+    return progress->answers && !is_recent(progress->height_ms, compute_late_threshold_ms(agent)) &&
            is_anyone_ahead(agent);
 }
 
 uint64_t guard_chain_height(const struct agent *agent)
 {
-    const struct guarded_progress *progress = &agent->guard.progress;
+    const struct guard_progress *progress = &agent->guard.progress;
     uint64_t best = agent->feed ? feed_head(agent->feed).n : 0;
     if (progress->height > best)
         best = progress->height;
-    if (is_within(progress->others.heard_ms, FRESH_MS) && progress->others.height > best)
+    if (is_recent(progress->others.heard_ms, FRESH_MS) && progress->others.height > best)
         best = progress->others.height;
-    if (is_ahead(agent, &progress->peers) && progress->peers.height - 1 > best)
+    if (is_report_ahead(agent, &progress->peers) && progress->peers.height - 1 > best)
         best = progress->peers.height - 1; /* they work on the next block */
     return best;
 }
 
-/* Peers that stay far ahead of the node might only be out of date. */
 enum verdict_chain guard_judge_chain(const struct agent *agent)
 {
-    const struct guarded_progress *progress = &agent->guard.progress;
-    bool has_blocks = is_within(agent->follow.block_seen_ms, still_ms(agent)) ||
-                      is_within(progress->rose_ms, still_ms(agent));
+    const struct guard_progress *progress = &agent->guard.progress;
+    bool has_blocks = is_recent(agent->follow.block_seen_ms, compute_stall_threshold_ms(agent)) ||
+                      is_recent(progress->rose_ms, compute_stall_threshold_ms(agent));
     if (has_blocks || is_anyone_ahead(agent))
         return VERDICT_CHAIN_MOVES;
     if (agent_may_idle(agent) && agent_silent_ms(agent, HALTED_MS) == 0)
         return VERDICT_CHAIN_IDLES;
+    /* Peers that stay far ahead of the node might only be out of date. */
     bool peers_confirm = confirms_halt(agent, &progress->peers) &&
                          progress->peers.height < progress->height + AHEAD_BLOCKS;
     return peers_confirm || confirms_halt(agent, &progress->others) ? VERDICT_CHAIN_HALTED
                                                                     : VERDICT_CHAIN_UNKNOWN;
 }
 
-uint64_t guard_count_unseen(const struct agent *agent, struct instant since)
+uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since)
 {
-    const struct guarded_progress *progress = &agent->guard.progress;
+    const struct guard_progress *progress = &agent->guard.progress;
     bool follows = progress->answers && !progress->catches_up;
-    bool is_fed = !progress->answers && is_within(agent->follow.block_seen_ms, late_ms(agent));
-    bool is_level = is_within(progress->peers.heard_ms, ASK_MS) &&
+    bool is_fed = !progress->answers &&
+                  is_recent(agent->follow.block_seen_ms, compute_late_threshold_ms(agent));
+    bool is_level = is_recent(progress->peers.heard_ms, ASK_MS) &&
                     progress->peers.height < progress->height + AHEAD_BLOCKS;
     enum verdict_chain chain = guard_judge_chain(agent);
     int64_t ms = instant_since(agent_now(), since);
     if (ms <= 0 || is_fed || chain == VERDICT_CHAIN_HALTED ||
         (follows && chain == VERDICT_CHAIN_IDLES))
         return 0;
-    if (follows && (is_level || is_within(progress->rose_ms, late_ms(agent) + ANSWER_MS)))
+    if (follows &&
+        (is_level || is_recent(progress->rose_ms, compute_late_threshold_ms(agent) + ANSWER_MS)))
         return 0;
-    if (is_within(progress->others.heard_ms, ASK_MS) && agent->follow.ready)
+    if (is_recent(progress->others.heard_ms, ASK_MS) && agent->follow.ready)
         return height_before(height_at(progress->others.height), view_head(agent_view(agent)).n).n;
     return (uint64_t)(ms / agent_pace_ms(agent));
 }

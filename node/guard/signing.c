@@ -1,5 +1,6 @@
-/* Keeps a copy of the highest signing state that the node has had, for the rule in coord/start.h. The copy is read and saved in one go, so
- * an agent that continues after a crash knows all that the one before it has seen. */
+/* Keeps a copy of the highest signing state that the node has had, for the rule in
+ * coord/start.h. The copy is read and saved in one go, so an agent that continues after a crash
+ * knows all that the one before it has seen. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,10 +19,11 @@
 
 /* --- the agent's file --- */
 
-/* A file that cannot be replaced goes, since it might call a copy final that no longer is. */
-static void save_copy(struct agent *agent)
+/* Writes the agent's copy of the signing state to its file. If that fails, an old file is removed
+ * where it would call a copy final that no longer is. */
+static void save_signing_copy(struct agent *agent)
 {
-    const struct guarded_signing *s = &agent->guard.signing;
+    const struct guard_signing *s = &agent->guard.signing;
     json_t *object =
         json_pack("{s:i, s:O?, s:o, s:o, s:b, s:b, s:o, s:I, s:b, s:O?, s:b}", "version", 1,
                   "state", s->copy.content, "key", json_text(s->owner.key), "network",
@@ -36,9 +38,9 @@ static void save_copy(struct agent *agent)
     json_decref(kept);
 }
 
-void guard_open_signing(struct agent *agent)
+void guard_load_signing_copy(struct agent *agent)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     json_t *kept = json_load(agent_dir(agent), NAME), *replaced = json_object_get(kept, "replaced");
     s->copy = signing_state_from_json(json_incref(json_object_get(kept, "state")));
     snprintf(s->owner.key, sizeof s->owner.key, "%s", in_text(kept, "key"));
@@ -53,30 +55,33 @@ void guard_open_signing(struct agent *agent)
     json_decref(kept);
 }
 
-static void forget_put_back(struct guarded_signing *s)
+/* Forgets that the copy was restored to the node, and frees the file content that it replaced. */
+static void forget_restoration(struct guard_signing *s)
 {
     json_decref(s->replaced);
     s->replaced = NULL;
     s->is_put_back = false;
 }
 
-void guard_drop_signing(struct agent *agent)
+void guard_drop_signing_copy(struct agent *agent)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     if (!s->copy.content)
         return;
-    forget_put_back(s);
+    forget_restoration(s);
     signing_state_clear(&s->copy);
     s->is_final = s->has_chain_halted = false;
     s->seen_block = HEIGHT_NONE;
-    save_copy(agent);
+    save_signing_copy(agent);
 }
 
-/* --- what is seen of node and chain --- */
+/* --- facts about the node and the chain --- */
 
-static void find_file(struct agent *agent)
+/* Finds the path of the node's signing state. It stays NULL if the agent does not start the node,
+ * or a remote signer has the state. */
+static void locate_signing_file(struct agent *agent)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     const char *home = place_home(agent->settings);
     char path[PLACE_MAX];
     free(s->path);
@@ -88,7 +93,8 @@ static void find_file(struct agent *agent)
     s->path = strdup(path);
 }
 
-/* A node that does not answer might still sign, unless its driver knows that it has ended. */
+/* Returns whether the node has certainly stopped. One that does not answer might still sign, unless
+ * its driver knows that it has exited. */
 static bool is_node_down(const struct agent *agent)
 {
     enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
@@ -101,50 +107,56 @@ static bool is_node_down(const struct agent *agent)
     return has_ended && !node_progress_has_locked_databases(place_home(agent->settings));
 }
 
-/* Times only rise along a chain, so a lower block with a later time is of another one. */
-static bool is_of_later_network(const struct guarded_signing *s, uint64_t height, int64_t time_ms)
+/* Returns whether a block belongs to a network that was restarted after the copy was read. Times
+ * only rise along a chain, so a lower block with a later time is of a different one. */
+static bool is_block_of_restarted_network(const struct guard_signing *s, uint64_t height,
+                                          int64_t time_ms)
 {
     return height > 0 && height <= s->seen_block.n && time_ms > s->seen_time.ms;
 }
 
-/* The word of other nodes counts only while the own one is silent, and only if all of them agree. */
+/* Returns whether the network has started again from a lower height. Other nodes count only while
+ * this one does not answer, and only if all of them agree. */
 static bool has_network_restarted(const struct agent *agent)
 {
-    const struct guarded_signing *s = &agent->guard.signing;
+    const struct guard_signing *s = &agent->guard.signing;
     const struct chain_comparison *all = chain_comparison(agent->chain);
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
     uint32_t answering = 0, later = 0;
-    if (view &&
-        is_of_later_network(s, view_head(view).n, view_pulse(view, view_head(view))->time.ms))
+    if (view && is_block_of_restarted_network(s, view_head(view).n,
+                                              view_pulse(view, view_head(view))->time.ms))
         return true;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct chain_witness *one = &all->witnesses[i];
         if (!one->answered || one->verdict == CHAIN_FOREIGN || one->status.latest_height == 0)
             continue;
         answering++;
-        later +=
-            is_of_later_network(s, (uint64_t)one->status.latest_height, one->status.latest_time_ms);
+        later += is_block_of_restarted_network(s, (uint64_t)one->status.latest_height,
+                                               one->status.latest_time_ms);
         if (i == 0)
             break;
     }
     return answering > 0 && later == answering;
 }
 
-/* If no one can tell whether the chain has halted, it might have. */
-static bool judge_halt(const struct agent *agent)
+/* Returns whether the chain has halted at the height of the copied signing state. If no one can
+ * tell, it counts as halted. */
+static bool has_chain_halted_at_copy(const struct agent *agent)
 {
-    const struct guarded_signing *s = &agent->guard.signing;
+    const struct guard_signing *s = &agent->guard.signing;
     enum verdict_chain chain = guard_judge_chain(agent);
     bool answers = agent->guard.progress.answers;
-    bool might_have = chain == VERDICT_CHAIN_UNKNOWN && answers && guard_is_node_still(agent);
+    bool might_have = chain == VERDICT_CHAIN_UNKNOWN && answers && guard_is_node_stalled(agent);
     if (chain == VERDICT_CHAIN_HALTED || might_have || agent->node.halted)
         return s->has_chain_halted || guard_chain_height(agent) <= s->copy.point.height + 1;
     return s->has_chain_halted && !(answers && chain == VERDICT_CHAIN_MOVES);
 }
 
-static void follow_chain_while_down(struct agent *agent, bool is_down)
+/* Records the height that other nodes first report after this node has gone down, and clears it
+ * when the node runs. */
+static void record_height_while_down(struct agent *agent, bool is_down)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     const struct height_report *others = &agent->guard.progress.others;
     if (!is_down)
         s->down_height = 0;
@@ -154,10 +166,11 @@ static void follow_chain_while_down(struct agent *agent, bool is_down)
 
 /* --- the copy --- */
 
-/* Takes the file's content. */
-static void raise_copy(struct agent *agent, struct signing_state *file)
+/* Makes the node's higher signing state the agent's copy. Takes ownership of the content of
+ * `file`. */
+static void raise_signing_copy(struct agent *agent, struct signing_state *file)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
     if (!s->copy.content || s->read_ms == 0 || s->was_down)
         s->owner = signing_owner_read(place_home(agent->settings));
@@ -167,109 +180,114 @@ static void raise_copy(struct agent *agent, struct signing_state *file)
         s->seen_block = view_head(view);
         s->seen_time = view_pulse(view, s->seen_block)->time;
     }
-    forget_put_back(s);
+    forget_restoration(s);
     signing_state_clear(&s->copy);
     s->copy = *file;
     file->content = NULL;
 }
 
-static bool is_of_other_owner(const struct agent *agent)
+/* Returns whether the node's key or network differs from those for which the copy was made. */
+static bool has_signing_owner_changed(const struct agent *agent)
 {
     const struct signing_owner now = signing_owner_read(place_home(agent->settings));
     return signing_owners_differ(&now, &agent->guard.signing.owner);
 }
 
-static void follow_restarted_network(struct agent *agent)
+/* Logs that the network has restarted, and discards the copy of the signing state. */
+static void reset_after_network_restart(struct agent *agent)
 {
     struct fault fault;
     agent_say(agent, LEVEL_UNUSUAL,
               "the network has restarted: the signing state from before that no longer counts");
-    if (!guard_reset_signing(agent, &fault))
+    if (!guard_reset_signing_state(agent, &fault))
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
-/* A version on trial can bring a state file of its own, with a height that this chain has never had. As a copy it would outlast that
- * version, and keep the validator from ever signing again. */
-static bool is_made_up(const struct agent *agent, struct signing_point point)
+/* Returns whether a signing state lies far beyond both the copy and the chain. A version on trial
+ * can bring such a file. As a copy it would outlast that version, and keep the validator from ever
+ * signing again. */
+static bool is_implausible_height(const struct agent *agent, struct signing_point point)
 {
-    const struct guarded_signing *s = &agent->guard.signing;
+    const struct guard_signing *s = &agent->guard.signing;
     return (agent->guard.trial.record.stage >= TRIAL_INSTALLED ||
             point.height == s->made_up_height) &&
            s->copy.content && point.height > s->copy.point.height + FAR_BLOCKS &&
            point.height > guard_chain_height(agent) + FAR_BLOCKS;
 }
 
-/* Returns whether the agent's file has to be saved. */
-static bool read_file(struct agent *agent, bool is_down)
+/* Reads the node's signing state, and raises the agent's copy to it if it is higher. Returns
+ * whether the copy has changed and must be saved. */
+static bool update_copy_from_file(struct agent *agent, bool is_down)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     struct signing_state file;
     bool was_final = s->is_final, rises = false;
     bool is_read = signing_state_read(s->path, &file);
-    if (file.content && is_made_up(agent, file.point)) {
+    if (file.content && is_implausible_height(agent, file.point)) {
         s->made_up_height = file.point.height;
         s->is_final = false;
     } else if (file.content) {
-        if (signing_is_lower(file.point, s->copy.point) && !is_down && is_of_other_owner(agent))
-            guard_drop_signing(agent);
+        if (signing_is_lower(file.point, s->copy.point) && !is_down &&
+            has_signing_owner_changed(agent))
+            guard_drop_signing_copy(agent);
         rises = signing_is_lower(s->copy.point, file.point);
         if (!signing_is_lower(file.point, s->copy.point))
             s->is_final = is_down;
     }
     s->is_file_lower = is_read && signing_is_lower(file.point, s->copy.point);
     if (rises)
-        raise_copy(agent, &file);
+        raise_signing_copy(agent, &file);
     s->is_final = s->is_final && is_down && s->copy.content;
     s->read_ms = zclock_mono();
     signing_state_clear(&file);
     return rises || s->is_final != was_final;
 }
 
-void guard_look_at_signing(struct agent *agent, bool at_once)
+void guard_poll_signing_state(struct agent *agent, bool at_once)
 {
-    struct guarded_signing *s = &agent->guard.signing;
-    if (!agent->runtime || agent->life.rests)
+    struct guard_signing *s = &agent->guard.signing;
+    if (!agent->runtime || agent->life.suspended)
         return;
     if (s->found_ms == 0 || zclock_mono() - s->found_ms >= FIND_MS)
-        find_file(agent);
+        locate_signing_file(agent);
     if (!s->path)
         return;
     if (s->copy.content && has_network_restarted(agent))
-        follow_restarted_network(agent);
+        reset_after_network_restart(agent);
     if (agent->guard.progress.answers && agent->node.step == STEP_NONE &&
         agent->guard.progress.rose_ms > s->read_ms + READ_MS / 2)
         s->was_stopped = false; /* someone else has started it */
     bool is_down = is_node_down(agent), had_halted = s->has_chain_halted;
     bool is_due = at_once || is_down != s->was_down || !agent->guard.progress.answers ||
                   s->read_ms == 0 || zclock_mono() - s->read_ms >= READ_MS;
-    follow_chain_while_down(agent, is_down);
-    bool has_changed = is_due && read_file(agent, is_down);
+    record_height_while_down(agent, is_down);
+    bool has_changed = is_due && update_copy_from_file(agent, is_down);
     s->was_down = is_down;
-    s->has_chain_halted = s->copy.content && judge_halt(agent);
+    s->has_chain_halted = s->copy.content && has_chain_halted_at_copy(agent);
     if (has_changed || s->has_chain_halted != had_halted)
-        save_copy(agent);
+        save_signing_copy(agent);
 }
 
-/* The node might have stopped with the agent. */
 void guard_close_signing(struct agent *agent)
 {
-    struct guarded_signing *s = &agent->guard.signing;
-    if (s->path && !agent->life.rests && read_file(agent, is_node_down(agent)))
-        save_copy(agent);
-    forget_put_back(s);
+    /* The node might have stopped with the agent. */
+    struct guard_signing *s = &agent->guard.signing;
+    if (s->path && !agent->life.suspended && update_copy_from_file(agent, is_node_down(agent)))
+        save_signing_copy(agent);
+    forget_restoration(s);
     signing_state_clear(&s->copy);
     free(s->path);
     s->path = NULL;
 }
 
-struct signing_facts guard_gather_signing(struct agent *agent)
+struct signing_facts guard_gather_signing_facts(struct agent *agent)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     const struct height_report *others = &agent->guard.progress.others;
     struct signing_state file;
-    find_file(agent);
-    guard_look_at_signing(agent, true);
-    if (!s->path || agent->life.rests || !signing_state_read(s->path, &file))
+    locate_signing_file(agent);
+    guard_poll_signing_state(agent, true);
+    if (!s->path || agent->life.suspended || !signing_state_read(s->path, &file))
         return (struct signing_facts){.is_guarded = false};
     const struct signing_facts facts = {
         .is_guarded = true,
@@ -281,22 +299,22 @@ struct signing_facts guard_gather_signing(struct agent *agent)
                             others->height >= s->down_height + PASSED_BLOCKS &&
                             others->height > s->copy.point.height,
         .has_network_restarted =
-            signing_is_lower(file.point, s->copy.point) && is_of_other_owner(agent)};
+            signing_is_lower(file.point, s->copy.point) && has_signing_owner_changed(agent)};
     signing_state_clear(&file);
     return facts;
 }
 
-/* --- what is done with it --- */
+/* --- restoring and discarding the copy --- */
 
-bool guard_put_back_signing(struct agent *agent, struct fault *fault)
+bool guard_restore_signing_state(struct agent *agent, struct fault *fault)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     struct signing_state file;
     (void)!signing_state_read(s->path, &file);
-    forget_put_back(s);
+    forget_restoration(s);
     s->is_put_back = true;
     s->replaced = file.content;
-    save_copy(agent);
+    save_signing_copy(agent);
     if (!signing_state_write(s->path, s->copy.content, fault))
         return fault_within(fault, "the validator's signing state cannot be put back");
     agent_say(
@@ -307,9 +325,9 @@ bool guard_put_back_signing(struct agent *agent, struct fault *fault)
     return true;
 }
 
-bool guard_reset_signing(struct agent *agent, struct fault *fault)
+bool guard_reset_signing_state(struct agent *agent, struct fault *fault)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     struct signing_state file;
     bool is_read = signing_state_read(s->path, &file), is_missing = is_read && !file.content;
     bool has_copy = is_read && s->is_put_back && !signing_is_lower(file.point, s->copy.point) &&
@@ -319,16 +337,16 @@ bool guard_reset_signing(struct agent *agent, struct fault *fault)
         !signing_state_write(s->path, has_copy ? s->replaced : NULL, fault))
         return false;
     s->needs_restart = has_copy && !is_node_down(agent);
-    guard_drop_signing(agent);
+    guard_drop_signing_copy(agent);
     return true;
 }
 
-void guard_release_signing(struct agent *agent)
+void guard_note_signing_allowed(struct agent *agent)
 {
-    struct guarded_signing *s = &agent->guard.signing;
+    struct guard_signing *s = &agent->guard.signing;
     bool has_changed = s->is_final || s->needs_restart;
     s->is_final = s->needs_restart = s->was_stopped = false;
     s->down_height = 0;
     if (has_changed)
-        save_copy(agent);
+        save_signing_copy(agent);
 }

@@ -1,4 +1,5 @@
-/* Adds what the agent knows to the question whether the node can start (coord/start.h), and carries out the answer. */
+/* Adds what the agent knows to the question whether the node can start (coord/start.h), and
+ * carries out the answer. */
 #include <inttypes.h>
 #include <sys/stat.h>
 
@@ -18,15 +19,16 @@ struct signature {
     struct instant at;
 };
 
-uint32_t guard_unsigned_blocks(const struct agent *agent)
+uint32_t guard_read_double_sign_check(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
     bool starts = runtime_driver(agent->settings)->starts;
     return home && starts ? node_options_read_double_sign_check(home) : 0;
 }
 
-/* As the node's own signer has noted it. Where another program signs the file stays as it was made. */
-static struct signature signed_by_file(const struct agent *agent)
+/* Returns the height and time of the validator's last signature, from the node's signing state.
+ * With a remote signer that file never changes, and no block is known. */
+static struct signature read_last_signature_from_file(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
     uint64_t height = place_signed_height(home);
@@ -38,8 +40,9 @@ static struct signature signed_by_file(const struct agent *agent)
     return (struct signature){height_at(height), {(int64_t)about.st_mtime * 1000}};
 }
 
-/* The latest block that holds our signature, as far as the view goes back. */
-static struct height signed_by_view(const struct agent *agent)
+/* Returns the latest block that holds this validator's signature, as far as the view goes back, or
+ * HEIGHT_NONE. */
+static struct height find_last_signature_in_view(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
     struct height h = view ? view_head(view) : HEIGHT_NONE, pause = agent->core.memory.pause;
@@ -51,16 +54,18 @@ static struct height signed_by_view(const struct agent *agent)
     return HEIGHT_NONE;
 }
 
-static struct signature last_signature(const struct agent *agent)
+/* Returns the validator's last signature from the node's signing state, or else from the view. */
+static struct signature find_last_signature(const struct agent *agent)
 {
-    struct signature last = signed_by_file(agent);
+    struct signature last = read_last_signature_from_file(agent);
     if (last.block.n == 0 && agent->turn.started && !agent->follow.blind)
-        last = (struct signature){signed_by_view(agent), agent_now()};
+        last = (struct signature){find_last_signature_in_view(agent), agent_now()};
     return last;
 }
 
-/* The latest block; before anybody has told it, what the time since our signature makes of it. */
-static struct height head_by_now(const struct agent *agent, const struct signature *last)
+/* Returns the chain's latest block. Before any node has reported it, it is estimated from the time
+ * since the last signature. */
+static struct height estimate_chain_height(const struct agent *agent, const struct signature *last)
 {
     const struct chain_facts *facts = agent_facts(agent);
     int64_t since_ms = instant_since(agent_now(), last->at);
@@ -74,20 +79,22 @@ static struct height head_by_now(const struct agent *agent, const struct signatu
 
 uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms)
 {
-    uint32_t blocks = guard_unsigned_blocks(agent);
+    uint32_t blocks = guard_read_double_sign_check(agent);
     *ms = 0;
     if (blocks == 0)
         return 0;
-    const struct signature last = last_signature(agent);
-    uint64_t start = height_after(last.block, blocks).n, head = head_by_now(agent, &last).n;
+    const struct signature last = find_last_signature(agent);
+    uint64_t start = height_after(last.block, blocks).n,
+             head = estimate_chain_height(agent, &last).n;
     if (last.block.n == 0 || start <= head)
         return 0;
     *ms = (int64_t)(start - head) * agent_pace_ms(agent);
     return start - head;
 }
 
-/* A chain that makes no blocks might need this very node, so then it is started all the same. */
-static bool is_too_early(struct agent *agent)
+/* Returns whether the node's start must wait because of double_sign_check_height, and records the
+ * delay. A chain that makes no blocks might need this very node, so then the delay runs out. */
+static bool delay_start_if_too_early(struct agent *agent)
 {
     int64_t now_ms = zclock_mono(), ms;
     uint64_t blocks = guard_count_early_blocks(agent, &ms), before = agent->node.early_blocks;
@@ -106,33 +113,34 @@ static bool is_too_early(struct agent *agent)
 
 /* --- the question and its answer --- */
 
-/* An upgrade with a halt starts the node where no one has signed yet, under the rules of coord/UPGRADE.md. */
 void guard_add_start_facts(void *owner, struct start_facts *facts)
 {
+    /* An upgrade with a halt starts the node where no one has signed yet, under the rules of
+     * coord/UPGRADE.md. */
     struct agent *agent = owner;
     bool is_given_up = agent->guard.trial.record.stage == TRIAL_RETURNING;
-    if (agent->life.rests)
+    if (agent->life.suspended)
         return;
     facts->is_in_maintenance = agent_is_in_maintenance(agent);
     facts->is_change_unfinished |= is_given_up && agent->node.carried_step != STEP_RESTORE;
-    facts->signing = guard_gather_signing(agent);
-    facts->is_too_early = agent->node.step != STEP_NONE && is_too_early(agent);
+    facts->signing = guard_gather_signing_facts(agent);
+    facts->is_too_early = agent->node.step != STEP_NONE && delay_start_if_too_early(agent);
 }
 
-enum start_answer guard_take_start_answer(void *owner, enum start_answer answer, struct fault *why)
+enum start_answer guard_apply_start_answer(void *owner, enum start_answer answer, struct fault *why)
 {
     struct agent *agent = owner;
-    if (answer == START_WITH_COPY && !guard_put_back_signing(agent, why))
+    if (answer == START_WITH_COPY && !guard_restore_signing_state(agent, why))
         answer = START_NOT_BELOW_COPY;
     if (answer == START_WITHOUT_COPY)
-        guard_drop_signing(agent);
+        guard_drop_signing_copy(agent);
     if (start_is_allowed(answer))
-        guard_release_signing(agent);
+        guard_note_signing_allowed(agent);
     agent->guard.answer = answer;
     return answer;
 }
 
-bool guard_awaits_choice(const struct agent *agent)
+bool guard_awaits_signing_choice(const struct agent *agent)
 {
     enum start_answer answer = agent->guard.answer;
     return (answer == START_NOT_BELOW_COPY || answer == START_NOT_BELOW_HALT) &&

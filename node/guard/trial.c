@@ -15,15 +15,18 @@
 #define SAVE_MS 5000
 #define LAG_MAX 2 /* as the core has it */
 
-/* --- what is so --- */
+/* --- facts about the trial --- */
 
+/* Returns whether the chain has reached the height of an upgrade, after which no version can be
+ * rolled back. */
 static bool has_reached_upgrade(const struct agent *agent)
 {
     uint64_t height = agent->guard.trial.record.last_height;
     return height > 0 && (guard_chain_height(agent) + 1 >= height || agent->node.halted);
 }
 
-/* Only the operator's commands know what they install. */
+/* Returns whether the change installs a different version from the previous one, and is not only a
+ * restart. Only the operator's commands know what they install. */
 static bool has_other_version(const struct agent *agent)
 {
     const struct runtime *runtime = agent->runtime;
@@ -35,17 +38,17 @@ static bool has_other_version(const struct agent *agent)
     return !*runtime_installed(runtime) && *agent->guard.trial.record.version;
 }
 
-bool guard_has_previous(const struct agent *agent)
+bool guard_has_previous_version(const struct agent *agent)
 {
     return agent->runtime && guard_is_on_trial(agent) && has_other_version(agent);
 }
 
-bool guard_can_return(const struct agent *agent)
+bool guard_can_roll_back(const struct agent *agent)
 {
-    return guard_has_previous(agent) && !has_reached_upgrade(agent);
+    return guard_has_previous_version(agent) && !has_reached_upgrade(agent);
 }
 
-bool guard_has_failed(const struct agent *agent, const char *version)
+bool guard_has_version_failed(const struct agent *agent, const char *version)
 {
     const struct trial_record *record = &agent->guard.trial.record;
     for (size_t i = 0; *version && i < GUARD_FAILED_MAX; i++)
@@ -56,7 +59,9 @@ bool guard_has_failed(const struct agent *agent, const char *version)
 
 /* --- the record --- */
 
-static void note_verdict(struct trial_record *record, bool has_failed)
+/* Puts the record's version first in the list of failed versions if it `has_failed`, or else
+ * removes it from there. */
+static void update_failed_versions(struct trial_record *record, bool has_failed)
 {
     char others[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX] = {""};
     size_t count = 0;
@@ -68,9 +73,10 @@ static void note_verdict(struct trial_record *record, bool has_failed)
     memcpy(record->failed, others, sizeof others);
 }
 
-static void move_to(struct agent *agent, enum trial_stage stage)
+/* Moves the trial to `stage`, reopens its verdict, and saves it. */
+static void set_trial_stage(struct agent *agent, enum trial_stage stage)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     trial->record.stage = stage;
     trial->record.wants_return &= stage == TRIAL_INSTALLED;
     trial->verdict = VERDICT_OPEN;
@@ -79,9 +85,10 @@ static void move_to(struct agent *agent, enum trial_stage stage)
     guard_save_trial(agent);
 }
 
+/* Discards what the node has shown in the trial so far, so that it is judged from scratch. */
 static void reset_evidence(struct agent *agent)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     trial->evidence = (struct verdict_evidence){.has_signed_last = trial->record.has_signed_last};
     trial->works = (struct node_progress){.sampled_ms = 0};
     trial->verdict = VERDICT_OPEN;
@@ -90,46 +97,51 @@ static void reset_evidence(struct agent *agent)
 void guard_drop_trial(struct agent *agent)
 {
     if (agent->guard.trial.record.stage != TRIAL_NONE)
-        move_to(agent, TRIAL_NONE);
+        set_trial_stage(agent, TRIAL_NONE);
 }
 
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     if (trial->is_loaded || (!memory->trial && memory->step != STEP_RESTORE))
         return;
     trial->record.account =
         (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = VERDICT_ALL};
     trial->record.counts_from = trial->record.counted_at = agent_now();
-    move_to(agent, memory->trial ? TRIAL_INSTALLED : TRIAL_RETURNING);
+    set_trial_stage(agent, memory->trial ? TRIAL_INSTALLED : TRIAL_RETURNING);
 }
 
 /* --- steps --- */
 
-static bool aims_at_previous(const struct agent *agent)
+/* Returns whether the turn is to install the version that ran before the one on trial. */
+static bool is_target_previous_version(const struct agent *agent)
 {
     const char *target = runtime_target(agent->runtime);
     return *target && strcmp(target, runtime_previous(agent->runtime)) == 0;
 }
 
-static bool aims_at_further_version(const struct agent *agent)
+/* Returns whether the turn is to install a version that is neither the one on trial nor the
+ * previous one. */
+static bool is_target_third_version(const struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
     const char *target = runtime_target(agent->runtime);
-    return *target && !record->wants_return && !aims_at_previous(agent) &&
+    return *target && !record->wants_return && !is_target_previous_version(agent) &&
            strcmp(target, record->version) != 0;
 }
 
-/* A version that has mended the node becomes the previous one even before it has passed, as a return to the stuck one would not help. */
+/* Starts the trial's record and budget when the node is stopped for a change. A version that has
+ * fixed a stuck node becomes the previous one even before it has passed, as a rollback to the stuck
+ * one would not help. */
 static void begin_change(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     uint64_t halt_height = halt_settings_read_height(agent->settings);
     if (record->stage == TRIAL_NONE ||
-        (aims_at_further_version(agent) && guard_has_mended_node(agent))) {
-        guard_open_account(agent);
+        (is_target_third_version(agent) && guard_has_trial_fixed_node(agent))) {
+        guard_begin_budget(agent);
         record->stage = TRIAL_BEGUN;
-    } else if (record->stage == TRIAL_INSTALLED && aims_at_further_version(agent) &&
+    } else if (record->stage == TRIAL_INSTALLED && is_target_third_version(agent) &&
                agent->core.memory.attempts == 0) {
         guard_end_waiver(agent);
     }
@@ -141,7 +153,8 @@ static void begin_change(struct agent *agent)
     guard_save_trial(agent);
 }
 
-static void begin_return(struct agent *agent)
+/* Marks the version on trial as failed, and records that its rollback has begun. */
+static void begin_rollback(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     if (record->stage == TRIAL_RETURNING)
@@ -149,10 +162,12 @@ static void begin_return(struct agent *agent)
     if (record->stage == TRIAL_INSTALLED &&
         !runtime_is_installed(agent->runtime, runtime_previous(agent->runtime)))
         snprintf(record->version, sizeof record->version, "%s", runtime_installed(agent->runtime));
-    note_verdict(record, record->stage == TRIAL_INSTALLED && has_other_version(agent));
-    move_to(agent, TRIAL_RETURNING);
+    update_failed_versions(record, record->stage == TRIAL_INSTALLED && has_other_version(agent));
+    set_trial_stage(agent, TRIAL_RETURNING);
 }
 
+/* Records that a version is being installed. Returns the step to carry out: STEP_REINIT, or
+ * STEP_RESTORE if it is a rollback without a target. */
 static enum coord_step_kind begin_install(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
@@ -160,17 +175,16 @@ static enum coord_step_kind begin_install(struct agent *agent)
     if (record->stage == TRIAL_NONE)
         begin_change(agent);
     if (record->stage == TRIAL_INSTALLED && record->wants_return &&
-        (!*target || aims_at_previous(agent)))
-        begin_return(agent);
+        (!*target || is_target_previous_version(agent)))
+        begin_rollback(agent);
     if (record->stage == TRIAL_RETURNING)
         return *target ? STEP_REINIT : STEP_RESTORE;
     if (*target || record->stage == TRIAL_BEGUN)
         snprintf(record->version, sizeof record->version, "%s", target);
-    move_to(agent, TRIAL_INSTALLED);
+    set_trial_stage(agent, TRIAL_INSTALLED);
     return STEP_REINIT;
 }
 
-/* Whatever asks for a start while a version is given up gets the previous one. */
 enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind step)
 {
     enum coord_step_kind actual = step;
@@ -179,11 +193,11 @@ enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind 
     else if (step == STEP_REINIT)
         actual = begin_install(agent);
     else if (step == STEP_RESTORE)
-        begin_return(agent);
+        begin_rollback(agent);
     else if (step == STEP_START && agent->guard.trial.record.stage == TRIAL_RETURNING)
         actual = STEP_RESTORE;
     if (actual == STEP_REINIT || actual == STEP_RESTORE)
-        guard_forget_cause(agent);
+        guard_forget_failure_cause(agent);
     agent->node.facts.at_height = has_reached_upgrade(agent);
     return actual;
 }
@@ -195,18 +209,19 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
     if (step != STEP_START) /* that is asked for again and again while a node is silent */
         reset_evidence(agent);
     if (ok && returns &&
-        (step == STEP_RESTORE || (step == STEP_REINIT && aims_at_previous(agent)))) {
-        move_to(agent, TRIAL_NONE);
+        (step == STEP_RESTORE || (step == STEP_REINIT && is_target_previous_version(agent)))) {
+        set_trial_stage(agent, TRIAL_NONE);
     } else if (ok && returns && step == STEP_REINIT) {
         snprintf(record->version, sizeof record->version, "%s", runtime_target(agent->runtime));
-        move_to(agent, TRIAL_INSTALLED);
+        set_trial_stage(agent, TRIAL_INSTALLED);
     }
 }
 
 /* --- each second --- */
 
-/* The height of a plan counts from when it is scheduled, and stays until the node is beyond it with nothing on trial. */
-static void follow_upgrade_height(struct agent *agent)
+/* Records the height of the next upgrade, after which there is no rollback. It counts from when the
+ * plan is scheduled, and stays until the node is beyond it with nothing on trial. */
+static void track_upgrade_height(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct chain_facts *facts = agent_facts(agent);
@@ -225,11 +240,12 @@ static void follow_upgrade_height(struct agent *agent)
     record->last_height = height;
 }
 
-/* A return that the core has dropped leaves the version on trial, if its node runs. An operator who has put the previous version back
- * during a maintenance has done the return. */
-static void follow_turn(struct agent *agent)
+/* Moves the trial's stage on while no step runs, and ends a trial that has passed. A rollback that
+ * the core has dropped leaves the version on trial, if its node runs. An operator who has restored
+ * the previous version during a maintenance has done the rollback. */
+static void update_trial_from_turn(struct agent *agent)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     const struct coord_memory *m = &agent->core.memory;
     enum trial_stage stage = trial->record.stage;
     const char *previous = runtime_previous(agent->runtime);
@@ -243,37 +259,38 @@ static void follow_turn(struct agent *agent)
     if (!is_idle)
         return;
     if (stage == TRIAL_BEGUN && (m->state != COORD_OFFLINE || rests))
-        move_to(agent, TRIAL_NONE);
+        set_trial_stage(agent, TRIAL_NONE);
     if (stage == TRIAL_RETURNING && rests && *previous && !runtime_leads_back(agent->runtime))
-        move_to(agent, TRIAL_NONE);
+        set_trial_stage(agent, TRIAL_NONE);
     else if (stage == TRIAL_RETURNING && !rests && agent->guard.progress.answers &&
              runtime_health(agent->runtime) != RUNTIME_DOWN)
-        move_to(agent, TRIAL_INSTALLED);
+        set_trial_stage(agent, TRIAL_INSTALLED);
     if (stage == TRIAL_INSTALLED && trial->verdict == VERDICT_PASSED && !m->trial &&
         !trial->record.wants_return) {
         if (has_other_version(agent))
             agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
-        note_verdict(&trial->record, false);
-        move_to(agent, TRIAL_NONE);
+        update_failed_versions(&trial->record, false);
+        set_trial_stage(agent, TRIAL_NONE);
     }
 }
 
-void guard_look_at_trial(struct agent *agent)
+void guard_poll_trial(struct agent *agent)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
-    follow_upgrade_height(agent);
+    struct guard_trial *trial = &agent->guard.trial;
+    track_upgrade_height(agent);
     if (agent->turn.started)
-        follow_turn(agent);
+        update_trial_from_turn(agent);
     if (trial->is_unsaved && zclock_mono() - trial->saved_ms >= SAVE_MS)
         guard_save_trial(agent);
 }
 
 /* --- the verdict --- */
 
-static struct verdict_sight gather_sight(struct agent *agent, const struct coord_node *node)
+/* Collects what is observed of the node and the chain now, for the verdict on the version. */
+static struct verdict_sight gather_verdict_facts(struct agent *agent, const struct coord_node *node)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
-    const struct guarded_progress *progress = &agent->guard.progress;
+    struct guard_trial *trial = &agent->guard.trial;
+    const struct guard_progress *progress = &agent->guard.progress;
     bool answers = node->reachable && progress->answers;
     bool is_paused = !settings_watches_only(agent->settings) && agent->core.memory.pause.n > 0 &&
                      agent->core.memory.entered.n == 0;
@@ -296,9 +313,10 @@ static struct verdict_sight gather_sight(struct agent *agent, const struct coord
         .has_backup = runtime_has_backup(agent->runtime)};
 }
 
-static void say_why_it_fails(struct agent *agent, enum verdict verdict)
+/* Writes into node.failure the sentence that explains why the version has failed its trial. */
+static void record_failure_reason(struct agent *agent, enum verdict verdict)
 {
-    const struct guarded_trial *trial = &agent->guard.trial;
+    const struct guard_trial *trial = &agent->guard.trial;
     const struct failure_line *cause = &agent->guard.cause.line;
     char *text = agent->node.failure;
     size_t room = sizeof agent->node.failure;
@@ -318,23 +336,27 @@ static void say_why_it_fails(struct agent *agent, enum verdict verdict)
                  *cause->text ? ": " : "", cause->text);
 }
 
-/* A step that is in progress is cut short only for a version that can return, and not for a migration without a backup. */
+/* Returns whether the step in progress has used up the budget of missed blocks and must be cut
+ * short. That applies only to a version that can be rolled back, and not to a migration without a
+ * backup. */
 static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sight)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     enum coord_step_kind step = agent->core.memory.step;
     bool can_return =
-        step == STEP_REINIT ? *trial->record.version != '\0' : guard_can_return(agent);
+        step == STEP_REINIT ? *trial->record.version != '\0' : guard_can_roll_back(agent);
     bool migrates = step == STEP_START && !sight->has_backup && sight->works;
     return can_return && !migrates && agent->guard.answer != START_NOT_YET &&
            verdict_is_over_budget(&trial->record.account, &trial->evidence, sight);
 }
 
+/* Returns the verdict on the version on trial. The evidence starts again whenever the node has
+ * exited. */
 static enum verdict judge_version(struct agent *agent, const struct verdict_sight *sight)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     struct verdict_account account = trial->record.account;
-    if (!has_other_version(agent)) /* a restart mends neither of the two */
+    if (!has_other_version(agent)) /* a plain restart has no budget and no share to keep */
         account = (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = 0};
     if (trial->falls != agent->node.falls)
         reset_evidence(agent);
@@ -344,21 +366,21 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
 
 void guard_judge_trial(struct agent *agent, struct coord_node *node)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     if (!agent->runtime || !guard_is_on_trial(agent))
         return;
     node->final = has_reached_upgrade(agent);
     node->young = node->unproven = true;
     if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
-        guard_awaits_choice(agent)) {
+        guard_awaits_signing_choice(agent)) {
         reset_evidence(agent);
         return;
     }
-    const struct verdict_sight sight = gather_sight(agent, node);
+    const struct verdict_sight sight = gather_verdict_facts(agent, node);
     if (agent->node.step != STEP_NONE) {
         node->overdue = is_step_overdue(agent, &sight);
         if (node->overdue)
-            say_why_it_fails(agent, VERDICT_OVER_BUDGET);
+            record_failure_reason(agent, VERDICT_OVER_BUDGET);
         return;
     }
     trial->verdict = judge_version(agent, &sight);
@@ -366,5 +388,5 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
     node->stalled = verdict_has_failed(trial->verdict);
     node->overdue = trial->verdict == VERDICT_OVER_BUDGET;
     if (node->stalled)
-        say_why_it_fails(agent, trial->verdict);
+        record_failure_reason(agent, trial->verdict);
 }

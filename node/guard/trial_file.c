@@ -16,7 +16,8 @@
 
 static const char *const stages[] = {"none", "begun", "installed", "returning"};
 
-static void read_record(const json_t *kept, struct trial_record *record)
+/* Fills `record` from the JSON of trial.json. Missing keys get their defaults. */
+static void parse_trial_record(const json_t *kept, struct trial_record *record)
 {
     const json_t *budget = json_object_get(kept, "budget");
     int64_t health = in_number(kept, "health");
@@ -45,7 +46,8 @@ static void read_record(const json_t *kept, struct trial_record *record)
                  in_list(json_object_get(kept, "failed"), i));
 }
 
-static json_t *record_json(const struct trial_record *record)
+/* Returns the trial's record as the JSON object that trial.json holds. */
+static json_t *build_trial_json(const struct trial_record *record)
 {
     const struct verdict_account *account = &record->account;
     json_t *failed = json_array();
@@ -64,8 +66,9 @@ static json_t *record_json(const struct trial_record *record)
         "jailed_until_ms", (json_int_t)record->jailed_until.ms);
 }
 
-/* The runtime keeps the previous version for as long as the record needs it. */
-static void tell_runtime(struct agent *agent)
+/* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous
+ * version for as long as the trial needs it. */
+static void update_runtime_facts(struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
     agent->node.facts.trial = record->stage >= TRIAL_INSTALLED;
@@ -75,16 +78,18 @@ static void tell_runtime(struct agent *agent)
 
 void guard_load_trial(struct agent *agent)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     json_t *kept = json_load(agent_dir(agent), NAME);
     trial->is_loaded = kept != NULL;
-    read_record(kept, &trial->record);
+    parse_trial_record(kept, &trial->record);
     trial->evidence.has_signed_last = trial->record.has_signed_last;
     json_decref(kept);
-    tell_runtime(agent);
+    update_runtime_facts(agent);
 }
 
-static void set_room_aside(const struct agent *agent)
+/* Allocates a reserve file in agent.dir, which can be removed to let the journal record a rollback
+ * on a full disk. */
+static void reserve_disk_space(const struct agent *agent)
 {
     RIGHTS_OF_AGENT(agent_dir(agent));
     int OPENED folder = disk_folder(agent_dir(agent), NULL);
@@ -100,14 +105,14 @@ bool guard_free_reserve(const struct agent *agent)
 
 void guard_save_trial(struct agent *agent)
 {
-    struct guarded_trial *trial = &agent->guard.trial;
+    struct guard_trial *trial = &agent->guard.trial;
     const char *dir = agent_dir(agent);
-    tell_runtime(agent);
+    update_runtime_facts(agent);
     if (trial->record.stage == TRIAL_BEGUN)
-        set_room_aside(agent);
+        reserve_disk_space(agent);
     if (trial->record.stage == TRIAL_NONE)
         (void)guard_free_reserve(agent);
-    trial->is_unsaved = !json_save(dir, NAME, record_json(&trial->record), NULL);
+    trial->is_unsaved = !json_save(dir, NAME, build_trial_json(&trial->record), NULL);
     trial->is_loaded = true;
     trial->saved_ms = zclock_mono();
 }

@@ -24,7 +24,7 @@ struct height_report {
 };
 
 /* Whether the node's height rises, compared with the heights that others report. */
-struct guarded_progress {
+struct guard_progress {
     bool answers, catches_up;
     uint64_t height;   /* the latest that the node has shown */
     int64_t height_ms; /* when it first showed that height */
@@ -38,7 +38,7 @@ struct guarded_progress {
 
 /* Why the node does not work. The cause stays until the node's height rises, or a different version
  * is installed. */
-struct guarded_cause {
+struct guard_cause {
     struct failure_line line;
     uint64_t height; /* of the node then */
     uint32_t exits;  /* since its height last rose */
@@ -55,7 +55,7 @@ struct guarded_cause {
 };
 
 /* The highest signing state that the agent has seen (coord/start.h). */
-struct guarded_signing {
+struct guard_signing {
     struct signing_state copy; /* without content: there is none */
     struct signing_owner owner;
     bool is_final, has_chain_halted;
@@ -100,7 +100,7 @@ struct trial_record {
     char failed[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX]; /* versions, the latest first */
 };
 
-struct guarded_trial {
+struct guard_trial {
     struct trial_record record;
     bool is_loaded, is_unsaved;
     int64_t saved_ms;
@@ -114,11 +114,11 @@ struct guarded_trial {
     bool is_proven;  /* by those */
 };
 
-struct guarded {
-    struct guarded_progress progress;
-    struct guarded_cause cause;
-    struct guarded_signing signing;
-    struct guarded_trial trial;
+struct guard_state {
+    struct guard_progress progress;
+    struct guard_cause cause;
+    struct guard_signing signing;
+    struct guard_trial trial;
     enum start_answer answer; /* to the latest question whether the node can start */
 };
 

@@ -16,7 +16,7 @@ struct instant agent_now(void)
 
 struct instant agent_clock(const struct agent *agent)
 {
-    return (struct instant){agent->voice.clock_base_ms + zclock_mono()};
+    return (struct instant){agent->log.clock_base_ms + zclock_mono()};
 }
 
 const struct view *agent_view(const struct agent *agent)
@@ -30,25 +30,25 @@ const struct view *agent_view(const struct agent *agent)
 
 void agent_event(struct agent *agent, struct coord_event *event)
 {
-    agent->ways.step(agent, event);
+    agent->callbacks.step(agent, event);
 }
 
 void agent_changed(struct agent *agent)
 {
-    agent->ways.changed(agent);
+    agent->callbacks.changed(agent);
 }
 
-void agent_anew(struct agent *agent)
+void agent_request_restart(struct agent *agent)
 {
-    agent->life.anew = true;
+    agent->life.restarts = true;
     agent->config.anew(agent->config.owner);
 }
 
 /* --- a hook for tests --- */
 
-void agent_point(struct agent *agent)
+void agent_mark_crash_point(struct agent *agent)
 {
-    if (agent->voice.die_at > 0 && --agent->voice.die_at == 0)
+    if (agent->log.die_at > 0 && --agent->log.die_at == 0)
         (void)raise(SIGKILL);
 }
 
@@ -56,34 +56,34 @@ void agent_point(struct agent *agent)
 
 void agent_say(struct agent *agent, enum coord_level level, const char *format, ...)
 {
-    struct agent_said *said = &agent->voice.said[agent->voice.said_count++ % AGENT_SAID_MAX];
-    agent_point(agent); /* sending and the runtime log each of their steps here */
+    struct agent_log_line *line = &agent->log.lines[agent->log.line_count++ % AGENT_LOG_LINES_MAX];
+    agent_mark_crash_point(agent); /* sending and the runtime log each of their steps here */
     va_list list;
     va_start(list, format);
-    vsnprintf(said->text, sizeof said->text, format, list);
+    vsnprintf(line->text, sizeof line->text, format, list);
     va_end(list);
-    (void)text_shown(said->text, said->text, sizeof said->text);
-    said->at = agent_now();
-    said->level = level;
-    said->height = agent->node.facts.height;
+    (void)text_shown(line->text, line->text, sizeof line->text);
+    line->at = agent_now();
+    line->level = level;
+    line->height = agent->node.facts.height;
     if (agent->config.say &&
         level >= (enum coord_level)settings_choice(agent->settings, SETTING_AGENT_LOG))
-        agent->config.say(agent->config.owner, level, said->text);
+        agent->config.say(agent->config.owner, level, line->text);
 }
 
 /* Stores the sentence that says what the agent waits for, and announces a change. It is logged only
- * if its gist is new. `progresses` marks normal progress. */
+ * if it differs in substance from the last one. `progresses` marks normal progress. */
 static void set_waiting_status(struct agent *agent, bool progresses, const char *format,
                                va_list list)
 {
     char text[FAULT_MAX];
     vsnprintf(text, sizeof text, format, list);
-    bool is_new = text_gist(text) != text_gist(agent->voice.waiting_for);
-    agent->voice.progresses = progresses;
-    if (strcmp(text, agent->voice.waiting_for) == 0)
+    bool is_new = text_gist(text) != text_gist(agent->log.waiting_for);
+    agent->log.progresses = progresses;
+    if (strcmp(text, agent->log.waiting_for) == 0)
         return;
-    memcpy(agent->voice.waiting_for, text, sizeof text);
-    agent->voice.waits_ms = zclock_mono();
+    memcpy(agent->log.waiting_for, text, sizeof text);
+    agent->log.waits_ms = zclock_mono();
     if (text[0] && is_new)
         agent_say(agent, LEVEL_UNUSUAL, "%s", text);
     agent_changed(agent);
@@ -97,7 +97,7 @@ void agent_wait_for(struct agent *agent, const char *format, ...)
     va_end(list);
 }
 
-void agent_progress(struct agent *agent, const char *format, ...)
+void agent_report_progress(struct agent *agent, const char *format, ...)
 {
     va_list list;
     va_start(list, format);
@@ -105,8 +105,8 @@ void agent_progress(struct agent *agent, const char *format, ...)
     va_end(list);
 }
 
-struct errand *agent_errand(struct agent *agent, struct errand_config config, const char *output,
-                            struct fault *fault)
+struct errand *agent_start_child(struct agent *agent, struct errand_config config,
+                                 const char *output, struct fault *fault)
 {
     config.loop = agent->loop;
     config.dir = agent_dir(agent);
@@ -120,11 +120,11 @@ struct errand *agent_errand(struct agent *agent, struct errand_config config, co
 bool agent_sync(struct agent *agent)
 {
     struct fault fault;
-    agent_point(agent);
+    agent_mark_crash_point(agent);
     bool good = journal_sync(agent->journal, &fault);
-    agent_point(agent);
-    if (!good && !agent->voice.unwritten)
+    agent_mark_crash_point(agent);
+    if (!good && !agent->log.journal_unsynced)
         agent_say(agent, LEVEL_BROKEN, "%s: %s", agent_dir(agent), fault.text);
-    agent->voice.unwritten |= !good;
+    agent->log.journal_unsynced |= !good;
     return good;
 }

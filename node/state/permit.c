@@ -11,6 +11,7 @@
 
 /* --- the draw --- */
 
+/* Returns why there is no permit before the first draw, and at which block that comes, if ever. */
 static struct agent_reason explain_no_draw_yet(const struct boundaries *boundaries)
 {
     struct height first = boundaries_first(boundaries);
@@ -85,7 +86,7 @@ struct agent_permit permit_decide(const struct agent *agent, int64_t expected_ms
  * stop. */
 static bool is_node_needed(const struct agent *agent)
 {
-    bool answers = agent_own(agent)->answers;
+    bool answers = agent_get_own_node(agent)->answers;
     return agent_is_ready(agent) && !agent->core.node.halted &&
            coord_is_missed(&agent->core, agent_view(agent)) &&
            (answers || agent_silent_ms(agent, MUTE_MS) == 0);
@@ -144,9 +145,9 @@ static struct agent_reason check_upgrade_window(const struct agent *agent, int64
                          next->height);
 }
 
-/* A quarter leaves room for the blocks that are missed until the turn comes. */
 int64_t permit_limit_duration_ms(const struct agent *agent, int64_t expected_ms)
 {
+    /* A quarter leaves room for the blocks that are missed until the turn comes. */
     int64_t left_ms = agent_tolerated_downtime_ms(agent);
     if (!settings_watches_only(agent->settings))
         return expected_ms;

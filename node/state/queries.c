@@ -8,14 +8,14 @@
 #define TX_BLOCK_MS 30000    /* a transaction causes a block within this time on any chain */
 #define STILL_BLOCKS 5
 
-/* Without a chain, the slashing rules count as known, and as having no limit. */
 const struct chain_facts *agent_facts(const struct agent *agent)
 {
+    /* Without a chain, the slashing rules count as known, and as having no limit. */
     static const struct chain_facts none = {.patience = {.known = true}};
     return agent->chain ? chain_facts(agent->chain) : &none;
 }
 
-const struct feed_own *agent_own(const struct agent *agent)
+const struct feed_own *agent_get_own_node(const struct agent *agent)
 {
     static const struct feed_own none = {.answers = false};
     return agent->feed ? feed_own(agent->feed) : &none;
@@ -48,16 +48,16 @@ bool agent_is_away(const struct agent *agent)
     return m->state == COORD_OFFLINE && !stops;
 }
 
-bool agent_is_ours(const struct agent *agent, const uint8_t address[ADDRESS_SIZE])
+bool agent_is_own_validator(const struct agent *agent, const uint8_t address[ADDRESS_SIZE])
 {
     static const uint8_t untold[ADDRESS_SIZE];
     return memcmp(address, agent->self.validator, ADDRESS_SIZE) == 0 ||
            memcmp(address, untold, ADDRESS_SIZE) == 0;
 }
 
-bool agent_follows(const struct agent *agent)
+bool agent_is_following(const struct agent *agent)
 {
-    return agent_is_ready(agent) && !agent->follow.blind && !agent->voice.waiting_for[0];
+    return agent_is_ready(agent) && !agent->follow.blind && !agent->log.waiting_for[0];
 }
 
 /* Returns the core's stored state of turns, or the journal's before the core has started. Returns
@@ -91,7 +91,7 @@ bool agent_turn_cannot_start(const struct agent *agent)
 bool agent_node_is_free(const struct agent *agent)
 {
     return agent->runtime && agent->node.step == STEP_NONE && agent->node.waits == STEP_NONE &&
-           !agent->life.rests && !agent_is_in_maintenance(agent) &&
+           !agent->life.suspended && !agent_is_in_maintenance(agent) &&
            (!agent->turn.started || agent_node_is_wanted(agent) || agent_turn_cannot_start(agent));
 }
 
@@ -131,15 +131,16 @@ struct instant agent_chain_time(const struct agent *agent)
     return instant_after(agent->core.head_time, since_ms > 0 ? since_ms : 0);
 }
 
+/* Orders two block intervals for qsort(), the shorter first. */
 static int compare_gaps(const void *a, const void *b)
 {
     const int64_t *x = a, *y = b;
     return (*x > *y) - (*x < *y);
 }
 
-/* The median is used so that an outage among the gaps changes nothing. */
 int64_t agent_block_ms(const struct agent *agent)
 {
+    /* The median is used so that an outage among the gaps changes nothing. */
     const struct view *view = agent_view(agent);
     int64_t gaps[VIEW_BLOCKS_KEPT];
     size_t count = 0;

@@ -5,16 +5,16 @@
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
  *     node      the node, and who controls it           agent/runtime.c
  *     guard     what keeps the validator safe           guard/guard.h
- *     asks      periodic queries of the chain           agent/chain.c
+ *     queries   periodic queries of the chain           agent/chain.c
  *     peers     gossip                                  agent/peers.c
  *     upgrade   the work for an upgrade plan            upgrade/upgrade.h
- *     voice     the log, the clock                      state/log.c
+ *     log       the log, the clock                      state/log.c
  *
- * Each part writes only its own state. The exception is the upgrade, which sets follow.halted and
- * node.holder so that the other parts need not know the reason. Any part can read any state.
- * state/queries.c answers the questions that several parts have, and the functions that all can call
- * are at the end of this file. Calls go downward from agent.c, which runs each part. A part calls
- * upward only through `ways`. */
+ * Each part writes only its own state. The exception is the upgrade, which sets follow.halted
+ * and node.holder so that the other parts need not know the reason. Any part can read any state.
+ * state/queries.c answers the questions that several parts have, and the functions that all can
+ * call are at the end of this file. Calls go downward from agent.c, which runs each part. A part
+ * calls upward only through `callbacks`. */
 #ifndef STAGGER_NODE_STATE_STATE_H
 #define STAGGER_NODE_STATE_STATE_H
 
@@ -34,8 +34,8 @@
 #include "node/state/guard_state.h"
 #include "node/base/shell.h"
 
-#define AGENT_SAID_MAX 256 /* log lines kept for `explain` */
-#define AGENT_TX_MAX 4096  /* bytes; the agent's own take a few hundred */
+#define AGENT_LOG_LINES_MAX 256 /* log lines kept for `explain` */
+#define AGENT_TX_MAX 4096       /* bytes; the agent's own take a few hundred */
 #define AGENT_WARNED_MAX 16
 
 struct agent;
@@ -115,7 +115,7 @@ struct agent_send {
 
 /* --- periodic queries of the chain --- */
 
-struct agent_asks {
+struct agent_queries {
     uint64_t self_ticket, plan_ticket;
     bool self_again;
     bool self_wanted; /* the core waits for it; otherwise it gets only changes */
@@ -169,39 +169,39 @@ struct agent_node {
 /* --- the log and the status --- */
 
 /* One line of the log. */
-struct agent_said {
+struct agent_log_line {
     struct instant at;
     uint64_t height;
     enum coord_level level;
     char text[RUNTIME_TEXT_MAX];
 };
 
-struct agent_voice {
-    struct agent_said said[AGENT_SAID_MAX]; /* a ring */
-    uint64_t said_count;
-    char waiting_for[FAULT_MAX];  /* a sentence with a remedy; "" when it runs and all is well */
-    bool progresses;              /* `waiting_for` reports normal progress, not a problem */
-    int64_t waits_ms;             /* zclock_mono() of its latest change */
-    char unheard[FAULT_MAX];      /* which receiver accepts no messages, and why; "": none */
-    char host_trouble[FAULT_MAX]; /* why this host is not rebooted; "": no reason */
-    uint32_t urgent;              /* is incremented when something must be reported at once */
-    uint32_t told;                /* `urgent` at the latest check for notifications */
-    int64_t told_ms;              /* zclock_mono() of that check */
+struct agent_log {
+    struct agent_log_line lines[AGENT_LOG_LINES_MAX]; /* a ring */
+    uint64_t line_count;
+    char waiting_for[FAULT_MAX];    /* a sentence with a remedy; "" when it runs and all is well */
+    bool progresses;                /* `waiting_for` reports normal progress, not a problem */
+    int64_t waits_ms;               /* zclock_mono() of its latest change */
+    char notify_trouble[FAULT_MAX]; /* which receiver accepts no messages, and why; "": none */
+    char host_trouble[FAULT_MAX];   /* why this host is not rebooted; "": no reason */
+    uint32_t urgent;                /* is incremented when something must be reported at once */
+    uint32_t urgent_seen;           /* `urgent` at the latest check for notifications */
+    int64_t notified_ms;            /* zclock_mono() of that check */
     uint32_t warned[AGENT_WARNED_MAX]; /* text_gist() of the warnings in the log, a ring */
     uint32_t warned_count;
     int64_t warned_ms;     /* zclock_mono() of the latest check for warnings */
     int64_t clock_base_ms; /* agent_clock() minus zclock_mono() */
-    bool unwritten;        /* journal_sync() has failed, and is retried each second */
-    uint64_t die_at;       /* for tests: agent_point() calls left until the kill; 0: never */
+    bool journal_unsynced; /* journal_sync() has failed, and is retried each second */
+    uint64_t die_at; /* for tests: agent_mark_crash_point() calls left until the kill; 0: never */
 };
 
 /* --- the agent's lifecycle --- */
 
 struct agent_life {
     struct wake *beat;
-    bool anew;    /* a new agent replaces this one at once, in this process */
-    bool forgets; /* the new one starts without this journal and agent.json */
-    bool rests;   /* no turn starts and no block is read until it is replaced */
+    bool restarts;  /* a new agent replaces this one at once, in this process */
+    bool forgets;   /* the new one starts without this journal and agent.json */
+    bool suspended; /* no turn starts and no block is read until it is replaced */
     bool told_ready;
     char notified[200]; /* the latest STATUS= */
 };
@@ -216,7 +216,7 @@ struct node_step {
 
 /* The callbacks into the upper layer, set by agent.c. One that returns false with a fault could not
  * start its work. */
-struct agent_ways {
+struct agent_callbacks {
     void (*step)(struct agent *agent, struct coord_event *event); /* agent_event() */
     void (*changed)(struct agent *agent);                         /* agent_changed() */
     void (*block)(struct agent *agent);                           /* the feed's view has one more */
@@ -238,14 +238,14 @@ struct agent {
     const struct settings *settings;
     zloop_t *loop;
     struct agent_config config;
-    struct agent_ways ways;
+    struct agent_callbacks callbacks;
     struct agent_life life;
-    struct agent_voice voice;
+    struct agent_log log;
     struct agent_self self;
 
     struct rpc *rpc; /* endpoint 0 is this validator's node */
     struct chain *chain;
-    struct agent_asks asks;
+    struct agent_queries queries;
     struct journal *journal;    /* NULL before it could be opened */
     struct journal_found found; /* its pointers are no longer valid */
     struct feed *feed;
@@ -259,9 +259,9 @@ struct agent {
 
     struct runtime *runtime;
     struct agent_node node;
-    struct guarded guard;    /* guard/guard.h */
-    struct upgrade *upgrade; /* upgrade/upgrade.h */
-    struct gossip *gossip;   /* NULL: off, or not yet */
+    struct guard_state guard; /* guard/guard.h */
+    struct upgrade *upgrade;  /* upgrade/upgrade.h */
+    struct gossip *gossip;    /* NULL: off, or not yet */
     struct agent_peers *peers;
 
     struct agent_desk *desk; /* agent/desk.h: the operators' pending requests */
@@ -280,7 +280,8 @@ static inline const char *agent_dir(const struct agent *agent)
 
 /* --- log.c: the log, the clock, and syncing the journal --- */
 
-struct instant agent_now(void); /* Unix time */
+/* Returns the current Unix time. */
+struct instant agent_now(void);
 /* Returns the core's clock: the Unix time of the agent's start plus the monotonic time since, so
  * that it does not jump when the system clock is set. */
 struct instant agent_clock(const struct agent *agent);
@@ -293,7 +294,7 @@ void agent_event(struct agent *agent, struct coord_event *event);
 /* Tells the upper layer that something visible to others has changed. */
 void agent_changed(struct agent *agent);
 /* Asks for this agent to be replaced by a new one at once, in this process. */
-void agent_anew(struct agent *agent);
+void agent_request_restart(struct agent *agent);
 
 /* Logs a sentence for the operator, and keeps it for `explain`. */
 __attribute__((format(printf, 3, 4))) void agent_say(struct agent *agent, enum coord_level level,
@@ -303,19 +304,19 @@ __attribute__((format(printf, 2, 3))) void agent_wait_for(struct agent *agent, c
                                                           ...);
 
 /* Does what agent_wait_for() does, for the normal progress of a start. */
-__attribute__((format(printf, 2, 3))) void agent_progress(struct agent *agent, const char *format,
-                                                          ...);
+__attribute__((format(printf, 2, 3))) void agent_report_progress(struct agent *agent,
+                                                                 const char *format, ...);
 
 /* Starts a child process on the agent's loop, with the agent's rights. Its output goes to the file
  * `output` in agent.dir, where its mark is kept too. */
-MUST_CHECK struct errand *agent_errand(struct agent *agent, struct errand_config config,
-                                       const char *output, struct fault *fault);
+MUST_CHECK struct errand *agent_start_child(struct agent *agent, struct errand_config config,
+                                            const char *output, struct fault *fault);
 /* Makes the journal durable. A failure is logged once, and agent_sync_beat() retries it each
  * second. */
 MUST_CHECK bool agent_sync(struct agent *agent);
 /* Marks a crash point for tests: with $STAGGER_TEST_DIE_AT=N, the N-th call kills the process with
  * SIGKILL. */
-void agent_point(struct agent *agent);
+void agent_mark_crash_point(struct agent *agent);
 
 /* --- queries.c: questions that several parts have --- */
 
@@ -323,11 +324,11 @@ void agent_point(struct agent *agent);
 const struct chain_facts *agent_facts(const struct agent *agent);
 /* Returns the state of the agent's own node as the feed sees it. It is all zero before there is a
  * feed. */
-const struct feed_own *agent_own(const struct agent *agent);
+const struct feed_own *agent_get_own_node(const struct agent *agent);
 /* Returns whether the core runs and the view has the latest block. */
 bool agent_is_ready(const struct agent *agent);
 /* Returns whether the agent follows the chain's blocks and waits for nothing. */
-bool agent_follows(const struct agent *agent);
+bool agent_is_following(const struct agent *agent);
 /* Returns the draw of permits for the current epoch, or NULL if there is none. */
 const struct draw *agent_draw(const struct agent *agent);
 /* Returns whether this validator is in the set of the next block. It needs agent_is_ready(). */
@@ -337,7 +338,7 @@ bool agent_in_set(const struct agent *agent);
 bool agent_is_away(const struct agent *agent);
 /* Returns whether a node that reports this consensus address signs for this validator. An all-zero
  * address, from a node that reports no status, counts too. */
-bool agent_is_ours(const struct agent *agent, const uint8_t address[ADDRESS_SIZE]);
+bool agent_is_own_validator(const struct agent *agent, const uint8_t address[ADDRESS_SIZE]);
 /* Returns whether the node should be running, which it should unless a turn has taken it down. */
 bool agent_node_is_wanted(const struct agent *agent);
 /* Returns whether the node is stopped for manual work, according to the core, or to the journal if
@@ -363,7 +364,8 @@ void agent_wake_at(const struct agent *agent, struct wake *wake, struct instant 
 struct instant agent_chain_time(const struct agent *agent);
 /* Returns the median time between the latest blocks, or 0 if it is not known. */
 int64_t agent_block_ms(const struct agent *agent);
-/* Returns agent_block_ms(), or the charter's block time before two blocks are known. */
+/* Returns the time between two blocks: the measured median, or the charter's block time before two
+ * blocks are known. */
 int64_t agent_pace_ms(const struct agent *agent);
 /* Returns how long no block has come, if that is longer than `least_ms` and than is normal for this
  * chain. Otherwise it returns 0. */
@@ -376,15 +378,17 @@ bool agent_may_idle(const struct agent *agent);
 
 /* --- self.c --- */
 
-/* agent.json stores the validator's identity, so that a later start can open the journal before the
- * chain answers.
+/* agent.json stores the validator's identity, so that a later start can open the journal before
+ * the chain answers.
  *
  *     {"version":1,"chain_id":"localnet-1","account":"<40 hex digits>","validator":"<40 hex digits>"}
  *
- * After an upgrade to a new chain id it also has "before", the old id, and "configured", the id in
- * the settings, which can be older still. */
+ * After an upgrade to a new chain id it also has "before", the old id, and "configured", the id
+ * in the settings, which can be older still. */
 MUST_CHECK bool agent_file_read(struct agent *agent, struct fault *fault); /* fills self.known */
+/* Writes the validator's identity to agent.json. */
 MUST_CHECK bool agent_file_write(struct agent *agent, struct fault *fault);
+/* Removes agent.json. */
 MUST_CHECK bool agent_file_remove(struct agent *agent, struct fault *fault);
 /* Writes the owner name of this validator's journal on the given chain into `owner`, and returns
  * it. */

@@ -28,13 +28,13 @@ static bool advise_funding(const struct agent *agent, uint64_t fees, const char 
     return true;
 }
 
-bool agent_funds_sentence(const struct agent *agent, struct advice *advice)
+bool advise_funds_for_turn(const struct agent *agent, struct advice *advice)
 {
     return agent->chain && advise_funding(agent, chain_facts(agent->chain)->turn_fees,
                                           "a turn (join, pause, unpause, activate)", advice);
 }
 
-bool agent_stranded_sentence(const struct agent *agent, struct advice *advice)
+bool advise_funds_for_return(const struct agent *agent, struct advice *advice)
 {
     const struct chain_facts *facts = agent_facts(agent);
     struct fault unknown;
@@ -46,14 +46,14 @@ bool agent_stranded_sentence(const struct agent *agent, struct advice *advice)
            advise_funding(agent, fee, "the return to the set", advice);
 }
 
-struct shell_line agent_vote_remedy(const struct query_plan *plan)
+struct shell_line advice_build_vote_command(const struct query_plan *plan)
 {
     char proposal[24];
     snprintf(proposal, sizeof proposal, "%" PRIu64, plan->proposal);
     return SHELL_LINE("stagger", "tx", "vote", "--proposal", proposal, "--option", "yes");
 }
 
-bool agent_vote_sentence(const struct agent *agent, struct advice *advice)
+bool advise_vote(const struct agent *agent, struct advice *advice)
 {
     const struct chain_ballot *ballot =
         agent->chain ? chain_unvoted(agent->chain, agent->self.account) : NULL;
@@ -64,7 +64,7 @@ bool agent_vote_sentence(const struct agent *agent, struct advice *advice)
     const struct query_plan *plan = &ballot->plan;
     turns_time(chain_upgrade_time(plan), time);
     bool is_over = ballot->scheduled || plan->vote_over;
-    advice->remedy = is_over ? (struct shell_line){.count = 0} : agent_vote_remedy(plan);
+    advice->remedy = is_over ? (struct shell_line){.count = 0} : advice_build_vote_command(plan);
     if (is_over)
         snprintf(text, size,
                  "upgrade %.60s comes at %s, and voting has ended without this validator's YES: %s",

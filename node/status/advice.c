@@ -1,4 +1,5 @@
-/* The remedies that several concerns have in common, and the check that each passes before it is shown (invariant `safe-advice`). */
+/* Builds the advice that several concerns have in common, and checks each remedy before it is
+ * shown (invariant `safe-advice`). */
 #include <string.h>
 
 #include "node/guard/guard.h"
@@ -16,13 +17,13 @@ bool advice_is_safe(const struct agent *agent, const struct shell_line *remedy)
         return true;
     for (uint32_t i = 1; i < remedy->count; i++)
         if (strcmp(shell_word_at(remedy, i), "--to") == 0 &&
-            guard_has_failed(agent, shell_word_at(remedy, i + 1)))
+            guard_has_version_failed(agent, shell_word_at(remedy, i + 1)))
             return false;
-    return agent->ways.accepts(agent, remedy);
+    return agent->callbacks.accepts(agent, remedy);
 }
 
-struct concern *concern_advise(const struct agent *agent, struct concern *concern,
-                               struct shell_line remedy)
+struct concern *concern_set_remedy(const struct agent *agent, struct concern *concern,
+                                   struct shell_line remedy)
 {
     if (concern && !shell_has_command(&concern->remedy) && advice_is_safe(agent, &remedy))
         concern->remedy = remedy;
@@ -48,16 +49,17 @@ struct advice advise_restart(const struct agent *agent)
     return advice;
 }
 
-bool agent_version_signs(const struct agent *agent)
+bool status_is_version_working(const struct agent *agent)
 {
     struct instant since;
-    return agent_node_answers(agent) && !guard_is_left_behind(agent) &&
-           !agent_signs_nothing(agent, 0, &since);
+    return status_node_answers(agent) && !guard_is_left_behind(agent) &&
+           !status_signs_nothing(agent, 0, &since);
 }
 
-/* A node that was only restarted has nothing to return to, but a step that hangs can be ended. */
 struct advice advise_undo(const struct agent *agent)
 {
+    /* A node that was only restarted has nothing to return to, but a step that hangs can be
+     * ended. */
     const struct coord_memory *m = &agent->core.memory;
     bool installs =
         m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT && !agent->node.facts.at_height;
@@ -68,7 +70,7 @@ struct advice advise_undo(const struct agent *agent)
             ? " restores the previous version, but also its WAL: the validator could not sign the rounds of this halt again"
             : " restores the previous version";
     if (m->step == STEP_RESTORE || agent->guard.trial.record.wants_return ||
-        !(installs || guard_can_return(agent)))
+        !(installs || guard_can_roll_back(agent)))
         return (struct advice){.text = ""};
     const struct advice cancel = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), effect);
     return *cancel.text && !is_queued
@@ -82,7 +84,6 @@ struct advice advise_undo_or_restart(const struct agent *agent)
     return *undo.text ? undo : advise_restart(agent);
 }
 
-/* Only the agent looks at the signing state and at an unfinished restore before it starts the node. */
 struct advice advise_start(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
@@ -107,13 +108,13 @@ struct candidates {
 static void on_unused_version_found(void *owner, const char *name)
 {
     struct candidates *all = owner;
-    if (guard_has_failed(all->agent, name))
+    if (guard_has_version_failed(all->agent, name))
         return;
     all->count++;
     snprintf(all->name, sizeof all->name, "%s", name);
 }
 
-struct advice advise_release(const struct agent *agent)
+struct advice advise_next_version(const struct agent *agent)
 {
     struct candidates all = {.agent = agent};
     if (runtime_driver(agent->settings)->keeps_tree)

@@ -12,24 +12,25 @@
 
 #define SET(reason) (UINT64_C(1) << (reason))
 
-/* What the next blocks settle by themselves. */
-static const uint64_t passing = SET(REASON_STAND_BACK) | SET(REASON_SPACING) | SET(REASON_RECHECK) |
-                                SET(REASON_RECOVERING) | SET(REASON_WOULD_WITHHOLD);
-/* What stands against a turn whatever the draw says. */
-static const uint64_t standing =
+/* The next blocks remove these reasons by themselves. */
+static const uint64_t transient_reasons = SET(REASON_STAND_BACK) | SET(REASON_SPACING) |
+                                          SET(REASON_RECHECK) | SET(REASON_RECOVERING) |
+                                          SET(REASON_WOULD_WITHHOLD);
+/* These prevent a turn whatever the draw says. */
+static const uint64_t blocking_reasons =
     SET(REASON_HOLD) | SET(REASON_FROZEN) | SET(REASON_STORE) | SET(REASON_CATCHING_UP) |
     SET(REASON_NOT_MEMBER) | SET(REASON_NO_YES_VOTE) | SET(REASON_WINDOW) |
     SET(REASON_PEERS_AHEAD) | SET(REASON_PEERS_CONFLICT) | SET(REASON_PEERS_FAILED) |
     SET(REASON_DOMAIN) | SET(REASON_HOURS) | SET(REASON_ALERT);
-/* Of what the core has last refused, what tells why this validator is out of the set. */
-static const uint64_t outside = SET(REASON_JAILED) | SET(REASON_TRUSTEES) | SET(REASON_BY_HAND) |
-                                SET(REASON_BY_UPGRADE) | SET(REASON_CATCHING_UP) |
-                                SET(REASON_FUNDS);
-/* The present draw says so, and the next ones will as long as nothing else changes. */
-static const uint64_t drawn_alike =
+/* These refusals of the core explain why this validator is out of the set. */
+static const uint64_t out_of_set_reasons = SET(REASON_JAILED) | SET(REASON_TRUSTEES) |
+                                           SET(REASON_BY_HAND) | SET(REASON_BY_UPGRADE) |
+                                           SET(REASON_CATCHING_UP) | SET(REASON_FUNDS);
+/* The next draws give these answers too, as long as nothing else changes. */
+static const uint64_t lasting_draw_reasons =
     SET(VIEW_NOT_MEMBER) | SET(VIEW_TOO_MANY_JOINS) | SET(VIEW_SILENT) | SET(VIEW_TOO_HEAVY);
-/* The draw knows nothing yet of our join. */
-static const uint64_t undrawn =
+/* With these answers, the draw does not count this validator's join yet. */
+static const uint64_t not_yet_drawn_reasons =
     SET(VIEW_NO_JOIN) | SET(VIEW_PAUSED_SINCE) | SET(VIEW_OLD_ROUND) | SET(VIEW_USED_UP);
 
 static const struct agent_reason nothing = {.code = NULL};
@@ -52,7 +53,7 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
         return reason_format(
             code, true, "this node signs with a different key: check [account] and chain.node");
     uint64_t lag =
-        height_before(height_at(guard_chain_height(agent)), agent_own(agent)->latest.n).n;
+        height_before(height_at(guard_chain_height(agent)), agent_get_own_node(agent)->latest.n).n;
     if (node->lag == 0 || (agent->feed && lag == 0))
         return reason_format(code, true,
                              "this node is catching up; the agent continues once it is in sync");
@@ -77,7 +78,8 @@ static bool explain_pause_by_upgrade(const struct agent *agent, char *text, size
     return installed || by_hand;
 }
 
-/* Only the trustees can enable the validator again; stagger's own command cannot overrule them. */
+/* Advises a validator that the trustees have disabled. Only they can enable it again; stagger's own
+ * command cannot overrule them. */
 static struct advice advise_trustees(const struct agent *agent)
 {
     struct advice advice = {.remedy = SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
@@ -90,7 +92,7 @@ static struct advice advise_trustees(const struct agent *agent)
     return advice;
 }
 
-/* The command that the core's own sentence names. */
+/* Returns the command that the core's sentence for this reason recommends, or an empty one. */
 static struct shell_line find_core_remedy(enum coord_reason reason)
 {
     switch (reason) {
@@ -108,7 +110,8 @@ static struct shell_line find_core_remedy(enum coord_reason reason)
     }
 }
 
-/* The agent knows more about some reasons than the core does. */
+/* Returns the sentence and the remedy for a reason of the core, with details where the agent knows
+ * more than the core. */
 static struct advice explain_reason(const struct agent *agent, enum coord_reason reason)
 {
     const struct chain_patience *patience = &agent_facts(agent)->patience;
@@ -117,14 +120,14 @@ static struct advice explain_reason(const struct agent *agent, enum coord_reason
     if (reason == REASON_TRUSTEES)
         return advise_trustees(agent);
     if (reason == REASON_JAILED && is_open)
-        return agent_jail_sentence(agent);
+        return advise_unjail(agent);
     if (reason == REASON_NOT_MEMBER && is_open &&
         (patience->who.found || patience->staked_elsewhere))
-        return agent_outside_sentence(agent);
+        return advise_outside_set(agent);
     if ((reason == REASON_ALERT && alerts_explain_block(agent->alerts, advice.text, FAULT_MAX)) ||
         (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, advice.text, FAULT_MAX)) ||
-        (reason == REASON_FUNDS && agent_funds_sentence(agent, &advice)) ||
-        (reason == REASON_NO_YES_VOTE && agent_vote_sentence(agent, &advice)))
+        (reason == REASON_FUNDS && advise_funds_for_turn(agent, &advice)) ||
+        (reason == REASON_NO_YES_VOTE && advise_vote(agent, &advice)))
         return advice;
     snprintf(advice.text, sizeof advice.text, "%s", coord_reason_sentence(reason));
     advice.remedy = find_core_remedy(reason);
@@ -144,18 +147,20 @@ static struct agent_reason make_reason_from_advice(const char *code, bool lasts,
 static struct agent_reason explain_core_refusal(const struct agent *agent, enum coord_reason reason)
 {
     const char *code = coord_reason_code(reason);
-    bool lasts = !(passing >> reason & 1);
+    bool lasts = !(transient_reasons >> reason & 1);
     if (reason == REASON_NONE)
         return nothing;
     if (reason == REASON_CATCHING_UP && agent->core.node.known)
         return explain_node_state(agent, code);
-    if (reason == REASON_RECOVERING && agent_own(agent)->why[0])
+    if (reason == REASON_RECOVERING && agent_get_own_node(agent)->why[0])
         return reason_format(code, lasts, "%.300s; start the node, or correct chain.node",
-                             agent_own(agent)->why);
+                             agent_get_own_node(agent)->why);
     const struct advice advice = explain_reason(agent, reason);
     return make_reason_from_advice(code, lasts, &advice);
 }
 
+/* Returns the reason for waiting while no blocks come: this node's upgrade, a halt for an upgrade,
+ * or a chain that has stopped. */
 static struct agent_reason explain_no_blocks(const struct agent *agent)
 {
     bool ours = agent->node.holder == HELD_FOR_UPGRADE || agent->node.holder == HELD_BY_UPGRADE;
@@ -177,10 +182,11 @@ static bool was_transaction_refused(const struct agent *agent)
 
 /* --- in the queue --- */
 
-struct agent_reason agent_no_place(const struct draw *d, enum view_reason reason, uint32_t rank)
+struct agent_reason status_explain_no_permit(const struct draw *d, enum view_reason reason,
+                                             uint32_t rank)
 {
     const char *code = view_reason_code(reason);
-    bool lasts = drawn_alike >> reason & 1;
+    bool lasts = lasting_draw_reasons >> reason & 1;
     if (reason == VIEW_BEYOND_BUDGET)
         return reason_format(code, lasts,
                              "epoch %" PRIu64 ": number %u of %u in the queue, budget %" PRId64,
@@ -204,7 +210,7 @@ static struct agent_reason explain_wait_in_queue(const struct agent *agent)
     const struct draw *d = agent_draw(agent);
     enum coord_reason against = coord_may_join(&agent->core, view);
     uint32_t rank;
-    if (standing >> against & 1)
+    if (blocking_reasons >> against & 1)
         return explain_core_refusal(agent, against);
     if (!d)
         return reason_format("no-draw", false, "the chain is too young for a first draw");
@@ -214,10 +220,10 @@ static struct agent_reason explain_wait_in_queue(const struct agent *agent)
                              "this validator has a permit, and uses it with the next block");
     if (reason == VIEW_PERMIT)
         return explain_core_refusal(agent, coord_may_pause(&agent->core, view, d, rank));
-    if (undrawn >> reason & 1)
+    if (not_yet_drawn_reasons >> reason & 1)
         return reason_format("next-draw", false,
                              "the next draw is the first that counts this join");
-    return agent_no_place(d, reason, rank);
+    return status_explain_no_permit(d, reason, rank);
 }
 
 /* --- out of the set, and returning --- */
@@ -267,16 +273,16 @@ static struct agent_reason explain_step_delay(const struct agent *agent)
 
 /* Returns why the validator has not returned to the set yet. */
 static struct agent_reason explain_return_delay(const struct agent *agent,
-                                                const struct agent_stand *stand)
+                                                const struct validator_status *status)
 {
     const struct coord_node *node = &agent->core.node;
     enum coord_reason told = agent->core.told;
     char time[TURNS_TIME_MAX], again[AGAIN_MAX];
     if (told == REASON_JAILED || told == REASON_TRUSTEES)
         return explain_core_refusal(agent, told);
-    if (stand->still)
+    if (status->still)
         return explain_no_blocks(agent);
-    if (agent_inactive_ms(agent) > 0)
+    if (status_get_inactive_ms(agent) > 0)
         return reason_format(
             "inactive", false,
             "the chain made this validator INACTIVE because it missed blocks, and allows its "
@@ -302,13 +308,14 @@ static struct agent_reason explain_return_delay(const struct agent *agent,
 
 /* Returns why the validator is out of the set between turns, or why it does not join the queue. */
 static struct agent_reason explain_wait_between_turns(const struct agent *agent,
-                                                      const struct agent_stand *stand)
+                                                      const struct validator_status *status)
 {
     const struct coord_memory *m = &agent->core.memory;
     enum coord_reason told = agent->core.told;
-    if (stand->set == SET_OUT)
-        return explain_core_refusal(agent, outside >> told & 1 ? told : REASON_NOT_MEMBER);
-    if (!stand->wanted) {
+    if (status->set == SET_OUT)
+        return explain_core_refusal(agent,
+                                    out_of_set_reasons >> told & 1 ? told : REASON_NOT_MEMBER);
+    if (!status->wanted) {
         if (m->held)
             return explain_core_refusal(agent, REASON_HOLD);
         return explain_core_refusal(agent, m->frozen ? REASON_FROZEN : REASON_NONE);
@@ -323,31 +330,32 @@ static struct agent_reason explain_wait_between_turns(const struct agent *agent,
 
 /* --- the entry point --- */
 
-struct agent_reason agent_why(const struct agent *agent, const struct agent_stand *stand)
+struct agent_reason status_find_blocker(const struct agent *agent,
+                                        const struct validator_status *status)
 {
     enum coord_state state = agent->core.memory.state;
     struct advice down;
-    if (agent->voice.waiting_for[0])
-        return reason_format("agent", true, "%s", agent->voice.waiting_for);
+    if (agent->log.waiting_for[0])
+        return reason_format("agent", true, "%s", agent->log.waiting_for);
     if (!agent->turn.started)
-        return reason_format("agent", false, "%s", stand->sentence);
+        return reason_format("agent", false, "%s", status->sentence);
     if (agent->core.store_broken)
         return explain_core_refusal(agent, REASON_STORE);
-    if (agent_down_sentence(agent, true, &down))
+    if (status_explain_node_down(agent, true, &down))
         return make_reason_from_advice("node", true, &down);
     if (state == COORD_SYNCING || state == COORD_UNPAUSING)
-        return explain_return_delay(agent, stand);
+        return explain_return_delay(agent, status);
     if (state == COORD_OFFLINE)
         return explain_step_delay(agent);
     if (!agent_is_ready(agent))
         return explain_core_refusal(agent, REASON_CATCHING_UP);
-    bool resting = (state == COORD_IDLE || state == COORD_DONE) && !stand->wanted;
-    if (stand->still && !resting)
+    bool resting = (state == COORD_IDLE || state == COORD_DONE) && !status->wanted;
+    if (status->still && !resting)
         return explain_no_blocks(agent);
     if (state == COORD_WAITING)
         return settings_watches_only(agent->settings) ? explain_wait_in_open_draw(agent)
                                                       : explain_wait_in_queue(agent);
     if (resting || state == COORD_IDLE || state == COORD_DONE || state == COORD_JOINING)
-        return explain_wait_between_turns(agent, stand);
+        return explain_wait_between_turns(agent, status);
     return nothing;
 }

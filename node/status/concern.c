@@ -9,9 +9,8 @@
 #include "node/status/status.h"
 /* --- collecting --- */
 
-/* --- all of them --- */
-
-/* Equal concerns stay in the order in which they were found. */
+/* Sorts the concerns, the most urgent first. Equal concerns stay in the order in which they were
+ * found. */
 static void sort_by_urgency(struct concerns *all)
 {
     for (uint32_t i = 1; i < all->count; i++) {
@@ -32,13 +31,13 @@ struct concerns *concerns_collect(const struct agent *agent)
 {
     struct concerns *all = calloc(1, sizeof *all);
     assert(all);
-    concerns_of_node(agent, all);
-    concerns_of_validator(agent, all);
-    concerns_of_upgrade(agent, all);
-    concerns_of_network(agent, all);
-    concerns_of_earlier_run(agent, all);
+    concerns_check_node(agent, all);
+    concerns_check_validator(agent, all);
+    concerns_check_upgrade(agent, all);
+    concerns_check_network(agent, all);
+    concerns_add_from_before_restart(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
-        concern_recall(agent, &all->list[i]);
+        concern_restore_start_time(agent, &all->list[i]);
     sort_by_urgency(all);
     return all;
 }
@@ -51,11 +50,12 @@ static void write_headline(const struct agent *agent, const struct concerns *all
 {
     const struct concern *first = all->count > 0 ? &all->list[0] : NULL;
     if (first && (first->level > MESSAGE_INFO || first->whose != CONCERN_NETWORK))
-        snprintf(text, size, "%.*s", (int)concern_gist(first->text), first->text);
+        snprintf(text, size, "%.*s", (int)concern_measure_first_clause(first->text), first->text);
     else
-        concerns_stand(agent, text, size);
+        concerns_describe_status(agent, text, size);
 }
 
+/* Adds the remedy to the JSON object, as one line and as a list of words, unless it is empty. */
 static void add_remedy(json_t *object, const struct shell_line *remedy)
 {
     char line[SHELL_TEXT_MAX];

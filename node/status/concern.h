@@ -1,16 +1,16 @@
 /* Computes the concerns: one list of what an operator should know now, worst first. The outputs
  * that show it add nothing.
  *
- *     our node                  concern_node.c    --+
- *     our validator             concern_validator.c    --+                         +--> `status`, --check, metrics, page
- *     the next upgrade          concern_upgrade.c --+--> concerns_collect() --+
- *     the chain, the others     concern_network.c --+                         +--> news.c --> messages
+ *     this node               concern_node.c      --+                         +--> `status`, --check,
+ *     this validator          concern_validator.c --+                         |    metrics, page
+ *     the next upgrade        concern_upgrade.c   --+--> concerns_collect() --+
+ *     the chain, the others   concern_network.c   --+                         +--> notifications
  *
- *   C1 one cause is told once: a node that is down is not also one that misses blocks.
+ *   C1 one cause is reported once: a node that is down is not also one that misses blocks.
  *   C2 what goes as planned is MESSAGE_INFO at most.
- *   C3 what took our validator from signing is over when it signs again, and it has a minute for that.
- *   C4 the remedy is a list of words, apart from the sentence, and the agent would obey it.
- */
+ *   C3 a concern that kept the validator from signing ends when it signs again, and it has a minute
+ *      for that.
+ *   C4 the remedy is a list of words, apart from the sentence, and the agent would accept it. */
 #ifndef STAGGER_NODE_STATUS_CONCERN_H
 #define STAGGER_NODE_STATUS_CONCERN_H
 
@@ -27,29 +27,37 @@
  * upgrade's, and those before the network's. The caller frees the list. */
 struct concerns *concerns_collect(const struct agent *agent);
 
-/* These load, update and free the memory of when each concern began and how it ended, which
- * survives restarts (concern_memory.c). */
-void concerns_begin(struct agent *agent);
+/* Loads the memory of when each concern began and how it ended, which survives restarts
+ * (concern_memory.c). A file that cannot be read counts as empty. */
+void concerns_load_memory(struct agent *agent);
+/* Updates that memory from the present concerns, records those that have ended, and saves
+ * changes. */
 void concerns_remember(struct agent *agent, const struct concerns *all);
+/* Frees the memory of concerns. */
 void concerns_destroy(struct agent *agent);
 /* Describes how the concern ended, and the validator's status now. Returns `text`, which is ""
  * if it did not end recently. */
-const char *concerns_end_of(void *agent, enum message_kind kind, const char *about,
-                            char text[MESSAGE_TEXT_MAX]);
+const char *concerns_describe_end(void *agent, enum message_kind kind, const char *about,
+                                  char text[MESSAGE_TEXT_MAX]);
 /* Returns the subject of a concern of this kind that is active or was fixed a moment ago, or
  * NULL if there is none. */
-const char *concern_lingers(const struct agent *agent, enum message_kind kind);
+const char *concern_find_recent(const struct agent *agent, enum message_kind kind);
 
 /* Returns the keys headline, concerns and past, as JSON.md describes them. */
 json_t *concerns_json(const struct agent *agent, const struct concerns *all);
 
 /* --- for the files that find and remember concerns --- */
 
-/* Each of these adds the concerns of one area to `all`. */
-void concerns_of_node(const struct agent *agent, struct concerns *all);
-void concerns_of_validator(const struct agent *agent, struct concerns *all);
-void concerns_of_upgrade(const struct agent *agent, struct concerns *all);
-void concerns_of_network(const struct agent *agent, struct concerns *all);
+/* Adds to `all` what is wrong with the node or the agent: down, stuck, lagging, a wrong key, a full
+ * disk. */
+void concerns_check_node(const struct agent *agent, struct concerns *all);
+/* Adds to `all` what is wrong with this validator: out of the set, missed blocks, a failed or
+ * overdue turn, the risk of jail. */
+void concerns_check_validator(const struct agent *agent, struct concerns *all);
+/* Adds to `all` the concerns about the next upgrade: its vote, readiness, halt and outcome. */
+void concerns_check_upgrade(const struct agent *agent, struct concerns *all);
+/* Adds to `all` what is wrong with the network: no blocks, too few live validators, gossip. */
+void concerns_check_network(const struct agent *agent, struct concerns *all);
 
 /* Appends a concern and returns it, or NULL if the list is full. The caller can refine it until
  * the next one is added. With since_ms 0, it counts from when it was first listed. */
@@ -57,28 +65,32 @@ __attribute__((format(printf, 6, 7))) struct concern *concern_add(
     struct concerns *all, enum message_kind kind, enum message_level level, const char *about,
     int64_t since_ms, const char *format, ...);
 /* Formats a duration as roughly as people say it, such as "14m" or "3d". */
-const char *concern_duration(int64_t ms, char text[INPUT_DURATION_MAX]);
+const char *concern_format_duration(int64_t ms, char text[INPUT_DURATION_MAX]);
 /* Marks that the state of this kind is known now, so that its absence from the list means that
  * it is over. */
-void concern_known(struct concerns *all, enum message_kind kind, bool known);
+void concern_mark_known(struct concerns *all, enum message_kind kind, bool known);
 /* Returns whether the list has a concern of this kind that is an error or worse. */
-bool concern_has(const struct concerns *all, enum message_kind kind);
+bool concern_has_error(const struct concerns *all, enum message_kind kind);
 /* Returns whether the list has an error or worse about the node itself. */
-bool concern_node_fails(const struct concerns *all);
-size_t concern_gist(const char *text); /* returns the length of the text's first clause */
-/* Gives the concern, which can be NULL, this remedy, unless it has one or the remedy is not safe. Returns the concern. */
-struct concern *concern_advise(const struct agent *agent, struct concern *concern,
-                               struct shell_line remedy);
+bool concern_has_node_error(const struct concerns *all);
+/* Returns the length of the text's first clause, which serves as its summary. */
+size_t concern_measure_first_clause(const char *text);
+/* Gives the concern, which can be NULL, this remedy, unless it has one or the remedy is not
+ * safe. Returns the concern. */
+struct concern *concern_set_remedy(const struct agent *agent, struct concern *concern,
+                                   struct shell_line remedy);
 /* Returns whether a turn or a step is already working on the node, so that the operator need not
  * run a command. */
-bool agent_is_worked_on(const struct agent *agent);
-/* Adds what was wrong before the agent's start, and is not known to be over. */
-void concerns_of_earlier_run(const struct agent *agent, struct concerns *all);
+bool status_is_node_worked_on(const struct agent *agent);
+/* Adds to `all` the critical concerns about this node or validator that were active before the
+ * agent restarted, and are not known to be over. It adds none if the list has such a critical
+ * concern already. */
+void concerns_add_from_before_restart(const struct agent *agent, struct concerns *all);
 /* Sets from the memory since when the concern has lasted, if that is earlier, and how long it
  * has been listed. */
-void concern_recall(const struct agent *agent, struct concern *concern);
+void concern_restore_start_time(const struct agent *agent, struct concern *concern);
 /* Describes this validator's status in one phrase, whatever is wrong elsewhere. */
-void concerns_stand(const struct agent *agent, char *text, size_t size);
+void concerns_describe_status(const struct agent *agent, char *text, size_t size);
 /* Returns the concerns that have ended recently, as a JSON array. */
 json_t *concerns_past_json(const struct agent *agent);
 

@@ -20,12 +20,12 @@
  * if it cannot be started again. */
 static bool is_meant_to_run(const struct agent *agent)
 {
-    if (agent->life.rests || agent->follow.halted)
+    if (agent->life.suspended || agent->follow.halted)
         return false;
     return agent_node_is_wanted(agent) || agent_turn_cannot_start(agent);
 }
 
-bool agent_node_answers(const struct agent *agent)
+bool status_node_answers(const struct agent *agent)
 {
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     return agent->follow.blind || !agent->feed ? all && all->count > 0 && all->witnesses[0].answered
@@ -47,40 +47,42 @@ static int64_t measure_unsigned_ms(const struct agent *agent)
     return since.ms > 0 && since.ms < agent_now().ms ? agent_now().ms - since.ms : GONE_MS;
 }
 
-/* A node that answers between two crashes and signs nothing does not count as back. */
-void agent_down_beat(struct agent *agent)
+void status_track_node_downtime(struct agent *agent)
 {
+    /* A node that answers between two crashes and signs nothing does not count as back. */
     int64_t *gone_ms = &agent->node.gone_ms;
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     bool asked = agent->turn.started || (all && all->count > 0);
     if (!asked || !is_meant_to_run(agent) ||
-        (agent_node_answers(agent) && measure_unsigned_ms(agent) == 0))
+        (status_node_answers(agent) && measure_unsigned_ms(agent) == 0))
         *gone_ms = 0;
-    else if (*gone_ms == 0 && !agent_node_answers(agent))
+    else if (*gone_ms == 0 && !status_node_answers(agent))
         *gone_ms = zclock_mono();
 }
 
 /* Returns how long the node has not answered, or 0 if it answers. */
 static int64_t measure_unanswered_ms(const struct agent *agent)
 {
-    return agent->node.gone_ms > 0 && !agent_node_answers(agent)
+    return agent->node.gone_ms > 0 && !status_node_answers(agent)
                ? zclock_mono() - agent->node.gone_ms
                : 0;
 }
 
-static bool is_silent_for_long(const struct agent *agent)
+/* Returns whether the node has not answered for longer than even a replay of blocks may take. */
+static bool is_unanswered_for_long(const struct agent *agent)
 {
     return measure_unanswered_ms(agent) >= SILENT_RETRIES * agent->turn.policy.retry_ms;
 }
 
+/* Returns whether the runtime's driver sees that the node is running. */
 static bool can_runtime_see_node(const struct agent *agent)
 {
     return agent->runtime && runtime_sees_node(agent->runtime);
 }
 
-bool agent_signs_unheard(const struct agent *agent)
+bool status_signs_without_rpc(const struct agent *agent)
 {
-    return !agent_node_answers(agent) && agent->feed && agent_is_ready(agent) &&
+    return !status_node_answers(agent) && agent->feed && agent_is_ready(agent) &&
            agent_in_set(agent) && measure_unanswered_ms(agent) >= GONE_MS &&
            measure_unsigned_ms(agent) == 0 &&
            zclock_mono() - agent->follow.block_seen_ms <
@@ -95,17 +97,17 @@ static bool is_node_down(const struct agent *agent)
             missed = measure_unsigned_ms(agent);
     /* an agent that has just been started does not know, and must not wait to find out */
     bool awaited = !agent->turn.started || (agent_is_ready(agent) && agent_in_set(agent));
-    if (agent_node_answers(agent) || agent->node.gone_ms == 0)
+    if (status_node_answers(agent) || agent->node.gone_ms == 0)
         return false;
-    if (missed == 0 && (can_runtime_see_node(agent) || agent_signs_unheard(agent)))
-        return is_silent_for_long(agent);
+    if (missed == 0 && (can_runtime_see_node(agent) || status_signs_without_rpc(agent)))
+        return is_unanswered_for_long(agent);
     return missed >= GONE_MS ||
            measure_unanswered_ms(agent) >= (awaited && GONE_MS < retries_ms ? GONE_MS : retries_ms);
 }
 
-/* The node need not be down for that. */
-bool agent_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since)
+bool status_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since)
 {
+    /* The node need not be down for that. */
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
     uint32_t self = agent->core.self, blocks = 0;
     if (!view || !agent_in_set(agent) || view_live(view, self))
@@ -121,13 +123,14 @@ bool agent_signs_nothing(const struct agent *agent, int64_t least_ms, struct ins
            (agent_now().ms - since->ms >= least_ms || blocks + 2 == VIEW_BLOCKS_KEPT);
 }
 
-/* A node that fails to start again and again still has the old version. */
-bool agent_is_worked_on(const struct agent *agent)
+bool status_is_node_worked_on(const struct agent *agent)
 {
+    /* A node that fails to start again and again still has the old version. */
     const struct coord_memory *m = &agent->core.memory;
     return m->errand != ERRAND_NONE || (m->step != STEP_NONE && m->attempts == 0);
 }
 
+/* Advises on a node that runs, but neither answers nor signs. */
 static struct advice advise_on_hanging_node(const struct agent *agent)
 {
     const struct advice mend = advise_undo_or_restart(agent),
@@ -144,7 +147,8 @@ static struct advice advise_on_hanging_node(const struct agent *agent)
  * have halted it, `trouble` already says what to do. */
 static struct advice advise_on_exited_node(const struct agent *agent, const char *trouble)
 {
-    const struct advice next = agent->node.halted ? advise_release(agent) : advise_start(agent);
+    const struct advice next =
+        agent->node.halted ? advise_next_version(agent) : advise_start(agent);
     struct advice advice = {.remedy = next.remedy};
     text_fit(advice.text, sizeof advice.text, "its node is down: %.*s%s%s",
              agent->node.halted ? FAULT_MAX : 250, trouble, *next.text ? "; " : "", next.text);
@@ -158,7 +162,7 @@ static struct advice advise_on_unreachable_node(const struct agent *agent, bool 
     const struct advice start = advise_start(agent), restart = advise_restart(agent);
     struct advice advice = {.remedy =
                                 shell_has_command(&start.remedy) ? start.remedy : restart.remedy};
-    bool can_leave_it = out && is_silent_for_long(agent) &&
+    bool can_leave_it = out && is_unanswered_for_long(agent) &&
                         !settings_watches_only(agent->settings) &&
                         agent->core.own.status == COORD_IS_PAUSED;
     text_fit(
@@ -168,9 +172,9 @@ static struct advice advise_on_unreachable_node(const struct agent *agent, bool 
     return advice;
 }
 
-/* Why it has exited stays the cause while it is started again and again. */
-bool agent_down_sentence(const struct agent *agent, bool lasts, struct advice *advice)
+bool status_explain_node_down(const struct agent *agent, bool lasts, struct advice *advice)
 {
+    /* The message of the node's last exit stays the cause while it is started again and again. */
     enum coord_state state = agent->core.memory.state;
     const char *trouble = agent->runtime ? agent->node.trouble : "";
     bool out = agent->turn.started && state >= COORD_PAUSED && state <= COORD_UNPAUSING;
@@ -180,7 +184,7 @@ bool agent_down_sentence(const struct agent *agent, bool lasts, struct advice *a
         return false;
     if (*trouble)
         *advice = advise_on_exited_node(agent, trouble);
-    else if (can_runtime_see_node(agent) && !out && !is_silent_for_long(agent))
+    else if (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent))
         *advice = advise_on_hanging_node(agent);
     else
         *advice = advise_on_unreachable_node(agent, out);

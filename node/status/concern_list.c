@@ -31,12 +31,12 @@ struct concern *concern_add(struct concerns *all, enum message_kind kind, enum m
     return concern;
 }
 
-void concern_known(struct concerns *all, enum message_kind kind, bool known)
+void concern_mark_known(struct concerns *all, enum message_kind kind, bool known)
 {
     all->known |= (uint32_t)known << kind;
 }
 
-bool concern_has(const struct concerns *all, enum message_kind kind)
+bool concern_has_error(const struct concerns *all, enum message_kind kind)
 {
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == kind && all->list[i].level >= MESSAGE_ERROR)
@@ -44,9 +44,9 @@ bool concern_has(const struct concerns *all, enum message_kind kind)
     return false;
 }
 
-/* A full disk of the agent's says nothing of the node. */
-bool concern_node_fails(const struct concerns *all)
+bool concern_has_node_error(const struct concerns *all)
 {
+    /* A full disk below agent.dir says nothing about the node. */
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_NODE && all->list[i].level >= MESSAGE_ERROR &&
             strcmp(all->list[i].about, "journal") != 0)
@@ -54,7 +54,7 @@ bool concern_node_fails(const struct concerns *all)
     return false;
 }
 
-size_t concern_gist(const char *text)
+size_t concern_measure_first_clause(const char *text)
 {
     size_t length = 0;
     for (; text[length]; length++)
@@ -63,7 +63,7 @@ size_t concern_gist(const char *text)
     return length;
 }
 
-const char *concern_duration(int64_t ms, char text[INPUT_DURATION_MAX])
+const char *concern_format_duration(int64_t ms, char text[INPUT_DURATION_MAX])
 {
     static const int64_t units[] = {86400000, 3600000, 60000};
     int64_t unit_ms = 1000;
@@ -74,17 +74,17 @@ const char *concern_duration(int64_t ms, char text[INPUT_DURATION_MAX])
     return text;
 }
 
-void concerns_stand(const struct agent *agent, char *text, size_t size)
+void concerns_describe_status(const struct agent *agent, char *text, size_t size)
 {
     static const char *const sets[] = {[SET_UNKNOWN] = "",
                                        [SET_OUT] = "out of the set",
                                        [SET_SILENT] = "in the set, but not signing",
                                        [SET_SIGNING] = "in the set and signing"};
-    const struct agent_stand stand = agent_stand(agent);
-    bool said = stand.set == SET_UNKNOWN || strstr(stand.sentence, "the set");
-    if (stand.still && !said) /* who signed the last block signs none now */
+    const struct validator_status status = status_compute(agent);
+    bool said = status.set == SET_UNKNOWN || strstr(status.sentence, "the set");
+    if (status.still && !said) /* who signed the last block signs none now */
         snprintf(text, size, "the chain makes no new blocks");
     else
-        snprintf(text, size, "%s%s%s", said ? "" : sets[stand.set], said ? "" : "; ",
-                 stand.sentence);
+        snprintf(text, size, "%s%s%s", said ? "" : sets[status.set], said ? "" : "; ",
+                 status.sentence);
 }

@@ -26,7 +26,7 @@ struct known_concern {
     bool cancelled; /* the upgrade that it was about */
     int64_t since_ms;
     int64_t listed_ms;  /* since when it is in the list */
-    int64_t returns_ms; /* since when it is mended, 0: it is not */
+    int64_t returns_ms; /* since when it is fixed, 0: it is not */
     int64_t due_ms;     /* of the upgrade that it is about, 0: none is known */
     int64_t ended_ms;   /* 0 while it is active */
     char about[MESSAGE_ABOUT_MAX];
@@ -53,7 +53,7 @@ static const struct known_concern *find_remembered_concern(const struct concern_
     return NULL;
 }
 
-const char *concern_lingers(const struct agent *agent, enum message_kind kind)
+const char *concern_find_recent(const struct agent *agent, enum message_kind kind)
 {
     const struct concern_memory *memory = agent->concerns;
     for (uint32_t i = 0; memory && i < memory->count; i++) {
@@ -65,7 +65,7 @@ const char *concern_lingers(const struct agent *agent, enum message_kind kind)
     return NULL;
 }
 
-void concern_recall(const struct agent *agent, struct concern *concern)
+void concern_restore_start_time(const struct agent *agent, struct concern *concern)
 {
     const struct known_concern *known = find_remembered_concern(agent->concerns, concern);
     if (concern->since_ms <= 0)
@@ -75,18 +75,18 @@ void concern_recall(const struct agent *agent, struct concern *concern)
     concern->listed_ms = known ? agent_now().ms - known->listed_ms : 0;
 }
 
-void concerns_of_earlier_run(const struct agent *agent, struct concerns *all)
+void concerns_add_from_before_restart(const struct agent *agent, struct concerns *all)
 {
     const struct concern_memory *memory = agent->concerns;
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].whose != CONCERN_NETWORK && all->list[i].level >= MESSAGE_CRITICAL)
             return;
-    for (uint32_t i = 0; memory && i < memory->count && !agent->life.rests; i++) {
+    for (uint32_t i = 0; memory && i < memory->count && !agent->life.suspended; i++) {
         const struct known_concern *known = &memory->now[i];
         bool is_ours = known->kind == MESSAGE_NODE || known->kind == MESSAGE_AWAY ||
                        known->kind == MESSAGE_SIGNING;
         if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL ||
-            (all->known >> known->kind & 1) || concern_has(all, known->kind) ||
+            (all->known >> known->kind & 1) || concern_has_error(all, known->kind) ||
             agent_is_in_maintenance(agent))
             continue;
         struct concern *concern = concern_add(
@@ -135,13 +135,14 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
     if ((concern->is_recovering || concern->is_earlier) && before)
         memcpy(known.gist, before->gist, sizeof known.gist);
     else
-        snprintf(known.gist, sizeof known.gist, "%.*s", (int)concern_gist(concern->text),
-                 concern->text);
+        snprintf(known.gist, sizeof known.gist, "%.*s",
+                 (int)concern_measure_first_clause(concern->text), concern->text);
     return known;
 }
 
 /* --- the file; keys that a later release adds are ignored --- */
 
+/* Returns a remembered concern, active or ended, as the JSON object that the file holds. */
 static json_t *build_entry_json(const struct known_concern *known)
 {
     json_t *object = json_pack("{s:s, s:s, s:o}", "kind", message_kind_name(known->kind), "about",
@@ -156,6 +157,7 @@ static json_t *build_entry_json(const struct known_concern *known)
     return object;
 }
 
+/* Returns the active and the ended concerns as the JSON content of the file. */
 static json_t *build_memory_json(const struct concern_memory *memory)
 {
     json_t *now = json_array(), *past = json_array();
@@ -166,7 +168,7 @@ static json_t *build_memory_json(const struct concern_memory *memory)
     return json_pack("{s:i, s:o, s:o}", "version", VERSION, "now", now, "past", past);
 }
 
-static void save_memory(struct agent *agent)
+static void save_concern_memory(struct agent *agent)
 {
     struct fault fault;
     if (!json_save(agent_dir(agent), NAME, build_memory_json(agent->concerns), &fault))
@@ -202,8 +204,7 @@ static bool parse_memory_entry(struct known_concern *known, const json_t *list, 
     return true;
 }
 
-/* A file that cannot be read counts as empty. */
-void concerns_begin(struct agent *agent)
+void concerns_load_memory(struct agent *agent)
 {
     struct concern_memory *memory = agent->concerns = calloc(1, sizeof *memory);
     char *text = malloc(SIZE_MAX_BYTES);
@@ -232,9 +233,9 @@ void concerns_destroy(struct agent *agent)
 
 /* --- what has changed --- */
 
-/* A concern whose state is not known at the moment stays as it was. */
 void concerns_remember(struct agent *agent, const struct concerns *all)
 {
+    /* A concern whose state is not known at the moment stays as it was. */
     struct concern_memory *memory = agent->concerns;
     struct known_concern now[CONCERNS_MAX];
     uint32_t kept = 0;
@@ -263,23 +264,24 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
         memory->now[kept++] = now[k];
     memory->count = kept;
     if (changed)
-        save_memory(agent);
+        save_concern_memory(agent);
 }
 
 /* --- how it ended --- */
 
+/* Writes how long an ended concern lasted and what it was about, and returns `text`. */
 static const char *describe_concern_end(const struct known_concern *past,
                                         char text[MESSAGE_TEXT_MAX])
 {
     char took[INPUT_DURATION_MAX];
     snprintf(text, MESSAGE_TEXT_MAX, "%safter %s of \"%s\"",
              past->cancelled ? "the upgrade was cancelled, " : "",
-             concern_duration(past->ended_ms - past->since_ms, took), past->gist);
+             concern_format_duration(past->ended_ms - past->since_ms, took), past->gist);
     return text;
 }
 
-const char *concerns_end_of(void *owner, enum message_kind kind, const char *about,
-                            char text[MESSAGE_TEXT_MAX])
+const char *concerns_describe_end(void *owner, enum message_kind kind, const char *about,
+                                  char text[MESSAGE_TEXT_MAX])
 {
     const struct agent *agent = owner;
     char stands[300];
@@ -288,7 +290,7 @@ const char *concerns_end_of(void *owner, enum message_kind kind, const char *abo
         if (past->kind == kind && message_is_same_case(past->about, about) &&
             agent_now().ms - past->ended_ms < PAST_MS) {
             (void)describe_concern_end(past, text);
-            concerns_stand(agent, stands, sizeof stands);
+            concerns_describe_status(agent, stands, sizeof stands);
             snprintf(text + strlen(text), MESSAGE_TEXT_MAX - strlen(text), "; now %s", stands);
             return text;
         }

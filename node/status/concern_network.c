@@ -39,7 +39,7 @@ static bool can_hear_others(const struct agent *agent)
 /* Returns the validator's moniker, or else the start of its address, written to `text`. */
 static const char *get_validator_name(const struct agent *agent, uint32_t validator, char text[80])
 {
-    const struct query_record *record = agent_seen(agent, validator).record;
+    const struct query_record *record = status_get_validator(agent, validator).record;
     const uint8_t *address = view_validator(agent_view(agent), validator)->address;
     snprintf(text, 80, "%02X%02X%02X%02X", address[0], address[1], address[2], address[3]);
     return record && *record->moniker ? record->moniker : text;
@@ -76,21 +76,21 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
                         mend = advise_undo_or_restart(agent), restart = advise_restart(agent);
     char down[DOWN_MAX];
     if (theirs > 0)
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
-                                   "only this node has stopped, at block %" PRIu64
-                                   ", and the others are at "
-                                   "%" PRIu64 ": %s; if that does "
-                                   "not help, check its peers and its disk; %s",
-                                   head, theirs, mend.text, log.text),
-                       shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
+                                       "only this node has stopped, at block %" PRIu64
+                                       ", and the others are at "
+                                       "%" PRIu64 ": %s; if that does "
+                                       "not help, check its peers and its disk; %s",
+                                       head, theirs, mend.text, log.text),
+                           shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
     else if (can_hear_others(agent))
         concern_add(all, MESSAGE_HALTED, MESSAGE_CRITICAL, "", since_ms,
                     "the chain has stopped for everyone, after block %" PRIu64 ": keep this node "
                     "running, and contact the other operators%s",
                     head, list_down_validators(agent, down));
     else
-        concern_advise(
+        concern_set_remedy(
             agent,
             concern_add(
                 all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
@@ -103,12 +103,14 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
             restart.remedy);
 }
 
+/* Adds a concern if no new blocks come, unless a planned halt or a failure of the node explains
+ * that. */
 static void check_block_production(const struct agent *agent, struct concerns *all)
 {
     int64_t silent_ms = agent->follow.ready ? agent_silent_ms(agent, HALTED_MS) : 0;
-    bool tells = !agent->follow.halted && agent_node_answers(agent);
-    concern_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
-    if (silent_ms > 0 && tells && !concern_node_fails(all))
+    bool tells = !agent->follow.halted && status_node_answers(agent);
+    concern_mark_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
+    if (silent_ms > 0 && tells && !concern_has_node_error(all))
         report_no_blocks(agent, agent_now().ms - silent_ms, all);
 }
 
@@ -126,7 +128,7 @@ static void report_overdue_validator(const struct agent *agent, const struct dra
         if (v == agent->core.self || !one->paused_after_join ||
             one->pause.n != draw->overdue_since.n)
             continue;
-        const struct instant since = agent_seen(agent, v).pause_ms;
+        const struct instant since = status_get_validator(agent, v).pause_ms;
         concern_add(
             all, MESSAGE_NETWORK, MESSAGE_INFO, "overdue", since.ms,
             "%.60s is overdue from its turn%s: its operator has to fix that, and turns continue",
@@ -147,7 +149,8 @@ static void check_validator_count(const struct agent *agent, const struct draw *
                     "the network has %u validators and needs %" PRIu64 " (min_validators), "
                     "KIP_54's low-validator state: none can pause until others join",
                     draw->reference_count, agent->charter.min_validators);
-    else if (live < draw->floor && !concern_has(all, MESSAGE_HALTED)) /* which is what it came to */
+    else if (live < draw->floor &&
+             !concern_has_error(all, MESSAGE_HALTED)) /* which is what it came to */
         concern_add(all, MESSAGE_NETWORK, MESSAGE_CRITICAL, "floor", 0,
                     "only %" PRId64 " of %" PRId64 " %s live, and %" PRId64 " must be: keep this "
                     "node running; no turn starts%s",
@@ -155,10 +158,10 @@ static void check_validator_count(const struct agent *agent, const struct draw *
                     view_by_power(view) ? "voting power is" : "validators are", draw->floor,
                     list_down_validators(agent, down));
     else if (agent->core.memory.frozen)
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_FROZEN, MESSAGE_WARNING, "", 0, "%s",
-                                   coord_reason_sentence(REASON_FROZEN)),
-                       SHELL_LINE("stagger", "unfreeze"));
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_FROZEN, MESSAGE_WARNING, "", 0, "%s",
+                                       coord_reason_sentence(REASON_FROZEN)),
+                           SHELL_LINE("stagger", "unfreeze"));
     else if (draw->overdue > 0)
         report_overdue_validator(agent, draw, all);
 }
@@ -182,8 +185,9 @@ static void check_gossip(const struct agent *agent, struct concerns *all)
                     "%08" PRIx32 ": they ignore each other's joins; agree on "
                     "the settings in [charter]",
                     theirs, count, agent->charter.id);
-    if (stats.bound == 0 && stats.silent_ms > ALONE_MS && agent_node_answers(agent) &&
-        !concern_node_fails(all) && settings_list(agent->settings, SETTING_GOSSIP_SEEDS, seeds) > 0)
+    if (stats.bound == 0 && stats.silent_ms > ALONE_MS && status_node_answers(agent) &&
+        !concern_has_node_error(all) &&
+        settings_list(agent->settings, SETTING_GOSSIP_SEEDS, seeds) > 0)
         concern_add(
             all, MESSAGE_CARE, MESSAGE_WARNING, "gossip", 0,
             "no other agent has answered for a while: check keys and addresses in "
@@ -192,14 +196,14 @@ static void check_gossip(const struct agent *agent, struct concerns *all)
 
 /* --- the entry point --- */
 
-void concerns_of_network(const struct agent *agent, struct concerns *all)
+void concerns_check_network(const struct agent *agent, struct concerns *all)
 {
     const struct draw *draw = agent_draw(agent);
     bool ready = agent_is_ready(agent);
-    concern_known(all, MESSAGE_FROZEN, agent->turn.started);
+    concern_mark_known(all, MESSAGE_FROZEN, agent->turn.started);
     if (agent->turn.started)
         check_block_production(agent, all);
-    concern_known(all, MESSAGE_NETWORK, ready && !concern_has(all, MESSAGE_HALTED));
+    concern_mark_known(all, MESSAGE_NETWORK, ready && !concern_has_error(all, MESSAGE_HALTED));
     if (draw)
         check_validator_count(agent, draw, all);
     if (agent->turn.started && agent->gossip)

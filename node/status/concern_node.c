@@ -13,9 +13,10 @@
 #include "proto/base/input.h"
 #include "node/upgrade/upgrade.h"
 
-#define GONE_MS 30000  /* a restart is no news */
-#define HANGS_BLOCKS 2 /* where it signs nothing */
+#define GONE_MS 30000  /* a restart is not worth reporting */
+#define HANGS_BLOCKS 2 /* the lag at which a node that signs nothing counts as hanging */
 
+/* Reports that the node signs with a different consensus key from this validator's. */
 static void report_wrong_key(const struct agent *agent, const struct feed_own *own,
                              struct concerns *all)
 {
@@ -27,7 +28,7 @@ static void report_wrong_key(const struct agent *agent, const struct feed_own *o
     hex_encode_upper(own->address, ADDRESS_SIZE, theirs);
     hex_encode_upper(agent->self.validator, ADDRESS_SIZE, ours);
     if (settings_watches_only(agent->settings))
-        concern_advise(
+        concern_set_remedy(
             agent,
             concern_add(
                 all, MESSAGE_NODE, MESSAGE_ERROR, "key", 0,
@@ -56,7 +57,7 @@ static void report_missed_upgrade(const struct agent *agent, const char *name, b
                               : SHELL_LINE("stagger", "upgrade", "go"),
                       " installs it, once its binary is in place");
     if (by_hand || down)
-        concern_advise(
+        concern_set_remedy(
             agent,
             concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
                         "its node has halted for upgrade %.60s, and the others have continued: %s",
@@ -77,8 +78,8 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
         "up: %s%scheck its peers and its disk; %s",
         silent ? "hangs and signs nothing, at" : "shows", own, head - own, mend.text,
         silent ? "; if that does not help, " : "", log.text);
-    concern_advise(agent, concern, mend.remedy);
-    concern_advise(agent, concern, log.remedy);
+    concern_set_remedy(agent, concern, mend.remedy);
+    concern_set_remedy(agent, concern, log.remedy);
 }
 
 /* Reports a node that is behind and not catching up. One that signs nothing and shows no new
@@ -93,17 +94,17 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
                   (is_unseen || !view_live(agent_view(agent), agent->core.self));
     uint64_t most = silent ? HANGS_BLOCKS : CONCERN_BEHIND_BLOCKS;
     bool fresh = zclock_mono() - own->seen_ms < HALTED_MS; /* what it told before is outdated */
-    bool rests = is_unseen ? guard_is_node_still(agent) : !guard_is_node_rising(agent);
+    bool rests = is_unseen ? guard_is_node_stalled(agent) : !guard_is_node_rising(agent);
     bool lags = fresh && !own->catching_up && rests && own->latest.n + most < head;
     const char *missed = agent->node.missed;
     char halted[FAULT_MAX];
     if (agent->node.halted &&
         halt_settings_have_stopped_node(agent->settings, own->latest.n, halted, sizeof halted)) {
-        const struct advice release = advise_release(agent);
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0, "%s%s%s", halted,
-                                   *release.text ? "; " : "", release.text),
-                       release.remedy);
+        const struct advice release = advise_next_version(agent);
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0, "%s%s%s",
+                                       halted, *release.text ? "; " : "", release.text),
+                           release.remedy);
     } else if (lags && *missed) {
         report_missed_upgrade(agent, missed, false, all);
     } else if (lags) {
@@ -117,7 +118,7 @@ static void check_node_blocks(const struct agent *agent, struct concerns *all)
     const struct feed_own *own = feed_own(agent->feed);
     if (!own->answers || !own->ours)
         return;
-    if (!agent_is_ours(agent, own->address))
+    if (!agent_is_own_validator(agent, own->address))
         report_wrong_key(agent, own, all);
     if (own->conflict)
         concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "fork", 0,
@@ -125,7 +126,7 @@ static void check_node_blocks(const struct agent *agent, struct concerns *all)
                     "%" PRIu64 " from the verified chain of the others; restore the node from a "
                     "snapshot",
                     rpc_endpoint_url(agent->rpc, 0), own->latest.n);
-    else if (!agent->follow.halted && !concern_node_fails(all))
+    else if (!agent->follow.halted && !concern_has_node_error(all))
         check_node_lag(agent, own, all);
 }
 
@@ -142,9 +143,9 @@ static int64_t get_down_since_ms(const struct agent *agent)
  * that cannot lead to a second signature. */
 static void report_lowered_signing_state(const struct agent *agent, struct concerns *all)
 {
-    const struct guarded_signing *signing = &agent->guard.signing;
+    const struct guard_signing *signing = &agent->guard.signing;
     bool has_halted = agent->guard.answer == START_NOT_BELOW_HALT;
-    concern_advise(
+    concern_set_remedy(
         agent,
         concern_add(
             all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
@@ -159,7 +160,9 @@ static void report_lowered_signing_state(const struct agent *agent, struct conce
         SHELL_LINE("stagger", "signing-state", "restore"));
 }
 
-static struct advice advise_against_cause(const struct agent *agent, enum failure_kind kind)
+/* Advises on the kind of failure that the node's log shows: free disk space, roll back, restart, or
+ * restore its data. */
+static struct advice advise_on_failure(const struct agent *agent, enum failure_kind kind)
 {
     const char *home = place_home(agent->settings);
     const struct advice undo = advise_undo(agent);
@@ -190,13 +193,13 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
         [FAILURE_WRONG_HASH] = "its node's state differs from the chain's",
         [FAILURE_DISK_FULL] = "its node's disk is full"};
     const struct failure_line *cause = &agent->guard.cause.line;
-    const struct advice advice = advise_against_cause(agent, cause->kind),
+    const struct advice advice = advise_on_failure(agent, cause->kind),
                         log = remedy_advise_log(agent->settings);
     struct concern *concern =
         concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
                     "%s: \"%s\"; %s", meanings[cause->kind], cause->text, advice.text);
-    concern_advise(agent, concern, advice.remedy);
-    concern_advise(agent, concern, log.remedy);
+    concern_set_remedy(agent, concern, advice.remedy);
+    concern_set_remedy(agent, concern, log.remedy);
 }
 
 /* Returns whether the node's log shows a failure to report. A planned halt also logs one, which
@@ -205,7 +208,7 @@ static bool has_logged_failure(const struct agent *agent)
 {
     enum failure_kind kind = agent->guard.cause.line.kind;
     bool is_planned = agent->node.halted || *agent->node.missed || agent->follow.halted;
-    return !agent->life.rests && !agent_is_in_maintenance(agent) &&
+    return !agent->life.suspended && !agent_is_in_maintenance(agent) &&
            (kind >= FAILURE_WRONG_HASH || (kind == FAILURE_CONSENSUS && !is_planned));
 }
 
@@ -213,8 +216,8 @@ static bool has_logged_failure(const struct agent *agent)
  * because more might follow. */
 static bool is_agent_blocked(const struct agent *agent)
 {
-    return !agent->voice.progresses && (agent->follow.stage != AGENT_READING ||
-                                        zclock_mono() - agent->voice.waits_ms > GONE_MS);
+    return !agent->log.progresses &&
+           (agent->follow.stage != AGENT_READING || zclock_mono() - agent->log.waits_ms > GONE_MS);
 }
 
 /* Reports a journal that cannot be written, or a full disk below agent.dir. */
@@ -223,58 +226,61 @@ static void check_agent_disk(const struct agent *agent, struct concerns *all)
     const char *store = agent->journal ? journal_trouble(agent->journal) : NULL;
     const struct advice room = remedy_advise(SHELL_LINE("df", "-h", agent_dir(agent)), "");
     if (store)
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "journal", 0, "%s", store),
-                       room.remedy);
+        concern_set_remedy(
+            agent, concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "journal", 0, "%s", store),
+            room.remedy);
     else if (backup_is_full(agent_dir(agent)))
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_NODE, MESSAGE_ERROR, "journal", 0,
-                                   "the disk with the agent's files is full: make room: %s; until "
-                                   "then no turn can start, and a node on the same disk crashes",
-                                   room.text),
-                       room.remedy);
+        concern_set_remedy(
+            agent,
+            concern_add(all, MESSAGE_NODE, MESSAGE_ERROR, "journal", 0,
+                        "the disk with the agent's files is full: make room: %s; until "
+                        "then no turn can start, and a node on the same disk crashes",
+                        room.text),
+            room.remedy);
 }
 
-/* A node that answers might still be stuck: it works when it has shown a new block, or when the chain has none either. */
-static bool is_known_to_work(const struct agent *agent)
+/* Returns whether the node is proven to work, so that concerns about it can end. One that answers
+ * might still be stuck: it must also have shown a new block, unless the chain has none either. */
+static bool is_node_known_healthy(const struct agent *agent)
 {
     enum verdict_chain chain = guard_judge_chain(agent);
-    return agent_node_answers(agent) &&
-           (guard_is_node_rising(agent) || agent->follow.halted || agent->life.rests ||
+    return status_node_answers(agent) &&
+           (guard_is_node_rising(agent) || agent->follow.halted || agent->life.suspended ||
             chain == VERDICT_CHAIN_HALTED || chain == VERDICT_CHAIN_IDLES);
 }
 
-void concerns_of_node(const struct agent *agent, struct concerns *all)
+void concerns_check_node(const struct agent *agent, struct concerns *all)
 {
-    bool ours = !agent->life.rests && !agent->follow.halted;
+    bool ours = !agent->life.suspended && !agent->follow.halted;
     bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
-    const char *waits = agent->voice.waiting_for;
+    const char *waits = agent->log.waiting_for;
     struct advice advice;
-    concern_known(all, MESSAGE_NODE, is_known_to_work(agent));
+    concern_mark_known(all, MESSAGE_NODE, is_node_known_healthy(agent));
     check_agent_disk(agent, all);
-    bool down = ours && agent_down_sentence(agent, false, &advice);
-    if (guard_awaits_choice(agent))
+    bool down = ours && status_explain_node_down(agent, false, &advice);
+    if (guard_awaits_signing_choice(agent))
         report_lowered_signing_state(agent, all);
     else if (has_logged_failure(agent))
         report_logged_failure(agent, all);
-    else if (down && *agent->node.missed && !agent_is_worked_on(agent))
+    else if (down && *agent->node.missed && !status_is_node_worked_on(agent))
         report_missed_upgrade(agent, agent->node.missed, true, all);
     else if (down)
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down",
-                                   get_down_since_ms(agent), "%s", advice.text),
-                       advice.remedy);
-    else if (ours && agent_signs_unheard(agent))
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down",
+                                       get_down_since_ms(agent), "%s", advice.text),
+                           advice.remedy);
+    else if (ours && status_signs_without_rpc(agent))
         concern_add(all, MESSAGE_NODE, MESSAGE_WARNING, "rpc", 0,
                     "its node signs, but does not answer the agent, which starts no turns until it "
                     "does: check chain.node, and the node's RPC: %.250s",
                     feed_own(agent->feed)->why);
-    else if (ours && *waits && is_agent_blocked(agent) && !agent_is_outside(agent))
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_NODE, is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR,
-                                   "agent", 0, "%s", waits),
-                       agent_is_in_maintenance(agent) ? SHELL_LINE("stagger", "unpause")
-                                                      : SHELL_LINE("stagger", "forget"));
+    else if (ours && *waits && is_agent_blocked(agent) && !status_is_outside_at_start(agent))
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_NODE,
+                                       is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR, "agent", 0, "%s",
+                                       waits),
+                           agent_is_in_maintenance(agent) ? SHELL_LINE("stagger", "unpause")
+                                                          : SHELL_LINE("stagger", "forget"));
     if (agent->turn.started && agent->feed && agent->follow.ready)
         check_node_blocks(agent, all);
     for (uint32_t i = 0; i < all->count; i++)

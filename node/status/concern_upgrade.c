@@ -16,10 +16,11 @@
 #define FEW_READY_MS 21600000 /* before an upgrade: time enough to reach people */
 #define SOON_MS 3600000       /* whatever is missing then cannot wait for the morning */
 #define LONG_MS 1800000       /* no halt that goes well takes so long */
-#define GOES_MS 60000         /* whoever goes over a halt has begun by then, */
-#define FEW_MS 300000         /* and whoever changes his node by hand is done */
+#define GOES_MS 60000         /* an agent that continues after a halt has begun by then */
+#define FEW_MS 300000         /* an operator who changes the node by hand is done by then */
 #define CALLED_MAX 5
 
+/* Returns the text after the first ": ", or all of it if there is none. */
 static const char *skip_to_after_colon(const char *text)
 {
     const char *colon = strstr(text, ": ");
@@ -48,18 +49,18 @@ static void check_upgrade_votes(const struct agent *agent, struct concerns *all)
     char text[FAULT_MAX], about[MESSAGE_ABOUT_MAX];
     if (!agent->chain || !agent->turn.started)
         return;
-    concern_known(all, MESSAGE_VOTE, facts->plan_at.known);
-    if (agent_vote_sentence(agent, &vote)) {
+    concern_mark_known(all, MESSAGE_VOTE, facts->plan_at.known);
+    if (advise_vote(agent, &vote)) {
         const struct query_plan *plan = &chain_unvoted(agent->chain, agent->self.account)->plan;
-        concern_advise(agent, add_vote_concern(all, plan->name, plan, vote.text), vote.remedy);
+        concern_set_remedy(agent, add_vote_concern(all, plan->name, plan, vote.text), vote.remedy);
     } else if ((cancel = chain_undecided(agent->chain, agent->self.account))) {
         snprintf(about, sizeof about, "proposal %" PRIu64, cancel->plan.proposal);
         snprintf(text, sizeof text,
                  "%s would cancel the upgrade %.60s, and this validator has not voted on it: "
                  "`stagger tx vote --proposal %" PRIu64 " --option yes`, or no",
                  about, cancel->plan.name, cancel->plan.proposal);
-        concern_advise(agent, add_vote_concern(all, about, &cancel->plan, text),
-                       agent_vote_remedy(&cancel->plan));
+        concern_set_remedy(agent, add_vote_concern(all, about, &cancel->plan, text),
+                           advice_build_vote_command(&cancel->plan));
     }
 }
 
@@ -102,7 +103,8 @@ static const char *get_needs_text(const json_t *plan)
     return *needs ? needs : skip_to_after_colon(in_text(plan, "text"));
 }
 
-/* Something else can be missing than the binary: room, rights, or the operator's confirmation. */
+/* Returns the command that provides the upgrade's binary or confirms the upgrade. It is empty if
+ * something else is missing, such as disk space or rights. */
 static struct shell_line find_plan_remedy(const struct agent *agent, const json_t *plan)
 {
     const struct runtime_driver *driver = runtime_driver(agent->settings);
@@ -128,8 +130,8 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
     enum message_level level = soon ? MESSAGE_CRITICAL : MESSAGE_WARNING;
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), soon ? "!" : "");
     struct concern *concern = NULL;
-    concern_duration(in_ms > 0 ? in_ms : -in_ms, left);
-    if (in_ms == FEW_READY_MS) /* which is a guess */
+    concern_format_duration(in_ms > 0 ? in_ms : -in_ms, left);
+    if (in_ms == FEW_READY_MS) /* the time is only a guess */
         snprintf(when, sizeof when, "comes");
     else if (in_ms < 1000 && in_ms > -1000)
         snprintf(when, sizeof when, "is due now");
@@ -144,7 +146,7 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
             all, MESSAGE_UNREADY, level, about, 0,
             "upgrade %.60s %s, and will not start here until you confirm it: `stagger upgrade go`",
             in_text(plan, "name"), when);
-    concern_advise(agent, concern, find_plan_remedy(agent, plan));
+    concern_set_remedy(agent, concern, find_plan_remedy(agent, plan));
     if (concern && in_ms != FEW_READY_MS)
         concern->due_ms = agent_now().ms + in_ms;
 }
@@ -160,8 +162,9 @@ static void check_own_readiness(const struct agent *agent, const json_t *plan, s
     else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
              services_describe_pending_reboot(agent->node.services, boot, &now) &&
              now) /* a turn refuses the pause */
-        concern_advise(agent, concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot),
-                       remedy_make_reboot_command(agent->settings));
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot),
+                           remedy_make_reboot_command(agent->settings));
 }
 
 /* Warns in the last hours before an upgrade if too little voting power is ready. */
@@ -174,7 +177,7 @@ static void check_network_readiness(const struct agent *agent, const json_t *pla
     struct concern *concern = NULL;
     if (agent->gossip && power && in_number(power, "ready") < in_number(power, "needed") &&
         in_ms < FEW_READY_MS)
-        concern = concern_advise(
+        concern = concern_set_remedy(
             agent,
             concern_add(all, MESSAGE_FEW_READY, MESSAGE_WARNING, in_text(plan, "name"), 0,
                         "only %" PRId64 " of %" PRId64
@@ -182,7 +185,8 @@ static void check_network_readiness(const struct agent *agent, const json_t *pla
                         "in %s: with less than %" PRId64 " the chain will not "
                         "restart; `stagger upgrade status` shows which operators to call",
                         in_number(power, "ready"), in_number(power, "total"), in_text(plan, "name"),
-                        concern_duration(in_ms > 0 ? in_ms : 0, left), in_number(power, "needed")),
+                        concern_format_duration(in_ms > 0 ? in_ms : 0, left),
+                        in_number(power, "needed")),
             SHELL_LINE("stagger", "upgrade", "status"));
     if (concern)
         concern->due_ms = agent_now().ms + in_ms;
@@ -200,7 +204,7 @@ static void report_node_stuck(const struct agent *agent, const json_t *plan, str
     char about[MESSAGE_ABOUT_MAX];
     snprintf(about, sizeof about, "%.100s!!", in_text(plan, "name"));
     if (!*in_text(plan, "needs") && in_bool(plan, "asks"))
-        concern_advise(
+        concern_set_remedy(
             agent,
             concern_add(
                 all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
@@ -209,12 +213,12 @@ static void report_node_stuck(const struct agent *agent, const json_t *plan, str
                 in_text(plan, "name")),
             SHELL_LINE("stagger", "upgrade", "go"));
     else
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-                                   "its node is stuck in upgrade %.60s: %s%s%s",
-                                   in_text(plan, "name"), needs, has_remedy ? "" : "; ",
-                                   has_remedy ? "" : log.text),
-                       has_remedy ? remedy : log.remedy);
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
+                                       "its node is stuck in upgrade %.60s: %s%s%s",
+                                       in_text(plan, "name"), needs, has_remedy ? "" : "; ",
+                                       has_remedy ? "" : log.text),
+                           has_remedy ? remedy : log.remedy);
 }
 
 /* Writes the other validators that the upgrade waits for, as in "anna, 7A3F and 12 more". */
@@ -257,16 +261,16 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
         return false;
     list_awaited_validators(agent, plan, who, sizeof who);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), late ? "!" : "");
-    concern_advise(agent,
-                   concern_add(all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING,
-                               about, 0,
-                               "the chain has halted for upgrade %.60s as planned, but only "
-                               "%" PRId64 " of %" PRId64
-                               " voting power is continuing: it needs %" PRId64 "; call "
-                               "%s; `stagger upgrade status` shows how far each is",
-                               in_text(plan, "name"), go, in_number(power, "total"),
-                               in_number(power, "needed"), *who ? who : "the other operators"),
-                   SHELL_LINE("stagger", "upgrade", "status"));
+    concern_set_remedy(agent,
+                       concern_add(all, MESSAGE_FEW_READY,
+                                   late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
+                                   "the chain has halted for upgrade %.60s as planned, but only "
+                                   "%" PRId64 " of %" PRId64
+                                   " voting power is continuing: it needs %" PRId64 "; call "
+                                   "%s; `stagger upgrade status` shows how far each is",
+                                   in_text(plan, "name"), go, in_number(power, "total"),
+                                   in_number(power, "needed"), *who ? who : "the other operators"),
+                       SHELL_LINE("stagger", "upgrade", "status"));
     return true;
 }
 
@@ -295,14 +299,15 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         trouble = "has taken ";
         advice = "; `stagger upgrade status` shows who is missing";
     }
-    struct concern *concern = concern_add(
-        all, MESSAGE_HALTED, level, about, stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
-        "upgrade %.60s %s%s: %.500s%s%s", in_text(plan, "name"),
-        trouble ? trouble : "goes as planned", is_long ? concern_duration(stood_ms, stood) : "",
-        skip_to_after_colon(in_text(plan, "text")), advice, who);
-    concern_advise(agent, concern, told->remedy);
+    struct concern *concern = concern_add(all, MESSAGE_HALTED, level, about,
+                                          stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
+                                          "upgrade %.60s %s%s: %.500s%s%s", in_text(plan, "name"),
+                                          trouble ? trouble : "goes as planned",
+                                          is_long ? concern_format_duration(stood_ms, stood) : "",
+                                          skip_to_after_colon(in_text(plan, "text")), advice, who);
+    concern_set_remedy(agent, concern, told->remedy);
     if (is_long || stops)
-        concern_advise(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
+        concern_set_remedy(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
     if (concern)
         concern->whose = CONCERN_UPGRADE;
 }
@@ -329,15 +334,15 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_told
     bool known = agent->turn.started && facts->plan_at.known && !passes;
     bool stands = agent->follow.halted;
     bool there = told->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
-    concern_known(all, MESSAGE_UNREADY, stands && there);
+    concern_mark_known(all, MESSAGE_UNREADY, stands && there);
     if (stands && (agent->node.fails || is_node_unready(plan))) {
         report_node_stuck(agent, plan, all);
     } else if (stands) {
         if (!has_attempt_concern(all)) /* how far it is */
             report_halt_progress(agent, plan, told, all);
     } else if (known) {
-        concern_known(all, MESSAGE_UNREADY, true);
-        concern_known(all, MESSAGE_FEW_READY, true);
+        concern_mark_known(all, MESSAGE_UNREADY, true);
+        concern_mark_known(all, MESSAGE_FEW_READY, true);
         check_own_readiness(agent, plan, all);
         check_network_readiness(agent, plan, all);
     }
@@ -359,7 +364,7 @@ static void check_genesis_agreement(const struct agent *agent, const struct halt
     snprintf(about, sizeof about, "%.100s, attempt %" PRIu32, told->name, m->attempt);
     if (m->state == LADDER_AGREEING && rival > 0 &&
         (rival >= with || roll_third(told->roll, rival)))
-        concern_advise(
+        concern_set_remedy(
             agent,
             concern_add(
                 all, MESSAGE_DIGEST, MESSAGE_CRITICAL, about, 0,
@@ -420,21 +425,22 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
         snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", told->name,
                  fresh ? "tries it again" : "returns to the old version",
                  skip_to_after_colon(in_text(plan, "text")));
-        concern_advise(agent, add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
-                       told->remedy);
+        concern_set_remedy(agent,
+                           add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
+                           told->remedy);
     }
 }
 
 /* --- the entry point --- */
 
-void concerns_of_upgrade(const struct agent *agent, struct concerns *all)
+void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
 {
     const struct halt_told told = halt_told(agent);
     bool some = told.ladder && told.ladder->memory.state != LADDER_NONE;
     json_t *plan = upgrade_json(agent);
-    concern_known(all, MESSAGE_DIGEST, some || agent->turn.started);
-    concern_known(all, MESSAGE_TRIAL, some || agent->turn.started);
-    concern_known(all, MESSAGE_VERDICT, some || agent->turn.started);
+    concern_mark_known(all, MESSAGE_DIGEST, some || agent->turn.started);
+    concern_mark_known(all, MESSAGE_TRIAL, some || agent->turn.started);
+    concern_mark_known(all, MESSAGE_VERDICT, some || agent->turn.started);
     check_upgrade_votes(agent, all);
     if (some) {
         check_genesis_agreement(agent, &told, all);

@@ -14,19 +14,19 @@
 #include "proto/base/shown.h"
 #include "node/guard/guard.h"
 
-#define SILENT_MS 15000  /* the blocks that a restart costs are no news, */
-#define SETTLE_MS 30000  /* nor are those until a version signs that has just been installed */
+#define SILENT_MS 15000  /* the blocks that a restart costs are not reported */
+#define SETTLE_MS 30000  /* nor are those before a new version's first signature */
 #define NEAR_JAIL 4      /* jail is near when one in so many of the forgiven blocks is left */
 #define RATE_BLOCKS 24   /* fewer blocks than these show no rate */
-#define MISSED_SHARE 10  /* of the blocks that the view keeps, one in so many is worth a word, */
-#define MISSED_LATELY 8  /* while one of the latest is among them */
-#define AROUND_BLOCKS 12 /* of a turn, beside its work */
+#define MISSED_SHARE 10  /* missing one in so many of the view's blocks is reported, */
+#define MISSED_LATELY 8  /* if one of so many latest blocks is among them */
+#define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define AROUND_MS 5000
 #define RETURN_MS 60000
 #define MINUTE_MS 60000
 #define DAY_CHARS 10 /* "2026-12-22" */
 
-/* A maintenance by hand counts as a turn. */
+/* Returns whether a turn is in progress. A maintenance by hand counts as a turn. */
 static bool is_turn_in_progress(const struct agent *agent)
 {
     return agent->turn.started && !coord_between_turns(agent->core.memory.state);
@@ -38,7 +38,7 @@ static bool is_turn_in_progress(const struct agent *agent)
  * blocks. */
 static bool is_just_started(const struct agent *agent)
 {
-    int64_t started_ms = agent->asks.node_started_ms;
+    int64_t started_ms = agent->queries.node_started_ms;
     return started_ms > 0 && zclock_mono() - started_ms < SETTLE_MS;
 }
 
@@ -67,7 +67,7 @@ static struct advice advise_on_missed_blocks(const struct agent *agent)
  * `at_all`. */
 static struct advice explain_missing_signatures(const struct agent *agent, bool at_all)
 {
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     const struct advice log = remedy_advise_log(agent->settings);
     uint64_t head = guard_chain_height(agent);
     bool is_behind = own->ours && own->latest.n + CONCERN_BEHIND_BLOCKS < head;
@@ -113,8 +113,8 @@ static void report_not_signing(const struct agent *agent, enum message_kind kind
     struct concern *concern = concern_add(all, kind, MESSAGE_CRITICAL, "", since.ms, "%s", "");
     if (!concern)
         return;
-    concern_recall(agent, concern);
-    concern_advise(agent, concern, why.remedy);
+    concern_restore_start_time(agent, concern);
+    concern_set_remedy(agent, concern, why.remedy);
     text_fit(concern->text, sizeof concern->text, "%s has signed nothing since %s: %s",
              *agent->self.moniker ? agent->self.moniker : "this validator",
              format_clock_time(concern->since_ms, time), why.text);
@@ -134,10 +134,12 @@ static int64_t get_out_since_ms(const struct agent *agent)
 {
     if (!agent_is_ready(agent))
         return 0;
-    const struct feed_validator seen = agent_seen(agent, agent->core.self);
+    const struct feed_validator seen = status_get_validator(agent, agent->core.self);
     return is_paused_for_turn(agent) ? seen.pause_ms.ms : seen.since_ms.ms;
 }
 
+/* Returns for how many milliseconds the validator has been out of the set, or 0 if that is not
+ * known. */
 static int64_t measure_time_out_of_set(const struct agent *agent)
 {
     int64_t since_ms = get_out_since_ms(agent), now_ms = agent_clock(agent).ms;
@@ -153,7 +155,7 @@ static int64_t compute_planned_turn_ms(const struct agent *agent)
     return expected_ms + AROUND_BLOCKS * agent_block_ms(agent) + AROUND_MS;
 }
 
-/* Longer than was meant. */
+/* Returns whether the validator has been paused for its turn for longer than planned. */
 static bool is_turn_overdue(const struct agent *agent)
 {
     return is_paused_for_turn(agent) &&
@@ -165,10 +167,12 @@ static bool has_just_rejoined(const struct agent *agent)
 {
     return agent->core.memory.state == COORD_SETTLING && agent_is_ready(agent) &&
            agent_in_set(agent) &&
-           agent_clock(agent).ms - agent_seen(agent, agent->core.self).since_ms.ms < RETURN_MS;
+           agent_clock(agent).ms - status_get_validator(agent, agent->core.self).since_ms.ms <
+               RETURN_MS;
 }
 
-/* A start between turns, after the journal was lost, does not count. */
+/* Returns whether a step of the turn has failed and is tried again. A start between turns, after
+ * the journal was lost, does not count. */
 static bool is_step_being_retried(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -177,35 +181,36 @@ static bool is_step_being_retried(const struct agent *agent)
 }
 
 /* Returns what is best known about a turn that takes long. */
-static const char *explain_turn_delay(const struct agent *agent, const struct agent_stand *stand)
+static const char *explain_turn_delay(const struct agent *agent,
+                                      const struct validator_status *status)
 {
-    const char *const texts[] = {stand->why.code ? stand->why.sentence : "", agent->node.trouble,
+    const char *const texts[] = {status->why.code ? status->why.sentence : "", agent->node.trouble,
                                  agent->node.failure, agent->node.text};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         if (*texts[i])
             return texts[i];
-    return stand->sentence;
+    return status->sentence;
 }
 
 /* Reports a turn or maintenance that has lasted `away_ms`, which is longer than planned. */
 static void report_overdue_turn(const struct agent *agent, struct concerns *all, int64_t away_ms)
 {
     const struct coord_memory *m = &agent->core.memory;
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status status = status_compute(agent);
     const struct advice undo = advise_undo(agent), log = remedy_advise_log(agent->settings);
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX], left[INPUT_DURATION_MAX];
     char jail[100] = "";
-    int64_t since_ms = agent_clock(agent).ms - away_ms, jail_ms = agent_jail_in_ms(agent);
+    int64_t since_ms = agent_clock(agent).ms - away_ms, jail_ms = status_get_time_to_jail_ms(agent);
     bool is_out =
         (agent_is_ready(agent) && !agent_in_set(agent)) || agent->core.own.status == COORD_JAILED;
-    concern_duration(away_ms, took);
-    concern_duration(m->expected_ms, meant);
+    concern_format_duration(away_ms, took);
+    concern_format_duration(m->expected_ms, meant);
     if (settings_watches_only(agent->settings) && jail_ms < INT64_MAX && !is_out &&
         agent_misses_left(agent) >= 0)
         snprintf(jail, sizeof jail, ", and the chain jails the validator in %s",
-                 concern_duration(jail_ms, left));
+                 concern_format_duration(jail_ms, left));
     if (coord_in_maintenance(m)) {
-        concern_advise(
+        concern_set_remedy(
             agent,
             concern_add(
                 all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", since_ms,
@@ -218,10 +223,10 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all,
     struct concern *concern = concern_add(
         all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", since_ms,
         "its turn is taking longer than the planned %s: %s so far%s; %s%s%.300s; %s", meant, took,
-        jail, undo.text, *undo.text ? "; " : "", explain_turn_delay(agent, &stand), log.text);
-    concern_advise(agent, concern, undo.remedy);
-    concern_advise(agent, concern, stand.why.remedy);
-    concern_advise(agent, concern, log.remedy);
+        jail, undo.text, *undo.text ? "; " : "", explain_turn_delay(agent, &status), log.text);
+    concern_set_remedy(agent, concern, undo.remedy);
+    concern_set_remedy(agent, concern, status.why.remedy);
+    concern_set_remedy(agent, concern, log.remedy);
 }
 
 /* If a concern that kept the validator from signing has just been fixed, reports that its
@@ -230,7 +235,7 @@ static bool report_awaited_signature(const struct agent *agent, struct concerns 
 {
     static const enum message_kind kinds[] = {MESSAGE_NODE, MESSAGE_AWAY};
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        const char *about = concern_lingers(agent, kinds[i]);
+        const char *about = concern_find_recent(agent, kinds[i]);
         struct concern *concern =
             about
                 ? concern_add(all, kinds[i], MESSAGE_WARNING, about, 0,
@@ -246,7 +251,7 @@ static bool report_awaited_signature(const struct agent *agent, struct concerns 
  * runtime.signs_on. */
 static void check_unpaused_downtime(const struct agent *agent, struct concerns *all)
 {
-    int64_t away_ms = agent_away_ms(agent);
+    int64_t away_ms = status_get_turn_downtime_ms(agent);
     if (away_ms > 0 && settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
         agent_is_ready(agent) && !view_live(agent_view(agent), agent->core.self))
         concern_add(all, MESSAGE_SIGNING, MESSAGE_ERROR, "", 0,
@@ -261,7 +266,7 @@ static void check_unpaused_downtime(const struct agent *agent, struct concerns *
 static bool is_stranded(const struct agent *agent, struct advice *advice)
 {
     bool out = agent_is_ready(agent) ? !agent_in_set(agent) : is_paused_for_turn(agent);
-    return agent->turn.started && out && agent_stranded_sentence(agent, advice);
+    return agent->turn.started && out && advise_funds_for_return(agent, advice);
 }
 
 /* Reports a maintenance that began without a pause while the chain had halted, once the chain
@@ -272,7 +277,7 @@ static void check_maintenance_without_pause(const struct agent *agent, struct co
     if (coord_in_maintenance(m) && m->pause.n == 0 && agent_is_ready(agent) &&
         agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
         !view_live(agent_view(agent), agent->core.self))
-        concern_advise(
+        concern_set_remedy(
             agent,
             concern_add(
                 all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
@@ -282,10 +287,12 @@ static void check_maintenance_without_pause(const struct agent *agent, struct co
             SHELL_LINE("stagger", "unpause"));
 }
 
+/* Reports that the new version is still migrating the data while the validator comes closer to
+ * jail. */
 static void report_slow_migration(const struct agent *agent, struct concerns *all)
 {
     const struct advice log = remedy_advise_log(agent->settings);
-    concern_advise(
+    concern_set_remedy(
         agent,
         concern_add(
             all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
@@ -307,7 +314,8 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
     check_maintenance_without_pause(agent, all);
     if (settings_watches_only(agent->settings) && agent->chain)
         check_unpaused_downtime(agent, all);
-    if (agent->core.memory.state == COORD_SETTLING && agent_signs_nothing(agent, SETTLE_MS, &since))
+    if (agent->core.memory.state == COORD_SETTLING &&
+        status_signs_nothing(agent, SETTLE_MS, &since))
         report_not_signing(agent, MESSAGE_AWAY, since, all);
     else if (turn && is_turn_overdue(agent) && has_just_rejoined(agent))
         (void)report_awaited_signature(agent, all);
@@ -319,26 +327,27 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
  * return before that is installed, whatever the chain says. */
 static struct advice explain_out_of_set(const struct agent *agent)
 {
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status status = status_compute(agent);
     const char *missed = agent->node.missed;
     bool asks = settings_choice(agent->settings, SETTING_UPGRADE_MODE) == UPGRADE_ASK;
-    struct advice why = {.remedy = stand.why.remedy};
-    if (*missed && asks && !agent_is_worked_on(agent)) {
+    struct advice why = {.remedy = status.why.remedy};
+    if (*missed && asks && !status_is_node_worked_on(agent)) {
         why.remedy = SHELL_LINE("stagger", "upgrade", "go");
         snprintf(
             why.text, sizeof why.text,
             "its node has halted for upgrade %.60s, and the others continue without it: `stagger "
             "upgrade go` installs it",
             missed);
-    } else if (stand.why.code) {
-        snprintf(why.text, sizeof why.text, "%s", stand.why.sentence);
+    } else if (status.why.code) {
+        snprintf(why.text, sizeof why.text, "%s", status.why.sentence);
     } else {
         why = remedy_advise(SHELL_LINE("stagger", "explain"), " shows why");
     }
     return why;
 }
 
-/* Only a block that this agent has seen come shows that the validator signs again. An idle chain might make none for long. */
+/* Returns whether the validator is proven to sign. Only a block that this agent has seen arrive
+ * shows that. An idle chain might make none for long, so there an answer of the node is enough. */
 static bool is_known_to_sign(const struct agent *agent)
 {
     enum verdict_chain chain = guard_judge_chain(agent);
@@ -346,11 +355,11 @@ static bool is_known_to_sign(const struct agent *agent)
         !view_live(agent_view(agent), agent->core.self))
         return false;
     if (chain == VERDICT_CHAIN_IDLES)
-        return agent_node_answers(agent);
+        return status_node_answers(agent);
     return agent->follow.block_seen_ms > 0 && chain == VERDICT_CHAIN_MOVES &&
            guard_chain_height(agent) <= view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS &&
-           !(agent_own(agent)->catching_up &&
-             agent_own(agent)->latest.n >= view_head(agent_view(agent)).n);
+           !(agent_get_own_node(agent)->catching_up &&
+             agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);
 }
 
 /* Reports a validator that is out of the set other than for a turn that goes as planned. Without
@@ -358,22 +367,22 @@ static bool is_known_to_sign(const struct agent *agent)
 static void check_set_membership(const struct agent *agent, struct concerns *all)
 {
     bool turn = is_paused_for_turn(agent), ready = agent_is_ready(agent);
-    bool outside = agent_is_outside(agent) && *agent->voice.waiting_for;
+    bool outside = status_is_outside_at_start(agent) && *agent->log.waiting_for;
     struct advice why;
-    concern_known(all, MESSAGE_AWAY, is_known_to_sign(agent));
+    concern_mark_known(all, MESSAGE_AWAY, is_known_to_sign(agent));
     if (is_stranded(agent, &why)) {
-        concern_advise(agent,
-                       concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
-                                   "it is out of the set and cannot pay for its return: %s",
-                                   why.text),
-                       why.remedy);
+        concern_set_remedy(
+            agent,
+            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
+                        "it is out of the set and cannot pay for its return: %s", why.text),
+            why.remedy);
         return;
     }
     if (outside) {
-        concern_advise(
+        concern_set_remedy(
             agent,
-            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0, "%s", agent->voice.waiting_for),
-            agent_outside_sentence(agent).remedy);
+            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0, "%s", agent->log.waiting_for),
+            advise_outside_set(agent).remedy);
         return;
     }
     /* in a turn as well: whatever the node was to become, the chain has had enough */
@@ -387,10 +396,10 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
         (turn || !ready || agent_in_set(agent) || agent->core.memory.state == COORD_SETTLING))
         return;
     why = explain_out_of_set(agent);
-    concern_advise(agent,
-                   concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
-                               "it is not in the set: %s", why.text),
-                   why.remedy);
+    concern_set_remedy(agent,
+                       concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
+                                   "it is not in the set: %s", why.text),
+                       why.remedy);
 }
 
 /* --- its signatures --- */
@@ -453,12 +462,13 @@ static void check_missed_blocks(const struct agent *agent, struct concerns *all)
     if (is_urgent)
         snprintf(jail, sizeof jail, ", and the chain jails it after %" PRId64 " more",
                  agent_misses_left(agent));
-    concern_advise(agent,
-                   concern_add(all, MESSAGE_SIGNING, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
-                               is_urgent ? "!" : "", 0,
-                               "it has missed %" PRIu32 " of the last %" PRIu32 " blocks%s: %s",
-                               missed.count, missed.blocks, jail, why.text),
-                   why.remedy);
+    concern_set_remedy(agent,
+                       concern_add(all, MESSAGE_SIGNING,
+                                   is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+                                   is_urgent ? "!" : "", 0,
+                                   "it has missed %" PRIu32 " of the last %" PRIu32 " blocks%s: %s",
+                                   missed.count, missed.blocks, jail, why.text),
+                       why.remedy);
 }
 
 /* Reports a validator in the set that signs nothing or misses blocks, unless another concern
@@ -466,20 +476,21 @@ static void check_missed_blocks(const struct agent *agent, struct concerns *all)
 static void check_signatures(const struct agent *agent, struct concerns *all)
 {
     bool excused = is_turn_in_progress(agent) || agent->follow.halted || *agent->node.missed;
-    if (!agent_is_ready(agent) || excused || !agent_in_set(agent) || concern_node_fails(all) ||
+    if (!agent_is_ready(agent) || excused || !agent_in_set(agent) || concern_has_node_error(all) ||
         agent_silent_ms(agent, HALTED_MS) > 0)
         return;
     bool live = view_live(agent_view(agent), agent->core.self);
     bool answers = !agent->feed || feed_own(agent->feed)->answers;
     struct instant since;
-    if (concern_lingers(agent, MESSAGE_AWAY) && agent_signs_nothing(agent, SETTLE_MS, &since)) {
+    if (concern_find_recent(agent, MESSAGE_AWAY) &&
+        status_signs_nothing(agent, SETTLE_MS, &since)) {
         report_not_signing(agent, MESSAGE_AWAY, since, all); /* which is not over before it signs */
         return;
     }
     if (!live && answers && report_awaited_signature(agent, all))
         return;
-    concern_known(all, MESSAGE_SIGNING, is_known_to_sign(agent));
-    if (answers && agent_signs_nothing(agent, SILENT_MS, &since))
+    concern_mark_known(all, MESSAGE_SIGNING, is_known_to_sign(agent));
+    if (answers && status_signs_nothing(agent, SILENT_MS, &since))
         report_not_signing(agent, MESSAGE_SIGNING, since, all);
     else
         check_missed_blocks(agent, all);
@@ -505,9 +516,9 @@ static void check_jail_distance(const struct agent *agent, struct concerns *all)
     if (limit->window == 0 || !agent_is_ready(agent) || !agent_in_set(agent) ||
         has_critical_concern(all) || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
         return;
-    bool is_stopped = agent_is_away(agent) && !agent_node_answers(agent) &&
+    bool is_stopped = agent_is_away(agent) && !status_node_answers(agent) &&
                       !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
-    int64_t jail_ms = agent_jail_in_ms(agent);
+    int64_t jail_ms = status_get_time_to_jail_ms(agent);
     if ((!is_stopped && count_missed_blocks(agent).lately == 0) ||
         jail_ms > (int64_t)(limit->window - limit->must) * agent_pace_ms(agent) / NEAR_JAIL)
         return;
@@ -515,11 +526,12 @@ static void check_jail_distance(const struct agent *agent, struct concerns *all)
         agent_is_in_maintenance(agent)
             ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
             : remedy_advise_log(agent->settings);
-    concern_advise(agent,
-                   concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "!", 0,
-                               "it is close to jail: the chain jails it in %s unless it signs; %s",
-                               concern_duration(jail_ms, left), next.text),
-                   next.remedy);
+    concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "!", 0,
+                    "it is close to jail: the chain jails it in %s unless it signs; %s",
+                    concern_format_duration(jail_ms, left), next.text),
+        next.remedy);
 }
 
 /* --- its turn --- */
@@ -534,15 +546,15 @@ static void report_failed_try(const struct agent *agent, struct concerns *all)
     char of[32] = "";
     if (!back)
         snprintf(of, sizeof of, " of %" PRIu32, agent->turn.policy.attempts_max);
-    concern_advise(agent,
-                   concern_add(all, MESSAGE_FAILED, overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING,
-                               overrun ? "!" : "", 0, "try %" PRIu32 "%s of %s has failed%s%s; %s",
-                               m->attempts, of,
-                               back ? "the return to its previous version" : "its turn",
-                               *why ? ": " : "", why,
-                               back ? "`stagger explain` shows what was tried"
-                                    : "after the last try the node returns to its previous state"),
-                   back ? SHELL_LINE("stagger", "explain") : (struct shell_line){.count = 0});
+    concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_FAILED, overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+                    overrun ? "!" : "", 0, "try %" PRIu32 "%s of %s has failed%s%s; %s",
+                    m->attempts, of, back ? "the return to its previous version" : "its turn",
+                    *why ? ": " : "", why,
+                    back ? "`stagger explain` shows what was tried"
+                         : "after the last try the node returns to its previous state"),
+        back ? SHELL_LINE("stagger", "explain") : (struct shell_line){.count = 0});
 }
 
 /* Reports that the last turn failed, until another is requested. It does not advise a version
@@ -552,7 +564,8 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
     const struct coord_memory *m = &agent->core.memory;
     const char *why = agent->node.failure;
     const char *target = agent->runtime ? runtime_target(agent->runtime) : "";
-    /* a plain restart of a version on trial has led back from it, and another one would not install it */
+    /* a plain restart of a version on trial has led back from it, and another one would not
+     * install it */
     bool rolled = !*target && agent->runtime && *runtime_previous(agent->runtime);
     const struct shell_line again =
         *target ? SHELL_LINE("stagger", "reboot", "--to", target) : SHELL_LINE("stagger", "reboot");
@@ -561,7 +574,7 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
     if (!rolled && advice_is_safe(agent, &again))
         snprintf(retry, sizeof retry, "; fix the cause, then run `%s` again",
                  shell_write_line(&again, line));
-    concern_advise(
+    concern_set_remedy(
         agent,
         concern_add(all, MESSAGE_FAILED, MESSAGE_ERROR, "!!", 0,
                     "its last turn failed, and %s%s%s; `stagger explain` shows what was tried%s",
@@ -571,10 +584,11 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
         SHELL_LINE("stagger", "explain"));
 }
 
+/* Reports a step that is being retried, or a last turn that has failed. */
 static void check_turn_failure(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
-    concern_known(all, MESSAGE_FAILED, agent->turn.started);
+    concern_mark_known(all, MESSAGE_FAILED, agent->turn.started);
     if (agent->turn.started && is_step_being_retried(agent))
         report_failed_try(agent, all);
     else if (agent->turn.started && m->failed && m->errand == ERRAND_NONE)
@@ -583,6 +597,7 @@ static void check_turn_failure(const struct agent *agent, struct concerns *all)
 
 /* --- concerns that are not urgent --- */
 
+/* Adds a warning that is not urgent, and returns it. */
 static struct concern *add_minor_concern(struct concerns *all, const char *about, const char *text)
 {
     return concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "%s", text);
@@ -594,7 +609,7 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
 {
     const char *line;
     enum chain_verdict verdict = chain_comparison(agent->chain)->witnesses[0].verdict;
-    bool outdated = (agent->feed || concern_has(all, MESSAGE_NODE)) &&
+    bool outdated = (agent->feed || concern_has_error(all, MESSAGE_NODE)) &&
                     (verdict == CHAIN_SILENT || verdict == CHAIN_LAGS);
     uint32_t endpoint;
     for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
@@ -611,18 +626,19 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
     }
 }
 
+/* Warns if this host's clock differs from the chain's. */
 static void check_host_clock(const struct agent *agent, struct concerns *all)
 {
     int64_t off_ms = agent->follow.clock_off_ms;
     char by[INPUT_DURATION_MAX];
     if (off_ms != 0)
-        concern_advise(
+        concern_set_remedy(
             agent,
             concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "clock", 0,
                         "this host's clock is %s %s the chain's: `timedatectl set-ntp "
                         "true` or chrony corrects it; until then this node's votes and the agent's "
                         "timeouts are off",
-                        concern_duration(off_ms < 0 ? -off_ms : off_ms, by),
+                        concern_format_duration(off_ms < 0 ? -off_ms : off_ms, by),
                         off_ms < 0 ? "behind" : "ahead of"),
             SHELL_LINE("timedatectl", "set-ntp", "true"));
 }
@@ -633,31 +649,31 @@ static void check_minor_concerns(const struct agent *agent, struct concerns *all
 {
     const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
     struct advice funds;
-    concern_known(all, MESSAGE_CARE, agent->turn.started && agent_node_answers(agent));
-    if (agent->chain && !agent->life.rests) /* it is asked for nothing then */
+    concern_mark_known(all, MESSAGE_CARE, agent->turn.started && status_node_answers(agent));
+    if (agent->chain && !agent->life.suspended) /* it is asked for nothing then */
         check_endpoints(agent, all);
     if (*unseen)
         concern_add(
             all, MESSAGE_CARE, MESSAGE_WARNING, "web", 0,
             "web.listen: the page cannot be served at %.80s: %s; trying again every few seconds",
             settings_text(agent->settings, SETTING_WEB_LISTEN), unseen);
-    if (*agent->voice.unheard)
-        concern_advise(agent, add_minor_concern(all, "notify", agent->voice.unheard),
-                       SHELL_LINE("stagger", "notify", "--test"));
-    if (*agent->voice.host_trouble)
-        concern_advise(agent, add_minor_concern(all, "host", agent->voice.host_trouble),
-                       remedy_make_reboot_command(agent->settings));
+    if (*agent->log.notify_trouble)
+        concern_set_remedy(agent, add_minor_concern(all, "notify", agent->log.notify_trouble),
+                           SHELL_LINE("stagger", "notify", "--test"));
+    if (*agent->log.host_trouble)
+        concern_set_remedy(agent, add_minor_concern(all, "host", agent->log.host_trouble),
+                           remedy_make_reboot_command(agent->settings));
     if (!agent->turn.started)
         return;
     check_host_clock(agent, all);
     if (agent->core.own.known && !agent->core.own.funded && !is_stranded(agent, &funds) &&
-        agent_funds_sentence(agent, &funds))
-        concern_advise(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
+        advise_funds_for_turn(agent, &funds))
+        concern_set_remedy(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
 }
 
 /* --- the entry point --- */
 
-void concerns_of_validator(const struct agent *agent, struct concerns *all)
+void concerns_check_validator(const struct agent *agent, struct concerns *all)
 {
     check_set_membership(agent, all);
     check_signatures(agent, all);

@@ -17,12 +17,10 @@
 
 /* Builds an estimate whose basis is the formatted text. It is unknown if `in_ms` is negative or
  * too large. */
-__attribute__((format(printf, 3, 4))) static struct agent_estimate make_estimate(const char *what,
-                                                                                 int64_t in_ms,
-                                                                                 const char *format,
-                                                                                 ...)
+__attribute__((format(printf, 3, 4))) static struct status_estimate make_estimate(
+    const char *what, int64_t in_ms, const char *format, ...)
 {
-    struct agent_estimate e = {.what = what};
+    struct status_estimate e = {.what = what};
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(e.from, sizeof e.from, format, arguments);
@@ -32,6 +30,7 @@ __attribute__((format(printf, 3, 4))) static struct agent_estimate make_estimate
     return e;
 }
 
+/* Returns the time until the next draw of permits, at the end of this epoch. */
 static int64_t estimate_next_draw_ms(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
@@ -48,6 +47,7 @@ struct places {
     uint32_t count;
 };
 
+/* Adds a place for a turn that becomes free in `free_ms`, unless the list is full. */
 static void add_place(struct places *places, int64_t free_ms)
 {
     if (places->count < PLACES_MAX)
@@ -82,7 +82,7 @@ static void add_occupied_places(const struct agent *agent, struct places *places
 {
     const struct view *view = agent_view(agent);
     for (uint32_t v = 0; v < view_count(view); v++) {
-        int64_t paused_ms = agent_seen(agent, v).pause_ms.ms;
+        int64_t paused_ms = status_get_validator(agent, v).pause_ms.ms;
         if (!view_validator(view, v)->paused_after_join || v == agent->core.self)
             continue;
         int64_t left_ms = get_announced_ms(agent, v);
@@ -95,11 +95,11 @@ static void add_occupied_places(const struct agent *agent, struct places *places
 
 /* Simulates handing the places to those ahead in the queue. A cancelled join of this validator
  * is in the draw, but does not count as ahead. */
-static struct agent_estimate estimate_turn_from_queue(const struct agent *agent,
-                                                      const struct draw *d,
-                                                      const struct agent_stand *stand)
+static struct status_estimate estimate_turn_from_queue(const struct agent *agent,
+                                                       const struct draw *d,
+                                                       const struct validator_status *status)
 {
-    uint32_t end = stand->place ? stand->place - 1 : d->candidates, before = 0, given = 0;
+    uint32_t end = status->place ? status->place - 1 : d->candidates, before = 0, given = 0;
     uint32_t room = d->budget > 0 ? d->budget_count : 0;
     struct places places = {.count = 0};
     for (uint32_t i = 0; i < room; i++)
@@ -124,13 +124,13 @@ static struct agent_estimate estimate_turn_from_queue(const struct agent *agent,
         "turn", at_ms,
         "%u ahead%s, %u with a permit%s; %u at a time, %u of them out, by the times that "
         "they have announced; each epoch draws again among equals",
-        before, stand->place ? "" : " once this validator is in the queue", given,
+        before, status->place ? "" : " once this validator is in the queue", given,
         room == 0 ? ", and one has to return first" : "", places.count, places.count - room);
 }
 
 /* Estimates the turn on a chain without a pause, from the next boundary at which the validator
  * would get a permit. */
-static struct agent_estimate estimate_turn_in_open_draw(const struct agent *agent)
+static struct status_estimate estimate_turn_in_open_draw(const struct agent *agent)
 {
     struct boundaries *boundaries = agent->follow.boundaries;
     struct height head = view_head(agent_view(agent)), next = HEIGHT_NONE;
@@ -147,21 +147,22 @@ static struct agent_estimate estimate_turn_in_open_draw(const struct agent *agen
                          next.n);
 }
 
-static struct agent_estimate estimate_turn(const struct agent *agent,
-                                           const struct agent_stand *stand)
+/* Estimates the time until this validator's turn begins. */
+static struct status_estimate estimate_turn(const struct agent *agent,
+                                            const struct validator_status *status)
 {
     if (settings_watches_only(agent->settings))
         return estimate_turn_in_open_draw(agent);
     const struct draw *d = agent_draw(agent);
-    if (stand->permit)
+    if (status->permit)
         return make_estimate("turn", LEAVE_BLOCKS * agent_pace_ms(agent),
                              "this validator has a permit; %d blocks to leave the set",
                              LEAVE_BLOCKS);
-    return d ? estimate_turn_from_queue(agent, d, stand)
+    return d ? estimate_turn_from_queue(agent, d, status)
              : make_estimate("turn", estimate_next_draw_ms(agent), "the first draw of the chain");
 }
 
-struct feed_validator agent_seen(const struct agent *agent, uint32_t validator)
+struct feed_validator status_get_validator(const struct agent *agent, uint32_t validator)
 {
     const struct view *view = agent_view(agent);
     if (agent->feed)
@@ -180,14 +181,14 @@ static struct instant find_pause_time(const struct agent *agent)
 {
     const struct height pause = agent->core.memory.pause;
     const struct view_pulse *pulse = view_pulse(agent_view(agent), pause);
-    const struct feed_validator seen = agent_seen(agent, agent->core.self);
+    const struct feed_validator seen = status_get_validator(agent, agent->core.self);
     if (pulse)
         return pulse->time;
     return seen.pause.n == pause.n && seen.pause_ms.ms > 0 ? seen.pause_ms : INSTANT_NEVER;
 }
 
 /* Estimates the return from the planned duration of the work that is in progress. */
-static struct agent_estimate estimate_return_from_work(const struct agent *agent)
+static struct status_estimate estimate_return_from_work(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     struct instant since = find_pause_time(agent);
@@ -211,7 +212,7 @@ static struct agent_estimate estimate_return_from_work(const struct agent *agent
                          m->pause.n, expected, RETURN_BLOCKS);
 }
 
-int64_t agent_inactive_ms(const struct agent *agent)
+int64_t status_get_inactive_ms(const struct agent *agent)
 {
     const struct coord_self *own = &agent->core.own;
     int64_t left_ms = own->known && own->status == COORD_INACTIVE
@@ -220,11 +221,12 @@ int64_t agent_inactive_ms(const struct agent *agent)
     return left_ms > 0 ? left_ms : 0;
 }
 
-static struct agent_estimate estimate_return(const struct agent *agent)
+/* Estimates the time until this validator is back in the set after its turn. */
+static struct status_estimate estimate_return(const struct agent *agent)
 {
     enum coord_state state = agent->core.memory.state;
     uint32_t settle = view_charter(agent_view(agent))->settle_blocks;
-    int64_t inactive_ms = agent_inactive_ms(agent);
+    int64_t inactive_ms = status_get_inactive_ms(agent);
     int blocks = state == COORD_UNPAUSING ? RETURN_BLOCKS - 1 : RETURN_BLOCKS;
     if (state == COORD_OFFLINE)
         return estimate_return_from_work(agent);
@@ -239,7 +241,7 @@ static struct agent_estimate estimate_return(const struct agent *agent)
 }
 
 /* Estimates the turn of a validator whose joins for this round are used up. */
-static struct agent_estimate estimate_turn_in_next_round(const struct agent *agent)
+static struct status_estimate estimate_turn_in_next_round(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
     const struct charter *charter = view_charter(view);
@@ -250,23 +252,24 @@ static struct agent_estimate estimate_turn_in_next_round(const struct agent *age
                          "the next round, from block %" PRIu64 ", allows new joins", next);
 }
 
-/* No time is promised while something else has to change first. */
-struct agent_estimate agent_estimate(const struct agent *agent, const struct agent_stand *stand)
+struct status_estimate status_estimate_wait(const struct agent *agent,
+                                            const struct validator_status *status)
 {
+    /* No time is promised while something else has to change first. */
     enum coord_state state = agent->core.memory.state;
     bool between = coord_between_turns(state);
     bool leaving = state == COORD_PAUSING || state == COORD_PAUSED || state == COORD_LEFT;
-    if (!agent_is_ready(agent) || (between && !stand->wanted))
-        return (struct agent_estimate){.what = NULL};
+    if (!agent_is_ready(agent) || (between && !status->wanted))
+        return (struct status_estimate){.what = NULL};
     const char *what = between || leaving ? "turn" : "return";
-    if (stand->still)
+    if (status->still)
         return make_estimate(what, -1, "the chain makes no new blocks, and needs one first");
-    if (stand->why.code && strcmp(stand->why.code, "joins-exhausted") == 0)
+    if (status->why.code && strcmp(status->why.code, "joins-exhausted") == 0)
         return estimate_turn_in_next_round(agent);
-    if (stand->why.code && stand->why.lasts)
-        return make_estimate(what, -1, "first this has to change: %s", stand->why.sentence);
+    if (status->why.code && status->why.lasts)
+        return make_estimate(what, -1, "first this has to change: %s", status->why.sentence);
     if (between)
-        return estimate_turn(agent, stand);
+        return estimate_turn(agent, status);
     if (leaving)
         return make_estimate("turn", LEAVE_BLOCKS * agent_pace_ms(agent),
                              "%d blocks to leave the set", LEAVE_BLOCKS);

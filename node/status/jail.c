@@ -5,7 +5,7 @@
 #include "node/feed/turns.h"
 #include "node/status/status.h"
 
-int64_t agent_away_ms(const struct agent *agent)
+int64_t status_get_turn_downtime_ms(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool away = agent->turn.started && m->pause.n > 0 && m->state >= COORD_OFFLINE &&
@@ -16,7 +16,7 @@ int64_t agent_away_ms(const struct agent *agent)
            instant_since(agent_chain_time(agent), agent->core.head_time);
 }
 
-int64_t agent_jail_in_ms(const struct agent *agent)
+int64_t status_get_time_to_jail_ms(const struct agent *agent)
 {
     int64_t left_ms = agent_tolerated_downtime_ms(agent);
     int64_t since_ms = zclock_mono() - agent_facts(agent)->self_at.read_ms;
@@ -35,12 +35,13 @@ static const char *get_chain_command(const struct agent *agent)
     return *told ? told : "PROGRAM";
 }
 
+/* Returns the chain id that the agent remembers, or else the one that the node reports. */
 static const char *get_chain_id(const struct agent *agent)
 {
     return agent->self.chain_id[0] ? agent->self.chain_id : agent_facts(agent)->status.chain_id;
 }
 
-struct advice agent_jail_sentence(const struct agent *agent)
+struct advice advise_unjail(const struct agent *agent)
 {
     const struct chain_patience *p = &agent_facts(agent)->patience;
     struct advice advice = {.text = ""};
@@ -72,7 +73,7 @@ struct advice agent_jail_sentence(const struct agent *agent)
     return advice;
 }
 
-bool agent_names_validator(const struct agent *agent)
+bool status_has_node_reported_key(const struct agent *agent)
 {
     static const uint8_t none[ADDRESS_SIZE];
     const struct chain_facts *facts = agent_facts(agent);
@@ -80,23 +81,23 @@ bool agent_names_validator(const struct agent *agent)
            memcmp(facts->status.address, none, sizeof none) != 0;
 }
 
-bool agent_is_outside(const struct agent *agent)
+bool status_is_outside_at_start(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     bool told = facts->set_at.known && facts->status_at.known &&
-                (agent->self.known || agent_names_validator(agent));
+                (agent->self.known || status_has_node_reported_key(agent));
     return settings_watches_only(agent->settings) && told &&
            agent->follow.stage == AGENT_CONNECTING && !chain_record_of(facts, agent->self.account);
 }
 
-struct advice agent_outside_sentence(const struct agent *agent)
+struct advice advise_outside_set(const struct agent *agent)
 {
     const struct chain_patience *p = &agent_facts(agent)->patience;
     struct advice advice = {.text = ""};
     char line[SHELL_TEXT_MAX], *text = advice.text;
     size_t size = sizeof advice.text;
     if (p->who.found && (p->who.jailed || p->own.for_good))
-        return agent_jail_sentence(agent);
+        return advise_unjail(agent);
     if (p->who.found)
         advice.remedy =
             SHELL_LINE(get_chain_command(agent), "tx", "staking", "delegate", p->who.address,

@@ -6,7 +6,8 @@
 #include "node/status/status.h"
 #include "node/state/permit.h"
 
-static enum agent_set classify_membership(const struct agent *agent)
+/* Returns whether the validator is out of the set, in it and signing, or in it and not signing. */
+static enum status_membership classify_membership(const struct agent *agent)
 {
     if (!agent_is_ready(agent))
         return SET_UNKNOWN;
@@ -17,17 +18,19 @@ static enum agent_set classify_membership(const struct agent *agent)
 
 /* --- the state in words --- */
 
-static const char *describe_idle_state(const struct agent *agent, const struct agent_stand *stand)
+/* Returns the status sentence for a validator between turns. */
+static const char *describe_idle_state(const struct agent *agent,
+                                       const struct validator_status *status)
 {
-    if (stand->wanted)
+    if (status->wanted)
         return "a turn is requested; the agent has not joined the queue yet";
-    if (stand->set == SET_OUT)
+    if (status->set == SET_OUT)
         return "out of the set";
-    if (stand->still)
+    if (status->still)
         return "the chain makes no new blocks";
-    if (stand->set == SET_SILENT)
+    if (status->set == SET_SILENT)
         return "in the set, but not signing";
-    if (stand->set == SET_SIGNING)
+    if (status->set == SET_SIGNING)
         return "in the set and signing";
     return agent->core.memory.state == COORD_DONE ? "the turn is over" : "no turn is in progress";
 }
@@ -35,7 +38,7 @@ static const char *describe_idle_state(const struct agent *agent, const struct a
 /* Describes the state in which the node is worked on. A validator that the network did not need
  * can still be in the set then. */
 static const char *describe_offline_state(const struct agent *agent,
-                                          const struct agent_stand *stand)
+                                          const struct validator_status *status)
 {
     bool by_hand = agent->core.memory.errand == ERRAND_MAINTENANCE;
     if (settings_watches_only(agent->settings) && agent->core.memory.step == STEP_STOP) {
@@ -46,7 +49,7 @@ static const char *describe_offline_state(const struct agent *agent,
     }
     if (settings_watches_only(agent->settings) && by_hand)
         return "the node is stopped for work by hand; `stagger unpause` starts it";
-    if (stand->set == SET_SIGNING || stand->set == SET_SILENT)
+    if (status->set == SET_SIGNING || status->set == SET_SILENT)
         return by_hand ? "you can stop the node now; `stagger unpause` ends the maintenance"
                        : "the node is being worked on";
     if (!by_hand)
@@ -58,7 +61,7 @@ static const char *describe_offline_state(const struct agent *agent,
 }
 
 /* Returns the sentence for the agent's present state. */
-static const char *describe_state(const struct agent *agent, const struct agent_stand *stand)
+static const char *describe_state(const struct agent *agent, const struct validator_status *status)
 {
     static const char *const moving[COORD_STATE_COUNT] = {
         [COORD_JOINING] = "joining the queue for a turn",
@@ -69,8 +72,8 @@ static const char *describe_state(const struct agent *agent, const struct agent_
         [COORD_UNPAUSING] = "returning to the set",
     };
     enum coord_state state = agent->core.memory.state;
-    bool out = stand->set == SET_OUT;
-    if (agent->life.rests)
+    bool out = status->set == SET_OUT;
+    if (agent->life.suspended)
         return "taking the node through an upgrade";
     if (!agent->turn.started)
         return agent->follow.stage == AGENT_READING ? "starting: reading blocks"
@@ -86,26 +89,26 @@ static const char *describe_state(const struct agent *agent, const struct agent_
                    : "in the set again; waiting for its signature";
     if (moving[state])
         return moving[state];
-    return state == COORD_OFFLINE ? describe_offline_state(agent, stand)
-                                  : describe_idle_state(agent, stand);
+    return state == COORD_OFFLINE ? describe_offline_state(agent, status)
+                                  : describe_idle_state(agent, status);
 }
 
 /* --- the queue and the target --- */
 
-/* Sets the position in the queue, and whether the validator has a permit, in `stand`. */
-static void find_queue_position(const struct agent *agent, struct agent_stand *stand)
+/* Sets the position in the queue, and whether the validator has a permit, in `status`. */
+static void find_queue_position(const struct agent *agent, struct validator_status *status)
 {
     if (settings_watches_only(agent->settings)) {
         if (agent->core.memory.state == COORD_WAITING)
-            stand->place = permit_decide(agent, agent->core.memory.expected_ms).place;
+            status->place = permit_decide(agent, agent->core.memory.expected_ms).place;
         return;
     }
     const struct draw *d = agent_draw(agent);
     uint32_t rank;
     if (!d || agent->core.memory.state != COORD_WAITING)
         return;
-    stand->permit = view_reason(agent_view(agent), d, agent->core.self, &rank) == VIEW_PERMIT;
-    stand->place = rank == UINT32_MAX ? 0 : rank + 1;
+    status->permit = view_reason(agent_view(agent), d, agent->core.self, &rank) == VIEW_PERMIT;
+    status->place = rank == UINT32_MAX ? 0 : rank + 1;
 }
 
 /* Returns the version that is still to be installed, or "" if the work is done or being undone. */
@@ -123,19 +126,19 @@ static const char *find_pending_target(const struct agent *agent)
 
 /* --- the entry point --- */
 
-struct agent_stand agent_stand(const struct agent *agent)
+struct validator_status status_compute(const struct agent *agent)
 {
-    struct agent_stand stand = {
+    struct validator_status status = {
         .set = classify_membership(agent),
         .wanted = agent->turn.started && agent->core.memory.errand != ERRAND_NONE,
         .target = find_pending_target(agent),
     };
-    stand.still =
+    status.still =
         agent_is_ready(agent) && (agent->follow.halted || agent_silent_ms(agent, HALTED_MS) > 0);
-    stand.sentence = describe_state(agent, &stand);
-    find_queue_position(agent, &stand);
-    stand.why = agent_why(agent, &stand);
-    return stand;
+    status.sentence = describe_state(agent, &status);
+    find_queue_position(agent, &status);
+    status.why = status_find_blocker(agent, &status);
+    return status;
 }
 
 /* --- in JSON --- */
@@ -153,7 +156,7 @@ json_t *agent_reason_json(const struct agent_reason *why)
                : json_null();
 }
 
-static json_t *build_estimate_json(const struct agent_estimate *e)
+static json_t *build_estimate_json(const struct status_estimate *e)
 {
     if (!e->what)
         return json_null();
@@ -162,9 +165,9 @@ static json_t *build_estimate_json(const struct agent_estimate *e)
                      e->known ? agent_time_json(instant_after(agent_now(), e->in_ms)) : NULL);
 }
 
-json_t *agent_stand_json(const struct agent *agent, const struct agent_stand *stand)
+json_t *status_build_json(const struct agent *agent, const struct validator_status *status)
 {
-    const struct agent_estimate estimate = agent_estimate(agent, stand);
-    return json_pack("{s:s, s:o, s:o}", "state_sentence", stand->sentence, "why",
-                     agent_reason_json(&stand->why), "estimate", build_estimate_json(&estimate));
+    const struct status_estimate estimate = status_estimate_wait(agent, status);
+    return json_pack("{s:s, s:o, s:o}", "state_sentence", status->sentence, "why",
+                     agent_reason_json(&status->why), "estimate", build_estimate_json(&estimate));
 }

@@ -153,7 +153,7 @@ static void check_halt_settings(struct agent *agent, bool ours)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     struct height_facts *facts = &alone->facts;
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     char text[FAULT_MAX];
     if (agent->feed && own->latest.n != alone->shown) {
         alone->shown = own->latest.n;
@@ -207,7 +207,7 @@ static void gather_facts(struct agent *agent, bool ours)
     struct upgrade_alone *alone = &agent->upgrade->alone;
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     struct height_facts *facts = &alone->facts;
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     if (has_recent_answer(agent) || alone->heard_ms == 0)
         alone->heard_ms = zclock_mono();
     if (ours && own->ours)
@@ -292,7 +292,7 @@ static void start_node_step(struct agent *agent, enum coord_step_kind kind)
     const struct node_step next = {.kind = kind,
                                    .version = plan->name,
                                    .plain = ready_lacks_preupgrade(agent->upgrade->program.ready)};
-    if (agent->ways.node(agent, &next, &fault))
+    if (agent->callbacks.node(agent, &next, &fault))
         return;
     agent_say(agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", plan->name, fault.text);
     alone_ended(agent, kind, false, fault.text);
@@ -380,7 +380,7 @@ static void update_node_holder(struct agent *agent)
     bool turns = agent->node.step != STEP_NONE; /* and nothing is known of the node */
     bool waits = has_failed(alone) || alone->fresh.plan.height > 0 ||
                  height_due(&alone->facts).height > 0 || (turns && *holder == HELD_FOR_UPGRADE);
-    if (!agent->life.rests) {
+    if (!agent->life.suspended) {
         if (height_works(&alone->machine))
             *holder = HELD_BY_UPGRADE;
         else

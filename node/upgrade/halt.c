@@ -80,7 +80,7 @@ static bool perform_effect(struct halt *halt, const struct ladder_effect *effect
         work_want(halt, WANT_INSTALLED, effect);
         return true;
     case LADDER_ANNOUNCE:
-        halt->agent->ways.announce(halt->agent);
+        halt->agent->callbacks.announce(halt->agent);
         return true;
     case LADDER_SAY:
         log_ladder_message(halt, &effect->say);
@@ -129,18 +129,18 @@ static void dispatch_event(struct halt *halt, struct ladder_event event)
     event.now = agent_clock(agent);
     event.roll = &halt->voices.roll;
     event.self = halt->voices.self;
-    agent_point(agent);
+    agent_mark_crash_point(agent);
     const struct ladder_memory *m = &halt->core.memory;
     enum ladder_state state = m->state;
     uint32_t attempt = m->attempt;
     ladder_step(&halt->core, &event, &effects);
     upgrade_tell_halt(agent);
     /* of the end nobody would hear at the next look: another agent follows */
-    agent->voice.urgent += m->state != state || m->attempt != attempt;
+    agent->log.urgent += m->state != state || m->attempt != attempt;
     keep_stalled_records(halt, &effects);
     bool durable = !halt->broken, reads = false;
     for (uint32_t i = 0; durable && i < effects.count; i++) {
-        agent_point(agent);
+        agent_mark_crash_point(agent);
         durable = perform_effect(halt, &effects.list[i]);
         reads |= effects.list[i].kind == LADDER_READ;
     }
@@ -248,7 +248,7 @@ static void start_without_chain(struct halt *halt)
               halt->kept.name);
     agent->charter.id = halt->kept.charter;
     start_state_machine(halt);
-    if (!agent->ways.talk(agent, &fault))
+    if (!agent->callbacks.talk(agent, &fault))
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
@@ -389,7 +389,7 @@ static void finish_if_final(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     struct fault fault;
-    if (halt->core.memory.state != LADDER_PROVEN || !agent->life.rests || agent->life.anew)
+    if (halt->core.memory.state != LADDER_PROVEN || !agent->life.suspended || agent->life.restarts)
         return;
     if (!halt->through_ms)
         halt->through_ms = zclock_mono();
@@ -401,7 +401,7 @@ static void finish_if_final(struct halt *halt)
         return;
     }
     reopen_pass(halt);
-    agent_anew(agent);
+    agent_request_restart(agent);
 }
 
 /* --- periodic work and gossip --- */
@@ -411,22 +411,22 @@ void halt_look(struct halt *halt)
     struct agent *agent = halt->agent;
     if (!halt->on)
         return;
-    if (halt->broken && !agent->voice.unwritten && persist_state(halt))
+    if (halt->broken && !agent->log.journal_unsynced && persist_state(halt))
         start_state_machine(halt);
     voices_follow_set(halt);
     start_without_chain(halt);
-    if (!halt->begun && !agent->life.rests && halt->voices.roll.count > 0 && agent->turn.started &&
-        !agent->follow.blind)
+    if (!halt->begun && !agent->life.suspended && halt->voices.roll.count > 0 &&
+        agent->turn.started && !agent->follow.blind)
         start_state_machine(halt);
     if (halt->begun) {
-        if (!agent->life.rests)
+        if (!agent->life.suspended)
             follow_scheduled_plan(halt);
         check_node_home(halt);
         if (halt_is_planned(halt))
             rehearse_compute_checksum(halt);
         report_if_prepared(halt);
     }
-    if (halt->begun && !agent->life.rests) {
+    if (halt->begun && !agent->life.suspended) {
         update_confirmation_need(halt);
         rehearse_if_due(halt);
     }
@@ -439,7 +439,7 @@ void halt_heard(struct halt *halt, bool first)
         return;
     if (first) {
         set_gossip_plan(halt);
-        if (halt->agent->life.rests)
+        if (halt->agent->life.suspended)
             voices_restore_final_records(halt);
     }
     voices_read_gossip(halt);

@@ -1,6 +1,6 @@
 /* An upgrade with a halt, as those see it who show it or speak for it: status/concern_upgrade.c, agent/page.c and agent/peers.c. Everybody
  * else asks the agent (state/state.h): does the chain make blocks (follow.halted), is the node ours to change (node.holder), is there
- * anything left to do (life.rests). */
+ * anything left to do (life.suspended). */
 #ifndef STAGGER_NODE_UPGRADE_HALT_H
 #define STAGGER_NODE_UPGRADE_HALT_H
 

@@ -120,7 +120,7 @@ static inline bool halt_is_open(const struct halt *halt)
 {
     enum ladder_state state = halt->core.memory.state;
     return halt->begun && state != LADDER_NONE &&
-           (state != LADDER_PROVEN || halt->agent->life.rests);
+           (state != LADDER_PROVEN || halt->agent->life.suspended);
 }
 
 /* Returns whether the chain has halted for the upgrade, and this node has not missed the halt. */

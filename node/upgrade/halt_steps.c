@@ -211,7 +211,7 @@ static void start_data_command(struct halt *halt)
                                          .owner = halt,
                                          .done = on_data_command_ended};
     work->errand = build_step_arguments(halt, &words, &fault)
-                       ? agent_errand(halt->agent, config, "upgrade-step.log", &fault)
+                       ? agent_start_child(halt->agent, config, "upgrade-step.log", &fault)
                        : NULL;
     if (!work->errand)
         (void)check_step_result(halt, false, fault.text);
@@ -254,7 +254,7 @@ static void start_node_step(struct halt *halt, enum coord_step_kind step)
     }
     halt->work.served.want = halt->work.want;
     halt->work.served.attempt = halt->work.wish.node.rung;
-    if (!halt->agent->ways.node(halt->agent, &next, &fault))
+    if (!halt->agent->callbacks.node(halt->agent, &next, &fault))
         report_step_failure(halt);
 }
 
@@ -284,7 +284,7 @@ static void reserve_node(struct halt *halt)
 {
     node_forget(halt->agent);
     node_take(halt->agent);
-    halt->agent->ways.rest(halt->agent);
+    halt->agent->callbacks.rest(halt->agent);
 }
 
 /* Starts the next step towards the goal. It runs from its own timer, because no caller may lose

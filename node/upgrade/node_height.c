@@ -29,7 +29,7 @@ static bool is_before_node_stop(enum ladder_state state)
 static bool is_attempt_launched(const struct halt *halt)
 {
     enum ladder_state state = halt->core.memory.state;
-    return halt->agent->life.rests &&
+    return halt->agent->life.suspended &&
            (state == LADDER_LAUNCHED || state == LADDER_ENROLLED || state == LADDER_PROVEN) &&
            (halt->work.want == WANT_NOTHING || halt->work.want == WANT_STARTED);
 }
@@ -40,7 +40,7 @@ static int64_t choose_poll_interval(const struct halt *halt)
     const struct ladder_memory *m = &halt->core.memory;
     if (is_attempt_launched(halt))
         return m->answered ? CALM_MS / 2 : HASTE_MS;
-    if (halt->agent->life.rests || !is_before_node_stop(m->state))
+    if (halt->agent->life.suspended || !is_before_node_stop(m->state))
         return ASLEEP_MS;
     int64_t left_ms = m->plan.time.ms - EARLY_MS - upgrade_now(halt->agent).ms;
     if (left_ms > 0)
@@ -263,7 +263,8 @@ void node_request_heights(struct agent *agent)
 static void on_poll_due(void *owner)
 {
     struct agent *agent = owner;
-    bool due = !agent->life.rests && is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
+    bool due = !agent->life.suspended &&
+               is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
                choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
     if (is_attempt_launched(&agent->upgrade->halt))
         ask_status(agent);
@@ -286,7 +287,7 @@ void node_forget(struct agent *agent)
 void node_take(struct agent *agent)
 {
     agent->node.holder = HELD_BY_UPGRADE;
-    agent->life.rests = true;
+    agent->life.suspended = true;
 }
 
 void node_record_exit(struct agent *agent)

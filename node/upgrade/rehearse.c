@@ -24,7 +24,7 @@ static void start_child_command(struct halt *halt, struct errand **errand, char 
                                          .owner = halt,
                                          .done = done};
     struct fault fault;
-    *errand = agent_errand(halt->agent, config, "upgrade.log", &fault);
+    *errand = agent_start_child(halt->agent, config, "upgrade.log", &fault);
     if (!*errand)
         done(halt, false, fault.text);
 }

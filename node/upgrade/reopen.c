@@ -105,7 +105,7 @@ static void start_restart_step(struct halt *halt)
     const struct node_step next = {.kind = halt->reopen.change.step, .version = ""};
     struct fault fault;
     halt->agent->node.holder = HELD_BY_UPGRADE;
-    if (!halt->agent->ways.node(halt->agent, &next, &fault))
+    if (!halt->agent->callbacks.node(halt->agent, &next, &fault))
         reopen_ended(halt, false);
 }
 
@@ -137,9 +137,9 @@ void reopen_restart_if_due(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     struct halt_reopen *reopen = &halt->reopen;
-    if (agent->send.opens.n == 0 || reopen->change.step != STEP_NONE || !agent_follows(agent) ||
-        !agent_node_is_free(agent) || !is_own_restart_due(agent, agent->send.opens) ||
-        !can_open_mempool(halt))
+    if (agent->send.opens.n == 0 || reopen->change.step != STEP_NONE ||
+        !agent_is_following(agent) || !agent_node_is_free(agent) ||
+        !is_own_restart_due(agent, agent->send.opens) || !can_open_mempool(halt))
         return;
     agent_say(agent, LEVEL_INFO,
               "block %" PRIu64 " has made the new chain final: restarting the node once more, so "

@@ -10,7 +10,7 @@
 json_t *told_refuse_turn(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    bool held = agent->life.rests, together = upgrade->halt.begun;
+    bool held = agent->life.suspended, together = upgrade->halt.begun;
     bool over = together && upgrade->halt.core.memory.state == LADDER_PROVEN;
     bool ours = agent->follow.halted && !agent->node.halted && (together || upgrade->alone.manages);
     char text[UPGRADE_TEXT_MAX] = "an upgrade is using this node";

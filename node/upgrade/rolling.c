@@ -206,7 +206,7 @@ static void request_upgrade_turn(struct agent *agent)
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     struct fault fault;
     rolling->again_ms = zclock_mono() + AGAIN_MS;
-    if (!agent->ways.turn(agent, rolling_target(agent), &fault))
+    if (!agent->callbacks.turn(agent, rolling_target(agent), &fault))
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: no turn is requested, trying again: %.250s",
                   rolling->name, fault.text);
 }

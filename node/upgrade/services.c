@@ -22,7 +22,7 @@ static bool is_too_late_for_turn(const struct agent *agent, const struct query_p
 static void request_turn(struct agent *agent, const char *version)
 {
     struct fault fault;
-    if (!agent->ways.turn(agent, version, &fault))
+    if (!agent->callbacks.turn(agent, version, &fault))
         agent_say(agent, LEVEL_UNUSUAL,
                   "no turn is requested for the other parts of the plan: %.250s", fault.text);
 }
@@ -78,7 +78,7 @@ void beside_look(struct agent *agent)
     struct services_plan found = {.name = ""};
     if (!agent->turn.started || agent->follow.blind || !agent->runtime ||
         !chain_facts(agent->chain)->plan_at.known || !runtime_traits(agent->runtime)->starts ||
-        agent->life.rests)
+        agent->life.suspended)
         return;
     if (plan) {
         resource_list_managed_services(plan, &chain_facts(agent->chain)->current, agent->settings,

@@ -99,7 +99,7 @@ bool target_is_past(const struct agent *agent, const char *target, char *text, s
 
 bool target_install(struct agent *agent, const char *target)
 {
-    struct height_plan plan = {.height = agent_own(agent)->latest.n};
+    struct height_plan plan = {.height = agent_get_own_node(agent)->latest.n};
     struct cosmovisor tree;
     struct fault fault;
     if (!*target || !agent->node.halted || strcmp(target, runtime_installed(agent->runtime)) == 0)

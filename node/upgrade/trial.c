@@ -59,7 +59,7 @@ static bool has_upgrade_succeeded(const struct agent *agent)
 {
     const struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
     const struct view *view = agent_view(agent);
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     if (place_signed_height(agent->upgrade->program.tree.home) >= fresh->from)
         return true;
     if (!agent_is_ready(agent) || !own->answers || own->catching_up || own->latest.n < fresh->from)
@@ -72,7 +72,7 @@ static bool has_upgrade_succeeded(const struct agent *agent)
 static bool is_stalled(struct agent *agent, bool in_sync)
 {
     struct fresh_life *life = &agent->upgrade->alone.fresh.life;
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     bool has_migrated = own->answers && own->latest.n > agent->upgrade->alone.fresh.plan.height;
     bool rises = own->latest.n > life->shown;
     life->shown = own->latest.n;
@@ -96,7 +96,7 @@ static const char *diagnose_failure(struct agent *agent)
 {
     struct upgrade_alone *alone = &agent->upgrade->alone;
     struct upgrade_fresh *fresh = &alone->fresh;
-    const struct feed_own *own = agent_own(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
     bool in_sync = own->answers && !own->catching_up &&
                    own->latest.n + IN_SYNC_BLOCKS >= feed_head(agent->feed).n;
     if (agent->node.halted)
@@ -132,7 +132,7 @@ void fresh_check_trial(struct agent *agent)
     if (now != fresh->seen)
         fresh->seen_ms = zclock_mono();
     fresh->seen = now;
-    bool answers = agent_own(agent)->answers;
+    bool answers = agent_get_own_node(agent)->answers;
     if (!answers)
         fresh->life.well_ms = 0;
     else if (fresh->life.well_ms <= 0)

@@ -33,7 +33,7 @@ static void prepare_next_binary(struct agent *agent)
 void upgrade_look(struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    if (!agent->life.rests) {
+    if (!agent->life.suspended) {
         confirmed_check_plan(agent);
         alone_look(agent);
     }
@@ -62,7 +62,7 @@ void upgrade_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool
 {
     if (step == STEP_NONE && agent->upgrade->halt.on)
         node_record_exit(agent);
-    else if (step != STEP_NONE && agent->life.rests)
+    else if (step != STEP_NONE && agent->life.suspended)
         work_ended(&agent->upgrade->halt, step, ok, late);
     else if (step != STEP_NONE && agent->upgrade->halt.reopen.change.step != STEP_NONE)
         reopen_ended(&agent->upgrade->halt, ok);
@@ -209,7 +209,7 @@ bool upgrade_is_idle(const struct agent *agent)
     bool none = json_is_null(some) && facts->plan_at.known && !facts->next.present &&
                 facts->ballot_count == 0 && (!*open->name || open->late);
     json_decref(some);
-    return none && agent->turn.started && !agent->follow.blind && !agent->life.rests;
+    return none && agent->turn.started && !agent->follow.blind && !agent->life.suspended;
 }
 
 /* --- creation and destruction --- */

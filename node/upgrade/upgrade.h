@@ -5,7 +5,7 @@
  *     a time, instate and skip_handler      goes on               a turn for each             rolling.c
  *     a time                                stands behind it      all together, and back      halt.c
  *
- *     chain, view, node --> upgrade_look(), upgrade_heard() --+               +--> agent->ways: steps of the node, a turn, our record
+ *     chain, view, node --> upgrade_look(), upgrade_heard() --+               +--> agent->callbacks: steps of the node, a turn, our record
  *     the operator's word --> upgrade_command() --------------+--> one state -+--> the journal, the history
  *     steps that ended -----> upgrade_ended() ----------------+               +--> upgrade_json(): status, page, metrics, messages
  *

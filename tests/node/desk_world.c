@@ -86,7 +86,7 @@ json_t *upgrade_command(struct agent *a, const char *word)
                                      : json_refusal(COMMAND_REFUSED, "no-upgrade", word);
 }
 
-void agent_anew(struct agent *a)
+void agent_request_restart(struct agent *a)
 {
     (void)a;
 }
@@ -103,9 +103,9 @@ void agent_say(struct agent *a, enum coord_level level, const char *format, ...)
 
 static void keep_said(const struct coord_say *say)
 {
-    struct agent_said *said =
-        &desk_agent->voice.said[desk_agent->voice.said_count++ % AGENT_SAID_MAX];
-    *said = (struct agent_said){desk_world.now, desk_world.core.head.n, say->level, ""};
+    struct agent_log_line *said =
+        &desk_agent->log.lines[desk_agent->log.line_count++ % AGENT_LOG_LINES_MAX];
+    *said = (struct agent_log_line){desk_world.now, desk_world.core.head.n, say->level, ""};
     coord_sentence(say, said->text, sizeof said->text);
 }
 
@@ -269,7 +269,7 @@ static void start(void)
     desk_agent = calloc(1, sizeof *desk_agent);
     desk_agent->settings = settings;
     desk_agent->loop = zloop_new();
-    desk_agent->ways.accepts = agent_accepts;
+    desk_agent->callbacks.accepts = agent_accepts;
     desk_agent->follow.stage = AGENT_RUNNING;
     desk_agent->turn.started = desk_agent->follow.ready = desk_agent->self.known = true;
     desk_agent->node.percent = -1;

@@ -380,7 +380,7 @@ static void produce_block(void)
         world_event(w, (struct coord_event){.kind = EVENT_BLOCK, .block = {w->height}});
     update_feed_validators();
     night.agent->follow.block_seen_ms = w->now.ms;
-    agent_page_block(night.agent);
+    agent_page_record_block(night.agent);
 }
 
 /* Updates what the fake feed knows about our node from the simulated one. */
@@ -418,9 +418,9 @@ static void run_agent_tick(void)
     agent->core = night.chain.core;
     agent->guard.trial.record.stage = agent->core.memory.trial ? TRIAL_INSTALLED : TRIAL_NONE;
     upgrade_tell_halt(agent);
-    guard_look_at_progress(agent);
-    agent_down_beat(agent);
-    agent_news_look(agent);
+    guard_poll_progress(agent);
+    status_track_node_downtime(agent);
+    agent_notifications_poll(agent);
     answer_messages();
 }
 
@@ -458,7 +458,7 @@ void night_set_upgrade(enum ladder_state state, int64_t in_ms)
     m->since = agent_clock(night.agent);
     m->seen = height_at(state >= LADDER_ENROLLED ? m->last.n + 1 : 0);
     snprintf(halt->kept.name, sizeof halt->kept.name, "%s", "v2");
-    night.agent->voice.urgent++;
+    night.agent->log.urgent++;
 }
 
 /* Gives the agent the state for an upgrade with a halt, among MEMBERS validators of equal power. */
@@ -543,8 +543,8 @@ static void start_agent(void)
     assert_non_null(agent);
     agent->settings = settings;
     agent->loop = loop;
-    agent->ways =
-        (struct agent_ways){.step = on_step, .changed = on_change, .accepts = agent_accepts};
+    agent->callbacks =
+        (struct agent_callbacks){.step = on_step, .changed = on_change, .accepts = agent_accepts};
     agent->follow.stage = AGENT_RUNNING;
     agent->turn.started = agent->follow.ready = agent->self.known = true;
     agent->turn.policy = night.chain.setup.policy;
@@ -562,7 +562,7 @@ static void start_agent(void)
     create_upgrade_state(agent);
     agent_page_start(agent);
     agent->page->kept_ms = INT64_MAX; /* the day's history is never saved */
-    agent_news_start(agent);
+    agent_notifications_start(agent);
 }
 
 static void stop_agent(struct agent *agent)
@@ -669,7 +669,7 @@ void night_read_outputs(struct night_outputs *outputs)
     out = open_memstream(&outputs->check, &size);
     outputs->level = (int)status_check(out, outputs->status);
     (void)fclose(out);
-    agent_page_beat(night.agent);
+    agent_page_poll(night.agent);
     outputs->page = json_incref(page);
     agent_on_metrics(night.agent, NULL);
     outputs->metrics = strdup(body);

@@ -60,7 +60,7 @@ static int end_test(void **state)
 static struct trial_record *begin_trial(void)
 {
     struct trial_record *record = &desk_agent->guard.trial.record;
-    guard_open_account(desk_agent);
+    guard_begin_budget(desk_agent);
     record->stage = TRIAL_INSTALLED;
     driver = *runtime_driver(desk_agent->settings);
     driver.starts = true;
@@ -74,7 +74,7 @@ static struct concern find_signing_concern(void)
 {
     struct concerns *all = calloc(1, sizeof *all);
     struct concern found = {.text = ""};
-    concerns_of_validator(desk_agent, all);
+    concerns_check_validator(desk_agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_SIGNING)
             found = all->list[i];
@@ -88,18 +88,18 @@ static void jail_renews_the_budget(void **state)
     set_missed(4);
     struct trial_record *record = begin_trial();
     record->account.missed = 119;
-    guard_look_at_account(desk_agent);
+    guard_poll_budget(desk_agent);
     assert_int_equal(record->account.budget, 58);
     assert_int_equal(record->account.missed, 119);
 
     set_missed(0);
     facts->patience.own.jailed_until_ms = desk_world.now.ms + MINUTE_MS;
-    guard_look_at_account(desk_agent);
+    guard_poll_budget(desk_agent);
     assert_int_equal(record->account.budget, 60);
     assert_int_equal(record->account.missed, 0);
 
     record->account.missed = 7;
-    guard_look_at_account(desk_agent);
+    guard_poll_budget(desk_agent);
     assert_int_equal(record->account.missed, 7);
 }
 
@@ -112,7 +112,7 @@ static void an_earlier_jail_renews_nothing(void **state)
     guard_save_trial(desk_agent);
     guard_load_trial(desk_agent);
     assert_true(file_remove(agent_dir(desk_agent), "trial.json"));
-    guard_look_at_account(desk_agent);
+    guard_poll_budget(desk_agent);
     assert_int_equal(record->account.missed, 30);
 }
 
@@ -122,7 +122,7 @@ static void jail_leaves_a_waived_budget_waived(void **state)
     struct trial_record *record = begin_trial();
     record->account.budget = VERDICT_NO_BUDGET;
     facts->patience.own.jailed_until_ms = desk_world.now.ms + MINUTE_MS;
-    guard_look_at_account(desk_agent);
+    guard_poll_budget(desk_agent);
     assert_int_equal(record->account.budget, VERDICT_NO_BUDGET);
 }
 

@@ -121,12 +121,12 @@ static void page_shows_queue_of_latest_boundary(void **state)
 {
     (void)state;
     desk_blocks(1);
-    json_t *page = agent_open_page(desk_agent);
+    json_t *page = agent_open_draw_page_json(desk_agent);
     assert_true(json_is_false(desk_at(page, "open", "permit")));
     assert_null(desk_at(page, "open", "boundary"));
     json_decref(page);
     desk_blocks(FIRST_DRAW + 3);
-    page = agent_open_page(desk_agent);
+    page = agent_open_draw_page_json(desk_agent);
     const json_t *permits = desk_at(page, "line", "permits"), *next = desk_at(page, "line", "next");
     assert_int_equal(desk_number(page, "open", "next") - desk_number(page, "open", "boundary"), 4);
     assert_int_equal(desk_number(page, "open", "power"), 10);
@@ -184,7 +184,7 @@ static void metrics_have_the_open_draw(void **state)
     (void)state;
     desk_blocks(FIRST_DRAW + 4);
     struct metrics *metrics = metrics_begin(NULL);
-    agent_open_metrics(desk_agent, metrics);
+    agent_open_draw_write_metrics(desk_agent, metrics);
     char *text = metrics_end(&metrics);
     assert_non_null(strstr(text, "\nstagger_permitted_validators 1\n"));
     assert_non_null(strstr(text, "\nstagger_power 10\n"));

@@ -35,7 +35,7 @@ static void wrong_requests(void **state)
                         "one line");
     desk_expect_refusal("{\"command\":\"wait\",\"for\":\"rain\"}\n", 1, "bad-request", "out, back");
     desk_expect_refusal("{\"command\":\"explain\",\"epoch\":0}\n", 1, "bad-request", "epoch");
-    assert_int_equal(desk_agent->voice.said_count, 0);
+    assert_int_equal(desk_agent->log.line_count, 0);
 }
 
 static void what_the_core_refuses(void **state)
@@ -181,9 +181,9 @@ static void a_node_that_must_stay_away(void **unused)
     assert_int_equal(mkdir(data, 0700), 0);
     assert_true(settings_read_flag(settings, SETTING_RUNTIME_DRIVER, "process", &fault));
     assert_true(settings_read_flag(settings, SETTING_PROCESS_HOME, home, &fault));
-    assert_int_equal(guard_unsigned_blocks(desk_agent), 0);
+    assert_int_equal(guard_read_double_sign_check(desk_agent), 0);
     put_file(path, "[consensus]\n  double_sign_check_height = 7\n");
-    assert_int_equal(guard_unsigned_blocks(desk_agent), 7);
+    assert_int_equal(guard_read_double_sign_check(desk_agent), 7);
     desk_blocks(6);
     assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 7);
     put_file(state, "{\"height\": \"1\", \"round\": 0, \"step\": 3}");
@@ -193,10 +193,10 @@ static void a_node_that_must_stay_away(void **unused)
     assert_int_equal(utimes(state, (struct timeval[2]){{0}, {0}}), 0);
     assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 0);
     put_file(path, "\xef\xbb\xbf\"Double_Sign_Check_Height\"=1_0# blocks\r\n");
-    assert_int_equal(guard_unsigned_blocks(desk_agent), 10);
+    assert_int_equal(guard_read_double_sign_check(desk_agent), 10);
     put_file(path, "#double_sign_check_height = 3\nx = \"double_sign_check_height = 4\"\n"
                    "consensus.double_sign_check_height = 5");
-    assert_int_equal(guard_unsigned_blocks(desk_agent), 5);
+    assert_int_equal(guard_read_double_sign_check(desk_agent), 5);
     put_file(path, "[consensus]\ndouble_sign_check_height = 0\n");
     unlink(state);
     assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 0);
@@ -382,15 +382,15 @@ static void a_ring_that_has_turned(void **state)
     struct probe probe = desk_probe();
     probe_say(&probe, "{\"command\":\"status\",\"watch\":true}\n");
     json_decref(probe_hear(&probe));
-    for (uint32_t i = 0; i < 2 * AGENT_SAID_MAX + 3; i++) {
-        struct agent_said *said =
-            &desk_agent->voice.said[desk_agent->voice.said_count++ % AGENT_SAID_MAX];
+    for (uint32_t i = 0; i < 2 * AGENT_LOG_LINES_MAX + 3; i++) {
+        struct agent_log_line *said =
+            &desk_agent->log.lines[desk_agent->log.line_count++ % AGENT_LOG_LINES_MAX];
         said->level = LEVEL_INFO;
         snprintf(said->text, sizeof said->text, "sentence %u", i);
     }
     agent_control_changed(desk_agent);
     json_t *s = probe_hear(&probe);
-    assert_int_equal(json_array_size(json_object_get(s, "said")), AGENT_SAID_MAX);
+    assert_int_equal(json_array_size(json_object_get(s, "said")), AGENT_LOG_LINES_MAX);
     assert_true(desk_was_said(s, "sentence 514"));
     assert_false(desk_was_said(s, "sentence 258"));
     json_decref(s);

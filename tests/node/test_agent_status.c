@@ -70,7 +70,7 @@ static void status_before_the_core_runs(void **state)
     (void)state;
     desk_agent->turn.started = desk_agent->follow.ready = false;
     desk_agent->follow.stage = AGENT_CONNECTING;
-    snprintf(desk_agent->voice.waiting_for, sizeof desk_agent->voice.waiting_for, "%s",
+    snprintf(desk_agent->log.waiting_for, sizeof desk_agent->log.waiting_for, "%s",
              "no node answers; start it");
     json_t *s = desk_ask("{\"command\":\"status\"}\n");
     assert_string_equal(desk_text_in(s, "stage"), "connecting");

@@ -149,7 +149,7 @@ void guard_end_step(struct agent *a, enum coord_step_kind step, bool ok)
     (void)a, (void)step, (void)ok;
 }
 
-void guard_look_at_signing(struct agent *a, bool at_once)
+void guard_poll_signing_state(struct agent *a, bool at_once)
 {
     (void)a, (void)at_once;
 }
@@ -159,7 +159,7 @@ void guard_add_start_facts(void *a, struct start_facts *facts)
     (void)a, (void)facts;
 }
 
-enum start_answer guard_take_start_answer(void *a, enum start_answer answer, struct fault *why)
+enum start_answer guard_apply_start_answer(void *a, enum start_answer answer, struct fault *why)
 {
     (void)a, (void)why;
     return answer;
@@ -170,13 +170,13 @@ void guard_drop_trial(struct agent *a)
     (void)a;
 }
 
-bool guard_has_failed(const struct agent *a, const char *version)
+bool guard_has_version_failed(const struct agent *a, const char *version)
 {
     (void)a, (void)version;
     return false;
 }
 
-bool guard_can_return(const struct agent *a)
+bool guard_can_roll_back(const struct agent *a)
 {
     (void)a;
     return false;
@@ -400,10 +400,10 @@ static void set_up_agent(void)
     agent->settings = settings_create();
     agent->loop = zloop_new();
     agent->turn.wake = wake_create(agent->loop, agent_time, agent);
-    agent->ways.step = agent_step;
-    agent->ways.accepts = accept_every_command;
+    agent->callbacks.step = agent_step;
+    agent->callbacks.accepts = accept_every_command;
     /* There are no observers, so a change only rechecks a STOP that is held back. */
-    agent->ways.changed = agent_runtime_block;
+    agent->callbacks.changed = agent_runtime_block;
     agent->feed = (struct feed *)&world;
     agent->core = world.core;
     agent->turn.started = true;
@@ -615,7 +615,7 @@ static void apply_random_fault(uint64_t *seed)
  * reason, and that a failed step shows when it is retried. */
 static void assert_stuck_turn_has_reason(uint64_t seed, int event, uint32_t blocks)
 {
-    const struct agent_stand stand = agent_stand(agent);
+    const struct validator_status stand = status_compute(agent);
     const struct coord_memory *m = &agent->core.memory;
     bool works = m->step != STEP_NONE && agent->core.again.ms == INSTANT_NEVER.ms;
     bool in_time = works && world.now.ms - agent->node.step_ms <
@@ -647,7 +647,7 @@ static void no_turn_stands_still_without_a_reason(void **state)
             world_block(&world);
             world_wait(&world, 0);
             run_agent_tick();
-            agent_down_beat(agent);
+            status_track_node_downtime(agent);
             struct progress now = snapshot_progress();
             blocks = memcmp(&now, &before, sizeof now) == 0 ? blocks + 1 : 0;
             before = now;

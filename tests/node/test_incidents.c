@@ -278,19 +278,19 @@ static void only_lasting_warnings_are_logged(void **state)
 {
     (void)state;
     night_begin();
-    const struct agent_voice *voice = &night.agent->voice;
-    uint64_t before = voice->said_count;
+    const struct agent_log *voice = &night.agent->log;
+    uint64_t before = voice->line_count;
     for (int64_t looked_ms = voice->warned_ms; voice->warned_ms == looked_ms;)
         night_advance(1000);
     night.journal_error = "no space left on device";
     night_advance(6000);
     night.journal_error = "";
     night_advance(MINUTE_MS);
-    assert_int_equal(voice->said_count, before);
+    assert_int_equal(voice->line_count, before);
     night.journal_error = "no space left on device";
     night.other_charters = 3;
     night_advance(10 * MINUTE_MS);
-    assert_int_equal(voice->said_count, before + 2);
+    assert_int_equal(voice->line_count, before + 2);
     night_end();
 }
 

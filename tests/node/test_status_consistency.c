@@ -370,10 +370,10 @@ static void waiting_step_blames_only_a_real_upgrade(void **state)
     desk_agent->core.memory.step = desk_agent->node.waits = STEP_STOP;
     desk_agent->node.step = STEP_RESTORE;
     desk_agent->node.step_ms = zclock_mono();
-    const char *code = agent_stand(desk_agent).why.code;
+    const char *code = status_compute(desk_agent).why.code;
     assert_true(!code || strcmp(code, "upgrade") != 0);
     desk_agent->node.holder = HELD_BY_UPGRADE;
-    assert_string_equal(agent_stand(desk_agent).why.code, "upgrade");
+    assert_string_equal(status_compute(desk_agent).why.code, "upgrade");
     runtime_destroy(&desk_agent->runtime, false);
     desk_end(state);
 }

@@ -53,10 +53,10 @@ static int set_up_agent(void **state)
     assert_non_null(agent);
     agent->settings = settings;
     agent->loop = zloop_new();
-    agent->ways = (struct agent_ways){.step = agent_step,
-                                      .changed = ignore_agent_event,
-                                      .block = ignore_agent_event,
-                                      .announce = ignore_agent_event};
+    agent->callbacks = (struct agent_callbacks){.step = agent_step,
+                                                .changed = ignore_agent_event,
+                                                .block = ignore_agent_event,
+                                                .announce = ignore_agent_event};
     assert_true(settings_read_flag(settings, SETTING_RUNTIME_DRIVER, "command", &fault));
     if (!upgrade_create(agent, &fault))
         fail_msg("%s", fault.text);
@@ -270,7 +270,7 @@ static void commands_are_refused_before_launch(void **state)
     (void)state;
     struct ladder_memory *m = enter_upgrade_state(LADDER_READY, 0);
     agent->node.holder = HELD_BY_TURN;
-    agent->life.rests = false;
+    agent->life.suspended = false;
     m->begun = m->launched = m->answered = false;
     expect_command_answer("give-up", COMMAND_REFUSED, "`stagger upgrade go`");
     expect_command_answer("retry", COMMAND_REFUSED, "`stagger upgrade go`");
@@ -326,11 +326,11 @@ static void last_missing_give_up_stops_node_at_once(void **state)
     struct roll_voice *voices = agent->upgrade->halt.voices.voices;
     for (int i = 1; i < 3; i++)
         voices[i].record = (struct roll_record){.word = ROLL_STALLED};
-    uint32_t urgent = agent->voice.urgent;
+    uint32_t urgent = agent->log.urgent;
     expect_command_answer("give-up", 0, "being stopped");
     assert_int_equal(m->state, LADDER_STOPPING);
     assert_true(agent->follow.halted); /* visible to every reader at once */
-    assert_int_equal(agent->voice.urgent, urgent + 1);
+    assert_int_equal(agent->log.urgent, urgent + 1);
     expect_command_answer("give-up", COMMAND_REFUSED, "being abandoned already");
 }
 

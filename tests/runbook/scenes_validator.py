@@ -20,7 +20,7 @@ from tests.support.wire import Account, balance_of, disable, enable, record_of, 
 # --- its node ---
 
 
-@scene("concerns_of_node", "get_down_since_ms(agent)", "its node does not answer", chains=("kira", "dcl", "cosmos"))
+@scene("concerns_check_node", "get_down_since_ms(agent)", "its node does not answer", chains=("kira", "dcl", "cosmos"))
 def killed(world: World) -> Acts:
     """A node that the agent does not supervise is killed."""
     net = world.devnet()
@@ -39,7 +39,7 @@ def started_by_command(world: World) -> None:
     net.node("kill", 0)
 
 
-@scene("concerns_of_node", "get_down_since_ms(agent)", "its node is down")
+@scene("concerns_check_node", "get_down_since_ms(agent)", "its node is down")
 def port_taken(world: World) -> Acts:
     """The agent keeps restarting the node, whose port a different process uses."""
     net = world.devnet()
@@ -58,7 +58,7 @@ def port_taken(world: World) -> Acts:
     return {"used by another program": taken.close}
 
 
-@scene("concerns_of_node", "get_down_since_ms(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
+@scene("concerns_check_node", "get_down_since_ms(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
 def frozen_node(world: World) -> None:
     """The node's process is suspended."""
     world.devnet()
@@ -66,7 +66,7 @@ def frozen_node(world: World) -> None:
     world.signal(0, signal.SIGSTOP)
 
 
-@scene("concerns_of_node", "get_down_since_ms(agent)", "neither answers nor signs")
+@scene("concerns_check_node", "get_down_since_ms(agent)", "neither answers nor signs")
 def frozen_node_alone(world: World) -> None:
     """The node's process is suspended, and the agent knows no other node."""
     world.devnet()
@@ -74,7 +74,7 @@ def frozen_node_alone(world: World) -> None:
     world.signal(0, signal.SIGSTOP)
 
 
-@scene("concerns_of_node", "its node signs, but does not answer")
+@scene("concerns_check_node", "its node signs, but does not answer")
 def deaf_rpc(world: World) -> Acts:
     """The validator signs, but the proxy between the agent and its node does not answer."""
     net = world.devnet()
@@ -136,7 +136,7 @@ def node_without_room(world: World) -> Acts:
     return {"make room": lambda: program.write_text(good)}
 
 
-@scene("concerns_of_earlier_run", says="that was before the agent restarted", chains=("cosmos",))
+@scene("concerns_add_from_before_restart", says="that was before the agent restarted", chains=("cosmos",))
 def still_stuck(world: World) -> Acts:
     """The agent restarts while its node hangs, and has not found that out again yet."""
     world.devnet()
@@ -212,7 +212,7 @@ def disk_almost_full(world: World) -> Acts:
     return {"make room": filler.unlink}
 
 
-@scene("concerns_of_node", '"%s", waits', "has no validator on chain")
+@scene("concerns_check_node", '"%s", waits', "has no validator on chain")
 def wrong_key(world: World) -> Acts:
     """The settings name a key that never was a validator's."""
     net = world.devnet()
@@ -223,7 +223,7 @@ def wrong_key(world: World) -> Acts:
     return {r"set account.key \(or key_file": lambda: world.change(account__key_file=right)}
 
 
-@scene("concerns_of_node", '"%s", waits', "round_blocks")
+@scene("concerns_check_node", '"%s", waits', "round_blocks")
 def wrong_charter(world: World) -> Acts:
     """Two [charter] settings contradict each other."""
     world.devnet()
@@ -231,7 +231,7 @@ def wrong_charter(world: World) -> Acts:
     return {"raise L": lambda: world.change(charter__round_blocks="120")}
 
 
-@scene("concerns_of_node", '"%s", waits', "until it has reported which validator it is", chains=("cosmos",))
+@scene("concerns_check_node", '"%s", waits', "until it has reported which validator it is", chains=("cosmos",))
 def never_seen(world: World) -> Acts:
     """The node is down when its first agent starts, which has no key to know it by."""
     net = world.devnet()
@@ -297,7 +297,7 @@ def stranded(world: World) -> Acts:
     return {"sends what is missing|send it": lambda: send_coins(others, ours, 100000)}
 
 
-@scene("check_set_membership", "voice.waiting_for", "signs for no validator")
+@scene("check_set_membership", "log.waiting_for", "signs for no validator")
 def no_validator(world: World) -> Acts:
     """The node of a validator that has left the set, on a chain without pauses."""
     net = world.devnet("dcl")
@@ -490,7 +490,7 @@ def agent_dead(world: World) -> None:
     agent.kill()
 
 
-@scene("concerns_of_node", '"%s", waits', "another agent runs for this validator", limit_s=420)
+@scene("concerns_check_node", '"%s", waits', "another agent runs for this validator", limit_s=420)
 def rivals(world: World) -> Acts:
     """A second agent for the same validator, on another host."""
     world.devnet()
