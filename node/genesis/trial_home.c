@@ -116,7 +116,9 @@ static bool override_settings(const char *home, const char *name, const struct s
     char path[SCRATCH_MAX + 64], table[64] = "";
     snprintf(path, sizeof path, "%s/config/%s", home, name);
     char *text = text_read_file(path, CONFIG_MAX, fault), *rest = text;
-    FILE *file = text ? fopen(path, "w") : NULL;
+    if (!text) /* with its own settings the node would listen on the real node's ports */
+        return access(path, F_OK) != 0;
+    FILE *file = fopen(path, "w");
     for (char *line; file && (line = strsep(&rest, "\n"));) {
         if (*line == '[')
             snprintf(table, sizeof table, "%.*s", (int)strcspn(line + 1, "]"), line + 1);
@@ -129,7 +131,7 @@ static bool override_settings(const char *home, const char *name, const struct s
     }
     free(text);
     bool ok = file && fclose(file) == 0;
-    return ok || !text || fault_set(fault, "%s could not be written", text_brief(path).text);
+    return ok || fault_set(fault, "%s could not be written", text_brief(path).text);
 }
 
 bool trial_home_configure(const struct trial *trial, unsigned number, struct fault *fault)
