@@ -114,7 +114,7 @@ static void on_beat(void *owner)
     agent_chain_beat(agent);
     agent_blocks_beat(agent);
     agent_blind_poll(agent);
-    upgrade_look(agent);
+    upgrade_poll(agent);
     status_track_node_downtime(agent);
     if (agent->turn.started)
         agent_runtime_follow(agent);

@@ -23,7 +23,7 @@ static bool same_self(const struct coord_self *a, const struct coord_self *b)
 static void tell_self(struct agent *agent, const struct coord_self *own)
 {
     struct coord_event event = {.kind = EVENT_SELF, .own = *own};
-    upgrade_explain(agent, &event.own);
+    upgrade_explain_pause(agent, &event.own);
     if (!agent->queries.self_wanted && same_self(&agent->core.own, &event.own))
         return;
     agent->queries.self_wanted = false;
@@ -187,7 +187,7 @@ static void on_plan(void *owner, const struct fault *trouble)
         return;
     }
     agent_tell_plan(agent);
-    upgrade_look(agent);
+    upgrade_poll(agent);
     if (agent->core.own.status == COORD_IS_PAUSED) /* the plan may tell why */
         look_at_self(agent);
 }

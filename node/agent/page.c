@@ -101,25 +101,25 @@ static const char state_letters[ROLL_WORD_COUNT + 1] = {
  * an upgrade, or else NULL. */
 static json_t *make_upgrade_roll_json(const struct agent *agent)
 {
-    const struct halt_told told = halt_told(agent);
-    if (!told.ladder || !agent->follow.halted || told.roll->count == 0)
+    const struct halt_summary summary = halt_summarize(agent);
+    if (!summary.ladder || !agent->follow.halted || summary.roll->count == 0)
         return NULL;
-    char *states = calloc(told.roll->count + 1, 1), key[12];
+    char *states = calloc(summary.roll->count + 1, 1), key[12];
     json_t *names = json_object();
-    for (uint32_t i = 0; states && i < told.roll->count; i++) {
+    for (uint32_t i = 0; states && i < summary.roll->count; i++) {
         const struct roll_record said =
-            i == told.self ? ladder_record(told.ladder) : told.roll->voices[i].record;
+            i == summary.self ? ladder_record(summary.ladder) : summary.roll->voices[i].record;
         const struct query_record *record =
-            chain_record_of(chain_facts(agent->chain), told.voters[i].account);
+            chain_record_of(chain_facts(agent->chain), summary.voters[i].account);
         states[i] = state_letters[said.word];
         snprintf(key, sizeof key, "%" PRIu32, i);
         json_object_set_new(names, key,
                             json_pack("[o, o]", json_text(record ? record->moniker : ""),
-                                      json_hex(told.voters[i].validator, ADDRESS_SIZE)));
+                                      json_hex(summary.voters[i].validator, ADDRESS_SIZE)));
     }
     json_t *roll =
         json_pack("{s:o, s:s, s:{}, s:i}", "names", names, "states", states ? states : "", "out",
-                  "self", told.self == VALIDATOR_NONE ? -1 : (int)told.self);
+                  "self", summary.self == VALIDATOR_NONE ? -1 : (int)summary.self);
     free(states);
     return roll;
 }
@@ -146,18 +146,18 @@ static json_t *make_upgrade_json(const struct agent *agent)
  * NULL. */
 static json_t *make_verdict_json(const struct agent *agent)
 {
-    const struct halt_told told = halt_told(agent);
+    const struct halt_summary summary = halt_summarize(agent);
     char text[200];
-    if (!told.ladder || told.ladder->memory.state != LADDER_PROVEN || agent->life.suspended)
+    if (!summary.ladder || summary.ladder->memory.state != LADDER_PROVEN || agent->life.suspended)
         return NULL;
     snprintf(text, sizeof text,
-             told.attempt.new_program ? "The new version is final: %" PRIu32
-                                        " blocks since block %" PRIu64 "."
-                                      : "The network returned to the old version: %" PRIu32
-                                        " blocks since block %" PRIu64 ".",
-             told.ladder->policy->trial, told.attempt.first.n);
-    return json_pack("{s:o, s:b, s:s}", "name", json_text(told.name), "stays",
-                     told.attempt.new_program, "text", text);
+             summary.attempt.new_program ? "The new version is final: %" PRIu32
+                                           " blocks since block %" PRIu64 "."
+                                         : "The network returned to the old version: %" PRIu32
+                                           " blocks since block %" PRIu64 ".",
+             summary.ladder->policy->trial, summary.attempt.first.n);
+    return json_pack("{s:o, s:b, s:s}", "name", json_text(summary.name), "stays",
+                     summary.attempt.new_program, "text", text);
 }
 
 /* --- the next upgrade, as anyone can read it from the chain --- */

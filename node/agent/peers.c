@@ -68,7 +68,7 @@ static struct gossip_member *members_list(const struct agent *agent, uint32_t *c
 /* Whose word counts in an upgrade, while no chain is. */
 static struct gossip_member *voters_list(const struct agent *agent, uint32_t *count)
 {
-    const struct halt_told told = halt_told(agent);
+    const struct halt_summary told = halt_summarize(agent);
     *count = told.roll ? told.roll->count : 0;
     struct gossip_member *members = calloc(*count + 1, sizeof *members);
     *count = members ? *count : 0;
@@ -265,7 +265,7 @@ static void record_put(const struct agent *agent, struct record *record)
     software_put(agent, record);
     if (facts->plan_at.known && facts->next.present)
         text_ascii(record->plan, sizeof record->plan, facts->next.name);
-    const struct halt_told told = halt_told(agent);
+    const struct halt_summary told = halt_summarize(agent);
     if (told.ladder)
         statement_write(&told.statement, record);
     if (!agent->turn.started)
@@ -323,12 +323,12 @@ static bool is_news(const struct coord_peers *now, const struct coord_peers *bef
 
 void agent_peers_tell(struct agent *agent)
 {
-    if (!agent->gossip || (!agent->feed && !halt_told(agent).ladder))
+    if (!agent->gossip || (!agent->feed && !halt_summarize(agent).ladder))
         return;
     agent_peers_announce(agent);
     rival_look(agent);
     say_mute(agent);
-    upgrade_heard(agent, false);
+    upgrade_on_gossip(agent, false);
     if (!agent->turn.started || !agent->gossip)
         return;
     struct coord_event event = {.kind = EVENT_PEERS};
@@ -341,7 +341,7 @@ void agent_peers_tell(struct agent *agent)
 void agent_peers_listen(void *owner)
 {
     struct agent *agent = owner;
-    const struct ladder *ladder = halt_told(agent).ladder;
+    const struct ladder *ladder = halt_summarize(agent).ladder;
     enum ladder_state state = ladder ? ladder->memory.state : LADDER_NONE;
     bool hurries = state >= LADDER_HALTED && state != LADDER_PROVEN;
     int64_t due_ms = hurries ? AT_ONCE_MS : SOON_MS;
@@ -446,7 +446,7 @@ static bool open_gossip(struct agent *agent, struct fault *fault)
     agent->peers->due_ms = REFRESH_MS;
     wake_set(agent->peers->beat, REFRESH_MS);
     agent_peers_allow(agent);
-    upgrade_heard(agent, true);
+    upgrade_on_gossip(agent, true);
     agent_peers_announce(agent);
     return true;
 }

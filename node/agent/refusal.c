@@ -86,7 +86,7 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
 {
     char boot[BOOT_ID_MAX], text[FAULT_MAX];
     if (request->question == ASK_REBOOT && *request->target &&
-        target_is_past(agent, request->target, text, sizeof text))
+        target_is_obsolete(agent, request->target, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "past", "%s", text);
     bool begins = request->question == ASK_REBOOT || request->question == ASK_PAUSE;
     if (agent->life.suspended)

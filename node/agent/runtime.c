@@ -47,7 +47,7 @@ static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const
     if (upgrades && !rests && step == STEP_START) /* no turn of later leads back over it */
         (void)!runtime_aim(agent->runtime, "", &ignored);
     if (upgrades)
-        upgrade_ended(agent, step, ok, late, text);
+        upgrade_on_step_ended(agent, step, ok, late, text);
     if (rests)
         return;
     if (upgrades && ok && step == STEP_REINIT)
@@ -125,7 +125,7 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
         feed_look(agent->feed);
     if (!up && !expected) {
         guard_poll_signing_state(agent, true);
-        upgrade_ended(agent, STEP_NONE, false, false, text);
+        upgrade_on_step_ended(agent, STEP_NONE, false, false, text);
     }
     agent_changed(agent);
 }

@@ -44,7 +44,7 @@ static bool open_journal(struct agent *agent, struct fault *fault)
                  found->notes[NOTE_BOOT]);
         agent_send_found(agent);
     }
-    upgrade_found(agent);
+    upgrade_restore_state(agent);
     return true;
 }
 

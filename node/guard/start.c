@@ -11,8 +11,8 @@
 
 /* --- double_sign_check_height ---
  *
- * With that setting at N, a node exits if one of the latest N blocks has a signature of its own key. One that is started too early looks
- * like a bad version. */
+ * With that setting at N, a node exits if one of the latest N blocks has a signature of its own
+ * key. One that is started too early looks like a bad version. */
 
 struct signature {
     struct height block; /* HEIGHT_NONE: none is known */

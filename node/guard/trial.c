@@ -1,10 +1,10 @@
-/* Follows a change from its first step to the verdict on its version. The core ends a trial with its turn or at a maintenance; the record
- * here lasts until the version has passed or the previous one is back.
+/* Follows a change from its first step to the verdict on its version. The core ends a trial with
+ * its turn or at a maintenance; the record here lasts until the version has passed or the
+ * previous one is back.
  *
- *            STOP            REINIT                 RESTORE                it has succeeded
- *     NONE -------> BEGUN ----------> INSTALLED ------------> RETURNING ---------------------> NONE
- *                                         +-- the version passes, or an upgrade replaces it --> NONE
- */
+ *            STOP          REINIT              RESTORE             it has succeeded
+ *     NONE -------> BEGUN -------> INSTALLED ----------> RETURNING -----------------> NONE
+ *                                      +-- the version passes, or an upgrade replaces it --> NONE */
 #include <inttypes.h>
 #include <string.h>
 

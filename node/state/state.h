@@ -224,7 +224,7 @@ struct agent_callbacks {
     /* Returns whether this stagger command would be accepted if it were run now. */
     bool (*accepts)(const struct agent *agent, const struct shell_line *command);
 
-    /* Starts a step of an upgrade on the node. upgrade_ended() reports its result. */
+    /* Starts a step of an upgrade on the node. upgrade_on_step_ended() reports its result. */
     bool (*node)(struct agent *agent, const struct node_step *step, struct fault *fault);
     /* Requests a turn that installs this version. NULL withdraws the request. */
     bool (*turn)(struct agent *agent, const char *version, struct fault *fault);

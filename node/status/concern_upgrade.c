@@ -277,9 +277,9 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
 /* Reports whether the halt goes as planned, takes long or is stuck. Agents abandon an attempt
  * without blocks after half an hour; operators who know of it can do so at once. */
 static void report_halt_progress(const struct agent *agent, const json_t *plan,
-                                 const struct halt_told *told, struct concerns *all)
+                                 const struct halt_summary *summary, struct concerns *all)
 {
-    bool stops = told->stops;
+    bool stops = summary->stops;
     int64_t silent_ms = agent_silent_ms(agent, 0), due_ms = -in_number(plan, "left_ms");
     int64_t stood_ms = silent_ms > due_ms ? silent_ms : due_ms;
     bool is_long = !stops && stood_ms > LONG_MS;
@@ -305,7 +305,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
                                           trouble ? trouble : "goes as planned",
                                           is_long ? concern_format_duration(stood_ms, stood) : "",
                                           skip_to_after_colon(in_text(plan, "text")), advice, who);
-    concern_set_remedy(agent, concern, told->remedy);
+    concern_set_remedy(agent, concern, summary->remedy);
     if (is_long || stops)
         concern_set_remedy(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
     if (concern)
@@ -324,7 +324,7 @@ static bool has_attempt_concern(const struct concerns *all)
 
 /* Reports on the halt if the chain has halted, and otherwise on readiness. During a halt, only a
  * ready binary shows that nothing is missing, and nothing shows that blocks come again. */
-static void check_upgrade_plan(const struct agent *agent, const struct halt_told *told,
+static void check_upgrade_plan(const struct agent *agent, const struct halt_summary *summary,
                                const json_t *plan, struct concerns *all)
 {
     const struct chain_facts *facts = agent_facts(agent);
@@ -333,13 +333,13 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_told
                   settings_chain(agent->settings)->plans_have_time;
     bool known = agent->turn.started && facts->plan_at.known && !passes;
     bool stands = agent->follow.halted;
-    bool there = told->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
+    bool there = summary->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
     concern_mark_known(all, MESSAGE_UNREADY, stands && there);
     if (stands && (agent->node.fails || is_node_unready(plan))) {
         report_node_stuck(agent, plan, all);
     } else if (stands) {
         if (!has_attempt_concern(all)) /* how far it is */
-            report_halt_progress(agent, plan, told, all);
+            report_halt_progress(agent, plan, summary, all);
     } else if (known) {
         concern_mark_known(all, MESSAGE_UNREADY, true);
         concern_mark_known(all, MESSAGE_FEW_READY, true);
@@ -352,18 +352,18 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_told
 
 /* Reports that a third of the voting power, or as much as has this node's genesis, has a
  * different one. */
-static void check_genesis_agreement(const struct agent *agent, const struct halt_told *told,
+static void check_genesis_agreement(const struct agent *agent, const struct halt_summary *summary,
                                     struct concerns *all)
 {
-    const struct ladder_memory *m = &told->ladder->memory;
+    const struct ladder_memory *m = &summary->ladder->memory;
     const struct roll_question same = {
-        .ask = ROLL_GENESIS, .attempt = m->attempt, .hash = m->genesis, .except = told->self};
-    int64_t ours = told->self == VALIDATOR_NONE ? 0 : told->roll->voices[told->self].power;
-    int64_t with = roll_power(told->roll, same) + ours, rival = roll_rival(told->roll, same);
+        .ask = ROLL_GENESIS, .attempt = m->attempt, .hash = m->genesis, .except = summary->self};
+    int64_t ours = summary->self == VALIDATOR_NONE ? 0 : summary->roll->voices[summary->self].power;
+    int64_t with = roll_power(summary->roll, same) + ours, rival = roll_rival(summary->roll, same);
     char about[MESSAGE_ABOUT_MAX];
-    snprintf(about, sizeof about, "%.100s, attempt %" PRIu32, told->name, m->attempt);
+    snprintf(about, sizeof about, "%.100s, attempt %" PRIu32, summary->name, m->attempt);
     if (m->state == LADDER_AGREEING && rival > 0 &&
-        (rival >= with || roll_third(told->roll, rival)))
+        (rival >= with || roll_third(summary->roll, rival)))
         concern_set_remedy(
             agent,
             concern_add(
@@ -372,7 +372,7 @@ static void check_genesis_agreement(const struct agent *agent, const struct halt
                 "%.60s, and %" PRId64 " has this node's: compare the "
                 "exports, then run `stagger upgrade retry`, or `stagger "
                 "upgrade trust` if this node's is right. The node starts when more than two thirds agree",
-                rival, told->roll->total, told->name, with),
+                rival, summary->roll->total, summary->name, with),
             SHELL_LINE("stagger", "upgrade", "retry"));
 }
 
@@ -388,46 +388,46 @@ static struct concern *add_event_concern(struct concerns *all, enum message_kind
 }
 
 /* Reports that the new chain makes blocks and can still be rolled back. */
-static void report_upgrade_trial(const struct halt_told *told, const json_t *plan,
+static void report_upgrade_trial(const struct halt_summary *summary, const json_t *plan,
                                  struct concerns *all)
 {
     char text[MESSAGE_TEXT_MAX];
-    if (told->ladder->memory.state != LADDER_ENROLLED || !told->attempt.new_program)
+    if (summary->ladder->memory.state != LADDER_ENROLLED || !summary->attempt.new_program)
         return;
     const char *transactions = in_text(plan, "transactions");
     snprintf(text, sizeof text,
              "upgrade %s can be rolled back until block %" PRId64 ": if it fails, everything since "
              "the halt is lost%s%s",
-             told->name, in_number(plan, "proof"), *transactions ? "; transactions are " : "",
+             summary->name, in_number(plan, "proof"), *transactions ? "; transactions are " : "",
              transactions);
-    add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, told->name, text);
+    add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, summary->name, text);
 }
 
 /* Reports that the upgrade is final, or that an attempt has failed. */
-static void report_upgrade_verdict(const struct agent *agent, const struct halt_told *told,
+static void report_upgrade_verdict(const struct agent *agent, const struct halt_summary *summary,
                                    const json_t *plan, struct concerns *all)
 {
-    const struct ladder_memory *m = &told->ladder->memory;
-    bool proven = m->state == LADDER_PROVEN, fresh = told->attempt.new_program;
+    const struct ladder_memory *m = &summary->ladder->memory;
+    bool proven = m->state == LADDER_PROVEN, fresh = summary->attempt.new_program;
     uint32_t left = m->attempt + (m->state == LADDER_FAILED);
     char about[MESSAGE_ABOUT_MAX], text[MESSAGE_TEXT_MAX];
-    snprintf(about, sizeof about, "%.100s %" PRIu32 " %d", told->name, left, proven);
+    snprintf(about, sizeof about, "%.100s %" PRIu32 " %d", summary->name, left, proven);
     if (proven) {
         snprintf(text, sizeof text,
                  "upgrade %s %s: block %" PRIu64 " makes it final. You need to do nothing",
-                 told->name,
+                 summary->name,
                  fresh ? "is over, and the chain continues with the new version"
                        : "was abandoned, and the chain continues with the old version",
                  m->seen.n);
         add_event_concern(all, MESSAGE_VERDICT, fresh ? MESSAGE_INFO : MESSAGE_WARNING, about,
                           text);
     } else if (left > 0) {
-        snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", told->name,
+        snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", summary->name,
                  fresh ? "tries it again" : "returns to the old version",
                  skip_to_after_colon(in_text(plan, "text")));
         concern_set_remedy(agent,
                            add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
-                           told->remedy);
+                           summary->remedy);
     }
 }
 
@@ -435,18 +435,18 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
 
 void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
 {
-    const struct halt_told told = halt_told(agent);
-    bool some = told.ladder && told.ladder->memory.state != LADDER_NONE;
+    const struct halt_summary summary = halt_summarize(agent);
+    bool some = summary.ladder && summary.ladder->memory.state != LADDER_NONE;
     json_t *plan = upgrade_json(agent);
     concern_mark_known(all, MESSAGE_DIGEST, some || agent->turn.started);
     concern_mark_known(all, MESSAGE_TRIAL, some || agent->turn.started);
     concern_mark_known(all, MESSAGE_VERDICT, some || agent->turn.started);
     check_upgrade_votes(agent, all);
     if (some) {
-        check_genesis_agreement(agent, &told, all);
-        report_upgrade_verdict(agent, &told, plan, all);
-        report_upgrade_trial(&told, plan, all);
+        check_genesis_agreement(agent, &summary, all);
+        report_upgrade_verdict(agent, &summary, plan, all);
+        report_upgrade_trial(&summary, plan, all);
     }
-    check_upgrade_plan(agent, &told, plan, all);
+    check_upgrade_plan(agent, &summary, plan, all);
     json_decref(plan);
 }

@@ -22,6 +22,7 @@ static const struct height_plan restart_only = {.height = 1};
 
 /* --- the node --- */
 
+/* Returns whether the node has reported its heights in the last few seconds. */
 static bool has_recent_answer(const struct agent *agent)
 {
     return zclock_mono() - agent->upgrade->node.answered_ms < NODE_FRESH_MS;
@@ -30,8 +31,8 @@ static bool has_recent_answer(const struct agent *agent)
 /* Reacts at once to a change of upgrade-info.json, because the whole chain has halted and waits. */
 static void on_upgrade_info_changed(void *owner)
 {
-    node_forget(owner);
-    alone_look(owner);
+    node_height_forget(owner);
+    at_height_poll(owner);
 }
 
 /* --- facts about the plan and the node --- */
@@ -39,7 +40,7 @@ static void on_upgrade_info_changed(void *owner)
 /* Returns the plan with a height that the chain has scheduled; its height is 0 if there is none. */
 static struct height_plan get_scheduled_plan(const struct agent *agent)
 {
-    const struct query_plan *next = plan_next(agent, WAY_ALONE);
+    const struct query_plan *next = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
     struct height_plan plan = {.height = 0};
     if (!next || !*next->name)
         return plan;
@@ -70,7 +71,8 @@ static uint64_t estimate_chain_height(const struct agent *agent)
     return head > 0 && head < stored ? stored : head;
 }
 
-/* Returns false while no blocks are known. */
+/* Returns whether the validator set has exactly one member. Returns false while no blocks are
+ * known. */
 static bool is_only_validator(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
@@ -92,58 +94,59 @@ static enum height_node classify_node(const struct agent *agent, bool ours)
     return ours && up ? HEIGHT_NODE_ANSWERS : HEIGHT_NODE_UNKNOWN;
 }
 
-static bool has_failed(const struct upgrade_alone *alone)
+static bool has_last_try_failed(const struct upgrade_at_height *at_height)
 {
-    return *alone->failure.text != '\0';
+    return *at_height->failure.text != '\0';
 }
 
 /* Remembers a plan that the chain has withdrawn before its height. The history has it too, once
  * the agent knows its validator. */
 static void track_withdrawn_plan(const struct agent *agent, const struct height_plan *next)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct chain_facts *facts = agent_facts(agent);
-    const struct height_plan *named = &alone->named;
+    const struct height_plan *named = &at_height->named;
     uint64_t told = (uint64_t)facts->plan_at.height, head = estimate_chain_height(agent);
     if (told == 0) /* not every node says of which height its answer is */
         told = head > 0 ? head : agent->upgrade->node.stored;
     if (next->height > 0)
-        alone->named = *next;
+        at_height->named = *next;
     else if (facts->plan_at.known && told > 0 && told < named->height)
-        alone->gone = *named;
+        at_height->gone = *named;
 }
 
 /* Returns whether the chain has cancelled or postponed the upgrade in upgrade-info.json. A file
  * that was written before the height outlives its plan. */
 static bool is_upgrade_info_withdrawn(const struct agent *agent)
 {
-    const struct height_plan *asked = &agent->upgrade->alone.facts.asked;
-    const struct height_plan *gone = &agent->upgrade->alone.gone, next = get_scheduled_plan(agent);
+    const struct height_plan *asked = &agent->upgrade->at_height.facts.asked;
+    const struct height_plan *gone = &agent->upgrade->at_height.gone,
+                             next = get_scheduled_plan(agent);
     track_withdrawn_plan(agent, &next);
     if (asked->height == 0 || strcmp(next.name, asked->name) == 0)
         return next.height != asked->height;
     return (gone->height == asked->height && strcmp(gone->name, asked->name) == 0) ||
-           history_is_off(agent_dir(agent), asked->name, asked->height);
+           history_was_cancelled(agent_dir(agent), asked->name, asked->height);
 }
 
-/* A file that exists before its height was not written by a halted node, so it does not prove
- * that the upgrade is due. */
-static void remember_early_upgrade_info(struct upgrade_alone *alone)
+/* Remembers that upgrade-info.json exists before its height, and whether it was written by hand.
+ * Such a file was not written by a halted node, so it does not prove that the upgrade is due. */
+static void remember_early_upgrade_info(struct upgrade_at_height *at_height)
 {
-    struct height_facts *facts = &alone->facts;
+    struct height_facts *facts = &at_height->facts;
     uint64_t asked = facts->off ? 0 : facts->asked.height;
     bool before = asked > 0 && facts->node == HEIGHT_NODE_ANSWERS && facts->stored < asked;
     bool early = before && height_is_by_hand(facts);
     if (before)
-        alone->noted = asked;
-    else if (alone->noted != asked)
-        alone->noted = 0;
-    facts->noted = alone->noted > 0;
+        at_height->noted = asked;
+    else if (at_height->noted != asked)
+        at_height->noted = 0;
+    facts->noted = at_height->noted > 0;
     if (early)
-        alone->by_hand = asked;
-    else if (alone->by_hand != asked)
-        alone->by_hand = 0;
-    facts->by_hand = alone->by_hand > 0;
+        at_height->by_hand = asked;
+    else if (at_height->by_hand != asked)
+        at_height->by_hand = 0;
+    facts->by_hand = at_height->by_hand > 0;
 }
 
 /* Checks whether the node's own settings have halted it, and whether it needs a restart. A node
@@ -151,25 +154,25 @@ static void remember_early_upgrade_info(struct upgrade_alone *alone)
  * A node that has exited is started by its driver. */
 static void check_halt_settings(struct agent *agent, bool ours)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    struct height_facts *facts = &alone->facts;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    struct height_facts *facts = &at_height->facts;
     const struct feed_own *own = agent_get_own_node(agent);
     char text[FAULT_MAX];
-    if (agent->feed && own->latest.n != alone->shown) {
-        alone->shown = own->latest.n;
-        alone->shown_ms = zclock_mono();
+    if (agent->feed && own->latest.n != at_height->shown) {
+        at_height->shown = own->latest.n;
+        at_height->shown_ms = zclock_mono();
     }
-    facts->shown = agent->node.facts.shown = alone->shown;
-    facts->rests_ms = zclock_mono() - alone->shown_ms;
+    facts->shown = agent->node.facts.shown = at_height->shown;
+    facts->rests_ms = zclock_mono() - at_height->shown_ms;
     bool lives = ours && own->answers && facts->rests_ms >= RESTS_MS;
     bool ends = facts->node == HEIGHT_NODE_ENDS;
     facts->halted = (lives || ends) && halt_settings_have_stopped_node(
-                                           agent->settings, alone->shown, text, sizeof text);
+                                           agent->settings, at_height->shown, text, sizeof text);
     if (agent->node.halted && lives && !ends && !facts->halted)
-        facts->anew = &restart_only;
-    agent->node.halted = facts->halted || facts->anew;
-    if (!facts->anew && fresh_needs_restart(agent))
-        facts->anew = &alone->fresh.plan;
+        facts->restart_plan = &restart_only;
+    agent->node.halted = facts->halted || facts->restart_plan;
+    if (!facts->restart_plan && upgrade_trial_needs_restart(agent))
+        facts->restart_plan = &at_height->trial.plan;
 }
 
 /* Writes upgrade-info.json if the node's log says that its data are from after an upgrade, as
@@ -179,7 +182,7 @@ static void recover_upgrade_info_from_log(struct agent *agent)
 {
     static const char before[] = "upgrade handler is missing for ", behind[] = " upgrade plan";
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
-    const struct height_facts *facts = &agent->upgrade->alone.facts;
+    const struct height_facts *facts = &agent->upgrade->at_height.facts;
     const char *at = strstr(agent->node.trouble, before);
     const char *end = at ? strstr(at += strlen(before), behind) : NULL;
     struct height_plan plan = {.height = place_signed_height(tree->home)};
@@ -190,7 +193,8 @@ static void recover_upgrade_info_from_log(struct agent *agent)
         return;
     snprintf(plan.name, sizeof plan.name, "%.*s", (int)(end - at), at);
     stranger_disarm_text(plan.name);
-    /* Strangers can write into a node's log, and such a line must not replace `stagger upgrade go`. */
+    /* Strangers can write into a node's log, and such a line must not replace `stagger upgrade
+     * go`. */
     if (!*plan.name || cosmovisor_is_current(tree, plan.name) ||
         (agent->upgrade->timed && fetch_is_from_plan(tree, plan.name)))
         return;
@@ -201,15 +205,15 @@ static void recover_upgrade_info_from_log(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
-/* Collects the facts for height_look(), and chooses the upgrade that is due or comes next. */
+/* Collects the facts for height_decide(), and chooses the upgrade that is due or comes next. */
 static void gather_facts(struct agent *agent, bool ours)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
-    struct height_facts *facts = &alone->facts;
+    struct height_facts *facts = &at_height->facts;
     const struct feed_own *own = agent_get_own_node(agent);
-    if (has_recent_answer(agent) || alone->heard_ms == 0)
-        alone->heard_ms = zclock_mono();
+    if (has_recent_answer(agent) || at_height->heard_ms == 0)
+        at_height->heard_ms = zclock_mono();
     if (ours && own->ours)
         upgrade_info_advance_batch(tree, own->latest.n);
     *facts = (struct height_facts){.now = {zclock_mono()},
@@ -219,43 +223,44 @@ static void gather_facts(struct agent *agent, bool ours)
                                    .node = classify_node(agent, ours),
                                    .head = estimate_chain_height(agent),
                                    .alone = is_only_validator(agent),
-                                   .silent_ms = zclock_mono() - alone->heard_ms,
+                                   .silent_ms = zclock_mono() - at_height->heard_ms,
                                    .stored = agent->upgrade->node.stored,
                                    .applied = agent->upgrade->node.applied};
     bool current = facts->planned.height > 0 && cosmovisor_is_current(tree, facts->planned.name);
-    alone->early = current && facts->head > 0 && facts->head + 1 < facts->planned.height;
-    if (current && !alone->early)
+    at_height->early = current && facts->head > 0 && facts->head + 1 < facts->planned.height;
+    if (current && !at_height->early)
         facts->planned.height = 0;
     facts->skipped =
         facts->asked.height > 0 && halt_settings_skip_height(agent->settings, facts->asked.height);
     facts->off = is_upgrade_info_withdrawn(agent);
     facts->there = facts->asked.height > 0 && ready_is_binary_installed(tree, facts->asked.name);
-    remember_early_upgrade_info(alone);
+    remember_early_upgrade_info(at_height);
     check_halt_settings(agent, ours);
     recover_upgrade_info_from_log(agent);
     facts->signed_to = facts->node == HEIGHT_NODE_ENDS ? place_signed_height(tree->home) : 0;
     facts->says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
                      strstr(agent->node.trouble, "\" NEEDED at height");
-    struct height_plan due = height_due(facts);
-    if (!height_works(&alone->machine))
-        fresh_check_trial(agent);
-    if (alone->fresh.plan.height == 0 &&
-        (facts->asked.height != alone->machine.plan.height || facts->skipped))
-        alone->failure.text[0] = '\0';
-    if (!height_works(&alone->machine)) {
+    struct height_plan due = height_find_due_plan(facts);
+    if (!height_is_switching(&at_height->machine))
+        upgrade_trial_check(agent);
+    if (at_height->trial.plan.height == 0 &&
+        (facts->asked.height != at_height->machine.plan.height || facts->skipped))
+        at_height->failure.text[0] = '\0';
+    if (!height_is_switching(&at_height->machine)) {
         if (due.height > 0)
-            alone->plan = due;
-        else if (alone->fresh.plan.height > 0)
-            alone->plan = alone->fresh.plan;
-        else if (has_failed(alone))
-            alone->plan = alone->machine.plan;
+            at_height->plan = due;
+        else if (at_height->trial.plan.height > 0)
+            at_height->plan = at_height->trial.plan;
+        else if (has_last_try_failed(at_height))
+            at_height->plan = at_height->machine.plan;
         else
-            alone->plan = facts->by_hand ? facts->asked : facts->planned;
+            at_height->plan = facts->by_hand ? facts->asked : facts->planned;
     }
-    facts->there = alone->plan.height > 0 && ready_is_binary_installed(tree, alone->plan.name);
-    if (facts->asked.height > 0 || agent->node.halted || alone->fresh.plan.height > 0 ||
+    facts->there =
+        at_height->plan.height > 0 && ready_is_binary_installed(tree, at_height->plan.name);
+    if (facts->asked.height > 0 || agent->node.halted || at_height->trial.plan.height > 0 ||
         (facts->planned.height > 0 && facts->head + 1 >= facts->planned.height))
-        node_request_heights(agent);
+        node_height_request(agent);
 }
 
 /* Checks what can be known before the height: the binary, the pre-upgrade script and the space
@@ -263,55 +268,57 @@ static void gather_facts(struct agent *agent, bool ours)
 static void check_upgrade_readiness(struct agent *agent)
 {
     static char info[QUERY_INFO_MAX];
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    const struct height_plan *plan = &alone->plan;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
-    const struct query_plan *next = plan_next(agent, WAY_ALONE);
+    const struct query_plan *next = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
     struct fault now = {""};
     bool scheduled = next && strcmp(plan->name, next->name) == 0;
     snprintf(info, sizeof info, "%s", scheduled ? next->info : "");
-    if (!scheduled || alone->facts.asked.height == plan->height)
+    if (!scheduled || at_height->facts.asked.height == plan->height)
         upgrade_info_read_info_field(tree, info, sizeof info);
-    next_prepare_binary(agent, plan->height > 0 ? plan->name : "", info);
+    next_binary_prepare(agent, plan->height > 0 ? plan->name : "", info);
     if (plan->height > 0)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
     if (plan->height > 0 && preupgrade_check(tree, &now))
         (void)fault_set(&now, "%s", agent->upgrade->room.text);
-    if (*now.text && strcmp(now.text, alone->hindrance.text) != 0)
+    if (*now.text && strcmp(now.text, at_height->hindrance.text) != 0)
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 ": %.280s", plan->name,
                   plan->height, now.text);
-    alone->hindrance = now;
+    at_height->hindrance = now;
 }
 
 /* --- actions --- */
 
+/* Starts a step of the switch on the node: stop, install or start. If it cannot begin, it counts as
+ * failed. */
 static void start_node_step(struct agent *agent, enum coord_step_kind kind)
 {
     struct fault fault;
-    const struct height_plan *plan = &agent->upgrade->alone.machine.plan;
+    const struct height_plan *plan = &agent->upgrade->at_height.machine.plan;
     const struct node_step next = {.kind = kind,
                                    .version = plan->name,
                                    .plain = ready_lacks_preupgrade(agent->upgrade->program.ready)};
     if (agent->callbacks.node(agent, &next, &fault))
         return;
     agent_say(agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", plan->name, fault.text);
-    alone_ended(agent, kind, false, fault.text);
+    at_height_on_step_ended(agent, kind, false, fault.text);
 }
 
 /* Writes upgrade-info.json from the chain's plan, where the node has not written it. */
 static void write_upgrade_info(struct agent *agent)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    const struct query_plan *next = plan_next(agent, WAY_ALONE);
-    const struct height_plan *plan = &alone->machine.plan;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct query_plan *next = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
+    const struct height_plan *plan = &at_height->machine.plan;
     struct fault fault;
     if (!upgrade_info_write_plan(&agent->upgrade->program.tree, plan, next ? next->info : "",
                                  &fault)) {
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
         return;
     }
-    alone->machine.again.ms = 0; /* nothing has to be waited for */
-    if (alone->facts.elsewhere)
+    at_height->machine.again.ms = 0; /* nothing has to be waited for */
+    if (at_height->facts.elsewhere)
         agent_say(agent, LEVEL_INFO,
                   "upgrade %.60s is noted in process.home, where the node keeps no data",
                   plan->name);
@@ -326,7 +333,7 @@ static void write_upgrade_info(struct agent *agent)
  * upgrade. */
 static void record_passed_upgrade(struct agent *agent)
 {
-    const struct height_plan *asked = &agent->upgrade->alone.facts.asked;
+    const struct height_plan *asked = &agent->upgrade->at_height.facts.asked;
     struct fault fault;
     if (upgrade_info_mark_handled(&agent->upgrade->program.tree, &fault))
         agent_say(agent, LEVEL_INFO, "the node is beyond height %" PRIu64 " without upgrade %.60s",
@@ -335,16 +342,18 @@ static void record_passed_upgrade(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
+/* Logs why the node is being stopped: the upgrade's height, a replaced or hanging binary, or a
+ * removed halt-height. */
 static void log_stop_reason(struct agent *agent)
 {
-    const struct upgrade_alone *alone = &agent->upgrade->alone;
-    const struct height_plan *plan = &alone->machine.plan;
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->machine.plan;
     if (!*plan->name)
         agent_say(agent, LEVEL_INFO,
                   "halt-height is removed from the node's settings: starting it again");
-    else if (plan->height == alone->fresh.plan.height)
+    else if (plan->height == at_height->trial.plan.height)
         agent_say(agent, LEVEL_INFO, "upgrade %.60s: %s, and the node is started again", plan->name,
-                  alone->fresh.hangs ? "its binary hangs" : "its binary was replaced");
+                  at_height->trial.hangs ? "its binary hangs" : "its binary was replaced");
     else
         agent_say(agent, LEVEL_INFO,
                   "height %" PRIu64 " has come, and upgrade %.60s with it: stopping the node, "
@@ -352,10 +361,12 @@ static void log_stop_reason(struct agent *agent)
                   plan->height, plan->name);
 }
 
+/* Carries out what height.c has decided: writes upgrade-info.json, records a passed upgrade, or
+ * starts the next step. */
 static void perform_effect(struct agent *agent, enum height_effect effect)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    enum coord_step_kind next = alone->machine.change.step;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    enum coord_step_kind next = at_height->machine.change.step;
     if (effect == HEIGHT_WRITE)
         write_upgrade_info(agent);
     if (effect == HEIGHT_PASS)
@@ -366,7 +377,7 @@ static void perform_effect(struct agent *agent, enum height_effect effect)
         log_stop_reason(agent);
     if (next == STEP_START) {
         agent->node.halted = false;
-        fresh_start(agent);
+        upgrade_trial_reset(agent);
     }
     start_node_step(agent, next);
 }
@@ -375,26 +386,27 @@ static void perform_effect(struct agent *agent, enum height_effect effect)
  * retries and while the binary is missing, so that the core does not start it. */
 static void update_node_holder(struct agent *agent)
 {
-    const struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     enum node_holder *holder = &agent->node.holder;
     bool turns = agent->node.step != STEP_NONE; /* and nothing is known of the node */
-    bool waits = has_failed(alone) || alone->fresh.plan.height > 0 ||
-                 height_due(&alone->facts).height > 0 || (turns && *holder == HELD_FOR_UPGRADE);
+    bool waits = has_last_try_failed(at_height) || at_height->trial.plan.height > 0 ||
+                 height_find_due_plan(&at_height->facts).height > 0 ||
+                 (turns && *holder == HELD_FOR_UPGRADE);
     if (!agent->life.suspended) {
-        if (height_works(&alone->machine))
+        if (height_is_switching(&at_height->machine))
             *holder = HELD_BY_UPGRADE;
         else
             *holder = waits ? HELD_FOR_UPGRADE : HELD_BY_TURN;
     }
-    agent->node.fails = alone_fails(agent) != NULL;
-    upgrade_tell_halt(agent);
+    agent->node.fails = at_height_get_failing_name(agent) != NULL;
+    upgrade_update_halted(agent);
 }
 
 /* Lets the runtime do what it can in the last blocks before the height, because the whole chain
  * will wait during the switch. */
 static void prepare_near_height(struct agent *agent, bool ours)
 {
-    const struct height_facts *facts = &agent->upgrade->alone.facts;
+    const struct height_facts *facts = &agent->upgrade->at_height.facts;
     const struct height_plan *next = facts->by_hand ? &facts->asked : &facts->planned;
     uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
     if (ours && facts->there && head < next->height && head + NEAR_BLOCKS >= next->height &&
@@ -402,54 +414,55 @@ static void prepare_near_height(struct agent *agent, bool ours)
         runtime_ahead(agent->runtime, next->name);
 }
 
-void alone_look(void *owner)
+void at_height_poll(void *owner)
 {
     struct agent *agent = owner;
-    struct upgrade_alone *alone = &agent->upgrade->alone;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     bool ours = agent_node_is_free(agent);
     if (agent->upgrade->halt.reopen.change.step != STEP_NONE)
         return;
-    if (!alone->manages) {
-        alone->plan = get_scheduled_plan(agent);
-        alone->facts.head = estimate_chain_height(agent);
+    if (!at_height->manages) {
+        at_height->plan = get_scheduled_plan(agent);
+        at_height->facts.head = estimate_chain_height(agent);
         check_halt_settings(agent, ours);
-        upgrade_tell_halt(agent);
+        upgrade_update_halted(agent);
         return;
     }
-    upgrade_info_renew_watch(&agent->upgrade->program.tree, alone->asked);
+    upgrade_info_renew_watch(&agent->upgrade->program.tree, at_height->asked);
     gather_facts(agent, ours);
-    if (ours || height_works(&alone->machine)) {
-        enum height_effect effect = height_look(&alone->machine, &alone->facts);
+    if (ours || height_is_switching(&at_height->machine)) {
+        enum height_effect effect = height_decide(&at_height->machine, &at_height->facts);
         update_node_holder(agent);
         perform_effect(agent, effect);
     }
     update_node_holder(agent);
-    int64_t again_ms = instant_since(alone->machine.again, alone->facts.now);
+    int64_t again_ms = instant_since(at_height->machine.again, at_height->facts.now);
     if (again_ms > 0)
-        wake_set(alone->soon, again_ms);
-    if (height_works(&alone->machine))
+        wake_set(at_height->soon, again_ms);
+    if (height_is_switching(&at_height->machine))
         return; /* nothing else is to be run beside the switch */
-    if (!agent->upgrade->timed || alone->plan.height > 0)
+    if (!agent->upgrade->timed || at_height->plan.height > 0)
         check_upgrade_readiness(agent);
     prepare_near_height(agent, ours);
 }
 
-void alone_ended(struct agent *agent, enum coord_step_kind kind, bool ok, const char *text)
+void at_height_on_step_ended(struct agent *agent, enum coord_step_kind kind, bool ok,
+                             const char *text)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     struct instant now = {zclock_mono()};
-    const char *name = alone->machine.plan.name;
+    const char *name = at_height->machine.plan.name;
     char pause[INPUT_DURATION_MAX];
-    enum height_effect next = height_ended(&alone->machine, now, ok);
-    node_forget(agent); /* that was the old program */
+    enum height_effect next = height_end_step(&at_height->machine, now, ok);
+    node_height_forget(agent); /* that was the old program */
     if (ok && kind == STEP_REINIT && *name)
-        fresh_begin_trial(agent, &alone->machine.plan);
+        upgrade_trial_begin(agent, &at_height->machine.plan);
     if (!ok) {
-        (void)fault_set(&alone->failure, "%s", text);
-        input_duration_text(instant_since(alone->machine.again, now), pause);
+        (void)fault_set(&at_height->failure, "%s", text);
+        input_duration_text(instant_since(at_height->machine.again, now), pause);
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s is tried again in %s", name, pause);
     } else if (kind == STEP_START && *name) {
-        alone->failure.text[0] = '\0';
+        at_height->failure.text[0] = '\0';
         agent_say(
             agent, LEVEL_INFO,
             "upgrade %.60s: the new version is installed; it counts as good when this validator signs with it",
@@ -461,89 +474,94 @@ void alone_ended(struct agent *agent, enum coord_step_kind kind, bool ok, const 
 
 /* --- status --- */
 
-bool alone_stands(const struct agent *agent)
+bool at_height_has_halted(const struct agent *agent)
 {
-    const struct upgrade_alone *alone = &agent->upgrade->alone;
-    const struct height_plan *plan = &alone->plan;
-    if (!alone->manages)
-        return plan->height > 0 && alone->facts.head == plan->height;
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
+    if (!at_height->manages)
+        return plan->height > 0 && at_height->facts.head == plan->height;
     /* the others do not run it yet either */
-    bool first = alone->fresh.plan.height > 0 && alone->facts.head <= alone->fresh.plan.height &&
-                 !agent->node.halted;
-    return alone->early || height_works(&alone->machine) || has_failed(alone) || first ||
-           height_due(&alone->facts).height > 0 || alone->machine.stands.ms > 0;
+    bool first = at_height->trial.plan.height > 0 &&
+                 at_height->facts.head <= at_height->trial.plan.height && !agent->node.halted;
+    return at_height->early || height_is_switching(&at_height->machine) ||
+           has_last_try_failed(at_height) || first ||
+           height_find_due_plan(&at_height->facts).height > 0 || at_height->machine.stands.ms > 0;
 }
 
-const char *alone_fails(const struct agent *agent)
+const char *at_height_get_failing_name(const struct agent *agent)
 {
-    const struct upgrade_alone *alone = &agent->upgrade->alone;
-    return has_failed(alone) && alone->plan.height > 0 ? alone->plan.name : NULL;
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    return has_last_try_failed(at_height) && at_height->plan.height > 0 ? at_height->plan.name
+                                                                        : NULL;
 }
 
-enum ready_state alone_ready(const struct agent *agent, const char **text)
+enum ready_state at_height_get_readiness(const struct agent *agent, const char **text)
 {
-    const struct upgrade_alone *alone = &agent->upgrade->alone;
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct ready *ready = agent->upgrade->program.ready;
-    bool hindered = *alone->hindrance.text && ready_get_state(ready) == READY_OK;
-    if (alone->fresh.plan.height > 0 && alone->plan.height == alone->fresh.plan.height) {
+    bool hindered = *at_height->hindrance.text && ready_get_state(ready) == READY_OK;
+    if (at_height->trial.plan.height > 0 &&
+        at_height->plan.height == at_height->trial.plan.height) {
         *text = "it is installed, and this validator has not signed with it yet";
         return READY_OK;
     }
-    *text = hindered ? alone->hindrance.text : ready_get_text(ready);
+    *text = hindered ? at_height->hindrance.text : ready_get_text(ready);
     return hindered ? READY_UNFIT : ready_get_state(ready);
 }
 
-static const char *describe_current_step(const struct upgrade_alone *alone)
+static const char *describe_current_step(const struct upgrade_at_height *at_height)
 {
     static const char *const steps[] = {
         [STEP_NONE] = "it cannot continue without the new version",
         [STEP_STOP] = "the node is being stopped",
         [STEP_REINIT] = "its data is backed up, and the new version is installed",
         [STEP_START] = "the new version is starting"};
-    return steps[alone->machine.change.step];
+    return steps[at_height->machine.change.step];
 }
 
-bool alone_sentence(const struct agent *agent, char *text, size_t size)
+bool at_height_describe(const struct agent *agent, char *text, size_t size)
 {
-    const struct upgrade_alone *alone = &agent->upgrade->alone;
-    const struct height_plan *plan = &alone->plan;
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
     const char *program;
     char quoted[SHELL_TEXT_MAX];
-    bool stands = alone_stands(agent), works = height_works(&alone->machine);
-    (void)alone_ready(agent, &program);
+    bool stands = at_height_has_halted(agent), works = height_is_switching(&at_height->machine);
+    (void)at_height_get_readiness(agent, &program);
     if (plan->height == 0)
         return false;
-    if (!alone->manages && stands)
+    if (!at_height->manages && stands)
         snprintf(text, size,
                  "the chain has halted at height %" PRIu64 " for upgrade %.60s, and this agent "
                  "does not install the new version (runtime.driver = process does): "
                  "install it and start the node, unless cosmovisor does",
                  plan->height, plan->name);
-    else if (!alone->manages)
+    else if (!at_height->manages)
         snprintf(text, size,
                  "upgrade %.60s comes at height %" PRIu64
                  ", and this agent cannot install it then (runtime.driver = process can): do it by "
                  "hand, or let cosmovisor do it",
                  plan->name, plan->height);
-    else if (alone->early)
+    else if (at_height->early)
         snprintf(text, size,
                  "the node runs the version of upgrade %.60s, which stops before height "
                  "%" PRIu64 ": make the previous version current again (HOME/cosmovisor/current), "
                  "and restart the node",
                  plan->name, plan->height);
-    else if (has_failed(alone) && plan->height == alone->fresh.plan.height && !works)
+    else if (has_last_try_failed(at_height) && plan->height == at_height->trial.plan.height &&
+             !works)
         snprintf(
             text, size,
             "upgrade %.60s at height %" PRIu64
             " does not work here: %.200s; bring a binary that works, and it is used at once: `stagger upgrade "
             "prepare --name %s --file FILE` (the previous one cannot follow this chain any more)",
-            plan->name, plan->height, alone->failure.text, shell_quote_word(plan->name, quoted));
-    else if (has_failed(alone))
+            plan->name, plan->height, at_height->failure.text,
+            shell_quote_word(plan->name, quoted));
+    else if (has_last_try_failed(at_height))
         snprintf(text, size,
                  "the node has halted at height %" PRIu64 " for upgrade %.60s: the last try "
                  "failed, and the next one follows: %.200s",
-                 plan->height, plan->name, alone->failure.text);
-    else if (!works && plan->height == alone->fresh.plan.height)
+                 plan->height, plan->name, at_height->failure.text);
+    else if (!works && plan->height == at_height->trial.plan.height)
         snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
                  program);
     else if (stands && !works && ready_get_state(agent->upgrade->program.ready) == READY_ABSENT)
@@ -557,34 +575,36 @@ bool alone_sentence(const struct agent *agent, char *text, size_t size)
         snprintf(text, size,
                  "the node has halted at height %" PRIu64 " for upgrade %.60s: "
                  "%s%s%.200s",
-                 plan->height, plan->name, describe_current_step(alone), works ? "" : ": ",
+                 plan->height, plan->name, describe_current_step(at_height), works ? "" : ": ",
                  works ? "" : program);
     else
         snprintf(text, size, "upgrade %.60s comes at height %" PRIu64 "%s: %.250s", plan->name,
                  plan->height,
-                 alone->facts.by_hand ? ", as HOME/data/upgrade-info.json says and no plan of the "
-                                        "chain (remove that file to keep the present program)"
-                                      : "",
+                 at_height->facts.by_hand
+                     ? ", as HOME/data/upgrade-info.json says and no plan of the "
+                       "chain (remove that file to keep the present program)"
+                     : "",
                  program);
     return true;
 }
 
 /* --- opening and closing --- */
 
-bool alone_open(struct agent *agent, struct fault *fault)
+bool at_height_open(struct agent *agent, struct fault *fault)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    alone->manages = runtime_driver(agent->settings)->keeps_tree;
-    if (alone->manages) {
-        alone->asked = watch_create(agent->loop, UPGRADE_INFO_FILE, on_upgrade_info_changed, agent);
-        fresh_resume_trial(agent);
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    at_height->manages = runtime_driver(agent->settings)->keeps_tree;
+    if (at_height->manages) {
+        at_height->asked =
+            watch_create(agent->loop, UPGRADE_INFO_FILE, on_upgrade_info_changed, agent);
+        upgrade_trial_resume(agent);
     }
-    return wake_open(&alone->soon, agent->loop, alone_look, agent, fault);
+    return wake_open(&at_height->soon, agent->loop, at_height_poll, agent, fault);
 }
 
-void alone_close(struct agent *agent)
+void at_height_close(struct agent *agent)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    watch_destroy(&alone->asked);
-    wake_destroy(&alone->soon);
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    watch_destroy(&at_height->asked);
+    wake_destroy(&at_height->soon);
 }

@@ -36,15 +36,17 @@
 
 /* --- the upgrade's folder (the store), next to the node's data --- */
 
-bool attempt_give(const struct attempt_work *work, const char *path)
+bool attempt_set_owner(const struct attempt_work *work, const char *path)
 {
     return geteuid() != 0 || lchown(path, work->uid, work->gid) == 0 ||
            disk_fault(path, work->fault);
 }
 
+/* Creates a private folder that belongs to the owner of the node's data. */
 static bool create_owned_folder(const struct attempt_work *work, const char *path)
 {
-    return mkdir(path, S_IRWXU) == 0 ? attempt_give(work, path) : disk_fault(path, work->fault);
+    return mkdir(path, S_IRWXU) == 0 ? attempt_set_owner(work, path)
+                                     : disk_fault(path, work->fault);
 }
 
 static bool write_text_file(const struct attempt_work *work, const char *folder, const char *name,
@@ -74,7 +76,8 @@ static int read_attempt_number(const char *plan, const char *data)
     return read_plan_note(data, MARK, plan, number) ? (int)strtol(number, NULL, 10) : -1;
 }
 
-/* The same file where the disk is the same. */
+/* Puts genesis.json from folder `from` into folder `to`: as a hard link if both are on one disk, or
+ * else as a copy. */
 static bool link_or_copy_genesis(int from, int to, struct fault *fault)
 {
     return linkat(from, GENESIS, to, GENESIS, 0) == 0 || tree_copy_file(from, to, GENESIS, fault);
@@ -99,12 +102,13 @@ static bool create_store(const struct attempt_work *work)
     if (from < 0 || !remove_from_store(work, NULL))
         return false;
     int OPENED to = marked_create(AT_FDCWD, work->store, "upgrade", work->data, work->fault);
-    return to >= 0 && attempt_give(work, work->store) &&
+    return to >= 0 && attempt_set_owner(work, work->store) &&
            link_or_copy_genesis(from, to, work->fault) &&
            write_text_file(work, work->store, PLAN, line);
 }
 
-/* Marks a folder for upgrades that an earlier release has made. Its file PLAN shows that: the plan's id in hex, and a blank. */
+/* Adds the ownership mark to an upgrade folder that an earlier release has made. Its file PLAN
+ * identifies it: the plan's id in hex, and a blank. */
 static void mark_legacy_store(const char *data)
 {
     char store[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX + sizeof PLAN], line[SMALL];
@@ -130,7 +134,8 @@ static bool locate_store(const char *home, struct attempt_work *work)
     return true;
 }
 
-bool attempt_before(const char *home, const char *plan, char before[RUNTIME_TARGET_MAX])
+bool attempt_read_previous_version(const char *home, const char *plan,
+                                   char before[RUNTIME_TARGET_MAX])
 {
     struct fault ignored;
     struct attempt_work work = {.fault = &ignored};
@@ -172,6 +177,8 @@ static int lock_node_data(const struct attempt_work *work, struct fault *fault)
 
 /* --- the signing state --- */
 
+/* Reads the last signed height, round and step from the file `name` in `data`. Returns false if it
+ * is missing or not valid. */
 static bool read_signing_file(const char *data, const char *name, struct ladder_signed *own)
 {
     char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], *text;
@@ -222,12 +229,12 @@ static bool rename_signing_state(const char *home, const char *name, const char 
     return (status == 0 && fsync(fd) == 0) || disk_fault(data, fault);
 }
 
-bool attempt_hold(const char *home, struct fault *fault)
+bool attempt_hide_signing_state(const char *home, struct fault *fault)
 {
     return rename_signing_state(home, HELD, STATE, fault);
 }
 
-bool attempt_release(const char *home, struct fault *fault)
+bool attempt_unhide_signing_state(const char *home, struct fault *fault)
 {
     return rename_signing_state(home, STATE, HELD, fault);
 }
@@ -248,8 +255,8 @@ static bool raise_signing_state(const struct attempt_work *work, const char *dat
     return write_text_file(work, data, HELD, text);
 }
 
-bool attempt_signed(const char *home, const char *plan, int *attempt, struct ladder_signed *own,
-                    struct fault *fault)
+bool attempt_read_signing_state(const char *home, const char *plan, int *attempt,
+                                struct ladder_signed *own, struct fault *fault)
 {
     char data[2100], value[NODE_CONFIG_VALUE_MAX];
     if (node_options_find_value(home, "priv_validator_laddr", value))
@@ -333,7 +340,7 @@ static bool build_attempt_folder(const struct attempt_work *work, const char *pa
     snprintf(line, sizeof line, "%s %" PRIu32 "\n", attempt->plan, attempt->rung.attempt);
     return create_owned_folder(work, part) && create_owned_folder(work, data) &&
            (attempt->rung.form == FORM_DATA ? copy_halt_data(work, data)
-                                            : attempt_genesis(work, part, genesis)) &&
+                                            : attempt_write_genesis(work, part, genesis)) &&
            raise_signing_state(work, data) && write_text_file(work, data, MARK, line);
 }
 
@@ -377,16 +384,19 @@ static bool move_data_aside(const struct attempt_work *work, int store)
            remove_from_store(work, "halt/" HELD);
 }
 
-static bool is_installed(const struct attempt_work *work)
+/* Returns whether the node's data are already those of this attempt. */
+static bool is_attempt_installed(const struct attempt_work *work)
 {
     return read_attempt_number(work->attempt->plan, work->data) == (int)work->attempt->rung.attempt;
 }
 
+/* Moves the node's data aside and renames the attempt's data into their place, unless that is done
+ * already. */
 static bool install_attempt_data(const struct attempt_work *work)
 {
     char from[COSMOVISOR_PATH_MAX];
     int OPENED store = disk_folder(work->store, work->fault);
-    if (store < 0 || is_installed(work))
+    if (store < 0 || is_attempt_installed(work))
         return store >= 0;
     snprintf(from, sizeof from, "%s/%" PRIu32 "/data", work->store, work->attempt->rung.attempt);
     if (access(from, F_OK) != 0)
@@ -427,7 +437,7 @@ bool attempt_install(const struct attempt *attempt, struct fault *fault)
     if (!open_attempt_work(&work))
         return false;
     int OPENED lock = lock_node_data(&work, &runs);
-    if (lock < 0 && !is_installed(&work))
+    if (lock < 0 && !is_attempt_installed(&work))
         return fault_set(fault, "%s", runs.text);
     return lock < 0 || (install_attempt_data(&work) && raise_signing_state(&work, work.data) &&
                         install_attempt_genesis(&work));

@@ -1,28 +1,32 @@
-/* What an attempt of an upgrade stands on, as files (coord/UPGRADE.md, "The ladder"). Both functions may be called again after a
- * crash anywhere in them, and take as long as they take: they are for a process of its own, `stagger upgrade step`.
+/* Builds and installs the files on which an attempt of an upgrade runs (coord/UPGRADE.md, "The
+ * ladder"). Both functions can be called again after a crash anywhere in them. They can take
+ * long, so they run in a separate process, `stagger upgrade step`.
  *
- *     HOME/data                  the node's. A file in it says for which attempt it was made; without one it is the chain's own
+ *     HOME/data                  the node's data. A file in them says for which attempt they were
+ *                                made; without one they are the chain's original data
  *     HOME/data-upgrade/
- *         plan                   which upgrade this folder is of, and the version that ran before it
- *         genesis.json           the chain's own
- *         halt/                  the data of the halt, once an attempt has taken their place; never written to
- *         0/data, genesis.json   made for attempt 0, and `export`, the state that it was made from
+ *         plan                   the upgrade of this folder, and the version that ran before it
+ *         genesis.json           the chain's original genesis
+ *         halt/                  the data of the halt, once an attempt has replaced them; read only
+ *         0/data, genesis.json   made for attempt 0, with `export`, the state that it was made from
  *
- *     attempt_make()      the data of the halt, copied --> N/data
- *                         or exported by the old program --> as the next genesis, or the returned one --> N/genesis.json
- *                         or, where those data end too early, the genesis of nodes that run it already
+ *     attempt_make()      copies the data of the halt --> N/data
+ *                         or converts the old binary's export into the next genesis or the
+ *                         rollback genesis --> N/genesis.json
+ *                         or, if those data end too early, downloads the genesis from other nodes
  *     attempt_install()   HOME/data --> halt;  N/data --> HOME/data;  the genesis
  *
- * The program is for the runtime to exchange (node/runtime/runtime.h), which also says how the old and the new one are run beside
- * the node: so this is the same for all drivers. What root makes belongs to whom the data belong.
+ * The runtime exchanges the binary (node/runtime/runtime.h), and says how to run the old and the
+ * new one next to the node. So this is the same for all drivers. What root creates is given to
+ * the owner of the data.
  *
  *   A1 the data of the halt stay as they are until the next upgrade takes this folder.
- *   A2 data never come without a signing state, and never with one below `own`. Those that are put aside have none, so that
- *      nobody signs with them again.
+ *   A2 data never come without a signing state, and never with one below `own`. Those that are put
+ *      aside have none, so that no node signs with them again.
  *   A3 nothing is touched while the node runs.
- *   A4 from its stop to its start the node's signing state has another name, without which no node starts: whatever else would
- *      start one, as a boot of the host does with units and containers, signs nothing.
- */
+ *   A4 from its stop to its start the node's signing state has a different name, and no node starts
+ *      without it. So whatever else would start one, as a boot of the host does with units and
+ *      containers, signs nothing. */
 #ifndef STAGGER_NODE_UPGRADE_ATTEMPT_H
 #define STAGGER_NODE_UPGRADE_ATTEMPT_H
 
@@ -45,7 +49,8 @@ struct attempt {
     struct height last; /* the block at which the old chain has halted */
     uint64_t time;      /* of the plan, Unix */
     struct ladder_signed own;
-    /* chain.node and chain.others: nodes of others, of which one runs the attempt's genesis when our own data do not reach to that block. */
+    /* For chain.node and chain.others: one of these nodes provides the attempt's genesis if this
+     * node's data do not reach that block. */
     const struct settings *settings;
 };
 
@@ -55,7 +60,8 @@ MUST_CHECK bool attempt_fits(const char *home, struct fault *fault);
 
 /* Reads the version that ran before this plan's first attempt. Returns false if there was no
  * attempt yet. */
-bool attempt_before(const char *home, const char *plan, char before[RUNTIME_TARGET_MAX]);
+bool attempt_read_previous_version(const char *home, const char *plan,
+                                   char before[RUNTIME_TARGET_MAX]);
 
 /* Builds the attempt's data, and its genesis if it needs one, next to the node's data. `genesis`
  * receives its SHA-256, or zeros if there is none. `scratch` is a working folder for the
@@ -70,13 +76,14 @@ MUST_CHECK bool attempt_install(const struct attempt *attempt, struct fault *fau
 /* Reads from HOME/data what the node's key has signed last, and for which attempt these data
  * were made (-1 for the chain's original data). Fails if the signing state cannot be read, above
  * all with a remote signer. */
-MUST_CHECK bool attempt_signed(const char *home, const char *plan, int *attempt,
-                               struct ladder_signed *own, struct fault *fault);
+MUST_CHECK bool attempt_read_signing_state(const char *home, const char *plan, int *attempt,
+                                           struct ladder_signed *own, struct fault *fault);
 
-/* attempt_hold() renames the signing state of the stopped node, so that nothing can start it
- * (A4); attempt_release() restores the name before the start. Both can be repeated. */
-MUST_CHECK bool attempt_hold(const char *home, struct fault *fault);
-MUST_CHECK bool attempt_release(const char *home, struct fault *fault);
+/* Renames the signing state of the stopped node, so that nothing can start it (A4). It can be
+ * repeated. */
+MUST_CHECK bool attempt_hide_signing_state(const char *home, struct fault *fault);
+/* Gives the signing state its normal name again, before the node is started. It can be repeated. */
+MUST_CHECK bool attempt_unhide_signing_state(const char *home, struct fault *fault);
 
 /* --- attempt_genesis.c --- */
 
@@ -92,11 +99,11 @@ struct attempt_work {
 };
 
 /* Gives `path` to the owner of the node's data, if this process runs as root. */
-MUST_CHECK bool attempt_give(const struct attempt_work *work, const char *path);
+MUST_CHECK bool attempt_set_owner(const struct attempt_work *work, const char *path);
 
 /* Writes FOLDER/genesis.json from the state at the halt, or downloads it from a node that runs
  * it. `genesis` receives its SHA-256. */
-MUST_CHECK bool attempt_genesis(const struct attempt_work *work, const char *folder,
-                                uint8_t genesis[HASH_SIZE]);
+MUST_CHECK bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
+                                      uint8_t genesis[HASH_SIZE]);
 
 #endif

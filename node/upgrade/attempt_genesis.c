@@ -33,8 +33,8 @@ static bool create_export_home(const struct attempt_work *work, const char *home
     char config[COSMOVISOR_PATH_MAX], from[COSMOVISOR_PATH_MAX], to[COSMOVISOR_PATH_MAX];
     snprintf(config, sizeof config, "%.3000s/config", home);
     bool good = mkdir(home, S_IRWXU) == 0 && mkdir(config, S_IRWXU) == 0 &&
-                attempt_give(work, work->scratch) && attempt_give(work, home) &&
-                attempt_give(work, config);
+                attempt_set_owner(work, work->scratch) && attempt_set_owner(work, home) &&
+                attempt_set_owner(work, config);
     snprintf(from, sizeof from, "%s/config", work->attempt->home);
     DIR *LISTED folder = good ? opendir(from) : NULL;
     good = folder != NULL;
@@ -248,8 +248,8 @@ static bool fetch_genesis_from_others(const struct attempt_work *work, const cha
 
 /* --- the entry point --- */
 
-bool attempt_genesis(const struct attempt_work *work, const char *folder,
-                     uint8_t genesis[HASH_SIZE])
+bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
+                           uint8_t genesis[HASH_SIZE])
 {
     const struct attempt *attempt = work->attempt;
     char home[COSMOVISOR_PATH_MAX], out[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX];
@@ -267,7 +267,7 @@ bool attempt_genesis(const struct attempt_work *work, const char *folder,
         (export = state_open(out, work->fault)) && check_export_height(work, export);
     bool good = (whole ? convert_export(work, export, path, genesis)
                        : fetch_genesis_from_others(work, path, genesis)) &&
-                attempt_give(work, path);
+                attempt_set_owner(work, path);
     state_close(&export);
     return good;
 }

@@ -13,7 +13,8 @@
 #define TEXT_MAX (DIGITS + sizeof((struct query_plan *)NULL)->name)
 #define FIELDS 4
 
-static void describe_plan(const struct query_plan *plan, char text[TEXT_MAX])
+/* Writes the SHA-256 of the plan's resources in hex, followed by the plan's name. */
+static void format_plan_fingerprint(const struct query_plan *plan, char text[TEXT_MAX])
 {
     struct digest_piece pieces[QUERY_RESOURCES_MAX * FIELDS];
     uint8_t hash[HASH_SIZE] = {0};
@@ -32,7 +33,8 @@ static void describe_plan(const struct query_plan *plan, char text[TEXT_MAX])
     snprintf(text + DIGITS, TEXT_MAX - DIGITS, "%s", plan->name);
 }
 
-/* Returns NULL if the chain has not told its plans. */
+/* Returns the scheduled plan, or else the current one. Returns NULL if there is none, or the chain
+ * has not reported its plans. */
 static const struct query_plan *find_latest_plan(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
@@ -46,10 +48,11 @@ bool confirmed_save_plan(const struct agent *agent, struct fault *fault)
     char text[TEXT_MAX];
     if (!plan || upgrade_mode(agent) != UPGRADE_ASK)
         return true;
-    describe_plan(plan, text);
+    format_plan_fingerprint(plan, text);
     return file_save(agent_dir(agent), FILE_NAME, text, strlen(text), fault);
 }
 
+/* Returns whether the confirmed plan has the same name as `plan`, but different resources. */
 static bool is_plan_replaced(const struct agent *agent, const struct query_plan *plan)
 {
     char now[TEXT_MAX], then[TEXT_MAX] = "";
@@ -59,13 +62,13 @@ static bool is_plan_replaced(const struct agent *agent, const struct query_plan 
     if (!file_load(agent_dir(agent), FILE_NAME, then, sizeof then - 1, &size, &missing, &unused) ||
         strcmp(then + DIGITS, plan->name) != 0)
         return false;
-    describe_plan(plan, now);
+    format_plan_fingerprint(plan, now);
     return strcmp(now, then) != 0;
 }
 
-/* The file stays, so an agent that has died before its journal had this does it again. */
 void confirmed_check_plan(struct agent *agent)
 {
+    /* The file stays, so this is repeated if the agent dies before its journal has the change. */
     struct upgrade *upgrade = agent->upgrade;
     struct halt *halt = &upgrade->halt;
     const struct query_plan *plan = find_latest_plan(agent);
@@ -79,7 +82,7 @@ void confirmed_check_plan(struct agent *agent)
         halt->asks = halt->policy.asks = true;
         journal_append_upgrade(agent->journal, &halt->kept);
     }
-    rolling_withdraw_go(agent);
+    rolling_withdraw_confirmation(agent);
     agent_say(agent, LEVEL_UNUSUAL,
               "upgrade %.60s was replaced by a plan with other resources, and needs your "
               "confirmation again: `stagger upgrade go`",

@@ -19,6 +19,7 @@
 
 /* --- effects --- */
 
+/* Writes a message of the upgrade's state machine to the agent's log. */
 static void log_ladder_message(struct halt *halt, const struct ladder_say *what)
 {
     static const enum coord_level levels[] = {[LADDER_INFO] = LEVEL_INFO,
@@ -39,8 +40,8 @@ static void keep_stalled_records(struct halt *halt, const struct ladder_effects 
     uint32_t attempt = halt->core.memory.attempt;
     if (halt->agent->gossip)
         gossip_keep(halt->agent->gossip, attempt);
-    if (halt->voices.self != VALIDATOR_NONE)
-        roll_keep(&halt->voices.roll, attempt, halt->voices.self);
+    if (halt->voters.self != VALIDATOR_NONE)
+        roll_keep(&halt->voters.roll, attempt, halt->voters.self);
 }
 
 /* Writes the state machine's memory and the voters to the journal, and syncs it. Sets `broken`
@@ -49,19 +50,20 @@ static bool persist_state(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     const struct ladder_memory before = halt->kept.memory;
-    voices_save(halt);
+    voters_save(halt);
     verdict_record_attempt(halt, &before);
     halt->kept.memory = halt->core.memory;
     halt->kept.charter = agent->charter.id;
     journal_append_upgrade(agent->journal, &halt->kept);
-    voices_save_final_records(halt);
+    voters_save_final_records(halt);
     halt->broken = !agent_sync(agent);
     if (halt->broken)
         halt->kept.memory = before; /* the history has had no room either */
     return !halt->broken;
 }
 
-/* Returns false if the effects that follow must not be performed. */
+/* Carries out one effect of the state machine. Returns false if the effects that follow must not be
+ * performed. */
 static bool perform_effect(struct halt *halt, const struct ladder_effect *effect)
 {
     switch (effect->kind) {
@@ -71,13 +73,13 @@ static bool perform_effect(struct halt *halt, const struct ladder_effect *effect
     case LADDER_READ:    /* dispatch_event(), behind all other effects */
         return true;
     case LADDER_STOP:
-        work_want(halt, WANT_STOPPED, effect);
+        halt_steps_set_goal(halt, HALT_GOAL_STOPPED, effect);
         return true;
     case LADDER_BUILD:
-        work_want(halt, WANT_MADE, effect);
+        halt_steps_set_goal(halt, HALT_GOAL_DATA_BUILT, effect);
         return true;
     case LADDER_LAUNCH:
-        work_want(halt, WANT_INSTALLED, effect);
+        halt_steps_set_goal(halt, HALT_GOAL_DATA_INSTALLED, effect);
         return true;
     case LADDER_ANNOUNCE:
         halt->agent->callbacks.announce(halt->agent);
@@ -94,6 +96,7 @@ static bool perform_effect(struct halt *halt, const struct ladder_effect *effect
 
 static void dispatch_event(struct halt *halt, struct ladder_event event);
 
+/* Tells the state machine that its deadline has come. */
 static void on_deadline(void *owner)
 {
     dispatch_event(owner, (struct ladder_event){.kind = LADDER_TIME});
@@ -110,7 +113,7 @@ static void report_signing_state(struct halt *halt)
     int attempt;
     hex_encode(m->plan.id, HASH_SIZE, plan);
     memcpy(event.signing.own, m->own, sizeof event.signing.own);
-    event.signing.known = attempt_signed(halt->home, plan, &attempt, &own, &fault);
+    event.signing.known = attempt_read_signing_state(halt->home, plan, &attempt, &own, &fault);
     if (event.signing.known)
         event.signing.own[attempt == 0 && m->plan.kind == LADDER_FORK_ID] = own;
     else
@@ -127,15 +130,15 @@ static void dispatch_event(struct halt *halt, struct ladder_event event)
     if (!halt->begun && event.kind != LADDER_START)
         return;
     event.now = agent_clock(agent);
-    event.roll = &halt->voices.roll;
-    event.self = halt->voices.self;
+    event.roll = &halt->voters.roll;
+    event.self = halt->voters.self;
     agent_mark_crash_point(agent);
     const struct ladder_memory *m = &halt->core.memory;
     enum ladder_state state = m->state;
     uint32_t attempt = m->attempt;
     ladder_step(&halt->core, &event, &effects);
-    upgrade_tell_halt(agent);
-    /* of the end nobody would hear at the next look: another agent follows */
+    upgrade_update_halted(agent);
+    /* Report it at once: after the end, a new agent replaces this one before the next check. */
     agent->log.urgent += m->state != state || m->attempt != attempt;
     keep_stalled_records(halt, &effects);
     bool durable = !halt->broken, reads = false;
@@ -145,7 +148,7 @@ static void dispatch_event(struct halt *halt, struct ladder_event event)
         reads |= effects.list[i].kind == LADDER_READ;
     }
     agent_wake_at(agent, halt->time, ladder_deadline(&halt->core));
-    node_schedule_poll(agent);
+    node_height_schedule_poll(agent);
     agent_changed(agent);
     if (durable && reads)
         report_signing_state(halt);
@@ -174,10 +177,11 @@ static void start_state_machine(struct halt *halt)
         return;
     dispatch_event(halt, event);
     set_gossip_plan(halt);
-    voices_read_gossip(halt);
+    voters_read_gossip(halt);
 }
 
-/* Whether our node belongs to an attempt, or to the chain that the upgrade has made and that we do not follow yet. */
+/* Returns whether the node belongs to an attempt, or to the upgrade's new chain, which the agent
+ * does not follow yet. */
 static bool has_node_left_chain(const struct halt *halt, const struct ladder_memory *m)
 {
     bool new_id = ladder_rung(m->plan.kind, m->last, halt->policy.trial, m->attempt).new_id;
@@ -198,7 +202,7 @@ static void restore_binary_source(struct halt *halt)
     snprintf(source->version, sizeof source->version, "%s", kept->program.version);
 }
 
-void halt_restore_state(struct halt *halt)
+void halt_restore_from_journal(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     uint32_t count;
@@ -213,11 +217,11 @@ void halt_restore_state(struct halt *halt)
     if (m->state == LADDER_NONE)
         return;
     struct journal_voter *voters = journal_voters(agent->journal, &count);
-    bool noted = voters && voices_set(halt, voters, count);
-    halt->voices.noted = noted;
+    bool noted = voters && voters_replace(halt, voters, count);
+    halt->voters.noted = noted;
     if (!away)
         return;
-    node_take(agent);
+    node_height_reserve_node(agent);
     agent->charter.id = halt->kept.charter;
     if (noted)
         start_state_machine(halt);
@@ -239,7 +243,7 @@ static void start_without_chain(struct halt *halt)
     bool due = m->state != LADDER_NONE && m->state <= LADDER_HALTED &&
                upgrade_now(agent).ms >= m->plan.time.ms;
     bool sees = agent->turn.started && !agent->follow.blind;
-    if (halt->begun || !halt->voices.noted || !due || sees || !agent->runtime ||
+    if (halt->begun || !halt->voters.noted || !due || sees || !agent->runtime ||
         runtime_health(agent->runtime) != RUNTIME_STARTING ||
         zclock_mono() - agent->follow.unheard_ms < ALONE_MS)
         return;
@@ -254,6 +258,7 @@ static void start_without_chain(struct halt *halt)
 
 /* --- the plan --- */
 
+/* Copies the binary's URL, checksum and version into the state that the journal stores. */
 static void remember_binary_source(struct halt *halt)
 {
     const struct resource *from = &halt->program->source;
@@ -264,6 +269,8 @@ static void remember_binary_source(struct halt *halt)
              from->form == RESOURCE_SOURCES ? from->version : "");
 }
 
+/* Resets the stored state for a newly scheduled plan: its name and chain id, no confirmation, and
+ * nothing installed. */
 static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
                               enum ladder_kind kind)
 {
@@ -275,11 +282,12 @@ static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
     kept->placed = 0;
 }
 
+/* Converts the chain's plan into the form that the state machine takes. */
 static struct ladder_plan make_ladder_plan(const struct halt *halt, const struct query_plan *plan)
 {
-    struct ladder_plan told = {.kind = plan_kind(halt->agent, plan),
+    struct ladder_plan told = {.kind = plan_get_halt_kind(halt->agent, plan),
                                .time = chain_upgrade_time(plan)};
-    plan_id(plan, told.id);
+    plan_compute_id(plan, told.id);
     told.enrolment_ms = (plan->max_enrolment_s < YEAR_S ? plan->max_enrolment_s : YEAR_S) * 1000;
     return told;
 }
@@ -289,7 +297,7 @@ static void follow_scheduled_plan(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     const struct chain_facts *facts = chain_facts(agent->chain);
-    const struct query_plan *plan = plan_next(agent, WAY_TOGETHER);
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
     const struct ladder_memory *m = &halt->core.memory;
     bool past = plan && m->state < LADDER_HALTED && plan_is_past(agent, plan);
     struct ladder_event event = {.kind = LADDER_PLAN, .plan.pending = plan && !past};
@@ -306,7 +314,7 @@ static void follow_scheduled_plan(struct halt *halt)
     if (plan && news)
         remember_new_plan(halt, plan, event.plan.plan.kind);
     if (plan && (news || planned)) { /* the chain may stand before the next look */
-        next_read_plan(agent, plan);
+        next_binary_read_plan(agent, plan);
         remember_binary_source(halt);
     }
     if (!news)
@@ -330,7 +338,7 @@ static void check_node_home(struct halt *halt)
     halt->home_at_ms = zclock_mono() + HOME_MS;
     halt->remote = node_options_find_value(halt->home, "priv_validator_laddr", signer);
     bool fits =
-        *halt->home ? attempt_fits(halt->home, &fault) : fault_set(&fault, "%s", HALT_HOMELESS);
+        *halt->home ? attempt_fits(halt->home, &fault) : fault_set(&fault, "%s", HALT_NO_HOME_TEXT);
     if (fits && agent->runtime)
         fits = runtime_beside(agent->runtime, runtime_version(agent->runtime), &old, &fault);
     if (!fits && strcmp(fault.text, halt->hindrance) != 0)
@@ -346,15 +354,16 @@ static void report_if_prepared(struct halt *halt)
         dispatch_event(halt, (struct ladder_event){.kind = LADDER_PREPARED, .ok = true});
 }
 
-/* The operator confirms each plan once, unless upgrade.mode does. An unfit home also keeps the
- * node as it is: once stopped, it could not be started again. */
+/* Sets whether the upgrade must wait for the operator, who confirms each plan once unless
+ * upgrade.mode does. An unfit home also makes it wait: once stopped, the node could not be started
+ * again. */
 static void update_confirmation_need(struct halt *halt)
 {
     halt->asks = upgrade_mode(halt->agent) != UPGRADE_AUTO && !halt->kept.go;
     halt->policy.asks = halt->asks || *halt->hindrance;
 }
 
-bool halt_go(struct halt *halt, struct fault *fault)
+bool halt_confirm(struct halt *halt, struct fault *fault)
 {
     halt->kept.go = true;
     halt->kept.memory = halt->core.memory;
@@ -374,13 +383,13 @@ bool halt_go(struct halt *halt, struct fault *fault)
  * final. */
 static bool have_all_seen_final_block(const struct halt *halt)
 {
-    const struct roll_question heard = {.ask = ROLL_HEARD, .except = halt->voices.self};
-    const struct ladder_rung attempt = halt_attempt(halt);
+    const struct roll_question heard = {.ask = ROLL_HEARD, .except = halt->voters.self};
+    const struct ladder_rung attempt = halt_get_attempt(halt);
     const struct roll_question seen = {.ask = ROLL_SEEN,
                                        .attempt = attempt.attempt,
                                        .height = height_after(attempt.first, halt->policy.trial),
-                                       .except = halt->voices.self};
-    return roll_power(&halt->voices.roll, seen) >= roll_power(&halt->voices.roll, heard);
+                                       .except = halt->voters.self};
+    return roll_power(&halt->voters.roll, seen) >= roll_power(&halt->voters.roll, heard);
 }
 
 /* Restarts the agent on the chain that continues, once the upgrade is final and the others have
@@ -396,26 +405,26 @@ static void finish_if_final(struct halt *halt)
     int64_t since_ms = zclock_mono() - halt->through_ms;
     if (since_ms < TOLD_MS || (since_ms < LINGER_MS && !have_all_seen_final_block(halt)))
         return;
-    if (halt_attempt(halt).new_id && !agent_file_renew(agent, halt->kept.chain_id, &fault)) {
+    if (halt_get_attempt(halt).new_id && !agent_file_renew(agent, halt->kept.chain_id, &fault)) {
         agent_wait_for(agent, "%s", fault.text);
         return;
     }
-    reopen_pass(halt);
+    reopen_save_closed_mempool(halt);
     agent_request_restart(agent);
 }
 
 /* --- periodic work and gossip --- */
 
-void halt_look(struct halt *halt)
+void halt_poll(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     if (!halt->on)
         return;
     if (halt->broken && !agent->log.journal_unsynced && persist_state(halt))
         start_state_machine(halt);
-    voices_follow_set(halt);
+    voters_follow_set(halt);
     start_without_chain(halt);
-    if (!halt->begun && !agent->life.suspended && halt->voices.roll.count > 0 &&
+    if (!halt->begun && !agent->life.suspended && halt->voters.roll.count > 0 &&
         agent->turn.started && !agent->follow.blind)
         start_state_machine(halt);
     if (halt->begun) {
@@ -433,16 +442,16 @@ void halt_look(struct halt *halt)
     finish_if_final(halt);
 }
 
-void halt_heard(struct halt *halt, bool first)
+void halt_on_gossip(struct halt *halt, bool first)
 {
     if (!halt->begun)
         return;
     if (first) {
         set_gossip_plan(halt);
         if (halt->agent->life.suspended)
-            voices_restore_final_records(halt);
+            voters_restore_final_records(halt);
     }
-    voices_read_gossip(halt);
+    voters_read_gossip(halt);
     dispatch_event(halt, (struct ladder_event){.kind = LADDER_HEARD});
 }
 
@@ -452,31 +461,32 @@ bool halt_open(struct halt *halt, struct fault *fault)
 {
     struct agent *agent = halt->agent;
     const char *home = place_home(agent->settings);
-    halt->voices.self = VALIDATOR_NONE;
+    halt->voters.self = VALIDATOR_NONE;
     halt->event = dispatch_event;
     if (!settings_chain(agent->settings)->plans_have_time ||
         !runtime_driver(agent->settings)->starts)
         return true;
     if (upgrade_mode(agent) == UPGRADE_OFF) /* by hand it goes on with its signing state */
-        return !home || attempt_release(home, fault);
+        return !home || attempt_unhide_signing_state(home, fault);
     halt->on = true;
     snprintf(halt->home, sizeof halt->home, "%s", home ? home : "");
     halt->policy = ladder_policy_default();
     halt->policy.vouches = agent->config.vouches;
     halt->asks = halt->policy.asks = true;
     ladder_init(&halt->core, &halt->policy);
-    return wake_open(&halt->time, agent->loop, on_deadline, halt, fault) && work_open(halt, fault);
+    return wake_open(&halt->time, agent->loop, on_deadline, halt, fault) &&
+           halt_steps_open(halt, fault);
 }
 
 void halt_close(struct halt *halt)
 {
     if (!halt->on)
         return;
-    work_close(halt);
+    halt_steps_close(halt);
     errand_cancel(&halt->announced.errand);
     if (halt->rehearsal.errand)
         errand_end(halt->rehearsal.errand); /* it cleans up behind itself */
     errand_leave(&halt->rehearsal.errand);
     wake_destroy(&halt->time);
-    voices_close(&halt->voices);
+    voters_free(&halt->voters);
 }

@@ -1,6 +1,7 @@
-/* An upgrade with a halt, as those see it who show it or speak for it: status/concern_upgrade.c, agent/page.c and agent/peers.c. Everybody
- * else asks the agent (state/state.h): does the chain make blocks (follow.halted), is the node ours to change (node.holder), is there
- * anything left to do (life.suspended). */
+/* Summarizes an upgrade with a halt for the files that show or announce it:
+ * status/concern_upgrade.c, agent/page.c and agent/peers.c. All others ask the agent's state
+ * (state/state.h) whether the chain has halted (follow.halted), who controls the node
+ * (node.holder), and whether the agent is suspended (life.suspended). */
 #ifndef STAGGER_NODE_UPGRADE_HALT_H
 #define STAGGER_NODE_UPGRADE_HALT_H
 
@@ -8,8 +9,8 @@
 #include "proto/gossip/statement.h"
 
 /* A summary of the upgrade. Its pointers are valid until the event loop continues. */
-struct halt_told {
-    /* NULL: there is none, or our node has just started and asks where the chain stands. */
+struct halt_summary {
+    /* NULL: there is none, or the agent has just started and asks where the chain is. */
     const struct ladder *ladder;
     const char *name;
     struct ladder_rung attempt;
@@ -18,10 +19,10 @@ struct halt_told {
     const struct roll *roll;
     const struct journal_voter *voters; /* the validators that `roll` counts */
     uint32_t self;                      /* this validator's index in `voters` */
-    struct statement statement;         /* for our record */
+    struct statement statement;         /* for this agent's gossip record */
 };
 
 /* Returns the summary of the upgrade with a halt; its `ladder` is NULL if there is none. */
-struct halt_told halt_told(const struct agent *agent);
+struct halt_summary halt_summarize(const struct agent *agent);
 
 #endif

@@ -12,10 +12,11 @@
 #define LISTED_MAX 100
 #define PROGRAMS_MAX 16 /* further distinct binaries are not reported */
 
-/* This validator's own record comes from the state machine, because gossip might be off. */
+/* Returns what the voter has reported about the upgrade. This validator's own record comes from the
+ * state machine, because gossip might be off. */
 static struct roll_record get_voter_record(const struct halt *halt, uint32_t who)
 {
-    return who == halt->voices.self ? ladder_record(&halt->core) : halt->voices.voices[who].record;
+    return who == halt->voters.self ? ladder_record(&halt->core) : halt->voters.voices[who].record;
 }
 
 /* --- sums of voting power --- */
@@ -29,7 +30,7 @@ static bool has_reached_stage(const struct halt *halt, const struct roll_record 
 
 /* Adds `power` to each stage of the current attempt that the record has reached. */
 static void add_attempt_power(const struct halt *halt, const struct roll_record *record,
-                              int64_t power, struct halt_count *count)
+                              int64_t power, struct halt_power *count)
 {
     const uint8_t *genesis = halt->core.memory.genesis;
     bool same = roll_hash_set(genesis) && memcmp(record->genesis, genesis, HASH_SIZE) == 0;
@@ -40,14 +41,14 @@ static void add_attempt_power(const struct halt *halt, const struct roll_record 
         record->seen.n > 0 && has_reached_stage(halt, record, ROLL_ENROLLED) ? power : 0;
 }
 
-/* A validator counts as ready if it could continue now, or has continued. */
-struct halt_count halt_count(const struct halt *halt)
+struct halt_power halt_sum_power(const struct halt *halt)
 {
-    const struct roll *roll = &halt->voices.roll;
-    struct halt_count count = {.total = roll->total, .needed = 2 * roll->total / 3 + 1};
+    /* A validator counts as ready if it could continue now, or has continued. */
+    const struct roll *roll = &halt->voters.roll;
+    struct halt_power count = {.total = roll->total, .needed = 2 * roll->total / 3 + 1};
     for (uint32_t i = 0; i < roll->count; i++) {
         const struct roll_record record = get_voter_record(halt, i);
-        int64_t power = halt->voices.voices[i].power;
+        int64_t power = halt->voters.voices[i].power;
         count.heard += record.word != ROLL_SILENT ? power : 0;
         count.ready += record.word >= ROLL_READY ? power : 0;
         add_attempt_power(halt, &record, power, &count);
@@ -59,7 +60,7 @@ struct halt_count halt_count(const struct halt *halt)
 
 static json_t *build_voter_json(const struct halt *halt, uint32_t who)
 {
-    const struct halt_voices *voices = &halt->voices;
+    const struct halt_voters *voices = &halt->voters;
     const struct query_record *record =
         chain_record_of(chain_facts(halt->agent->chain), voices->voters[who].account);
     return json_pack("{s:o, s:o}", "moniker", json_text(record ? record->moniker : ""), "address",
@@ -74,15 +75,15 @@ static bool is_voter_awaited(const struct halt *halt, uint32_t who, const struct
     const struct roll_record record = get_voter_record(halt, who);
     if (halt_is_planned(halt))
         return record.word < ROLL_READY;
-    if (who == halt->voices.self)
+    if (who == halt->voters.self)
         return false;
     if (wait)
-        return !roll_says(&halt->voices.roll, who, &wait->question);
+        return !roll_says(&halt->voters.roll, who, &wait->question);
     return !has_reached_stage(
         halt, &record, halt->core.memory.state < LADDER_LAUNCHED ? ROLL_HALTED : ROLL_LAUNCHED);
 }
 
-/* For blocks that do not come. */
+/* Returns whether the state machine waits for blocks of the attempt that do not come. */
 static bool is_waiting_for_blocks(const struct ladder_wait *w)
 {
     return w->question.ask == ROLL_STOPPED || w->question.ask == ROLL_SEEN;
@@ -93,7 +94,7 @@ static bool find_wait(const struct halt *halt, struct ladder_wait *wait)
 {
     struct ladder core = halt->core;
     core.now = agent_clock(halt->agent); /* its latest event may be long ago */
-    bool waits = ladder_wait(&core, &halt->voices.roll, halt->voices.self, wait);
+    bool waits = ladder_wait(&core, &halt->voters.roll, halt->voters.self, wait);
     const uint8_t *hash = waits ? wait->question.hash : NULL; /* which it borrows */
     if (hash)
         wait->question.hash =
@@ -101,10 +102,12 @@ static bool find_wait(const struct halt *halt, struct ladder_wait *wait)
     return waits;
 }
 
+/* Returns a JSON array of the validators that the upgrade waits for, each with whether it has an
+ * agent. */
 static json_t *list_awaited_voters(const struct halt *halt)
 {
-    const struct halt_voices *voices = &halt->voices;
-    const struct halt_count count = halt_count(halt);
+    const struct halt_voters *voices = &halt->voters;
+    const struct halt_power count = halt_sum_power(halt);
     struct ladder_wait wait;
     json_t *list = json_array();
     bool waits = find_wait(halt, &wait);
@@ -142,12 +145,12 @@ static bool get_voter_binary_digest(const struct halt *halt, uint32_t who,
     struct record record;
     struct statement statement;
     const uint8_t *own = ready_get_digest(halt->program->ready);
-    if (who == halt->voices.self) {
+    if (who == halt->voters.self) {
         memcpy(digest, own ? own : none, STATEMENT_PROGRAM_SIZE);
         return own;
     }
     uint32_t member = halt->agent->gossip
-                          ? gossip_find(halt->agent->gossip, halt->voices.voters[who].validator)
+                          ? gossip_find(halt->agent->gossip, halt->voters.voters[who].validator)
                           : VALIDATOR_NONE;
     if (member == VALIDATOR_NONE || !gossip_record(halt->agent->gossip, member, &record) ||
         !statement_read(&record, &statement) ||
@@ -157,7 +160,8 @@ static bool get_voter_binary_digest(const struct halt *halt, uint32_t who,
     return memcmp(digest, none, sizeof none) != 0;
 }
 
-/* Returns NULL if the digest is new and the list is full. */
+/* Returns the list's entry for the binary with this digest, and adds one if it is new. Returns NULL
+ * if the list is full. */
 static struct one *find_or_add_binary(struct programs *programs,
                                       const uint8_t digest[STATEMENT_PROGRAM_SIZE])
 {
@@ -196,7 +200,7 @@ static json_t *list_binaries_by_power(const struct programs *programs, const uin
 /* Groups the voters by their binary, and returns the groups as JSON. */
 static json_t *list_voter_binaries(const struct halt *halt)
 {
-    const struct halt_voices *voices = &halt->voices;
+    const struct halt_voters *voices = &halt->voters;
     struct programs programs = {.count = 0};
     uint8_t digest[STATEMENT_PROGRAM_SIZE];
     for (uint32_t i = 0; i < voices->roll.count; i++) {
@@ -246,7 +250,7 @@ bool halt_is_ready(const struct halt *halt)
  * what is missing. */
 static struct statement build_own_statement(const struct halt *halt)
 {
-    const struct upgrade_program *program = halt->program;
+    const struct next_binary *program = halt->program;
     struct statement statement = statement_of(&halt->core);
     enum ready_state state = ready_get_state(halt->program->ready);
     const uint8_t *digest = ready_get_digest(halt->program->ready);
@@ -262,7 +266,8 @@ static struct statement build_own_statement(const struct halt *halt)
     return statement;
 }
 
-/* The command that the core's sentence about this wait names first. */
+/* Returns the command that the state machine's sentence about this wait recommends first, or an
+ * empty one. */
 static struct shell_line find_remedy(const struct halt *halt, uint32_t line)
 {
     switch (line) {
@@ -283,22 +288,22 @@ static struct shell_line find_remedy(const struct halt *halt, uint32_t line)
     }
 }
 
-struct halt_told halt_told(const struct agent *agent)
+struct halt_summary halt_summarize(const struct agent *agent)
 {
     const struct halt *halt = agent->upgrade ? &agent->upgrade->halt : NULL;
     struct ladder_wait wait;
     if (!halt || !halt->begun)
-        return (struct halt_told){.name = "", .self = VALIDATOR_NONE};
+        return (struct halt_summary){.name = "", .self = VALIDATOR_NONE};
     bool waits = find_wait(halt, &wait);
-    return (struct halt_told){
+    return (struct halt_summary){
         .remedy = waits ? find_remedy(halt, wait.say.line) : (struct shell_line){.count = 0},
         .ladder = &halt->core,
         .name = halt->kept.name,
-        .attempt = halt_attempt(halt),
+        .attempt = halt_get_attempt(halt),
         .stops = halt->core.memory.begun && waits && is_waiting_for_blocks(&wait),
-        .roll = &halt->voices.roll,
-        .voters = halt->voices.voters,
-        .self = halt->voices.self,
+        .roll = &halt->voters.roll,
+        .voters = halt->voters.voters,
+        .self = halt->voters.self,
         .statement = build_own_statement(halt),
     };
 }
@@ -321,10 +326,10 @@ static const char *describe_ladder_state(enum ladder_state state)
     return words[state];
 }
 
-void halt_sentence(const struct halt *halt, char *text, size_t size)
+void halt_describe(const struct halt *halt, char *text, size_t size)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    const struct halt_count count = halt_count(halt);
+    const struct halt_power count = halt_sum_power(halt);
     char when[TURNS_TIME_MAX], network[160] = "", trial[100] = "", waiting[300] = "";
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
     const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
@@ -336,14 +341,14 @@ void halt_sentence(const struct halt *halt, char *text, size_t size)
         snprintf(
             waiting, sizeof waiting,
             "if the upgrade fails, the agents can bring the network back, but only if all of them are running");
-    if (halt->voices.roll.count > 1)
+    if (halt->voters.roll.count > 1)
         snprintf(network, sizeof network,
                  "; of %" PRId64 " voting power %" PRId64 " is ready, %" PRId64 " is needed",
                  count.total, count.ready, count.needed);
     if (m->state == LADDER_ENROLLED)
         snprintf(trial, sizeof trial,
                  ", and nothing is final before block %" PRIu64 ": a rollback loses it",
-                 halt_attempt(halt).first.n + halt->policy.trial);
+                 halt_get_attempt(halt).first.n + halt->policy.trial);
     if (halt_is_planned(halt))
         snprintf(text, size, "upgrade %.60s comes at %s: %s%s%s%s%s%s%s", halt->kept.name,
                  turns_time(m->plan.time, when), describe_ladder_state(m->state), *why ? ": " : "",
@@ -358,28 +363,29 @@ void halt_sentence(const struct halt *halt, char *text, size_t size)
                  m->attempt, describe_ladder_state(m->state), trial, *waiting ? "; " : "", waiting);
 }
 
-json_t *told_build_common_json(const char *name, json_t *height, enum ready_state program,
-                               bool stands, const char *text)
+json_t *report_build_common_json(const char *name, json_t *height, enum ready_state program,
+                                 bool stands, const char *text)
 {
     return json_pack("{s:o, s:o, s:s, s:b, s:o}", "name", json_text(name), "height", height,
                      "program", ready_state_name(program), "stands", stands, "text",
                      json_hide_secrets(text));
 }
 
-json_t *told_merge_json(json_t *object, json_t *more)
+json_t *report_merge_json(json_t *object, json_t *more)
 {
     json_object_update_new(object, more);
     return object;
 }
 
+/* Builds the basic JSON of an upgrade with a halt: name, height, time, state and sentence. */
 static json_t *build_state_json(const struct halt *halt, const struct ladder_memory *m,
                                 enum ready_state program, const char *text)
 {
     char when[TURNS_TIME_MAX];
-    return told_merge_json(
-        told_build_common_json(halt->kept.name,
-                               m->last.n > 0 ? json_number(m->last.n) : json_null(), program,
-                               m->state >= LADDER_HALTED, text),
+    return report_merge_json(
+        report_build_common_json(halt->kept.name,
+                                 m->last.n > 0 ? json_number(m->last.n) : json_null(), program,
+                                 m->state >= LADDER_HALTED, text),
         json_pack("{s:s, s:s}", "time", turns_time(m->plan.time, when), "state",
                   ladder_state_name(m->state)));
 }
@@ -395,9 +401,10 @@ static json_t *build_starting_json(const struct halt *halt)
     return build_state_json(halt, m, READY_NOTHING, text);
 }
 
+/* Returns as JSON the voting power that has reached each stage of the upgrade. */
 static json_t *build_power_json(const struct halt *halt)
 {
-    const struct halt_count count = halt_count(halt);
+    const struct halt_power count = halt_sum_power(halt);
     return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total", (json_int_t)count.total,
                      "needed", (json_int_t)count.needed, "agents", (json_int_t)count.heard, "ready",
                      (json_int_t)count.ready, "halted", (json_int_t)count.halted, "genesis",
@@ -405,14 +412,16 @@ static json_t *build_power_json(const struct halt *halt)
                      (json_int_t)count.enrolled);
 }
 
+/* Returns the JSON keys about the current attempt: its heights, genesis, voting power, and who is
+ * missing. */
 static json_t *build_attempt_json(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    const struct ladder_rung attempt = halt_attempt(halt);
+    const struct ladder_rung attempt = halt_get_attempt(halt);
     char transactions[FAULT_MAX] = "";
     bool named =
         m->state >= LADDER_AGREEING && m->state != LADDER_PROVEN && attempt.form != FORM_DATA;
-    (void)!reopen_sentence(halt, transactions, sizeof transactions);
+    (void)!reopen_describe_mempool(halt, transactions, sizeof transactions);
     return json_pack("{s:b, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "asks", halt->asks, "attempt",
                      (int)m->attempt, "first",
                      m->begun ? json_number(attempt.first.n) : json_null(), "seen",
@@ -423,11 +432,13 @@ static json_t *build_attempt_json(const struct halt *halt)
                      "transactions", json_some(transactions));
 }
 
+/* Returns the JSON keys about the preparation: what is missing, the binaries, the rehearsal and the
+ * rollback checksum. */
 static json_t *build_readiness_json(const struct halt *halt)
 {
     const struct query_plan *plan =
-        halt_is_planned(halt) ? plan_next(halt->agent, WAY_TOGETHER) : NULL;
-    const struct upgrade_program *program = halt->program;
+        halt_is_planned(halt) ? plan_find_scheduled(halt->agent, METHOD_HALT) : NULL;
+    const struct next_binary *program = halt->program;
     const uint8_t *digest = ready_get_digest(halt->program->ready);
     return json_pack(
         "{s:b, s:o, s:o, s:b, s:o, s:o, s:I, s:o, s:o}", "remote_signer", halt->remote, "needs",
@@ -455,20 +466,21 @@ static json_t *build_deadline_json(const struct halt *halt)
                      (json_int_t)left_ms);
 }
 
+/* Returns all JSON keys of an upgrade with a halt whose state machine runs. */
 static json_t *build_full_json(const struct halt *halt)
 {
     char text[UPGRADE_TEXT_MAX];
-    halt_sentence(halt, text, sizeof text);
+    halt_describe(halt, text, sizeof text);
     json_t *object =
         build_state_json(halt, &halt->core.memory, ready_get_state(halt->program->ready), text);
-    return told_merge_json(told_merge_json(told_merge_json(object, build_attempt_json(halt)),
-                                           build_readiness_json(halt)),
-                           build_deadline_json(halt));
+    return report_merge_json(report_merge_json(report_merge_json(object, build_attempt_json(halt)),
+                                               build_readiness_json(halt)),
+                             build_deadline_json(halt));
 }
 
 json_t *halt_json(const struct halt *halt)
 {
     if (is_restored_but_not_started(halt))
         return build_starting_json(halt);
-    return halt_is_open(halt) && !*halt->agent->node.missed ? build_full_json(halt) : NULL;
+    return halt_is_active(halt) && !*halt->agent->node.missed ? build_full_json(halt) : NULL;
 }

@@ -1,15 +1,15 @@
 /* Performs the steps on the node in an upgrade with a halt, one at a time. Each step can be
  * requested again.
  *
- *     WANT_STOPPED    the node: STOP
- *     WANT_MADE       `stagger upgrade step make`       data and genesis, beside those of the node; hooks.pre_export, post_export
- *     WANT_INSTALLED  `stagger upgrade step install`    they become the node's
- *     WANT_PLACED     the node: REINIT                  so does the program; noted in the journal, so that it is done once
- *     WANT_STARTED    the node: START
+ *     HALT_GOAL_STOPPED            the node: STOP
+ *     HALT_GOAL_DATA_BUILT         `stagger upgrade step make` builds data and genesis next to
+ *                                  the node's, between hooks.pre_export and hooks.post_export
+ *     HALT_GOAL_DATA_INSTALLED     `stagger upgrade step install` makes them the node's
+ *     HALT_GOAL_BINARY_INSTALLED   the node: REINIT; the journal records it, to do it only once
+ *     HALT_GOAL_STARTED            the node: START
  *
- * Data are touched only while the node is down by our doing, since with some drivers a boot of the host starts it as well; and until
- * our START it has no signing state.
- */
+ * Data are touched only after the agent itself has stopped the node, since with some drivers a
+ * boot of the host starts it as well. Until the agent's START it has no signing state. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -19,15 +19,15 @@
 
 #define STEP_MS (INT64_C(13) * 3600 * 1000) /* longer than the program's export may take */
 
-void work_want(struct halt *halt, enum work_want want, const struct ladder_effect *wish)
+void halt_steps_set_goal(struct halt *halt, enum halt_goal want, const struct ladder_effect *wish)
 {
-    struct halt_work *work = &halt->work;
+    struct halt_steps *work = &halt->work;
     work->want = want;
     work->wish = *wish;
     work->stale = work->errand || work->hooked;
-    if (work->errand && want == WANT_STOPPED)
+    if (work->errand && want == HALT_GOAL_STOPPED)
         errand_end(work->errand);
-    if (halt->agent->runtime && want == WANT_STOPPED)
+    if (halt->agent->runtime && want == HALT_GOAL_STOPPED)
         runtime_hurry(halt->agent->runtime);
     wake_set(work->soon, 0);
 }
@@ -39,7 +39,7 @@ void work_want(struct halt *halt, enum work_want want, const struct ladder_effec
 static void report_build_result(struct halt *halt, bool ok)
 {
     static const char mark[] = "genesis ";
-    const struct halt_work *work = &halt->work;
+    const struct halt_steps *work = &halt->work;
     struct ladder_event event = {.kind = LADDER_BUILT};
     const char *digits = work->line + sizeof mark - 1;
     event.built.attempt = work->wish.node.rung.attempt;
@@ -51,15 +51,15 @@ static void report_build_result(struct halt *halt, bool ok)
 /* Drops the present goal and tells the state machine, which decides whether to ask again. */
 static void report_step_failure(struct halt *halt)
 {
-    struct halt_work *work = &halt->work;
-    enum work_want want = work->want;
-    work->want = WANT_NOTHING;
-    if (want == WANT_MADE)
+    struct halt_steps *work = &halt->work;
+    enum halt_goal want = work->want;
+    work->want = HALT_GOAL_NONE;
+    if (want == HALT_GOAL_DATA_BUILT)
         report_build_result(halt, false);
     else
-        halt->event(halt,
-                    (struct ladder_event){
-                        .kind = want == WANT_STOPPED ? LADDER_STOPPED : LADDER_ENDED, .ok = false});
+        halt->event(halt, (struct ladder_event){.kind = want == HALT_GOAL_STOPPED ? LADDER_STOPPED
+                                                                                  : LADDER_ENDED,
+                                                .ok = false});
 }
 
 static bool is_binary_installed(const struct halt *halt)
@@ -73,7 +73,7 @@ static bool is_binary_installed(const struct halt *halt)
  * goal if that has changed. */
 static bool check_step_result(struct halt *halt, bool ok, const char *text)
 {
-    const struct halt_work *work = &halt->work;
+    const struct halt_steps *work = &halt->work;
     if (work->stale) {
         wake_set(work->soon, 0);
     } else if (!ok) {
@@ -83,39 +83,42 @@ static bool check_step_result(struct halt *halt, bool ok, const char *text)
     return !work->stale && ok;
 }
 
+/* Reports the attempt as built once hooks.post_export has succeeded. */
 static void on_post_export_hook_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     halt->work.hooked = false;
     if (!check_step_result(halt, ok, text))
         return;
-    halt->work.want = WANT_NOTHING;
+    halt->work.want = HALT_GOAL_NONE;
     report_build_result(halt, true);
 }
 
+/* Continues after `stagger upgrade step` has exited: with hooks.post_export after a build, or else
+ * with installing the binary or starting the node. */
 static void on_data_command_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
-    struct halt_work *work = &halt->work;
+    struct halt_steps *work = &halt->work;
     work->errand = NULL;
     if (!check_step_result(halt, ok, *work->line ? work->line : text))
         return;
-    if (work->want == WANT_MADE) {
+    if (work->want == HALT_GOAL_DATA_BUILT) {
         work->hooked = true;
         runtime_export_hook(halt->agent->runtime, true, halt->kept.name, on_post_export_hook_ended,
                             halt);
     } else {
-        work->want = is_binary_installed(halt) ? WANT_STARTED : WANT_PLACED;
+        work->want = is_binary_installed(halt) ? HALT_GOAL_STARTED : HALT_GOAL_BINARY_INSTALLED;
         wake_set(work->soon, 0);
     }
 }
 
-/* The version that ran before the upgrade. */
+/* Writes the version that ran before the upgrade to `before`. */
 static void get_previous_version(const struct halt *halt, char before[RUNTIME_TARGET_MAX])
 {
     char plan[HEX_TEXT(HASH_SIZE)];
     hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
-    if (!attempt_before(halt->home, plan, before))
+    if (!attempt_read_previous_version(halt->home, plan, before))
         snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_version(halt->agent->runtime));
 }
 
@@ -135,10 +138,10 @@ static bool find_new_binary(const struct halt *halt, struct runtime_beside *prog
 static bool add_binary_arguments(const struct halt *halt, const char *before, struct argv *words,
                                  struct fault *fault)
 {
-    const struct halt_work *work = &halt->work;
+    const struct halt_steps *work = &halt->work;
     const struct ladder_rung *attempt = &work->wish.node.rung;
     struct runtime_beside old, new;
-    if (work->want != WANT_MADE)
+    if (work->want != HALT_GOAL_DATA_BUILT)
         return true;
     if (attempt->new_program && !find_new_binary(halt, &new, fault))
         return false;
@@ -165,7 +168,7 @@ static bool build_step_arguments(const struct halt *halt, struct argv *words, st
     hex_encode(m->plan.id, HASH_SIZE, plan);
     get_previous_version(halt, before);
     argv_add_own_command(words, "upgrade", "step");
-    argv_add(words, halt->work.want == WANT_MADE ? "make" : "install");
+    argv_add(words, halt->work.want == HALT_GOAL_DATA_BUILT ? "make" : "install");
     argv_add(words, "--process-home=%s", halt->home);
     argv_add(words, "--plan=%s", plan);
     argv_add(words, "--chain=%s",
@@ -198,7 +201,7 @@ static bool format_others_variable(const struct halt *halt, char *text, size_t r
 /* Starts `stagger upgrade step`, which builds or installs the attempt's data. */
 static void start_data_command(struct halt *halt)
 {
-    struct halt_work *work = &halt->work;
+    struct halt_steps *work = &halt->work;
     char others[8000], *environment[] = {others, NULL};
     struct argv words = {.count = 0};
     struct fault fault;
@@ -217,6 +220,7 @@ static void start_data_command(struct halt *halt)
         (void)check_step_result(halt, false, fault.text);
 }
 
+/* Starts building the attempt's data once hooks.pre_export has succeeded. */
 static void on_pre_export_hook_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
@@ -229,7 +233,7 @@ static void on_pre_export_hook_ended(void *owner, bool ok, const char *text)
 static void begin_data_step(struct halt *halt)
 {
     halt->work.stale = false;
-    halt->work.hooked = halt->work.want == WANT_MADE;
+    halt->work.hooked = halt->work.want == HALT_GOAL_DATA_BUILT;
     if (halt->work.hooked)
         runtime_export_hook(halt->agent->runtime, false, halt->kept.name, on_pre_export_hook_ended,
                             halt);
@@ -246,7 +250,7 @@ static void start_node_step(struct halt *halt, enum coord_step_kind step)
     struct fault fault;
     struct node_step next = {.kind = step,
                              .version = halt->kept.name,
-                             .back = halt->work.want >= WANT_MADE &&
+                             .back = halt->work.want >= HALT_GOAL_DATA_BUILT &&
                                      !halt->work.wish.node.rung.new_program};
     if (next.back) {
         get_previous_version(halt, before);
@@ -271,19 +275,19 @@ static bool log_if_failed(struct halt *halt, bool good, const struct fault *faul
 static void start_node(struct halt *halt)
 {
     struct fault fault;
-    if (!log_if_failed(halt, attempt_release(halt->home, &fault), &fault)) {
+    if (!log_if_failed(halt, attempt_unhide_signing_state(halt->home, &fault), &fault)) {
         report_step_failure(halt);
         return;
     }
     start_node_step(halt, STEP_START);
-    node_schedule_poll(halt->agent);
+    node_height_schedule_poll(halt->agent);
 }
 
 /* Reserves the node for the upgrade. The agent does nothing else until it restarts. */
 static void reserve_node(struct halt *halt)
 {
-    node_forget(halt->agent);
-    node_take(halt->agent);
+    node_height_forget(halt->agent);
+    node_height_reserve_node(halt->agent);
     halt->agent->callbacks.rest(halt->agent);
 }
 
@@ -292,27 +296,28 @@ static void reserve_node(struct halt *halt)
 static void on_work_due(void *owner)
 {
     struct halt *halt = owner;
-    const struct halt_work *work = &halt->work;
-    enum work_want want = work->want;
+    const struct halt_steps *work = &halt->work;
+    enum halt_goal want = work->want;
     if (work->errand || work->hooked || halt->agent->node.step != STEP_NONE ||
-        !halt->agent->runtime || want == WANT_NOTHING)
+        !halt->agent->runtime || want == HALT_GOAL_NONE)
         return;
-    if (want == WANT_STOPPED)
+    if (want == HALT_GOAL_STOPPED)
         reserve_node(halt);
-    bool runs_on = want == WANT_INSTALLED && is_binary_installed(halt);
-    bool back =
-        want == WANT_MADE && !work->wish.node.rung.new_program && !is_binary_installed(halt);
-    if (want == WANT_STARTED)
+    bool runs_on = want == HALT_GOAL_DATA_INSTALLED && is_binary_installed(halt);
+    bool back = want == HALT_GOAL_DATA_BUILT && !work->wish.node.rung.new_program &&
+                !is_binary_installed(halt);
+    if (want == HALT_GOAL_STARTED)
         start_node(halt);
-    else if (want == WANT_STOPPED || (!work->down && !runs_on))
+    else if (want == HALT_GOAL_STOPPED || (!work->down && !runs_on))
         start_node_step(halt, STEP_STOP);
-    else if (want == WANT_PLACED || back)
+    else if (want == HALT_GOAL_BINARY_INSTALLED || back)
         start_node_step(halt, STEP_REINIT);
     else
         begin_data_step(halt);
 }
 
-/* If the journal fails, the binary is only installed once more. */
+/* Records in the journal that the attempt's binary is installed. If the journal fails, the binary
+ * is only installed once more. */
 static void record_binary_installed(struct halt *halt)
 {
     halt->kept.placed = halt->work.served.attempt.attempt + 1;
@@ -322,9 +327,9 @@ static void record_binary_installed(struct halt *halt)
         halt->kept.placed = 0;
 }
 
-void work_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late)
+void halt_steps_on_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late)
 {
-    struct halt_work *work = &halt->work;
+    struct halt_steps *work = &halt->work;
     struct fault fault;
     if (late) {
         work->down = false;
@@ -332,37 +337,40 @@ void work_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late
         return;
     }
     if (ok && step == STEP_STOP)
-        ok = log_if_failed(halt, attempt_hold(halt->home, &fault), &fault);
+        ok = log_if_failed(halt, attempt_hide_signing_state(halt->home, &fault), &fault);
     work->down = ok && step != STEP_START;
     if (ok && step == STEP_REINIT) {
-        reopen_prepare(halt, &work->served.attempt); /* once: then it is the operator's again */
+        reopen_set_mempool_for_launch(
+            halt, &work->served.attempt); /* once: then it is the operator's again */
         record_binary_installed(halt);
     }
-    if (work->want != work->served.want) { /* something else is wished for since */
+    if (work->want != work->served.want) { /* the goal has changed since */
         wake_set(work->soon, 0);
     } else if (!ok) {
         report_step_failure(halt);
-    } else if (work->want == WANT_STOPPED) {
-        work->want = WANT_NOTHING;
+    } else if (work->want == HALT_GOAL_STOPPED) {
+        work->want = HALT_GOAL_NONE;
         halt->event(halt, (struct ladder_event){.kind = LADDER_STOPPED, .ok = true});
-    } else if (work->want == WANT_STARTED) {
-        work->want = WANT_NOTHING;
+    } else if (work->want == HALT_GOAL_STARTED) {
+        work->want = HALT_GOAL_NONE;
     } else {
-        work->want = work->want == WANT_PLACED && step == STEP_REINIT ? WANT_STARTED : work->want;
+        work->want = work->want == HALT_GOAL_BINARY_INSTALLED && step == STEP_REINIT
+                         ? HALT_GOAL_STARTED
+                         : work->want;
         wake_set(work->soon, 0);
     }
 }
 
 /* --- opening and closing --- */
 
-bool work_open(struct halt *halt, struct fault *fault)
+bool halt_steps_open(struct halt *halt, struct fault *fault)
 {
     return wake_open(&halt->work.soon, halt->agent->loop, on_work_due, halt, fault);
 }
 
-void work_close(struct halt *halt)
+void halt_steps_close(struct halt *halt)
 {
-    struct halt_work *work = &halt->work;
+    struct halt_steps *work = &halt->work;
     errand_leave(&work->errand);
     wake_destroy(&work->soon);
 }

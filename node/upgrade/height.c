@@ -13,7 +13,7 @@
 
 static const struct height_plan nothing = {.height = 0};
 
-/* Whether the node has stored block `height` and cannot execute it. */
+/* Returns whether the node has stored block `height` and cannot execute it. */
 static bool is_stuck_at_height(const struct height_facts *facts, uint64_t height)
 {
     const struct ladder_plan plan = {.height = height_at(height)};
@@ -36,13 +36,14 @@ bool height_is_by_hand(const struct height_facts *facts)
            (facts->stored + 1 < height || facts->there);
 }
 
-struct height_plan height_due(const struct height_facts *facts)
+struct height_plan height_find_due_plan(const struct height_facts *facts)
 {
     uint64_t height = facts->asked.height;
     bool answers = facts->node == HEIGHT_NODE_ANSWERS;
     /* noted by others than the node, before */
     bool early = facts->elsewhere || facts->by_hand || facts->off;
-    /* whoever has signed a later block was past it, and ends for another reason, unless its data were restored */
+    /* whoever has signed a later block was past it, and ends for another reason, unless its data
+     * were restored */
     bool ends = facts->node == HEIGHT_NODE_ENDS && (facts->signed_to <= height || facts->says_so) &&
                 (!early || facts->silent_ms >= SILENT_MS) &&
                 (facts->head == 0 || facts->head + 1 >= height || facts->signed_to + 1 >= height);
@@ -58,6 +59,8 @@ struct height_plan height_due(const struct height_facts *facts)
     return height > 0 && !facts->skipped && due ? facts->asked : nothing;
 }
 
+/* Returns the effect that writes upgrade-info.json for the scheduled plan, and delays the next
+ * decision. */
 static enum height_effect request_upgrade_info(struct height_machine *machine,
                                                const struct height_facts *facts)
 {
@@ -97,6 +100,8 @@ static bool delay_stop_for_peers(struct height_machine *machine, const struct he
     return first;
 }
 
+/* Begins the switch to the plan's binary, and returns the effect for its first step, which stops
+ * the node. */
 static enum height_effect begin_switch(struct height_machine *machine,
                                        const struct height_plan *plan)
 {
@@ -105,16 +110,16 @@ static enum height_effect begin_switch(struct height_machine *machine,
     return HEIGHT_STEP;
 }
 
-enum height_effect height_look(struct height_machine *machine, const struct height_facts *facts)
+enum height_effect height_decide(struct height_machine *machine, const struct height_facts *facts)
 {
-    if (facts->now.ms < machine->again.ms || height_works(machine))
+    if (facts->now.ms < machine->again.ms || height_is_switching(machine))
         return HEIGHT_NOTHING;
-    struct height_plan due = height_due(facts);
+    struct height_plan due = height_find_due_plan(facts);
     uint64_t asked = facts->asked.height;
     if (due.height > 0 && facts->there)
         return delay_stop_for_peers(machine, facts) ? HEIGHT_NOTHING : begin_switch(machine, &due);
-    if (facts->anew)
-        return begin_switch(machine, facts->anew);
+    if (facts->restart_plan)
+        return begin_switch(machine, facts->restart_plan);
     if (asked > 0 && due.height == 0 && facts->node == HEIGHT_NODE_ANSWERS &&
         facts->applied >= asked) {
         machine->again = instant_after(facts->now, NOTE_AGAIN_MS);
@@ -131,7 +136,7 @@ static void schedule_retry(struct height_machine *machine, struct instant now)
     machine->again = instant_after(now, machine->pause_ms);
 }
 
-enum height_effect height_ended(struct height_machine *machine, struct instant now, bool ok)
+enum height_effect height_end_step(struct height_machine *machine, struct instant now, bool ok)
 {
     enum change_next next = change_ended(&machine->change, ok, CHANGE_NO_WAY_BACK);
     if (next == CHANGE_STEPS)
@@ -144,7 +149,7 @@ enum height_effect height_ended(struct height_machine *machine, struct instant n
     return HEIGHT_NOTHING;
 }
 
-bool height_works(const struct height_machine *machine)
+bool height_is_switching(const struct height_machine *machine)
 {
     return machine->change.step != STEP_NONE;
 }

@@ -1,32 +1,38 @@
 /* Decides what to do when the chain has halted at the height of an upgrade plan. It reads no
  * clock and opens nothing.
  *
- *     block H is stored, the old program cannot execute it    data/upgrade-info.json names the upgrade and H
+ *     block H is stored, and the old binary cannot execute it;
+ *     data/upgrade-info.json specifies the upgrade and H
  *       |
  *       v
- *     a change of the node (coord/change.h): STOP, REINIT with backup, pre-upgrade and the link `current`, START
+ *     a change of the node (coord/change.h):
+ *     STOP, REINIT with backup, pre-upgrade and the link `current`, START
  *
- * There is no turn: on a chain that has halted nothing is left to stagger. Nothing is remembered either. What is due follows
- * from the tree, the data and the node alone, and one step, the replacement of the link `current`, decides between before
- * and after; so an agent that dies anywhere looks again and goes on. A step that fails ends the change, and what is due then begins
- * after a pause. The change never leads back: the backup of before the height belongs to the old program, and putting it back is up
- * to people.
+ * There is no turn: on a chain that has halted nothing is left to stagger. Nothing is remembered
+ * either. What is due follows from the tree, the data and the node alone, and one step, the
+ * replacement of the link `current`, separates before from after. So an agent that dies anywhere
+ * checks again and continues. A step that fails ends the change, and what is due then begins
+ * after a pause. The change is never rolled back: the backup from before the height belongs to
+ * the old binary, and restoring it is up to the operator.
  *
- * That upgrade-info.json is there does not mean that a switch is due. Operators skip heights, and tools write it ahead of
- * time. So the node must stand at H: its store one block ahead of its application, or, when it does not answer, it ends by
- * itself again and again and the chain has come as far. One end alone proves nothing where the file was written before the height.
+ * That upgrade-info.json exists does not mean that a switch is due. Operators skip heights, and
+ * tools write it ahead of time. So the node must have halted at H: its store is one block ahead
+ * of its application or, if it does not answer, it exits again and again and the chain has come
+ * as far. One exit alone proves nothing if the file was written before the height.
  *
- * The upgrade is through when the validator signs with the new program, or is in sync out of the set (trial.c). Until then a program that
- * fails is started again and again, and one that replaces it is taken at once.
+ * The upgrade has succeeded when the validator signs with the new binary, or is in sync out of
+ * the set (trial.c). Until then a binary that fails is started again and again, and one that
+ * replaces it is used at once.
  *
- * A node that its own settings have stopped (halted.h) stands for no plan. Whatever is asked for there is due at once.
+ * A node that its own settings have halted (home/halt_settings.h) waits for no plan. Whatever is
+ * requested there is due at once.
  *
- * Before it stops the node has told the others what it knows: some of them may lack a vote for block H, or a part of it, and would wait
- * for that until we are back. Whoever has the block passes it on for a moment, so it comes to all.
+ * Before it is stopped, the node gets a moment to send its peers what it has. Some of them might
+ * lack a vote for block H, or a part of it, and would wait for that until this node is back.
+ * Each node that has the block does the same, so it reaches all.
  *
- *   H1 no REINIT but after a STOP that succeeded, and to nothing but what is due.
- *   H2 no STOP while the new program is not there: the old one answers questions at least.
- */
+ *   H1 a REINIT comes only after a STOP that succeeded, and installs only what is due.
+ *   H2 there is no STOP while the new binary is missing: the old one at least answers queries. */
 #ifndef STAGGER_NODE_UPGRADE_HEIGHT_H
 #define STAGGER_NODE_UPGRADE_HEIGHT_H
 
@@ -41,14 +47,13 @@ enum height_node {
 
 struct height_facts {
     struct instant now;
-    /* What the node has asked for in data/upgrade-info.json; none when the tree has that already, or has passed it by. */
+    /* The upgrade in data/upgrade-info.json; none if the tree has it already, or has passed it. */
     struct height_plan asked;
     /* What the chain has scheduled, as last heard; none when that is current already. */
     struct height_plan planned;
-    bool
-        by_hand; /* somebody has asked for it before its height: no vote of the chain stops the old program there */
-    bool elsewhere; /* the node's data: whatever it asks for there, nobody sees */
-    bool skipped;   /* the node is told to pass by what it has asked for */
+    bool by_hand;   /* it was requested by hand, so no plan stops the old binary at its height */
+    bool elsewhere; /* the node's data are elsewhere, so its upgrade-info.json is not seen */
+    bool skipped;   /* the node is set to skip the upgrade at that height */
     bool
         off; /* the chain has cancelled or postponed that: only a node that cannot go on needs it */
     bool noted;  /* it was there before the height, when the chain could still change its mind */
@@ -60,45 +65,46 @@ struct height_facts {
     int64_t silent_ms;        /* how long the node has answered nothing, */
     int64_t rests_ms;         /* and no new block than this one */
     uint64_t shown;
-    bool there;   /* the program of what is due */
+    bool there;   /* the binary of the due upgrade is there */
     bool alone;   /* it is the only validator */
     bool says_so; /* its output says that it needs an upgrade, as on data from before the height */
-    /* To be started again with what is current: the program on trial was replaced, or settings that have stopped the node were taken
-     * out. */
-    const struct height_plan *anew;
+    /* Set if the node must be restarted with the current binary: the one on trial was replaced,
+     * or the settings that halted the node were removed. */
+    const struct height_plan *restart_plan;
 };
 
 struct height_machine {
     struct change change;    /* in progress */
     struct height_plan plan; /* what is, or was last, carried out */
     int64_t pause_ms;        /* after the latest change, which failed; 0: it did not */
-    struct instant again;    /* nothing before that */
-    struct instant stands;   /* since when, at a plan that no file tells of; 0: it does not */
-    bool tells;              /* the node stands, and has had a moment to tell the others */
+    struct instant again;    /* no action is taken before this time */
+    struct instant stands;   /* since when it has halted without upgrade-info.json; 0: it has not */
+    bool tells;              /* the halted node has had a moment to send its last block */
 };
 
 enum height_effect {
     HEIGHT_NOTHING,
-    HEIGHT_WRITE, /* upgrade-info.json will not come, or is missing, and is needed: write it for `plan` */
-    HEIGHT_PASS, /* the node has passed by what it asked for: note that in the tree */
-    HEIGHT_STEP, /* the change's step; height_ended() tells how it went */
+    HEIGHT_WRITE, /* write upgrade-info.json for `plan`, because the node does not */
+    HEIGHT_PASS,  /* the node has passed by what it asked for: note that in the tree */
+    HEIGHT_STEP,  /* the change's step; height_end_step() tells how it went */
 };
 
-/* Whether somebody has asked for it before its height, as `cosmovisor add-upgrade --upgrade-height` does with a program. A node that has the
- * next version in it (Celestia's) writes the same file one block before, and goes on by itself. */
+/* Returns whether upgrade-info.json was written by hand before its height, as `cosmovisor
+ * add-upgrade --upgrade-height` does together with a binary. A node that contains the next version
+ * (Celestia's) writes the same file one block before, and continues by itself. */
 bool height_is_by_hand(const struct height_facts *facts);
 
 /* Returns the upgrade that must be installed now, or a plan with height 0 if there is none. */
-struct height_plan height_due(const struct height_facts *facts);
+struct height_plan height_find_due_plan(const struct height_facts *facts);
 
 /* Decides the next action. Call it whenever a fact might have changed, about once a second, and
  * at machine->again. */
-enum height_effect height_look(struct height_machine *machine, const struct height_facts *facts);
+enum height_effect height_decide(struct height_machine *machine, const struct height_facts *facts);
 
 /* Records the end of a step. Returns HEIGHT_STEP if another step follows. */
-enum height_effect height_ended(struct height_machine *machine, struct instant now, bool ok);
+enum height_effect height_end_step(struct height_machine *machine, struct instant now, bool ok);
 
 /* Returns whether a step is in progress or about to begin. Nothing else may touch the node then. */
-bool height_works(const struct height_machine *machine);
+bool height_is_switching(const struct height_machine *machine);
 
 #endif

@@ -15,6 +15,7 @@
 #define SIZE_LIMIT ((size_t)4 << 20)
 #define ASIDE HISTORY_NAME ".damaged"
 
+/* Returns whether `list` is a JSON array whose entries all have a name. */
 static bool is_upgrade_list(const json_t *list)
 {
     const json_t *entry;
@@ -67,7 +68,7 @@ static bool has_text_value(const json_t *entry, const char *key, const char *tex
     return strcmp(in_text(entry, key), text) == 0;
 }
 
-bool history_is_off(const char *dir, const char *name, uint64_t height)
+bool history_was_cancelled(const char *dir, const char *name, uint64_t height)
 {
     json_t *list = history_read(dir, NULL);
     const json_t *entry;
@@ -82,9 +83,10 @@ bool history_is_off(const char *dir, const char *name, uint64_t height)
     return off;
 }
 
-/* The latest entry with this version decides. What nodes change in turns is not needed by the chain. */
-bool history_is_past(const char *dir, const char *version, char *since, size_t size)
+bool history_is_version_obsolete(const char *dir, const char *version, char *since, size_t size)
 {
+    /* The latest entry with this version decides. A rolling upgrade does not count, because the
+     * chain does not need it. */
     json_t *list = history_read(dir, NULL);
     bool past = false, known = false;
     for (size_t i = json_array_size(list); i-- > 0 && !known;) {
@@ -103,6 +105,8 @@ bool history_is_past(const char *dir, const char *version, char *since, size_t s
 
 /* --- writing --- */
 
+/* Returns whether two entries have the same name and the same time, or height if there is no
+ * time. */
 static bool is_same_upgrade(const json_t *one, const json_t *other)
 {
     const json_t *time = json_object_get(one, "time");

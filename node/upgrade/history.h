@@ -5,8 +5,9 @@
  *       {"name":"v2","kind":"fork","chain_id":"net-1","next_chain_id":"net-2","time":"2026-12-24T18:00:00Z","height":500,
  *        "version":"v0.4.14","from":"v1","before":null,"verdict":"pass","reason":null,"attempts":1,"runs":"v2","ended":"2026-12-24T18:04:10Z"}]}
  *
- * It is no part of the journal, which belongs to one chain: this outlives every chain that an upgrade ends. It is written as a whole
- * when a plan is seen and when its verdict falls. A verdict may be given again after a crash: the same words change nothing.
+ * It is not part of the journal, which belongs to one chain: the history outlives every chain
+ * that an upgrade ends. It is written as a whole when a plan is seen and when its verdict is
+ * known. A verdict can be repeated after a crash, which changes nothing.
  *
  *   Y1 what a newer stagger has put into an entry stays in it.
  *   Y2 a file that cannot be read is put aside, never written over.
@@ -26,11 +27,12 @@
  * NULL with a fault. */
 json_t *history_read(const char *dir, struct fault *fault);
 
-/* Whether the chain has cancelled or postponed this one before its height. */
-bool history_is_off(const char *dir, const char *name, uint64_t height);
+/* Returns whether the chain has cancelled or postponed this upgrade before its height. */
+bool history_was_cancelled(const char *dir, const char *name, uint64_t height);
 
-/* Whether the chain has left this version behind in an upgrade, whose name goes to `since`. */
-bool history_is_past(const char *dir, const char *version, char *since, size_t size);
+/* Returns whether an upgrade has replaced this version for good. `since` receives that upgrade's
+ * name. */
+bool history_is_version_obsolete(const char *dir, const char *version, char *since, size_t size);
 
 /* Merges `entry` into the upgrade with the same name and time (or height, if it has no time), or
  * appends it. Takes ownership of `entry`. */

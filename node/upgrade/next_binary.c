@@ -4,6 +4,7 @@
 #include "node/driver/binary_command.h"
 #include "node/upgrade/internal.h"
 
+/* Logs a change in the readiness of the upgrade's binary. */
 static void on_readiness_changed(void *owner, bool well, const char *text)
 {
     struct agent *agent = owner;
@@ -20,12 +21,12 @@ static bool on_command_needed(void *owner, const char *name, struct runtime_besi
                           : fault_set(fault, "the node has not been looked at yet");
 }
 
-/* Sets up the preparation of binaries. A driver without a tree provides its own and says how to
- * run them; a driver that takes no part needs none. */
-bool next_open(struct agent *agent, struct fault *fault)
+bool next_binary_open(struct agent *agent, struct fault *fault)
 {
+    /* A driver without a tree provides its own binaries and says how to run them. A driver that
+     * takes no part needs none. */
     const struct settings *settings = agent->settings;
-    struct upgrade_program *program = &agent->upgrade->program;
+    struct next_binary *program = &agent->upgrade->program;
     const struct runtime_driver *driver = runtime_driver(settings);
     bool timed = agent->upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF;
     program->name = "";
@@ -49,9 +50,9 @@ bool next_open(struct agent *agent, struct fault *fault)
     return program->ready != NULL;
 }
 
-void next_read_plan(struct agent *agent, const struct query_plan *plan)
+void next_binary_read_plan(struct agent *agent, const struct query_plan *plan)
 {
-    struct upgrade_program *program = &agent->upgrade->program;
+    struct next_binary *program = &agent->upgrade->program;
     struct fault fault = {""};
     bool named = resource_find_binary(plan, agent->settings, &program->source, &fault);
     binary_command_name_upgrade_image(agent->settings, plan->name, program->image,
@@ -60,22 +61,24 @@ void next_read_plan(struct agent *agent, const struct query_plan *plan)
     resource_list_ids(plan, agent->settings, RESOURCE_SERVICE, program->services);
     program->undecided =
         *resource_list_ids(plan, agent->settings, RESOURCE_UNKNOWN, fault.text) != '\0';
-    program->unneeded = plan_spares_node(agent, plan);
+    program->unneeded = plan_leaves_node_unchanged(agent, plan);
 }
 
-/* A plan with a height is never confirmed: its binary is accepted when it is due. */
+/* Returns whether the operator or upgrade.mode has accepted the binary of upgrade `name`. A plan
+ * with a height is never confirmed: its binary is accepted when it is due. */
 static bool is_confirmed(const struct agent *agent, const char *name, const char *info)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    bool halts = halt_is_open(&upgrade->halt) && strcmp(upgrade->halt.kept.name, name) == 0;
+    bool halts = halt_is_active(&upgrade->halt) && strcmp(upgrade->halt.kept.name, name) == 0;
     return upgrade_mode(agent) == UPGRADE_AUTO ||
            (!info && (halts ? upgrade->halt.kept.go : upgrade->rolling.stage == ROLLING_GO));
 }
 
-/* No binary is tried while a turn has the node down: a wrapper may start a node whatever it is told, and would hold the data. */
-void next_prepare_binary(struct agent *agent, const char *name, const char *info)
+void next_binary_prepare(struct agent *agent, const char *name, const char *info)
 {
-    struct upgrade_program *program = &agent->upgrade->program;
+    /* No binary is tested while a turn has the node down: a wrapper might start a node whatever its
+     * arguments are, and would hold the data. */
+    struct next_binary *program = &agent->upgrade->program;
     const struct coord_memory *m = &agent->core.memory;
     if (!program->ready || (m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT))
         return;

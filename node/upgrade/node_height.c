@@ -26,12 +26,13 @@ static bool is_before_node_stop(enum ladder_state state)
     return state == LADDER_PREPARING || state == LADDER_READY || state == LADDER_HALTED;
 }
 
+/* Returns whether the node has been launched for an attempt, or is being started for it. */
 static bool is_attempt_launched(const struct halt *halt)
 {
     enum ladder_state state = halt->core.memory.state;
     return halt->agent->life.suspended &&
            (state == LADDER_LAUNCHED || state == LADDER_ENROLLED || state == LADDER_PROVEN) &&
-           (halt->work.want == WANT_NOTHING || halt->work.want == WANT_STARTED);
+           (halt->work.want == HALT_GOAL_NONE || halt->work.want == HALT_GOAL_STARTED);
 }
 
 /* Returns the milliseconds between two polls of the node, at most ASLEEP_MS. */
@@ -48,20 +49,21 @@ static int64_t choose_poll_interval(const struct halt *halt)
     return m->state == LADDER_HALTED || halt->policy.asks ? CALM_MS : HASTE_MS;
 }
 
-/* This is called at every event. The interval runs from the latest poll, or constant gossip
- * would keep postponing the next one. */
-void node_schedule_poll(struct agent *agent)
+void node_height_schedule_poll(struct agent *agent)
 {
-    const struct upgrade_node *node = &agent->upgrade->node;
+    /* This is called at every event. The interval runs from the latest poll, or constant gossip
+     * would keep postponing the next one. */
+    const struct node_height *node = &agent->upgrade->node;
     int64_t left_ms = node->looked_ms + choose_poll_interval(&agent->upgrade->halt) - zclock_mono();
     if (node->ticket == 0)
         wake_set(node->look, left_ms > 0 ? left_ms : 0);
 }
 
+/* Notes that the node was polled just now, and sets the timer for the next poll. */
 static void schedule_next_poll(struct agent *agent)
 {
     agent->upgrade->node.looked_ms = zclock_mono();
-    node_schedule_poll(agent);
+    node_height_schedule_poll(agent);
 }
 
 /* Passes the node's heights to the state machine, which detects the halt. KIRA's chain executes
@@ -85,7 +87,7 @@ static void report_node_heights(struct halt *halt, const struct reply_status *st
     event.node.applied = height_at(agent->upgrade->node.applied);
     event.node.time = pulse ? pulse->time : (struct instant){0};
     memcpy(event.node.hash, status->latest_hash, HASH_SIZE);
-    voices_follow_set(halt);
+    voters_follow_set(halt);
     halt->event(halt, event);
 }
 
@@ -158,16 +160,16 @@ static bool infer_halt_from_precommit(const struct halt *halt, struct ladder_eve
     return true;
 }
 
-bool node_stands(const struct agent *agent, struct instant time)
+bool node_height_shows_halt(const struct agent *agent, struct instant time)
 {
-    const struct upgrade_node *node = &agent->upgrade->node;
+    const struct node_height *node = &agent->upgrade->node;
     const struct ladder_plan plan = {.time = time};
     return node->answered_ms > 0 &&
            ladder_stands(&plan, height_at(node->stored), height_at(node->applied),
                          (struct instant){node->stored_ms});
 }
 
-bool node_is_fallen(const struct agent *agent)
+bool node_height_keeps_exiting(const struct agent *agent)
 {
     return agent->upgrade->node.falls >= FALLS_MIN;
 }
@@ -177,10 +179,10 @@ bool node_is_fallen(const struct agent *agent)
 static void report_halt_of_exiting_node(struct halt *halt)
 {
     struct ladder_event event = {.kind = LADDER_NODE};
-    if (!node_is_fallen(halt->agent) ||
+    if (!node_height_keeps_exiting(halt->agent) ||
         (!infer_halt_from_blocks(halt, &event) && !infer_halt_from_precommit(halt, &event)))
         return;
-    voices_follow_set(halt);
+    voters_follow_set(halt);
     halt->event(halt, event);
 }
 
@@ -189,7 +191,7 @@ static void report_halt_of_exiting_node(struct halt *halt)
 static void report_attempt_progress(struct halt *halt, const struct reply_status *status)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    struct ladder_rung attempt = halt_attempt(halt);
+    struct ladder_rung attempt = halt_get_attempt(halt);
     const char *chain_id = attempt.new_id ? halt->kept.chain_id : halt->agent->self.chain_id;
     if (strcmp(status->chain_id, chain_id) != 0)
         return;
@@ -204,10 +206,11 @@ static void report_attempt_progress(struct halt *halt, const struct reply_status
 
 /* --- requests to the node --- */
 
+/* Records the height of the node's block store, and passes it to the upgrade that waits for it. */
 static void on_status_answered(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
-    struct upgrade_node *node = &agent->upgrade->node;
+    struct node_height *node = &agent->upgrade->node;
     struct reply_status status;
     struct fault ignored;
     node->ticket = 0;
@@ -222,12 +225,12 @@ static void on_status_answered(void *owner, const struct rpc_answer *answer)
         else if (is_before_node_stop(agent->upgrade->halt.core.memory.state))
             report_node_heights(&agent->upgrade->halt, &status);
         else if (first)
-            wake_set(agent->upgrade->alone.soon, 0);
+            wake_set(agent->upgrade->at_height.soon, 0);
     }
     schedule_next_poll(agent);
 }
 
-static void ask_status(struct agent *agent)
+static void request_node_status(struct agent *agent)
 {
     agent->upgrade->node.ticket =
         rpc_call(agent->rpc, "status", NULL, 0, on_status_answered, agent);
@@ -238,7 +241,7 @@ static void ask_status(struct agent *agent)
 static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
-    struct upgrade_node *node = &agent->upgrade->node;
+    struct node_height *node = &agent->upgrade->node;
     struct reply_abci_info info;
     struct fault ignored;
     node->ticket = 0;
@@ -246,20 +249,21 @@ static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
         info.last_height > 0) {
         node->applied = (uint64_t)info.last_height;
         snprintf(node->version, sizeof node->version, "%s", info.version);
-        verdict_name(agent);
+        verdict_record_previous_version(agent);
         node->falls = 0;
-        ask_status(agent);
+        request_node_status(agent);
     }
     schedule_next_poll(agent);
 }
 
-void node_request_heights(struct agent *agent)
+void node_height_request(struct agent *agent)
 {
     if (agent->upgrade->node.ticket == 0)
         agent->upgrade->node.ticket =
             rpc_call(agent->rpc, "abci_info", NULL, 0, on_abci_info_answered, agent);
 }
 
+/* Polls the node: for an attempt's progress, or for the halt once the plan is due. */
 static void on_poll_due(void *owner)
 {
     struct agent *agent = owner;
@@ -267,30 +271,30 @@ static void on_poll_due(void *owner)
                is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
                choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
     if (is_attempt_launched(&agent->upgrade->halt))
-        ask_status(agent);
+        request_node_status(agent);
     else if (due && agent->runtime && runtime_health(agent->runtime) == RUNTIME_STARTING)
         report_halt_of_exiting_node(&agent->upgrade->halt);
     else if (due)
-        node_request_heights(agent);
+        node_height_request(agent);
     schedule_next_poll(agent);
 }
 
-void node_forget(struct agent *agent)
+void node_height_forget(struct agent *agent)
 {
-    struct upgrade_node *node = &agent->upgrade->node;
+    struct node_height *node = &agent->upgrade->node;
     if (node->ticket > 0)
         rpc_cancel(agent->rpc, node->ticket);
     node->ticket = 0;
     node->answered_ms = -NODE_FRESH_MS;
 }
 
-void node_take(struct agent *agent)
+void node_height_reserve_node(struct agent *agent)
 {
     agent->node.holder = HELD_BY_UPGRADE;
     agent->life.suspended = true;
 }
 
-void node_record_exit(struct agent *agent)
+void node_height_record_exit(struct agent *agent)
 {
     struct halt *halt = &agent->upgrade->halt;
     if (upgrade_now(agent).ms >= halt->kept.memory.plan.time.ms)
@@ -301,16 +305,16 @@ void node_record_exit(struct agent *agent)
 
 /* --- opening and closing --- */
 
-bool node_open(struct agent *agent, struct fault *fault)
+bool node_height_open(struct agent *agent, struct fault *fault)
 {
-    struct upgrade_node *node = &agent->upgrade->node;
+    struct node_height *node = &agent->upgrade->node;
     node->answered_ms = -NODE_FRESH_MS;
     return wake_open(&node->look, agent->loop, on_poll_due, agent, fault);
 }
 
-void node_close(struct agent *agent)
+void node_height_close(struct agent *agent)
 {
-    struct upgrade_node *node = &agent->upgrade->node;
-    node_forget(agent);
+    struct node_height *node = &agent->upgrade->node;
+    node_height_forget(agent);
     wake_destroy(&node->look);
 }

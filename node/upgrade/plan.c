@@ -5,26 +5,25 @@
 #include "coord/digest.h"
 #include "node/upgrade/internal.h"
 
-enum upgrade_way plan_way(const struct query_plan *plan)
+enum upgrade_method plan_get_method(const struct query_plan *plan)
 {
     if (!plan->present || (plan->height <= 0 && plan->upgrade_time_s <= 0))
-        return WAY_NONE;
+        return METHOD_NONE;
     if (plan->height > 0)
-        return WAY_ALONE;
-    return plan->instate && plan->skip_handler ? WAY_TURNS : WAY_TOGETHER;
+        return METHOD_AT_HEIGHT;
+    return plan->instate && plan->skip_handler ? METHOD_ROLLING : METHOD_HALT;
 }
 
-/* Returns whether the plan keeps the data, forks, or forks with a new chain id. The chain halts
- * whatever the plan gives as the old id. */
-enum ladder_kind plan_kind(const struct agent *agent, const struct query_plan *plan)
+enum ladder_kind plan_get_halt_kind(const struct agent *agent, const struct query_plan *plan)
 {
+    /* The chain halts whatever the plan gives as the old id. */
     if (plan->instate)
         return LADDER_SWITCH;
     bool same = !*plan->new_chain_id || strcmp(plan->new_chain_id, agent->self.chain_id) == 0;
     return same ? LADDER_FORK : LADDER_FORK_ID;
 }
 
-bool plan_spares_node(const struct agent *agent, const struct query_plan *plan)
+bool plan_leaves_node_unchanged(const struct agent *agent, const struct query_plan *plan)
 {
     char text[FAULT_MAX];
     return plan->resource_count > 0 &&
@@ -32,7 +31,7 @@ bool plan_spares_node(const struct agent *agent, const struct query_plan *plan)
            !*resource_list_ids(plan, agent->settings, RESOURCE_UNKNOWN, text);
 }
 
-void plan_id(const struct query_plan *plan, uint8_t id[HASH_SIZE])
+void plan_compute_id(const struct query_plan *plan, uint8_t id[HASH_SIZE])
 {
     char text[500];
     struct digest *digest = digest_create();
@@ -51,12 +50,12 @@ bool plan_is_past(const struct agent *agent, const struct query_plan *plan)
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
     const struct view_pulse *pulse =
         view && view_head(view).n > 2 ? view_pulse(view, height_before(view_head(view), 2)) : NULL;
-    return plan_way(plan) == WAY_TOGETHER && plan->instate && pulse &&
+    return plan_get_method(plan) == METHOD_HALT && plan->instate && pulse &&
            pulse->time.ms >= chain_upgrade_time(plan).ms;
 }
 
-const struct query_plan *plan_next(const struct agent *agent, enum upgrade_way way)
+const struct query_plan *plan_find_scheduled(const struct agent *agent, enum upgrade_method way)
 {
     const struct chain_facts *facts = agent_facts(agent);
-    return facts->plan_at.known && plan_way(&facts->next) == way ? &facts->next : NULL;
+    return facts->plan_at.known && plan_get_method(&facts->next) == way ? &facts->next : NULL;
 }

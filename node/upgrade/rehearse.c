@@ -29,8 +29,9 @@ static void start_child_command(struct halt *halt, struct errand **errand, char 
         done(halt, false, fault.text);
 }
 
-/* --- the next genesis tried on today's state: `stagger upgrade rehearse`, once for each program --- */
+/* --- the rehearsal, once for each binary --- */
 
+/* Stores and logs the result of the rehearsal, unless it was interrupted. */
 static void on_rehearsal_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
@@ -46,6 +47,8 @@ static void on_rehearsal_ended(void *owner, bool ok, const char *text)
     agent_changed(halt->agent);
 }
 
+/* Starts `stagger upgrade rehearse` in the background, which tests the next genesis on today's
+ * state. */
 static void start_rehearsal(struct halt *halt)
 {
     const struct cosmovisor *tree = &halt->program->tree;
@@ -61,9 +64,9 @@ static void start_rehearsal(struct halt *halt)
                         on_rehearsal_ended);
 }
 
-/* A rehearsal must not run near the halt, which needs the whole machine. */
 void rehearse_if_due(struct halt *halt)
 {
+    /* A rehearsal must not run near the halt, which needs the whole machine. */
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
     const struct ladder_memory *m = &halt->core.memory;
     const uint8_t *program = ready_get_digest(halt->program->ready);
@@ -89,7 +92,7 @@ void rehearse_if_due(struct halt *halt)
  * which the old chain would continue. */
 static void on_checksum_computed(void *owner, bool ok, const char *text)
 {
-    struct halt_announced *announced = &((struct halt *)owner)->announced;
+    struct halt_checksum *announced = &((struct halt *)owner)->announced;
     announced->errand = NULL;
     announced->again_ms = ok ? INT64_MAX : zclock_mono() + AGAIN_MS;
     if (!*announced->text)
@@ -98,7 +101,7 @@ static void on_checksum_computed(void *owner, bool ok, const char *text)
 
 void rehearse_compute_checksum(struct halt *halt)
 {
-    struct halt_announced *announced = &halt->announced;
+    struct halt_checksum *announced = &halt->announced;
     int64_t time_s = halt->core.memory.plan.time.ms / 1000;
     struct argv words = {.count = 0};
     if (announced->errand || (announced->time_s == time_s && zclock_mono() < announced->again_ms))
@@ -106,7 +109,7 @@ void rehearse_compute_checksum(struct halt *halt)
     announced->time_s = time_s;
     announced->text[0] = '\0';
     if (!*halt->home) {
-        on_checksum_computed(halt, false, HALT_HOMELESS);
+        on_checksum_computed(halt, false, HALT_NO_HOME_TEXT);
         return;
     }
     argv_add_own_command(&words, "genesis", "rollback");

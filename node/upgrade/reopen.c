@@ -2,10 +2,11 @@
  * transactions. Once the chain is final, each node is restarted to open it, when coord/reopen.h
  * says that it is its turn.
  *
- *     launch of the new program --> mempool_close() --> trial --> proof --> [ reopen_turn() ] --> STOP, mempool_open(), START
+ *     launch of the new binary --> mempool_close() --> trial --> final
+ *         --> [ reopen_turn() ] --> STOP, mempool_open(), START
  *
- * All that is known of it stands in the node's config.toml, so that any agent goes on with it. The way back opens it as well.
- */
+ * The node's config.toml holds all of this state, so that any agent can continue with it. A
+ * rollback opens the mempool as well. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,13 +22,13 @@
  * node restarts later. An operator who leads an upgrade by hand might not be there then. */
 static bool may_close_mempool(const struct halt *halt)
 {
-    const struct halt_voices *voices = &halt->voices;
+    const struct halt_voters *voices = &halt->voters;
     int64_t own = voices->self == VALIDATOR_NONE ? 0 : voices->voices[voices->self].power;
     return settings_bool(halt->agent->settings, SETTING_UPGRADE_QUIET) &&
            !halt->agent->config.vouches && reopen_spares(voices->roll.total, own);
 }
 
-void reopen_prepare(struct halt *halt, const struct ladder_rung *attempt)
+void reopen_set_mempool_for_launch(struct halt *halt, const struct ladder_rung *attempt)
 {
     struct height proof = height_after(attempt->first, halt->policy.trial);
     struct fault fault;
@@ -41,9 +42,10 @@ void reopen_prepare(struct halt *halt, const struct ladder_rung *attempt)
     halt->agent->send.opens = closes && good ? proof : HEIGHT_NONE;
 }
 
-/* The agent that begins anew knows what the file says, and nothing of a line that somebody has edited meanwhile. */
-void reopen_pass(struct halt *halt)
+void reopen_save_closed_mempool(struct halt *halt)
 {
+    /* The next agent knows only what the file says, and not that someone has edited the line in the
+     * meantime. */
     const char *home = halt->home;
     struct fault fault;
     if (halt->agent->send.opens.n > 0 && mempool_read_closed_until(home).n == 0 &&
@@ -100,13 +102,15 @@ static bool is_own_restart_due(const struct agent *agent, struct height proof)
     return out || (self >= turn.first && self < turn.end);
 }
 
+/* Takes the node for the upgrade, and starts the next step of the restart that opens the
+ * mempool. */
 static void start_restart_step(struct halt *halt)
 {
     const struct node_step next = {.kind = halt->reopen.change.step, .version = ""};
     struct fault fault;
     halt->agent->node.holder = HELD_BY_UPGRADE;
     if (!halt->agent->callbacks.node(halt->agent, &next, &fault))
-        reopen_ended(halt, false);
+        reopen_on_step_ended(halt, false);
 }
 
 void reopen_restore_state(struct halt *halt)
@@ -162,7 +166,7 @@ static void finish_restart(struct halt *halt)
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
-void reopen_ended(struct halt *halt, bool ok)
+void reopen_on_step_ended(struct halt *halt, bool ok)
 {
     struct agent *agent = halt->agent;
     struct halt_reopen *reopen = &halt->reopen;
@@ -183,12 +187,12 @@ void reopen_ended(struct halt *halt, bool ok)
 
 /* --- status --- */
 
-/* Also warns of validators without an agent, which still put transactions into the blocks that
- * they propose. */
+/* Writes until which block transactions are refused. It also warns of validators without an agent,
+ * which still put transactions into the blocks that they propose. */
 static void describe_closed_mempool(const struct halt *halt, struct height proof, char *text,
                                     size_t size)
 {
-    const struct halt_count count = halt_count(halt);
+    const struct halt_power count = halt_sum_power(halt);
     size_t used = (size_t)snprintf(text, size, "refused until block %" PRIu64, proof.n);
     if (count.heard < count.total && used < size)
         snprintf(text + used, size - used,
@@ -197,12 +201,12 @@ static void describe_closed_mempool(const struct halt *halt, struct height proof
                  count.total - count.heard, count.total);
 }
 
-bool reopen_sentence(const struct halt *halt, char *text, size_t size)
+bool reopen_describe_mempool(const struct halt *halt, char *text, size_t size)
 {
     const struct ladder_memory *m = &halt->core.memory;
     struct height until = halt->agent->send.opens;
     bool trial = halt->begun && (m->state == LADDER_LAUNCHED || m->state == LADDER_ENROLLED) &&
-                 halt_attempt(halt).new_program;
+                 halt_get_attempt(halt).new_program;
     if (trial && until.n > 0)
         describe_closed_mempool(halt, until, text, size);
     else if (trial)

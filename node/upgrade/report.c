@@ -7,22 +7,23 @@
 #include "node/upgrade/internal.h"
 #include "node/binary/plan_info.h"
 
-json_t *told_refuse_turn(const struct agent *agent)
+json_t *report_refuse_turn(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     bool held = agent->life.suspended, together = upgrade->halt.begun;
     bool over = together && upgrade->halt.core.memory.state == LADDER_PROVEN;
-    bool ours = agent->follow.halted && !agent->node.halted && (together || upgrade->alone.manages);
+    bool ours =
+        agent->follow.halted && !agent->node.halted && (together || upgrade->at_height.manages);
     char text[UPGRADE_TEXT_MAX] = "an upgrade is using this node";
     if (!held && !ours)
         return NULL;
     if (!held && together && halt_is_ready(&upgrade->halt))
         snprintf(text, sizeof text, "upgrade %.60s needs your confirmation: `stagger upgrade go`",
                  upgrade->halt.kept.name);
-    else if (halt_is_open(&upgrade->halt))
-        halt_sentence(&upgrade->halt, text, sizeof text);
+    else if (halt_is_active(&upgrade->halt))
+        halt_describe(&upgrade->halt, text, sizeof text);
     else
-        (void)!alone_sentence(agent, text, sizeof text);
+        (void)!at_height_describe(agent, text, sizeof text);
     const char *advice = "";
     if (!over && !strchr(text, '`'))
         advice = held ? "; `stagger upgrade retry` starts the node again"
@@ -33,12 +34,13 @@ json_t *told_refuse_turn(const struct agent *agent)
 
 /* --- as JSON --- */
 
+/* Describes the pending rolling upgrade as JSON: its time, its binary, and what it still needs. */
 static json_t *build_rolling_json(const struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     const char *needs;
-    bool ready = rolling_ready(agent, &needs), asks = !rolling_allowed(agent);
+    bool ready = rolling_is_ready(agent, &needs), asks = !rolling_is_allowed(agent);
     const char *state = "not ready: ";
 
     if (ready)
@@ -55,13 +57,15 @@ static json_t *build_rolling_json(const struct agent *agent)
         binary = READY_FETCHING;
     else if (rolling_needs_binary(agent))
         binary = ready_get_state(agent->upgrade->program.ready);
-    return told_merge_json(told_build_common_json(rolling->name, json_null(), binary, false, text),
-                           json_pack("{s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "time", when,
-                                     "left_ms",
-                                     (json_int_t)(rolling->time_s * 1000 - agent_now().ms), "asks",
-                                     asks, "needs", json_some(needs)));
+    return report_merge_json(
+        report_build_common_json(rolling->name, json_null(), binary, false, text),
+        json_pack("{s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "time", when, "left_ms",
+                  (json_int_t)(rolling->time_s * 1000 - agent_now().ms), "asks", asks, "needs",
+                  json_some(needs)));
 }
 
+/* Returns a phrase that says whether the rolling upgrade's turn is pending, has failed or is
+ * done. */
 static const char *describe_turn(const struct coord_memory *m)
 {
     if (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE)
@@ -75,13 +79,13 @@ static const char *describe_turn(const struct coord_memory *m)
  * the operator installs all of it. Returns NULL if there is none. */
 static json_t *build_settled_json(const struct agent *agent)
 {
-    const struct query_plan *plan = plan_next(agent, WAY_TURNS);
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_ROLLING);
     const struct coord_memory *m = &agent->core.memory;
     char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     if (!plan || upgrade_mode(agent) == UPGRADE_OFF)
         return NULL;
     turns_time(chain_upgrade_time(plan), when);
-    if (agent->upgrade->program.unneeded && !beside_has_work(agent, plan))
+    if (agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan))
         snprintf(text, sizeof text,
                  "upgrade %.60s has only %.200s, for %s: the node does not change, and you install "
                  "the rest; or set upgrade.resources, so that the agent does it",
@@ -90,10 +94,10 @@ static json_t *build_settled_json(const struct agent *agent)
         snprintf(text, sizeof text, "upgrade %.60s of %s: %s", plan->name, when, describe_turn(m));
     else
         return NULL;
-    return told_merge_json(told_build_common_json(plan->name, json_null(),
-                                                  ready_get_state(agent->upgrade->program.ready),
-                                                  false, text),
-                           json_pack("{s:s, s:s, s:n}", "kind", "rolling", "time", when, "needs"));
+    return report_merge_json(
+        report_build_common_json(plan->name, json_null(),
+                                 ready_get_state(agent->upgrade->program.ready), false, text),
+        json_pack("{s:s, s:s, s:n}", "kind", "rolling", "time", when, "needs"));
 }
 
 /* Describes a plan that is being voted on, while a better one can still be proposed. Returns
@@ -111,13 +115,13 @@ static json_t *build_proposed_json(const struct agent *agent)
     if (!plan || !runtime_driver(agent->settings)->starts)
         return NULL;
     bool good = resource_find_binary(plan, agent->settings, &program, &fault);
-    json_t *beside = beside_json(agent, plan);
+    json_t *beside = upgrade_services_json(agent, plan);
     turns_time(chain_upgrade_time(plan), when);
     snprintf(text, sizeof text, "upgrade %.60s is being voted on, for %s: %s%.400s", plan->name,
              when, good ? "its binary will be downloaded from " : "",
              good ? plan_info_redact_url(program.url).text : fault.text);
-    return told_merge_json(
-        told_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
+    return report_merge_json(
+        report_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
         json_pack("{s:s, s:s, s:o, s:o}", "kind", "proposed", "time", when, "needs",
                   good ? json_null() : json_text(fault.text), "beside", beside));
 }
@@ -126,7 +130,7 @@ static json_t *build_proposed_json(const struct agent *agent)
 static json_t *build_upgrade_json(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    const struct height_plan *plan = &upgrade->alone.plan;
+    const struct height_plan *plan = &upgrade->at_height.plan;
     char text[UPGRADE_TEXT_MAX];
     const char *program;
     json_t *halt = halt_json(&upgrade->halt);
@@ -139,21 +143,23 @@ static json_t *build_upgrade_json(const struct agent *agent)
         proposed = build_proposed_json(agent);
     if (proposed)
         return proposed;
-    if (reopen_sentence(&agent->upgrade->halt, text, sizeof text))
-        return told_build_common_json(runtime_version(agent->runtime), json_null(), READY_OK, false,
-                                      text);
-    if (!alone_sentence(agent, text, sizeof text))
+    if (reopen_describe_mempool(&agent->upgrade->halt, text, sizeof text))
+        return report_build_common_json(runtime_version(agent->runtime), json_null(), READY_OK,
+                                        false, text);
+    if (!at_height_describe(agent, text, sizeof text))
         return json_null();
-    return told_build_common_json(plan->name, json_number(plan->height),
-                                  alone_ready(agent, &program), alone_stands(agent), text);
+    return report_build_common_json(plan->name, json_number(plan->height),
+                                    at_height_get_readiness(agent, &program),
+                                    at_height_has_halted(agent), text);
 }
 
+/* Returns whether the upgrade's binary is missing or unfit, or has failed its trial. */
 static bool lacks_binary(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     enum ready_state state = ready_get_state(upgrade->program.ready);
-    bool has_failed =
-        alone_fails(agent) && upgrade->alone.plan.height == upgrade->alone.fresh.plan.height;
+    bool has_failed = at_height_get_failing_name(agent) &&
+                      upgrade->at_height.plan.height == upgrade->at_height.trial.plan.height;
     return has_failed || state == READY_ABSENT || state == READY_UNFIT;
 }
 
@@ -166,6 +172,6 @@ json_t *upgrade_json(const struct agent *agent)
     if (json_is_object(object))
         json_set(object, "lacks_binary", json_boolean(lacks_binary(agent)));
     if (json_is_object(object) && !json_object_get(object, "beside"))
-        (void)json_object_set_new(object, "beside", beside_json(agent, NULL));
+        (void)json_object_set_new(object, "beside", upgrade_services_json(agent, NULL));
     return object;
 }

@@ -1,9 +1,10 @@
 /* Installs an upgrade for which the chain does not halt. That happens in turns (PROTOCOL.md), as
  * soon as the plan is scheduled.
  *
- *     plan --> SEEN --(upgrade.mode = auto, or `stagger upgrade go`)--> a turn is asked for --> ASKED
+ *     plan --> SEEN --(upgrade.mode = auto, or `stagger upgrade go`)--> turn requested --> ASKED
  *
- * Once for each plan: what becomes of the turn is the core's matter, and a version that was given up is not asked for again. */
+ * The turn is requested once for each plan. The core decides how it goes, and a version that was
+ * given up is not requested again. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -16,6 +17,7 @@ static const char *const stages[] = {
 
 /* --- the state in the journal --- */
 
+/* Appends the rolling upgrade's stage, time and name to the journal. */
 static void save_rolling_state(struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
@@ -27,7 +29,7 @@ static void save_rolling_state(struct agent *agent)
         journal_append_note(agent->journal, agent_now(), NOTE_PLAN, text);
 }
 
-void rolling_found(struct agent *agent)
+void rolling_restore_state(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const char *text = agent->found.notes[NOTE_PLAN];
@@ -45,6 +47,7 @@ void rolling_found(struct agent *agent)
 
 /* --- the plan --- */
 
+/* Returns the scheduled plan, or else the chain's current one. */
 static const struct query_plan *get_latest_plan(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
@@ -63,11 +66,12 @@ static bool has_missed_halt(struct agent *agent)
         return false;
     const struct journal_upgrade *kept = &agent->upgrade->halt.kept;
     rolling->go |= kept->go && strcmp(kept->name, plan->name) == 0; /* said before the halt */
-    node_request_heights(agent);
-    if (node_stands(agent, chain_upgrade_time(plan)) &&
+    node_height_request(agent);
+    if (node_height_shows_halt(agent, chain_upgrade_time(plan)) &&
         agent->upgrade->node.stored + 1 < view_head(agent_view(agent)).n)
         return true;
-    rolling->fallen = runtime_health(agent->runtime) == RUNTIME_STARTING && node_is_fallen(agent);
+    rolling->fallen =
+        runtime_health(agent->runtime) == RUNTIME_STARTING && node_height_keeps_exiting(agent);
     return rolling->fallen;
 }
 
@@ -75,7 +79,7 @@ void rolling_detect_missed_halt(struct agent *agent)
 {
     snprintf(agent->node.missed, sizeof agent->node.missed, "%s",
              has_missed_halt(agent) ? get_latest_plan(agent)->name : "");
-    upgrade_tell_halt(agent);
+    upgrade_update_halted(agent);
 }
 
 /* Takes up a new plan, or drops a cancelled one. A plan that is no longer scheduled has either
@@ -84,18 +88,21 @@ static void follow_rolling_plan(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const struct chain_facts *facts = chain_facts(agent->chain);
-    const struct query_plan *plan = plan_next(agent, WAY_TURNS);
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_ROLLING);
     if (!facts->plan_at.known)
         return;
-    if (!plan && agent->core.told == REASON_BY_UPGRADE && plan_way(&facts->current) == WAY_TURNS)
-        plan = &facts->current; /* it came while we were away, and keeps us out */
+    if (!plan && agent->core.told == REASON_BY_UPGRADE &&
+        plan_get_method(&facts->current) == METHOD_ROLLING)
+        plan =
+            &facts
+                 ->current; /* it came while this validator was down, and keeps it out of the set */
     if (!plan && *agent->node.missed)
         plan = get_latest_plan(agent);
     bool same =
         plan && strcmp(rolling->name, plan->name) == 0 && rolling->time_s == plan->upgrade_time_s;
     if (plan)
-        next_read_plan(agent, plan);
-    if (plan && agent->upgrade->program.unneeded && !beside_has_work(agent, plan))
+        next_binary_read_plan(agent, plan);
+    if (plan && agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan))
         return; /* it is all the operator's to change */
     if (plan && !same && runtime_target_is_valid(plan->name) &&
         chain_upgrade_time(plan).ms != INSTANT_NEVER.ms) {
@@ -133,11 +140,11 @@ bool rolling_needs_binary(const struct agent *agent)
            (runtime_traits(agent->runtime)->keeps_tree || is_image_built_here(agent));
 }
 
-/* The operator's own commands get the plan's name. A node that does not change is only
- * restarted. */
-const char *rolling_target(const struct agent *agent)
+const char *rolling_get_target(const struct agent *agent)
 {
-    const struct upgrade_program *program = &agent->upgrade->program;
+    /* The operator's own commands get the plan's name. A node that does not change is only
+     * restarted. */
+    const struct next_binary *program = &agent->upgrade->program;
     if (program->unneeded)
         return "";
     if (is_image_built_here(agent))
@@ -146,9 +153,9 @@ const char *rolling_target(const struct agent *agent)
                                                        : agent->upgrade->rolling.name;
 }
 
-bool rolling_ready(const struct agent *agent, const char **needs)
+bool rolling_is_ready(const struct agent *agent, const char **needs)
 {
-    const struct upgrade_program *program = &agent->upgrade->program;
+    const struct next_binary *program = &agent->upgrade->program;
     const struct runtime_driver *driver = runtime_traits(agent->runtime);
     const char *beside = services_find_obstacle(agent->node.services),
                *room = agent->upgrade->room.text;
@@ -192,7 +199,7 @@ bool rolling_is_pending(const struct agent *agent)
     return *rolling->name && (rolling->stage != ROLLING_ASKED || was_turn_cancelled(agent));
 }
 
-bool rolling_allowed(const struct agent *agent)
+bool rolling_is_allowed(const struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     bool asks = rolling->stage == ROLLING_OFF || rolling->fallen;
@@ -206,18 +213,20 @@ static void request_upgrade_turn(struct agent *agent)
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     struct fault fault;
     rolling->again_ms = zclock_mono() + AGAIN_MS;
-    if (!agent->callbacks.turn(agent, rolling_target(agent), &fault))
+    if (!agent->callbacks.turn(agent, rolling_get_target(agent), &fault))
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: no turn is requested, trying again: %.250s",
                   rolling->name, fault.text);
 }
 
+/* Returns whether a turn that installs the rolling upgrade's version is requested. */
 static bool is_upgrade_turn_requested(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     return (m->errand == ERRAND_REBOOT || m->later_ms > 0) &&
-           strcmp(runtime_target(agent->runtime), rolling_target(agent)) == 0;
+           strcmp(runtime_target(agent->runtime), rolling_get_target(agent)) == 0;
 }
 
+/* Returns whether the core runs, blocks can be read, and there is a runtime for the node. */
 static bool knows_chain_and_node(const struct agent *agent)
 {
     return agent->turn.started && !agent->follow.blind && agent->runtime;
@@ -247,12 +256,12 @@ void rolling_request_if_due(struct agent *agent)
         save_rolling_state(agent);
     } else if (agent->core.memory.errand != ERRAND_NONE) {
         rolling->again_ms = 0; /* ours follows at once, even if this one fails */
-    } else if (rolling_allowed(agent) && rolling_ready(agent, &needs) &&
+    } else if (rolling_is_allowed(agent) && rolling_is_ready(agent, &needs) &&
                zclock_mono() >= rolling->again_ms)
         request_upgrade_turn(agent);
 }
 
-bool rolling_go(struct agent *agent, struct fault *fault)
+bool rolling_confirm(struct agent *agent, struct fault *fault)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const enum rolling_stage before = rolling->stage;
@@ -265,7 +274,7 @@ bool rolling_go(struct agent *agent, struct fault *fault)
     return false;
 }
 
-void rolling_withdraw_go(struct agent *agent)
+void rolling_withdraw_confirmation(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     rolling->go = false;

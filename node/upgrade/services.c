@@ -30,7 +30,7 @@ static void request_turn(struct agent *agent, const char *version)
 /* Requests a turn for the services that are due, and cancels it if the halt is too near. */
 static void schedule_services_turn(struct agent *agent, const struct query_plan *plan)
 {
-    struct upgrade_beside *beside = &agent->upgrade->beside;
+    struct upgrade_services *beside = &agent->upgrade->services;
     struct services *services = agent->node.services;
     const struct coord_memory *m = &agent->core.memory;
     bool wanted = m->errand == ERRAND_REBOOT && !*runtime_target(agent->runtime);
@@ -61,7 +61,7 @@ static bool needs_host_reboot(const struct agent *agent, const struct query_plan
                                       settings_bool(agent->settings, SETTING_COMMAND_REBOOTS_HOST));
 }
 
-bool beside_has_work(const struct agent *agent, const struct query_plan *plan)
+bool upgrade_services_have_work(const struct agent *agent, const struct query_plan *plan)
 {
     struct services_plan found;
     resource_list_managed_services(plan, &chain_facts(agent->chain)->current, agent->settings,
@@ -70,10 +70,11 @@ bool beside_has_work(const struct agent *agent, const struct query_plan *plan)
            (needs_host_reboot(agent, plan) && services_may_reboot_host(agent->settings));
 }
 
-void beside_look(struct agent *agent)
+void upgrade_services_poll(struct agent *agent)
 {
-    const struct query_plan *turns = plan_next(agent, WAY_TURNS);
-    const struct query_plan *halt = plan_next(agent, WAY_TOGETHER), *plan = turns ? turns : halt;
+    const struct query_plan *turns = plan_find_scheduled(agent, METHOD_ROLLING);
+    const struct query_plan *halt = plan_find_scheduled(agent, METHOD_HALT),
+                            *plan = turns ? turns : halt;
     struct services *services = agent->node.services;
     struct services_plan found = {.name = ""};
     if (!agent->turn.started || agent->follow.blind || !agent->runtime ||
@@ -85,7 +86,7 @@ void beside_look(struct agent *agent)
                                        &found);
         found.name = plan->name;
         if (turns)
-            found.target = rolling_target(agent);
+            found.target = rolling_get_target(agent);
         else
             found.target = agent->upgrade->halt.asks ? NULL : "";
         if (turns && !*found.target && !agent->upgrade->program.unneeded)
@@ -102,6 +103,7 @@ void beside_look(struct agent *agent)
 
 /* --- status --- */
 
+/* Returns a JSON array of the other services that a proposed plan would install. */
 static json_t *list_proposed_services(const struct agent *agent, const struct query_plan *plan)
 {
     struct services_plan found;
@@ -121,7 +123,7 @@ static json_t *list_proposed_services(const struct agent *agent, const struct qu
     return list;
 }
 
-json_t *beside_json(const struct agent *agent, const struct query_plan *plan)
+json_t *upgrade_services_json(const struct agent *agent, const struct query_plan *plan)
 {
     if (plan)
         return list_proposed_services(agent, plan);

@@ -21,7 +21,7 @@ static bool is_height_plan_named(const struct query_plan *plan, const char *targ
 static bool is_blocked_by_failed_upgrade(const struct agent *agent, const char *target, char *text,
                                          size_t size)
 {
-    const char *failing = alone_fails(agent);
+    const char *failing = at_height_get_failing_name(agent);
     struct cosmovisor tree;
     char path[COSMOVISOR_PATH_MAX], line[SHELL_TEXT_MAX];
     if (!failing || strcasecmp(target, failing) == 0 ||
@@ -39,7 +39,7 @@ static bool is_blocked_by_failed_upgrade(const struct agent *agent, const char *
 /* Returns whether `target` is the version that all nodes install at the scheduled halt. */
 static bool is_reserved_for_halt(const struct agent *agent, const char *target)
 {
-    const struct query_plan *plan = plan_next(agent, WAY_TOGETHER);
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
     return plan && strcasecmp(plan->name, target) == 0 &&
            strcasecmp(agent->node.missed, target) != 0 &&
            !(upgrade_mode(agent) == UPGRADE_OFF &&
@@ -78,7 +78,7 @@ bool target_is_early(const struct agent *agent, const char *target, char *text, 
     return true;
 }
 
-bool target_is_past(const struct agent *agent, const char *target, char *text, size_t size)
+bool target_is_obsolete(const struct agent *agent, const char *target, char *text, size_t size)
 {
     const char *dir = agent_dir(agent);
     struct cosmovisor tree;
@@ -86,7 +86,7 @@ bool target_is_past(const struct agent *agent, const char *target, char *text, s
     bool same = !agent->runtime || strcmp(target, runtime_installed(agent->runtime)) == 0;
     bool in_tree = !same && !runtime_traits(agent->runtime)->takes_image &&
                    cosmovisor_find(&tree, agent->settings, NULL);
-    if (same || !(history_is_past(dir, target, since.name, sizeof since.name) ||
+    if (same || !(history_is_version_obsolete(dir, target, since.name, sizeof since.name) ||
                   (in_tree && upgrade_info_is_version_outdated(&tree, target, &since))))
         return false;
     snprintf(
@@ -111,6 +111,6 @@ bool target_install(struct agent *agent, const char *target)
     plan.height = signed_to > plan.height ? signed_to : plan.height;
     if (plan.height == 0 || !upgrade_info_write_plan(&tree, &plan, "", &fault))
         return false;
-    upgrade_look(agent);
+    upgrade_poll(agent);
     return true;
 }

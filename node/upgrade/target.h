@@ -1,4 +1,5 @@
-/* Whether a turn may install a version: the chain's plans keep some for later, and leave others behind. */
+/* Decides whether a turn may install a version. The chain's plans reserve some versions for
+ * later, and make others obsolete. */
 #ifndef STAGGER_NODE_UPGRADE_TARGET_H
 #define STAGGER_NODE_UPGRADE_TARGET_H
 
@@ -9,9 +10,10 @@
 MUST_CHECK bool target_is_early(const struct agent *agent, const char *target, char *text,
                                 size_t size);
 
-/* Whether the chain has left this version behind in an upgrade, and what to type instead. */
-MUST_CHECK bool target_is_past(const struct agent *agent, const char *target, char *text,
-                               size_t size);
+/* Returns whether an upgrade of the chain has replaced `target` for good. Writes the reason, and
+ * what to run instead, to `text`. */
+MUST_CHECK bool target_is_obsolete(const struct agent *agent, const char *target, char *text,
+                                   size_t size);
 
 /* Installs `target` at once, as at the height of a plan, if the node's own settings have halted
  * it for an agreed release. That needs no turn and has no rollback. Returns false if it does not

@@ -25,59 +25,61 @@ static uint64_t fingerprint_binary(const struct cosmovisor *tree)
     return (uint64_t)about.st_ino * 31 + time + (uint64_t)about.st_size;
 }
 
-void fresh_begin_trial(struct agent *agent, const struct height_plan *plan)
+void upgrade_trial_begin(struct agent *agent, const struct height_plan *plan)
 {
-    struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
+    struct upgrade_trial *trial = &agent->upgrade->at_height.trial;
     uint64_t signed_to = place_signed_height(agent->upgrade->program.tree.home);
-    fresh->plan = *plan;
-    fresh->from = (signed_to > plan->height ? signed_to : plan->height) + PROOF_BLOCKS;
+    trial->plan = *plan;
+    trial->from = (signed_to > plan->height ? signed_to : plan->height) + PROOF_BLOCKS;
 }
 
-void fresh_start(struct agent *agent)
+void upgrade_trial_reset(struct agent *agent)
 {
-    struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
-    fresh->began = fresh->seen = fingerprint_binary(&agent->upgrade->program.tree);
-    fresh->hangs = false;
-    fresh->life = (struct fresh_life){.shown = 0};
+    struct upgrade_trial *trial = &agent->upgrade->at_height.trial;
+    trial->began = trial->seen = fingerprint_binary(&agent->upgrade->program.tree);
+    trial->hangs = false;
+    trial->run = (struct upgrade_trial_run){.shown = 0};
 }
 
-/* With a remote signer the node's own signing state shows nothing, so the trial is not resumed. */
-void fresh_resume_trial(struct agent *agent)
+void upgrade_trial_resume(struct agent *agent)
 {
+    /* With a remote signer the node's own signing state shows nothing, so the trial is not
+     * resumed. */
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     const struct height_plan plan = upgrade_info_read_installed(tree);
     uint64_t signed_to = place_signed_height(tree->home);
     if (plan.height == 0 || signed_to == 0 || signed_to >= plan.height + PROOF_BLOCKS)
         return;
-    fresh_begin_trial(agent, &plan);
-    fresh_start(agent);
+    upgrade_trial_begin(agent, &plan);
+    upgrade_trial_reset(agent);
 }
 
 /* Returns whether the validator signs with the new binary. Out of the set there is no signature,
  * so being in sync is enough. */
 static bool has_upgrade_succeeded(const struct agent *agent)
 {
-    const struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
+    const struct upgrade_trial *trial = &agent->upgrade->at_height.trial;
     const struct view *view = agent_view(agent);
     const struct feed_own *own = agent_get_own_node(agent);
-    if (place_signed_height(agent->upgrade->program.tree.home) >= fresh->from)
+    if (place_signed_height(agent->upgrade->program.tree.home) >= trial->from)
         return true;
-    if (!agent_is_ready(agent) || !own->answers || own->catching_up || own->latest.n < fresh->from)
+    if (!agent_is_ready(agent) || !own->answers || own->catching_up || own->latest.n < trial->from)
         return false;
     return agent_in_set(agent) ? view_signed(view, agent->core.self, view_head(view))
                                : own->latest.n + IN_SYNC_BLOCKS >= view_head(view).n;
 }
 
-/* Work of its processes counts as progress until the node has taken a block after the upgrade, and only its height after that. */
-static bool is_stalled(struct agent *agent, bool in_sync)
+/* Returns whether the new binary has made no progress for too long. Work of its processes counts as
+ * progress until the node has taken a block after the upgrade, and only its height after that. */
+static bool is_new_binary_stalled(struct agent *agent, bool in_sync)
 {
-    struct fresh_life *life = &agent->upgrade->alone.fresh.life;
+    struct upgrade_trial_run *run = &agent->upgrade->at_height.trial.run;
     const struct feed_own *own = agent_get_own_node(agent);
-    bool has_migrated = own->answers && own->latest.n > agent->upgrade->alone.fresh.plan.height;
-    bool rises = own->latest.n > life->shown;
-    life->shown = own->latest.n;
+    bool has_migrated = own->answers && own->latest.n > agent->upgrade->at_height.trial.plan.height;
+    bool rises = own->latest.n > run->shown;
+    run->shown = own->latest.n;
 
-    bool works = !has_migrated && node_progress_is_active(&life->works, runtime_pid(agent->runtime),
+    bool works = !has_migrated && node_progress_is_active(&run->works, runtime_pid(agent->runtime),
                                                           place_home(agent->settings));
     const struct trial_facts known = {
         .now = {zclock_mono()},
@@ -88,66 +90,66 @@ static bool is_stalled(struct agent *agent, bool in_sync)
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
         .patience_ms = INT64_MAX,
     };
-    return trial_is_stalled(&life->trial, &known);
+    return trial_is_stalled(&run->trial, &known);
 }
 
 /* Returns why the new binary fails here, NULL if it works, or "" if that is not known yet. */
 static const char *diagnose_failure(struct agent *agent)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    struct upgrade_fresh *fresh = &alone->fresh;
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    struct upgrade_trial *trial = &at_height->trial;
     const struct feed_own *own = agent_get_own_node(agent);
     bool in_sync = own->answers && !own->catching_up &&
                    own->latest.n + IN_SYNC_BLOCKS >= feed_head(agent->feed).n;
     if (agent->node.halted)
         return NULL;
-    if (alone->facts.node == HEIGHT_NODE_ENDS)
+    if (at_height->facts.node == HEIGHT_NODE_ENDS)
         return agent->node.trouble;
     if (agent->runtime && runtime_health(agent->runtime) == RUNTIME_UP &&
-        is_stalled(agent, in_sync)) {
-        fresh->hangs = !in_sync;
+        is_new_binary_stalled(agent, in_sync)) {
+        trial->hangs = !in_sync;
         return in_sync ? "it is running, but this validator signs nothing with it"
                        : "it hung, without an answer and without any work";
     }
-    return fresh->life.well_ms > 0 && zclock_mono() - fresh->life.well_ms >= WELL_MS ? NULL : "";
+    return trial->run.well_ms > 0 && zclock_mono() - trial->run.well_ms >= WELL_MS ? NULL : "";
 }
 
-void fresh_check_trial(struct agent *agent)
+void upgrade_trial_check(struct agent *agent)
 {
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    struct upgrade_fresh *fresh = &alone->fresh;
-    if (fresh->plan.height == 0)
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    struct upgrade_trial *trial = &at_height->trial;
+    if (trial->plan.height == 0)
         return;
     if (has_upgrade_succeeded(agent)) {
         agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: this validator %s",
-                  fresh->plan.name,
+                  trial->plan.name,
                   agent_is_ready(agent) && !agent_in_set(agent)
                       ? "is out of the set, and its node is in sync with the new version"
                       : "signs with the new version");
-        alone->failure.text[0] = '\0';
-        fresh->plan.height = 0;
+        at_height->failure.text[0] = '\0';
+        trial->plan.height = 0;
         return;
     }
     uint64_t now = fingerprint_binary(&agent->upgrade->program.tree);
-    if (now != fresh->seen)
-        fresh->seen_ms = zclock_mono();
-    fresh->seen = now;
+    if (now != trial->seen)
+        trial->seen_ms = zclock_mono();
+    trial->seen = now;
     bool answers = agent_get_own_node(agent)->answers;
     if (!answers)
-        fresh->life.well_ms = 0;
-    else if (fresh->life.well_ms <= 0)
-        fresh->life.well_ms = zclock_mono();
+        trial->run.well_ms = 0;
+    else if (trial->run.well_ms <= 0)
+        trial->run.well_ms = zclock_mono();
     const char *failure = diagnose_failure(agent);
     if (!failure)
-        alone->failure.text[0] = '\0';
+        at_height->failure.text[0] = '\0';
     else if (*failure)
-        (void)fault_set(&alone->failure, "%.300s", failure);
+        (void)fault_set(&at_height->failure, "%.300s", failure);
 }
 
-bool fresh_needs_restart(const struct agent *agent)
+bool upgrade_trial_needs_restart(const struct agent *agent)
 {
-    const struct upgrade_fresh *fresh = &agent->upgrade->alone.fresh;
-    bool replaced = fresh->seen != fresh->began && fresh->seen > 0 &&
-                    zclock_mono() - fresh->seen_ms >= WRITTEN_MS; /* by a file that is whole */
-    return fresh->plan.height > 0 && (fresh->hangs || replaced);
+    const struct upgrade_trial *trial = &agent->upgrade->at_height.trial;
+    bool replaced = trial->seen != trial->began && trial->seen > 0 &&
+                    zclock_mono() - trial->seen_ms >= WRITTEN_MS; /* by a file that is whole */
+    return trial->plan.height > 0 && (trial->hangs || replaced);
 }

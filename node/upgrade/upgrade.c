@@ -15,59 +15,59 @@
 static void prepare_next_binary(struct agent *agent)
 {
     const struct halt *halt = &agent->upgrade->halt;
-    const struct upgrade_program *program = &agent->upgrade->program;
+    const struct next_binary *program = &agent->upgrade->program;
     bool late = halt->core.memory.state > LADDER_READY &&
-                halt->core.memory.state != LADDER_PROVEN && halt_attempt(halt).new_program;
+                halt->core.memory.state != LADDER_PROVEN && halt_get_attempt(halt).new_program;
     if (late) {
         ready_retry_download_soon(program->ready);
         if (ready_get_state(program->ready) == READY_OK)
             return;
     }
     if (late || halt_is_planned(halt))
-        next_prepare_binary(agent, halt->kept.name, NULL);
+        next_binary_prepare(agent, halt->kept.name, NULL);
     else
-        next_prepare_binary(agent, rolling_needs_binary(agent) ? agent->upgrade->rolling.name : "",
+        next_binary_prepare(agent, rolling_needs_binary(agent) ? agent->upgrade->rolling.name : "",
                             NULL);
 }
 
-void upgrade_look(struct agent *agent)
+void upgrade_poll(struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     if (!agent->life.suspended) {
         confirmed_check_plan(agent);
-        alone_look(agent);
+        at_height_poll(agent);
     }
-    if (agent->turn.started && !agent->follow.halted && upgrade->alone.fresh.plan.height == 0)
+    if (agent->turn.started && !agent->follow.halted && upgrade->at_height.trial.plan.height == 0)
         verdict_follow_plans(agent);
     reopen_restart_if_due(&agent->upgrade->halt);
     if (upgrade->timed)
         rolling_detect_missed_halt(agent);
     if (!upgrade->timed || upgrade_mode(agent) == UPGRADE_OFF)
         return;
-    if (upgrade->alone.plan.height == 0)
+    if (upgrade->at_height.plan.height == 0)
         prepare_next_binary(agent);
-    halt_look(&agent->upgrade->halt);
+    halt_poll(&agent->upgrade->halt);
     rolling_prepare(agent);
-    beside_look(agent);
+    upgrade_services_poll(agent);
     rolling_request_if_due(agent);
 }
 
-void upgrade_heard(struct agent *agent, bool first)
+void upgrade_on_gossip(struct agent *agent, bool first)
 {
-    halt_heard(&agent->upgrade->halt, first);
+    halt_on_gossip(&agent->upgrade->halt, first);
 }
 
-void upgrade_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
-                   const char *text)
+void upgrade_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
+                           const char *text)
 {
     if (step == STEP_NONE && agent->upgrade->halt.on)
-        node_record_exit(agent);
+        node_height_record_exit(agent);
     else if (step != STEP_NONE && agent->life.suspended)
-        work_ended(&agent->upgrade->halt, step, ok, late);
+        halt_steps_on_ended(&agent->upgrade->halt, step, ok, late);
     else if (step != STEP_NONE && agent->upgrade->halt.reopen.change.step != STEP_NONE)
-        reopen_ended(&agent->upgrade->halt, ok);
+        reopen_on_step_ended(&agent->upgrade->halt, ok);
     else if (step != STEP_NONE)
-        alone_ended(agent, step, ok, text);
+        at_height_on_step_ended(agent, step, ok, text);
     agent_changed(agent);
 }
 
@@ -79,14 +79,14 @@ static bool confirm_upgrade(struct agent *agent, struct fault *fault)
     const struct upgrade *upgrade = agent->upgrade;
     bool rolls = rolling_is_pending(agent);
     if (!confirmed_save_plan(agent, fault) ||
-        !(rolls ? rolling_go(agent, fault) : halt_go(&agent->upgrade->halt, fault)))
+        !(rolls ? rolling_confirm(agent, fault) : halt_confirm(&agent->upgrade->halt, fault)))
         return false;
     if (ready_get_state(upgrade->program.ready) == READY_UNTRIED)
         prepare_next_binary(agent);
     agent_say(agent, LEVEL_INFO, "upgrade %.60s: the operator confirms it",
               rolls ? upgrade->rolling.name : upgrade->halt.kept.name);
     if (!rolls)
-        halt_heard(&agent->upgrade->halt, false);
+        halt_on_gossip(&agent->upgrade->halt, false);
     return true;
 }
 
@@ -146,7 +146,8 @@ static const char *find_command_obstacle(const struct halt *halt, enum ladder_co
                  "cancel the upgrade";
 }
 
-static enum ladder_command find_command(const char *word)
+/* Converts "give-up", "retry" or "trust" into the state machine's command. */
+static enum ladder_command parse_operator_command(const char *word)
 {
     if (strcmp(word, "give-up") == 0)
         return LADDER_GIVE_UP;
@@ -173,13 +174,14 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
 {
     const struct halt *halt = &agent->upgrade->halt;
     bool go = strcmp(word, "go") == 0, turn = strcmp(word, "turn") == 0;
-    json_t *barred = turn || !halt_is_open(&agent->upgrade->halt) ? told_refuse_turn(agent) : NULL;
+    json_t *barred =
+        turn || !halt_is_active(&agent->upgrade->halt) ? report_refuse_turn(agent) : NULL;
     if (turn || barred)
         return barred;
-    if (!(go && rolling_is_pending(agent)) && !halt_is_open(&agent->upgrade->halt))
+    if (!(go && rolling_is_pending(agent)) && !halt_is_active(&agent->upgrade->halt))
         return json_refusal(COMMAND_REFUSED, halt->on && !halt->begun ? "starting" : "no-upgrade",
                             "%s", explain_no_upgrade(agent));
-    const char *why = go ? NULL : find_command_obstacle(halt, find_command(word));
+    const char *why = go ? NULL : find_command_obstacle(halt, parse_operator_command(word));
     return why ? json_refusal(COMMAND_REFUSED, "too-late", "%s", why) : NULL;
 }
 
@@ -192,7 +194,7 @@ json_t *upgrade_command(struct agent *agent, const char *word)
         return refusal;
     if (go && !confirm_upgrade(agent, &fault))
         return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
-    const char *why = go ? NULL : dispatch_operator_command(agent, find_command(word));
+    const char *why = go ? NULL : dispatch_operator_command(agent, parse_operator_command(word));
     if (why)
         return json_refusal(COMMAND_REFUSED, "too-late", "%s", why);
     json_t *now = upgrade_json(agent);
@@ -204,7 +206,7 @@ json_t *upgrade_command(struct agent *agent, const char *word)
 bool upgrade_is_idle(const struct agent *agent)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
-    const struct upgrade_open *open = &agent->upgrade->open;
+    const struct pending_verdict *open = &agent->upgrade->open;
     json_t *some = upgrade_json(agent);
     bool none = json_is_null(some) && facts->plan_at.known && !facts->next.present &&
                 facts->ballot_count == 0 && (!*open->name || open->late);
@@ -214,13 +216,13 @@ bool upgrade_is_idle(const struct agent *agent)
 
 /* --- creation and destruction --- */
 
-void upgrade_found(struct agent *agent)
+void upgrade_restore_state(struct agent *agent)
 {
-    halt_restore_state(&agent->upgrade->halt);
+    halt_restore_from_journal(&agent->upgrade->halt);
     reopen_restore_state(&agent->upgrade->halt);
     if (agent->upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF)
-        rolling_found(agent);
-    verdict_restore_open(agent);
+        rolling_restore_state(agent);
+    verdict_restore_pending(agent);
 }
 
 bool upgrade_create(struct agent *agent, struct fault *fault)
@@ -230,16 +232,16 @@ bool upgrade_create(struct agent *agent, struct fault *fault)
     upgrade->halt.agent = agent;
     upgrade->halt.program = &upgrade->program;
     upgrade->timed = settings_chain(agent->settings)->plans_have_time;
-    return next_open(agent, fault) && node_open(agent, fault) && alone_open(agent, fault) &&
-           halt_open(&agent->upgrade->halt, fault);
+    return next_binary_open(agent, fault) && node_height_open(agent, fault) &&
+           at_height_open(agent, fault) && halt_open(&agent->upgrade->halt, fault);
 }
 
 void upgrade_destroy(struct agent *agent)
 {
     if (!agent->upgrade)
         return;
-    node_close(agent);
-    alone_close(agent);
+    node_height_close(agent);
+    at_height_close(agent);
     halt_close(&agent->upgrade->halt);
     space_check_cancel(&agent->upgrade->room);
     ready_destroy(&agent->upgrade->program.ready);

@@ -1,20 +1,22 @@
-/* Whatever a plan wants of this validator's node. Three ways, and one state:
+/* Carries out what an upgrade plan requires of this validator's node. There are three methods,
+ * and one state:
  *
- *     the plan names                        the chain             who acts                    file
- *     a height (DCL, Cosmos SDK)            stands at it          each node, as cosmovisor    at_height.c
- *     a time, instate and skip_handler      goes on               a turn for each             rolling.c
- *     a time                                stands behind it      all together, and back      halt.c
+ *     the plan specifies                 the chain    who acts                     file
+ *     a height (DCL, Cosmos SDK)         halts there  each node, as cosmovisor     at_height.c
+ *     a time, instate and skip_handler   continues    each node in its turn        rolling.c
+ *     a time                             halts after  all together, with rollback  halt.c
  *
- *     chain, view, node --> upgrade_look(), upgrade_heard() --+               +--> agent->callbacks: steps of the node, a turn, our record
- *     the operator's word --> upgrade_command() --------------+--> one state -+--> the journal, the history
- *     steps that ended -----> upgrade_ended() ----------------+               +--> upgrade_json(): status, page, metrics, messages
+ *     chain, view, node --> upgrade_poll() -----------+             +--> agent->callbacks: steps of
+ *     other agents -------> upgrade_on_gossip() ------+--> state ---+    the node, a turn, gossip
+ *     the operator -------> upgrade_command() --------+             +--> the journal, the history
+ *     steps that ended ---> upgrade_on_step_ended() --+             +--> upgrade_json(): all outputs
  *
- * What they share is here once: which plan it is and who acts (plan.c), its program found, fetched and tried (next_binary.c), whether
- * the chain stands for it (ladder_stands()), what people are told (report.c), what became of it (verdict.c).
+ * What the methods share exists once: classifying the plan (plan.c), finding, downloading and
+ * testing its binary (next_binary.c), detecting the halt (ladder_stands()), the status
+ * (report.c), and the outcome (verdict.c).
  *
- * The node is the upgrade's while node.holder says so. All that must be known again after a crash stands in the journal, or in the
- * node's own tree and data.
- */
+ * The upgrade controls the node while node.holder says so. All that must be known again after a
+ * crash is in the journal, or in the node's own tree and data. */
 #ifndef STAGGER_NODE_UPGRADE_H
 #define STAGGER_NODE_UPGRADE_H
 
@@ -24,24 +26,26 @@
 
 enum upgrade_mode { UPGRADE_ASK, UPGRADE_AUTO, UPGRADE_OFF }; /* upgrade.mode */
 
-/* Starts nothing. False with a fault: a setting is wrong. */
+/* Creates the agent's state for upgrades, and starts none. Fails with a fault if a setting is
+ * wrong. */
 MUST_CHECK bool upgrade_create(struct agent *agent, struct fault *fault);
 void upgrade_destroy(struct agent *agent);
 
-/* Restores what an earlier run has left. The journal must be open. */
-void upgrade_found(struct agent *agent);
+/* Restores the upgrades that were in progress before the agent restarted, from the journal and the
+ * history. The journal must be open. */
+void upgrade_restore_state(struct agent *agent);
 
 /* Does the periodic work of all kinds of upgrade. Call it each second, and when the chain has
  * reported its plan. */
-void upgrade_look(struct agent *agent);
+void upgrade_poll(struct agent *agent);
 
 /* Handles new records from the other agents. `first` means that gossip has just begun. */
-void upgrade_heard(struct agent *agent, bool first);
+void upgrade_on_gossip(struct agent *agent, bool first);
 
 /* Handles the end of a step of the node; STEP_NONE means that the node has exited by itself.
  * With `late`, the step ended because the journal cannot be written, and is requested again. */
-void upgrade_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
-                   const char *text);
+void upgrade_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
+                           const char *text);
 
 /* Runs the operator's command "go", "retry", "trust" or "give-up", and returns the answer. */
 json_t *upgrade_command(struct agent *agent, const char *word);
@@ -53,7 +57,7 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word);
 bool upgrade_is_idle(const struct agent *agent);
 /* Sets in `own` whether the validator was paused by an upgrade, and whether its node runs that
  * upgrade. */
-void upgrade_explain(const struct agent *agent, struct coord_self *own);
+void upgrade_explain_pause(const struct agent *agent, struct coord_self *own);
 /* Returns the upgrade as `status` shows it, or JSON null if there is none. */
 json_t *upgrade_json(const struct agent *agent);
 

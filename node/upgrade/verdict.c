@@ -44,7 +44,7 @@ static const char *get_display_version(const struct agent *agent)
 /* --- plans, as the chain tells them --- */
 
 /* Returns the name, time and height that identify the upgrade in the history. */
-static json_t *build_entry_key(const struct upgrade_open *open)
+static json_t *build_entry_key(const struct pending_verdict *open)
 {
     bool timed = open->time_s > 0;
     return json_pack("{s:o, s:o, s:o}", "name", json_text(open->name), "time",
@@ -52,7 +52,7 @@ static json_t *build_entry_key(const struct upgrade_open *open)
                      timed ? json_null() : json_integer(open->height));
 }
 
-/* The version that a plan of KIRA names for the node's program. */
+/* Returns the version that a plan of KIRA specifies for the node's binary, or "". */
 static const char *find_plan_version(const struct agent *agent, const struct query_plan *plan)
 {
     for (uint32_t i = 0; i < plan->resource_count; i++)
@@ -69,9 +69,10 @@ static json_t *build_previous_plan_json(const struct query_plan *current)
                             : json_null();
 }
 
+/* Adds a newly scheduled plan to the history, without a verdict yet. */
 static void record_new_plan(struct agent *agent, const struct query_plan *plan)
 {
-    struct upgrade_open *open = &agent->upgrade->open;
+    struct pending_verdict *open = &agent->upgrade->open;
     snprintf(open->name, sizeof open->name, "%s", plan->name);
     open->time_s = plan->upgrade_time_s;
     open->height = plan->height;
@@ -88,7 +89,7 @@ static void record_new_plan(struct agent *agent, const struct query_plan *plan)
                                  "verdict", "reason"));
 }
 
-static bool is_same_plan(const struct upgrade_open *open, const struct query_plan *plan)
+static bool is_same_plan(const struct pending_verdict *open, const struct query_plan *plan)
 {
     return plan->present && strcmp(open->name, plan->name) == 0 &&
            open->time_s == plan->upgrade_time_s && open->height == plan->height;
@@ -100,8 +101,8 @@ static bool runs_current_plan(const struct agent *agent)
 {
     const struct query_plan *current = &chain_facts(agent->chain)->current;
     const char *now = get_running_version(agent);
-    return plan_way(current) != WAY_TURNS || strcmp(now, current->name) == 0 ||
-           plan_spares_node(agent, current) ||
+    return plan_get_method(current) != METHOD_ROLLING || strcmp(now, current->name) == 0 ||
+           plan_leaves_node_unchanged(agent, current) ||
            (*now && strcmp(now, find_plan_version(agent, current)) == 0);
 }
 
@@ -113,12 +114,13 @@ static bool lacks_current_version(const struct agent *agent)
            !runs_current_plan(agent);
 }
 
-void upgrade_explain(const struct agent *agent, struct coord_self *own)
+void upgrade_explain_pause(const struct agent *agent, struct coord_self *own)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     uint64_t failed = agent->upgrade->open.failed;
     bool timed = agent->upgrade->timed && facts->plan_at.known;
-    /* one that was read before the validator left the set is an earlier one, whose version it runs */
+    /* one that was read before the validator left the set is an earlier one, whose version it
+     * runs */
     if (agent->feed && agent->turn.started)
         timed &= facts->plan_at.height + 2 >=
                  (int64_t)feed_validator(agent->feed, agent->core.self).since.n;
@@ -144,7 +146,7 @@ static int64_t estimate_plan_query_height(const struct agent *agent)
  * still install it. */
 static void record_plan_outcome(struct agent *agent)
 {
-    struct upgrade_open *open = &agent->upgrade->open;
+    struct pending_verdict *open = &agent->upgrade->open;
     bool by_height = open->time_s == 0;
     bool due = by_height ? estimate_plan_query_height(agent) >= open->height
                          : agent_chain_time(agent).ms >= open->time_s * 1000;
@@ -169,9 +171,9 @@ static void record_plan_outcome(struct agent *agent)
         open->name[0] = '\0';
 }
 
-void verdict_name(struct agent *agent)
+void verdict_record_previous_version(struct agent *agent)
 {
-    struct upgrade_open *open = &agent->upgrade->open;
+    struct pending_verdict *open = &agent->upgrade->open;
     if (*open->name && open->unnamed && *agent->upgrade->node.version)
         save_history_entry(agent, build_entry_key(open),
                            json_pack("{s:o}", "from", json_some(get_display_version(agent))));
@@ -181,10 +183,10 @@ void verdict_name(struct agent *agent)
 void verdict_follow_plans(struct agent *agent)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
-    const struct upgrade_open *open = &agent->upgrade->open;
+    const struct pending_verdict *open = &agent->upgrade->open;
     chain_came_back(agent->chain, open->failed);
     if (*open->name && open->unnamed)
-        node_request_heights(agent);
+        node_height_request(agent);
     if (!facts->plan_at.known || (*open->name && is_same_plan(open, &facts->next)))
         return;
     if (!facts->next.present && facts->plan_at.endpoint > 0)
@@ -197,13 +199,13 @@ void verdict_follow_plans(struct agent *agent)
         record_new_plan(agent, &facts->next);
 }
 
-void verdict_restore_open(struct agent *agent)
+void verdict_restore_pending(struct agent *agent)
 {
     struct fault fault;
     json_t *list = history_read(agent_dir(agent), &fault);
     const json_t *last = json_array_get(list, json_array_size(list) - 1);
     const char *name = in_text(last, "name"), *text = in_text(last, "time");
-    struct upgrade_open *open = &agent->upgrade->open;
+    struct pending_verdict *open = &agent->upgrade->open;
     struct time_stamp time = {0};
     if (strcmp(in_text(last, "verdict"), "fail") == 0)
         open->failed = (uint64_t)in_number(last, "proposal");
@@ -234,7 +236,7 @@ static void describe_attempt_failure(const struct ladder_memory *m, char *text, 
 void verdict_record_attempt(struct halt *halt, const struct ladder_memory *before)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    struct upgrade_open led = {.time_s = m->plan.time.ms / 1000};
+    struct pending_verdict led = {.time_s = m->plan.time.ms / 1000};
     bool proven = m->state == LADDER_PROVEN, left = m->attempt > 0 && before->attempt == 0;
     char text[FAULT_MAX];
     if ((!proven || before->state == LADDER_PROVEN) && m->attempt == before->attempt)
@@ -252,7 +254,7 @@ void verdict_record_attempt(struct halt *halt, const struct ladder_memory *befor
     if (proven) {
         json_object_update_new(more, json_pack("{s:o, s:o, s:o}", "runs",
                                                json_some(get_running_version(halt->agent)), "first",
-                                               json_number(halt_attempt(halt).first.n), "ended",
+                                               json_number(halt_get_attempt(halt).first.n), "ended",
                                                format_time_json(m->since.ms)));
         halt->agent->upgrade->open.name[0] = '\0';
     }

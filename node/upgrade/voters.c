@@ -4,19 +4,18 @@
 
 #include "node/upgrade/internal.h"
 
-void voices_close(struct halt_voices *voices)
+void voters_free(struct halt_voters *voices)
 {
     free(voices->voters);
     free(voices->voices);
     free(voices->standings);
-    *voices = (struct halt_voices){.self = VALIDATOR_NONE};
+    *voices = (struct halt_voters){.self = VALIDATOR_NONE};
 }
 
-/* Replaces the voters. Takes ownership of the list, even on failure. */
-bool voices_set(struct halt *halt, struct journal_voter *voters, uint32_t count)
+bool voters_replace(struct halt *halt, struct journal_voter *voters, uint32_t count)
 {
-    struct halt_voices *voices = &halt->voices;
-    voices_close(voices);
+    struct halt_voters *voices = &halt->voters;
+    voters_free(voices);
     voices->voters = voters;
     voices->voices = calloc(count + 1, sizeof *voices->voices);
     voices->standings = calloc(count + 1, sizeof *voices->standings);
@@ -26,35 +25,35 @@ bool voices_set(struct halt *halt, struct journal_voter *voters, uint32_t count)
             voices->self = i;
     }
     if (!voices->voices || !voices->standings || !roll_init(&voices->roll, voices->voices, count)) {
-        voices_close(voices);
+        voters_free(voices);
         return false;
     }
     voices->roll.sums = &voices->sums;
-    voices_read_gossip(halt);
+    voters_read_gossip(halt);
     return true;
 }
 
-void voices_read_gossip(struct halt *halt)
+void voters_read_gossip(struct halt *halt)
 {
-    struct halt_voices *voices = &halt->voices;
+    struct halt_voters *voices = &halt->voters;
     if (halt->agent->gossip && voices->roll.count > 0)
         gossip_roll(halt->agent->gossip, voices->voters, sizeof *voices->voters, &voices->roll);
 }
 
 /* --- the journal --- */
 
-void voices_save(struct halt *halt)
+void voters_save(struct halt *halt)
 {
-    struct halt_voices *voices = &halt->voices;
+    struct halt_voters *voices = &halt->voters;
     if (!voices->noted && voices->roll.count > 0)
         journal_append_voters(halt->agent->journal, voices->voters, voices->roll.count);
     voices->noted = voices->roll.count > 0;
 }
 
-void voices_save_final_records(struct halt *halt)
+void voters_save_final_records(struct halt *halt)
 {
     struct agent *agent = halt->agent;
-    const struct halt_voices *voices = &halt->voices;
+    const struct halt_voters *voices = &halt->voters;
     for (uint32_t i = 0; agent->gossip && voices->noted && i < voices->roll.count; i++) {
         uint32_t member = gossip_find(agent->gossip, voices->voters[i].validator);
         if (member == VALIDATOR_NONE)
@@ -67,7 +66,7 @@ void voices_save_final_records(struct halt *halt)
     }
 }
 
-void voices_restore_final_records(struct halt *halt)
+void voters_restore_final_records(struct halt *halt)
 {
     uint32_t standing;
     const uint8_t *bytes;
@@ -101,14 +100,14 @@ static struct journal_voter *list_next_voters(const struct halt *halt, uint32_t 
     return voters;
 }
 
-static bool has_same_voters(const struct halt_voices *voices, const struct journal_voter *voters,
+static bool has_same_voters(const struct halt_voters *voices, const struct journal_voter *voters,
                             uint32_t count)
 {
     return voices->roll.count == count &&
            memcmp(voices->voters, voters, count * sizeof *voters) == 0;
 }
 
-void voices_follow_set(struct halt *halt)
+void voters_follow_set(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     enum ladder_state state = halt->core.memory.state;
@@ -117,10 +116,10 @@ void voices_follow_set(struct halt *halt)
     if (fixed || !agent->turn.started || agent->follow.blind || !agent->follow.ready)
         return;
     struct journal_voter *voters = list_next_voters(halt, &count);
-    if (!voters || count == 0 || has_same_voters(&halt->voices, voters, count))
+    if (!voters || count == 0 || has_same_voters(&halt->voters, voters, count))
         free(voters);
-    else if (!voices_set(halt, voters, count))
+    else if (!voters_replace(halt, voters, count))
         agent_say(agent, LEVEL_BROKEN, "memory is short for the upgrade");
     else if (halt_is_planned(halt))
-        voices_save(halt);
+        voters_save(halt);
 }

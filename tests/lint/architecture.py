@@ -26,7 +26,7 @@ DOORS = {"Where do I add a driver?": r"struct runtime_driver|SETTINGS_RUNTIMES|\
 
 OTHERS = re.compile(r"node/(?:agent|state|status)/")
 # Details of an upgrade with a halt, which other modules must reach only through node/upgrade/halt.h.
-HALT = re.compile(r"\b(?:ladder|roll|statement|halt_told)(?:\b|_)|\b(?:LADDER|ROLL)_")
+HALT = re.compile(r"\b(?:ladder|roll|statement|halt_summary|halt_summarize)(?:\b|_)|\b(?:LADDER|ROLL)_")
 
 LED = re.compile(r"node/upgrade/(?:halt\w*|reopen|rehearse|voters)\.[ch]$")
 

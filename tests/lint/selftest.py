@@ -215,7 +215,7 @@ class House(unittest.TestCase):
         self.assertEqual(found["files in no room of proto/"], 1)
 
     def test_who_knows_too_much(self):
-        found = self.measured(node__stand__x="struct halt_told told = halt_told(agent);\n", node__agent__e="bool halted; /* ladder */\n",
+        found = self.measured(node__stand__x="struct halt_summary all = halt_summarize(agent);\n", node__agent__e="bool halted; /* ladder */\n",
                               node__upgrade__work="void work(struct agent *agent);\n", node__setup__x='if (strcmp(name, "docker") == 0)\n')
         self.assertEqual(found["files of the agent that know of an upgrade with a halt"], 1)
         self.assertEqual(found["uses of struct agent in the files of an upgrade with a halt"], 1)

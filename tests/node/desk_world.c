@@ -50,10 +50,10 @@ void agent_ask_plan(struct agent *a)
     (void)a;
 }
 
-struct halt_told halt_told(const struct agent *a)
+struct halt_summary halt_summarize(const struct agent *a)
 {
     (void)a;
-    return (struct halt_told){.name = ""};
+    return (struct halt_summary){.name = ""};
 }
 
 json_t *upgrade_json(const struct agent *a)
@@ -67,8 +67,8 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
     return upgrade_command((struct agent *)agent, word);
 }
 
-const char *alone_fails(const struct agent *agent);
-const char *alone_fails(const struct agent *agent)
+const char *at_height_get_failing_name(const struct agent *agent);
+const char *at_height_get_failing_name(const struct agent *agent)
 {
     (void)agent;
     return NULL;
@@ -91,7 +91,7 @@ void agent_request_restart(struct agent *a)
     (void)a;
 }
 
-void upgrade_look(struct agent *a)
+void upgrade_poll(struct agent *a)
 {
     (void)a;
 }

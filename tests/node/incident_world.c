@@ -417,7 +417,7 @@ static void run_agent_tick(void)
     update_node_comparison();
     agent->core = night.chain.core;
     agent->guard.trial.record.stage = agent->core.memory.trial ? TRIAL_INSTALLED : TRIAL_NONE;
-    upgrade_tell_halt(agent);
+    upgrade_update_halted(agent);
     guard_poll_progress(agent);
     status_track_node_downtime(agent);
     agent_notifications_poll(agent);
@@ -473,15 +473,15 @@ static void create_upgrade_state(struct agent *agent)
     upgrade->program.ready = (struct ready *)placeholder;
     halt->policy = ladder_policy_default();
     ladder_init(&halt->core, &halt->policy);
-    halt->voices.voices = calloc(MEMBERS, sizeof *halt->voices.voices);
-    halt->voices.voters = calloc(MEMBERS, sizeof *halt->voices.voters);
+    halt->voters.voices = calloc(MEMBERS, sizeof *halt->voters.voices);
+    halt->voters.voters = calloc(MEMBERS, sizeof *halt->voters.voters);
     for (uint32_t i = 0; i < MEMBERS; i++) {
-        halt->voices.voices[i].power = 1;
-        memcpy(halt->voices.voters[i].validator, view_validator(night.chain.view, i)->address,
+        halt->voters.voices[i].power = 1;
+        memcpy(halt->voters.voters[i].validator, view_validator(night.chain.view, i)->address,
                ADDRESS_SIZE);
     }
-    assert_true(roll_init(&halt->voices.roll, halt->voices.voices, MEMBERS));
-    halt->voices.self = US;
+    assert_true(roll_init(&halt->voters.roll, halt->voters.voices, MEMBERS));
+    halt->voters.self = US;
 }
 
 /* --- setup and teardown --- */
@@ -567,7 +567,7 @@ static void start_agent(void)
 
 static void stop_agent(struct agent *agent)
 {
-    struct halt_voices *voices = &agent->upgrade->halt.voices;
+    struct halt_voters *voices = &agent->upgrade->halt.voters;
     agent->page->day.count = 0;
     agent_page_stop(agent);
     message_queue_destroy(&agent->messages);
@@ -622,8 +622,8 @@ static void copy_durable_state(struct agent *agent, const struct agent *before)
     halt->begun = of_before->begun;
     halt->on = of_before->on;
     halt->asks = of_before->asks;
-    memcpy(halt->voices.voices, of_before->voices.voices, MEMBERS * sizeof *halt->voices.voices);
-    agent->upgrade->alone = before->upgrade->alone;
+    memcpy(halt->voters.voters, of_before->voters.voices, MEMBERS * sizeof *halt->voters.voices);
+    agent->upgrade->at_height = before->upgrade->at_height;
 }
 
 void night_restart_agent(void)

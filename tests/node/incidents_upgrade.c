@@ -53,7 +53,7 @@ static void plan_upgrade_without_backup_space(void)
 /* Sets the upgrade state that every validator announces. */
 static void set_all_announcements(enum roll_word word)
 {
-    struct halt_voices *voices = &night.agent->upgrade->halt.voices;
+    struct halt_voters *voices = &night.agent->upgrade->halt.voters;
     for (uint32_t i = 0; i < voices->roll.count; i++)
         voices->voices[i].record.word = word;
 }
@@ -122,8 +122,8 @@ static void announce_genesis_of_others(uint32_t from, uint8_t theirs)
     struct halt *halt = &night.agent->upgrade->halt;
     struct roll_record record = {.word = ROLL_WAITING, .attempt = halt->core.memory.attempt};
     memset(record.genesis, theirs, sizeof record.genesis);
-    for (uint32_t i = from; i < halt->voices.roll.count; i++)
-        halt->voices.voices[i].record = record;
+    for (uint32_t i = from; i < halt->voters.roll.count; i++)
+        halt->voters.voices[i].record = record;
 }
 
 /* Halts the chain for the upgrade, with all others announcing a different genesis from ours. */
@@ -143,20 +143,20 @@ static void make_others_announce_our_genesis(void)
 /* Halts our node at an upgrade's height, as on DCL, while the new binary is missing. */
 static void halt_node_at_height_without_binary(void)
 {
-    struct upgrade_alone *alone = &night.agent->upgrade->alone;
+    struct upgrade_at_height *at_height = &night.agent->upgrade->at_height;
     set_binary_readiness(READY_ABSENT, "noded: there is no such file; put the binary there");
-    alone->manages = true;
-    alone->plan.height = night.chain.height;
-    snprintf(alone->plan.name, sizeof alone->plan.name, "%s", "v2");
-    alone->machine.stands = night.chain.now;
+    at_height->manages = true;
+    at_height->plan.height = night.chain.height;
+    snprintf(at_height->plan.name, sizeof at_height->plan.name, "%s", "v2");
+    at_height->machine.stands = night.chain.now;
     hang_our_node();
 }
 
 /* Ends the upgrade at a height, and lets our node continue. */
 static void finish_upgrade_at_height(void)
 {
-    night.agent->upgrade->alone.machine.stands.ms = 0;
-    night.agent->upgrade->alone.plan.height = 0;
+    night.agent->upgrade->at_height.machine.stands.ms = 0;
+    night.agent->upgrade->at_height.plan.height = 0;
     unhang_our_node();
 }
 
@@ -222,11 +222,11 @@ static void cancel_upgrade(void)
 /* Halts the chain at an upgrade's height, with all that our node needs in place. */
 static void halt_chain_at_height_with_binary(void)
 {
-    struct upgrade_alone *alone = &night.agent->upgrade->alone;
-    alone->manages = true;
-    alone->plan.height = night.chain.height;
-    snprintf(alone->plan.name, sizeof alone->plan.name, "%s", "v2");
-    alone->machine.stands = night.chain.now;
+    struct upgrade_at_height *at_height = &night.agent->upgrade->at_height;
+    at_height->manages = true;
+    at_height->plan.height = night.chain.height;
+    snprintf(at_height->plan.name, sizeof at_height->plan.name, "%s", "v2");
+    at_height->machine.stands = night.chain.now;
     stop_chain_for_all();
 }
 

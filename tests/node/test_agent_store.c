@@ -188,7 +188,8 @@ bool runtime_has_backup(const struct runtime *r)
     return false;
 }
 
-void upgrade_ended(struct agent *a, enum coord_step_kind step, bool ok, bool late, const char *text)
+void upgrade_on_step_ended(struct agent *a, enum coord_step_kind step, bool ok, bool late,
+                           const char *text)
 {
     (void)a, (void)step, (void)ok, (void)late, (void)text;
 }

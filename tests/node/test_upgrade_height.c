@@ -130,7 +130,7 @@ static void perform_effects(struct world *w, enum height_effect effect)
         bool good = perform_step(w, effect);
         if (w->crashes != crashes || pass_crash_point(w))
             return;
-        effect = height_ended(&w->machine, (struct instant){w->now_ms}, good);
+        effect = height_end_step(&w->machine, (struct instant){w->now_ms}, good);
     }
 }
 
@@ -171,8 +171,8 @@ static void run_past_upgrade(struct world *w)
             w->answered_ms = w->now_ms;
         advance_node(w);
         struct height_facts facts = observe_world(w);
-        perform_effects(w, height_look(&w->machine, &facts));
-        if (!w->up && !w->killed && !height_works(&w->machine))
+        perform_effects(w, height_decide(&w->machine, &facts));
+        if (!w->up && !w->killed && !height_is_switching(&w->machine))
             start_node(w); /* the runtime keeps it running */
     }
 }
@@ -255,10 +255,11 @@ static void test_info_file_alone_makes_nothing_due(void **state)
         by_hand = {.asked = plan, .head = PLAN},
         beyond = {.asked = plan, .node = HEIGHT_NODE_ANSWERS, .stored = 51, .applied = 50};
     (void)state;
-    assert_int_equal(height_due(&early).height, 0); /* cosmovisor add-upgrade --upgrade-height */
-    assert_int_equal(height_due(&crash).height, 0);
-    assert_int_equal(height_due(&by_hand).height, 0);
-    assert_int_equal(height_due(&beyond).height, 0);
+    assert_int_equal(height_find_due_plan(&early).height,
+                     0); /* cosmovisor add-upgrade --upgrade-height */
+    assert_int_equal(height_find_due_plan(&crash).height, 0);
+    assert_int_equal(height_find_due_plan(&by_hand).height, 0);
+    assert_int_equal(height_find_due_plan(&beyond).height, 0);
 }
 
 /* After `cosmovisor add-upgrade --upgrade-height` no vote halts the old binary, so the agent must
@@ -271,12 +272,12 @@ static void test_manual_upgrade_is_due_at_its_height(void **state)
         .now = {1000}, .asked = {"v2", PLAN}, .by_hand = true, .there = true};
     facts.node = HEIGHT_NODE_ANSWERS;
     facts.stored = facts.applied = PLAN - 1;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_NOTHING);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
     facts.stored = facts.applied = PLAN + 3;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
     facts.there = false; /* it does not count as skipped while its binary is missing */
     machine = (struct height_machine){.pause_ms = 0};
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_NOTHING);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
 }
 
 /* Celestia's nodes write upgrade-info.json one block early, and already contain the next
@@ -292,7 +293,7 @@ static void test_node_that_upgrades_itself_is_left_alone(void **state)
     assert_true(height_is_by_hand(&facts));
     facts.there = false;
     facts.stored = facts.applied = PLAN;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_PASS);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_PASS);
     facts.stored = PLAN - 2;
     assert_true(height_is_by_hand(&facts));
 }
@@ -305,22 +306,22 @@ static void test_cancelled_plan_is_due_only_if_node_is_stuck(void **state)
     (void)state;
     facts.stored = PLAN;
     facts.applied = PLAN - 1; /* for a moment, as at every height */
-    assert_int_equal(height_due(&facts).height, 0);
+    assert_int_equal(height_find_due_plan(&facts).height, 0);
     facts.rests_ms = 10000;
-    assert_int_equal(height_due(&facts).height, PLAN);
+    assert_int_equal(height_find_due_plan(&facts).height, PLAN);
     facts.off = false;
     facts.noted = true; /* cancelled at the last moment, and not yet known */
     facts.rests_ms = 1000;
-    assert_int_equal(height_due(&facts).height, 0);
+    assert_int_equal(height_find_due_plan(&facts).height, 0);
     facts.rests_ms = 2000;
-    assert_int_equal(height_due(&facts).height, PLAN);
+    assert_int_equal(height_find_due_plan(&facts).height, PLAN);
     facts.off = true;
     facts.applied = PLAN;
-    assert_int_equal(height_due(&facts).height, 0);
+    assert_int_equal(height_find_due_plan(&facts).height, 0);
     facts.node = HEIGHT_NODE_ENDS;
-    assert_int_equal(height_due(&facts).height, 0);
+    assert_int_equal(height_find_due_plan(&facts).height, 0);
     facts.silent_ms = 15000;
-    assert_int_equal(height_due(&facts).height, PLAN);
+    assert_int_equal(height_find_due_plan(&facts).height, PLAN);
 }
 
 /* A node that halt-height has stopped gets the new binary at once, whether it has exited or still
@@ -329,15 +330,15 @@ static void test_a_node_that_its_settings_have_stopped(void **state)
 {
     struct height_facts facts = {.asked = {"v2", PLAN}, .halted = true, .signed_to = PLAN};
     (void)state;
-    assert_int_equal(height_due(&facts).height, 0); /* by hand */
+    assert_int_equal(height_find_due_plan(&facts).height, 0); /* by hand */
     facts.node = HEIGHT_NODE_ENDS;
-    assert_int_equal(height_due(&facts).height, PLAN);
+    assert_int_equal(height_find_due_plan(&facts).height, PLAN);
     facts.node = HEIGHT_NODE_ANSWERS;
     facts.signed_to = 0;
     facts.stored = facts.applied = PLAN - 1;
-    assert_int_equal(height_due(&facts).height, PLAN);
+    assert_int_equal(height_find_due_plan(&facts).height, PLAN);
     facts.stored = facts.applied = PLAN - 2;
-    assert_int_equal(height_due(&facts).height, 0);
+    assert_int_equal(height_find_due_plan(&facts).height, 0);
 }
 
 /* Starting the current version afresh takes the same steps as the upgrade itself, whatever the node
@@ -345,14 +346,14 @@ static void test_a_node_that_its_settings_have_stopped(void **state)
 static void test_current_version_can_be_reinstalled(void **state)
 {
     const struct height_plan trial = {"v2", PLAN};
-    struct height_facts facts = {.now = {1000}, .anew = &trial, .node = HEIGHT_NODE_ENDS};
+    struct height_facts facts = {.now = {1000}, .restart_plan = &trial, .node = HEIGHT_NODE_ENDS};
     struct height_machine machine = {.pause_ms = 0};
     (void)state;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
     assert_string_equal(machine.plan.name, "v2");
-    assert_int_equal(height_ended(&machine, facts.now, true), HEIGHT_STEP);
+    assert_int_equal(height_end_step(&machine, facts.now, true), HEIGHT_STEP);
     assert_int_equal(machine.change.step, STEP_REINIT);
-    assert_int_equal(height_ended(&machine, facts.now, true), HEIGHT_STEP);
+    assert_int_equal(height_end_step(&machine, facts.now, true), HEIGHT_STEP);
     assert_int_equal(machine.change.step, STEP_START);
 }
 
@@ -362,11 +363,11 @@ static void test_exit_after_signing_later_blocks_is_no_upgrade(void **state)
 {
     (void)state;
     struct height_facts facts = {.asked = {"v2", PLAN}, .node = HEIGHT_NODE_ENDS, .head = PLAN + 9};
-    assert_int_equal(height_due(&facts).height, PLAN);
+    assert_int_equal(height_find_due_plan(&facts).height, PLAN);
     facts.signed_to = PLAN;
-    assert_int_equal(height_due(&facts).height, PLAN);
+    assert_int_equal(height_find_due_plan(&facts).height, PLAN);
     facts.signed_to = PLAN + 1;
-    assert_int_equal(height_due(&facts).height, 0);
+    assert_int_equal(height_find_due_plan(&facts).height, 0);
 }
 
 /* The agent crashed some blocks earlier, and the node exited before the next agent could ask it.
@@ -375,11 +376,11 @@ static void test_signing_previous_block_proves_height_reached(void **state)
 {
     (void)state;
     struct height_facts facts = {.asked = {"v2", PLAN}, .node = HEIGHT_NODE_ENDS, .head = PLAN - 9};
-    assert_int_equal(height_due(&facts).height, 0);
+    assert_int_equal(height_find_due_plan(&facts).height, 0);
     facts.signed_to = PLAN - 2;
-    assert_int_equal(height_due(&facts).height, 0);
+    assert_int_equal(height_find_due_plan(&facts).height, 0);
     facts.signed_to = PLAN - 1;
-    assert_int_equal(height_due(&facts).height, PLAN);
+    assert_int_equal(height_find_due_plan(&facts).height, PLAN);
 }
 
 /* Peers might need the node's data about the last block, so the stop waits 200 ms. It does not wait
@@ -395,19 +396,19 @@ static void test_stop_waits_briefly_for_peers(void **state)
                                  .there = true};
     struct height_machine machine = {.pause_ms = 0};
     (void)state;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_NOTHING);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
     assert_int_equal(instant_since(machine.again, facts.now), 200);
     facts.now.ms += 199;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_NOTHING);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
     facts.now.ms += 1;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
     machine = (struct height_machine){.pause_ms = 0};
     facts.alone = true;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
     machine = (struct height_machine){.pause_ms = 0};
     facts.alone = false;
     facts.node = HEIGHT_NODE_ENDS;
-    assert_int_equal(height_look(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
 }
 
 /* The plans of `cosmovisor add-batch-upgrade` come one after another, each when the previous one is

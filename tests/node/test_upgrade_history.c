@@ -93,16 +93,16 @@ static void test_verdict_updates_entry_of_same_plan(void **state)
 static void test_cancellation_applies_to_name_and_height(void **state)
 {
     const struct history_paths *paths = *state;
-    assert_false(history_is_off(paths->dir, "v3", 51));
+    assert_false(history_was_cancelled(paths->dir, "v3", 51));
     record_upgrade(paths, "v3", NULL, 51, NULL);
-    assert_false(history_is_off(paths->dir, "v3", 51));
+    assert_false(history_was_cancelled(paths->dir, "v3", 51));
     record_upgrade(paths, "v3", NULL, 51, "off");
     record_upgrade(paths, "v3", NULL, 60, NULL); /* postponed */
-    assert_true(history_is_off(paths->dir, "v3", 51));
-    assert_false(history_is_off(paths->dir, "v3", 60));
-    assert_false(history_is_off(paths->dir, "v4", 51));
+    assert_true(history_was_cancelled(paths->dir, "v3", 51));
+    assert_false(history_was_cancelled(paths->dir, "v3", 60));
+    assert_false(history_was_cancelled(paths->dir, "v4", 51));
     record_upgrade(paths, "v3", NULL, 51, NULL); /* and scheduled again */
-    assert_false(history_is_off(paths->dir, "v3", 51));
+    assert_false(history_was_cancelled(paths->dir, "v3", 51));
 }
 
 /* Writes an entry for a successful upgrade of this kind, from the version `from` to `name`. */
@@ -124,14 +124,14 @@ static void test_versions_replaced_at_a_height_are_past(void **state)
     record_passed_upgrade(paths, "v2", 51, "v1", "height");
     record_passed_upgrade(paths, "v3", 70, "v2", "height");
     record_passed_upgrade(paths, "v3.1", 80, "v3", "rolling");
-    assert_true(history_is_past(paths->dir, "v1", since, sizeof since));
+    assert_true(history_is_version_obsolete(paths->dir, "v1", since, sizeof since));
     assert_string_equal(since, "v2");
-    assert_true(history_is_past(paths->dir, "v2", since, sizeof since));
+    assert_true(history_is_version_obsolete(paths->dir, "v2", since, sizeof since));
     assert_string_equal(since, "v3");
-    assert_false(history_is_past(paths->dir, "v3", since, sizeof since));
-    assert_false(history_is_past(paths->dir, "v2.0.1", since, sizeof since));
+    assert_false(history_is_version_obsolete(paths->dir, "v3", since, sizeof since));
+    assert_false(history_is_version_obsolete(paths->dir, "v2.0.1", since, sizeof since));
     record_passed_upgrade(paths, "v1", 90, "v3", "height"); /* and back by a plan */
-    assert_false(history_is_past(paths->dir, "v1", since, sizeof since));
+    assert_false(history_is_version_obsolete(paths->dir, "v1", since, sizeof since));
 }
 
 static void test_unknown_fields_are_kept(void **state)

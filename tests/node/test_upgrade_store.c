@@ -96,7 +96,7 @@ static void go_for_rolling_upgrade_needs_journal(void **state)
 {
     (void)state;
     snprintf(agent->found.notes[NOTE_PLAN], JOURNAL_NOTE_MAX, "seen 1700000000 v2");
-    rolling_found(agent);
+    rolling_restore_state(agent);
     sim.room = 0;
     expect_store_refusal_and_reopen(upgrade_command(agent, "go"));
     assert_string_equal(agent->found.notes[NOTE_PLAN], "seen 1700000000 v2");
@@ -137,7 +137,7 @@ static void outcome_is_recorded_once_disk_works(void **state)
     assert_non_null(mkdtemp(dir));
     assert_int_equal(rmdir(dir), 0);
     assert_true(settings_read_flag(settings, SETTING_AGENT_DIR, dir, &fault));
-    node_take(agent);
+    node_height_reserve_node(agent);
     halt->on = halt->begun = true;
     snprintf(halt->kept.name, sizeof halt->kept.name, "v2");
     halt->core.memory = (struct ladder_memory){.state = LADDER_ENROLLED,
@@ -152,12 +152,12 @@ static void outcome_is_recorded_once_disk_works(void **state)
     halt->event(halt, event);
     assert_true(halt->broken);
     agent_sync_beat(agent);
-    halt_look(&agent->upgrade->halt);
+    halt_poll(&agent->upgrade->halt);
     assert_true(halt->broken);
     sim.room = -1;
     assert_int_equal(mkdir(dir, 0700), 0);
     agent_sync_beat(agent);
-    halt_look(&agent->upgrade->halt);
+    halt_poll(&agent->upgrade->halt);
     assert_false(halt->broken || agent->follow.halted);
     json_t *said = read_first_verdict(dir);
     assert_string_equal(json_string_value(said), "pass");
@@ -172,12 +172,12 @@ static void outcome_is_recorded_once_disk_works(void **state)
 static void halt_is_reported_at_plan_height(void **state)
 {
     (void)state;
-    struct upgrade_alone *alone = &agent->upgrade->alone;
-    alone->plan = (struct height_plan){"v2", 60};
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    at_height->plan = (struct height_plan){"v2", 60};
     /* At 61 the plan is not yet known to be over. */
     for (uint64_t head = 59; head <= 61; head++) {
-        alone->facts.head = head;
-        upgrade_tell_halt(agent);
+        at_height->facts.head = head;
+        upgrade_update_halted(agent);
         assert_int_equal(agent->follow.halted, head == 60);
     }
 }
@@ -244,7 +244,7 @@ static void set_voters(uint8_t count)
     assert_non_null(voters);
     for (uint8_t i = 0; i < count; i++)
         voters[i] = (struct journal_voter){.validator = {i}, .power = 1};
-    assert_true(voices_set(&agent->upgrade->halt, voters, count));
+    assert_true(voters_replace(&agent->upgrade->halt, voters, count));
 }
 
 /* Puts the agent in this state of a launched attempt whose latest block is `seen`, and returns the
@@ -253,7 +253,7 @@ static struct ladder_memory *enter_upgrade_state(enum ladder_state state, uint64
 {
     struct halt *halt = &agent->upgrade->halt;
     set_voters(3);
-    node_take(agent);
+    node_height_reserve_node(agent);
     halt->begun = true;
     halt->core.memory = (struct ladder_memory){.state = state,
                                                .last = {100},
@@ -323,7 +323,7 @@ static void last_missing_give_up_stops_node_at_once(void **state)
 {
     (void)state;
     const struct ladder_memory *m = enter_upgrade_state(LADDER_LAUNCHED, 0);
-    struct roll_voice *voices = agent->upgrade->halt.voices.voices;
+    struct roll_voice *voices = agent->upgrade->halt.voters.voices;
     for (int i = 1; i < 3; i++)
         voices[i].record = (struct roll_record){.word = ROLL_STALLED};
     uint32_t urgent = agent->log.urgent;
@@ -364,9 +364,10 @@ static void expect_mempool_closed_until(const char *home, uint32_t attempt, uint
     const struct ladder_rung rung = ladder_rung(agent->upgrade->halt.core.memory.plan.kind,
                                                 height_at(100), LADDER_TRIAL, attempt);
     char text[UPGRADE_TEXT_MAX] = "";
-    reopen_prepare(&agent->upgrade->halt, &rung);
+    reopen_set_mempool_for_launch(&agent->upgrade->halt, &rung);
     assert_int_equal(mempool_read_closed_until(home).n, until);
-    assert_int_equal(reopen_sentence(&agent->upgrade->halt, text, sizeof text), *told != '\0');
+    assert_int_equal(reopen_describe_mempool(&agent->upgrade->halt, text, sizeof text),
+                     *told != '\0');
     assert_string_equal(text, told);
 }
 
@@ -388,7 +389,7 @@ static void mempool_is_closed_during_trial(void **state)
         "refused until block 161, but perhaps not by validators without an agent, "
         "with 3 of 4 voting power");
     write_mempool_size(home, "200"); /* by an operator who has not seen why it was 0 */
-    reopen_pass(&agent->upgrade->halt);
+    reopen_save_closed_mempool(&agent->upgrade->halt);
     assert_int_equal(mempool_read_closed_until(home).n, 161);
     assert_true(mempool_open(home, &fault));
     m->attempt = 1; /* the rollback */
