@@ -215,8 +215,8 @@ class House(unittest.TestCase):
         self.assertEqual(found["files in no room of proto/"], 1)
 
     def test_who_knows_too_much(self):
-        found = self.measured(node__stand__x="struct halt_summary all = halt_summarize(agent);\n", node__agent__e="bool halted; /* ladder */\n",
-                              node__upgrade__work="void work(struct agent *agent);\n", node__setup__x='if (strcmp(name, "docker") == 0)\n')
+        found = self.measured(node__status__x="struct halt_summary all = halt_summarize(agent);\n", node__agent__e="bool halted; /* ladder */\n",
+                              node__upgrade__halt_steps="void work(struct agent *agent);\n", node__setup__x='if (strcmp(name, "docker") == 0)\n')
         self.assertEqual(found["files of the agent that know of an upgrade with a halt"], 1)
         self.assertEqual(found["uses of struct agent in the files of an upgrade with a halt"], 1)
         self.assertEqual(found["comparisons with a runtime driver's name outside of node/runtime"], 1)
