@@ -219,7 +219,7 @@ class House(unittest.TestCase):
                               node__upgrade__halt_steps="void work(struct agent *agent);\n", node__setup__x='if (strcmp(name, "docker") == 0)\n')
         self.assertEqual(found["files of the agent that know of an upgrade with a halt"], 1)
         self.assertEqual(found["uses of struct agent in the files of an upgrade with a halt"], 1)
-        self.assertEqual(found["comparisons with a runtime driver's name outside of node/runtime"], 1)
+        self.assertEqual(found["comparisons with a runtime driver's name outside of node/driver"], 1)
 
     def test_another_way_to_prove_a_version(self):
         rule = "enum change_next {name}(struct change *change, bool ok)\n{{\n}}\n"
