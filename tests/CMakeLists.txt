@@ -809,7 +809,7 @@ endforeach()
 
 # Hosts as people set them up, from `setup` to removal; cosmovisor is built for them where there is a Go.
 foreach(hosts IN ITEMS KIRA container DCL cosmovisor unit)
-    stagger_script(host_lifecycle_${hosts} long 7200 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/real/test_host_lifecycle.py" ${hosts})
+    stagger_script(host_lifecycle_${hosts} long 7200 "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/real/host_lifecycle.py" ${hosts})
 endforeach()
 
 # --- benchmarks ---

@@ -1,4 +1,4 @@
-"""The host layouts that test_host_lifecycle.py tests. Each is set up as its chain's instructions or a widely used guide describe. The files
+"""The host layouts that host_lifecycle.py tests. Each is set up as its chain's instructions or a widely used guide describe. The files
 are our own, and behave like the originals.
 
 Where it is not said otherwise the node is a devnet's: a script of `stagger devnet program` in the place of dcld or sekaid, with a home like theirs.

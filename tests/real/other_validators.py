@@ -1,4 +1,4 @@
-"""Runs the other validators of test_host_lifecycle.py's network: a devnet with an agent next to every node but the first, which test_host_lifecycle.py
+"""Runs the other validators of host_lifecycle.py's network: a devnet with an agent next to every node but the first, which host_lifecycle.py
 runs.
 
     other_validators.py kira|dcl PORT VERSION...

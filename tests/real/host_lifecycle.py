@@ -1,6 +1,6 @@
 """Tests the whole life cycle of stagger, from `setup` to its removal, on every host layout of host_layouts.py.
 
-    python3 -m tests.real.test_host_lifecycle [--write] [HOST...]      a word of its name; compares with hosts.tsv, or writes its rows there
+    python3 -m tests.real.host_lifecycle [--write] [HOST...]      a word of its name; compares with hosts.tsv, or writes its rows there
 
 Systemd, polkit, dockerd, Compose and cosmovisor are the real ones, the nodes a devnet's. The host has one of its four validators; the others are led by
 agents of their own (other_validators.py), since an upgrade takes more than two thirds. Needs root, mmdebstrap and Debian's packages.
