@@ -100,6 +100,7 @@ set(pages
     sim/replay.png
     sim/results.ipynb
     tests/PROOF.md
+    tests/README.md
     tests/bench/README.md
     tests/chaos/README.md
     tests/model/README.md

@@ -8,7 +8,7 @@ everything anew. Then the operator says unpause, or the reboot takes its course.
 answered to it. A node that is down and that nobody can start has no way in, nor has one that answers nothing at all, since then nobody
 knows that it runs: after a while it can be started, and answers. The judge is the set of a node that no agent asks.
 
-usage: fault_recovery.py [--only WORDS] [SEED]...       a file STAGGER names the executable, SYSTEMD_STANDIN systemd's stand-in
+usage: python3 -m tests.agent.fault_recovery [--only WORDS] [SEED]...       a file STAGGER names the executable, SYSTEMD_STANDIN systemd's stand-in
 """
 import json
 import queue

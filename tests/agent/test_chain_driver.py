@@ -1,7 +1,7 @@
 """Asking a network through node/chain/chain.h: every topic of both chains, pages that change while they are read, and
 endpoints that lag, lie, die or belong elsewhere.
 
-usage: test_chain_driver.py [CASE...]    CHAIN_PROBE=build/dev/tests/chain_probe
+usage: python3 -m tests.agent.test_chain_driver [CASE...]    CHAIN_PROBE=build/dev/tests/chain_probe
 """
 import contextlib
 import copy

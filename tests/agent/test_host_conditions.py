@@ -10,7 +10,6 @@ import os
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import unittest
 import urllib.error
@@ -19,7 +18,7 @@ import urllib.request
 import uuid
 
 from tests.support.agent_case import Agent
-from tests.support.net import STAGGER, Devnet, need_stagger, poll
+from tests.support.net import STAGGER, Devnet, poll
 
 QUICK = ("--block-time", "300ms", "--timeout-propose", "300ms", "--min-validators", "2")
 PORT = 24400
@@ -308,7 +307,6 @@ class Host(unittest.TestCase):
         self.does(agent, "unpause")
 
 
-if __name__ == "__main__":
-    need_stagger()
+def setUpModule():
     signal.alarm(900)
-    unittest.main(argv=[sys.argv[0], *sys.argv[1:]], verbosity=2)
+    unittest.addModuleCleanup(signal.alarm, 0)

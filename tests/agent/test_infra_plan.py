@@ -8,7 +8,6 @@ import unittest
 
 from tests.runbook.scenes_upgrade import VOTES
 from tests.runbook.world import World
-from tests.support.net import need_stagger
 
 
 class Infra(unittest.TestCase):
@@ -37,8 +36,3 @@ class Infra(unittest.TestCase):
 
     def test_its_operator_does(self) -> None:
         self.booted(False)
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main()

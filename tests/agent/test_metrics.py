@@ -17,7 +17,6 @@ from tests.support.net import (
     STAGGER,
     Devnet,
     claim_ports,
-    need_stagger,
     poll,
 )
 
@@ -120,8 +119,3 @@ class Check(unittest.TestCase):
                               timeout=PATIENCE_S, check=False)
         self.assertEqual(done.returncode, UNKNOWN, done)
         self.assertTrue(done.stdout.startswith("UNKNOWN: "), done)
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main(verbosity=2)

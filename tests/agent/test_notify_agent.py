@@ -5,12 +5,11 @@ A devnet of four with one agent, paused by hand for longer than meant; the servi
 import json
 import signal
 import subprocess
-import sys
 import time
 import unittest
 
 from tests.support.agent_case import CLEAN, Agent
-from tests.support.net import STAGGER, Devnet, need_stagger, poll
+from tests.support.net import STAGGER, Devnet, poll
 from tests.support.notify_services import Services
 
 QUICK = ("--block-time", "300ms", "--timeout-propose", "300ms", "--min-validators", "2")
@@ -155,7 +154,6 @@ class Notify(unittest.TestCase):
         self.back()
 
 
-if __name__ == "__main__":
-    need_stagger()
+def setUpModule():
     signal.alarm(900)
-    unittest.main(argv=[sys.argv[0], *sys.argv[1:]], verbosity=2)
+    unittest.addModuleCleanup(signal.alarm, 0)

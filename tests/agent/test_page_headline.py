@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 
 from tests.support.browser import Browser, find_chromium
-from tests.support.net import STAGGER, Devnet, claim_ports, need_stagger, poll, skip
+from tests.support.net import STAGGER, Devnet, claim_ports, poll, skip
 
 WAIT_S = 120
 
@@ -79,8 +79,6 @@ class Headline(unittest.TestCase):
         self.assertEqual(self.browser.complaints, [])
 
 
-if __name__ == "__main__":
-    need_stagger()
+def setUpModule():
     if not find_chromium():
         skip("there is no Chromium")
-    unittest.main()

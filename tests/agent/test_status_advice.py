@@ -15,7 +15,7 @@ from pathlib import Path
 
 from tests.support.agent_case import CLEAN, Agent, Proxy
 from tests.support.chain_model import Ledger, Node
-from tests.support.net import PATIENCE_S, STAGGER, Devnet, need_stagger, poll
+from tests.support.net import PATIENCE_S, STAGGER, Devnet, poll
 from tests.support.rpc_server import RpcError
 
 BLOCKS = ("--block-time", "300ms", "--timeout-propose", "300ms")
@@ -231,8 +231,3 @@ class Jailed(unittest.TestCase):
 
     def test_too_little_stake(self) -> None:
         self.assertIn("tx staking delegate osmovaloper1", self.shown(False, "others have more stake"))
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main()

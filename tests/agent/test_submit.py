@@ -2,7 +2,7 @@
 
 Every case ends with the same question to the chain: how often did the account act? At most once, whatever happened.
 
-usage: test_submit.py [CASE...]    CHAIN_PROBE=build/dev/tests/chain_probe
+usage: python3 -m tests.agent.test_submit [CASE...]    CHAIN_PROBE=build/dev/tests/chain_probe
 """
 import contextlib
 import os

@@ -1,18 +1,17 @@
 """Tests that a validator that a KIRA upgrade has left behind returns: if it had not voted, if its operator confirmed late, and if
 the plan has no resource for the node.
 
-    STAGGER=build/dev/stagger python3 -m tests.agent.test_upgrade_left_behind
+    pytest tests/agent/test_upgrade_left_behind.py
 """
 from __future__ import annotations
 
 import json
 import shlex
 import time
-import unittest
 
 from tests.agent import test_upgrade_single_validator as alone
 from tests.support.agent_case import Agent
-from tests.support.net import need_stagger, poll
+from tests.support.net import poll
 
 VERSION = alone.GOOD
 PATIENCE_S = 120
@@ -115,8 +114,3 @@ class Left(alone.Upgraded):
         self.schedule("--file", str(plan), ahead_s=900)
         poll(told.exists, "infra is installed", PATIENCE_S, 0.2)
         self.assertEqual(told.read_text(), "infra v7\n")
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main()

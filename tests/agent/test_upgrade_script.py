@@ -1,7 +1,7 @@
 """Tests a DCL host whose pre-upgrade script keeps its own record. The script's refusal is quoted; two upgrades succeed; and after
 the return to cosmovisor that `stagger setup` prints, the start script finds nothing to undo.
 
-    STAGGER=build/dev/stagger python3 -m tests.agent.test_upgrade_script
+    pytest tests/agent/test_upgrade_script.py
 
 The chain makes a block for each transaction alone, so every height comes when the test wants it to.
 """
@@ -10,7 +10,6 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import time
 import unittest
 from pathlib import Path
@@ -19,7 +18,7 @@ from typing import Any
 from tests.cli.test_setup import Host
 from tests.runtime.test_runtime_preupgrade import NOTE, NOTING
 from tests.support.agent_case import Agent
-from tests.support.net import STAGGER, Devnet, Refused, need_stagger, poll
+from tests.support.net import STAGGER, Devnet, Refused, poll
 from tests.support.wire import Account, upgrade
 
 VERSIONS = ("1.5.2", "v1.6.0", "v1.7.0")
@@ -415,8 +414,3 @@ for name in [name for name in dir(Alone) if name.startswith("test_")]:
     setattr(Missed, name, None)
 for name in [name for name in dir(Script) if name.startswith("test_")]:
     setattr(Migrates, name, None)
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main(argv=[sys.argv[0], *sys.argv[1:]], verbosity=2)

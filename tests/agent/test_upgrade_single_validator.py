@@ -1,7 +1,7 @@
 """Tests a network of one validator: an upgrade to a new version, a rollback from one that does not start, and what `stagger
 upgrade` reports, with and without an agent.
 
-    STAGGER=build/dev/stagger python3 -m tests.agent.test_upgrade_single_validator
+    pytest tests/agent/test_upgrade_single_validator.py
 """
 from __future__ import annotations
 
@@ -21,9 +21,11 @@ import unittest
 from pathlib import Path
 from typing import Any, Self
 
+import pytest
+
 from tests.fleet.place import Place, own_world
 from tests.support.agent_case import FAKETIME, Agent, clock_of
-from tests.support.net import GONE, STAGGER, Devnet, ask, need_stagger, poll
+from tests.support.net import GONE, STAGGER, Devnet, ask, poll
 
 OLD, GOOD, BAD = "v0.4.13", "v0.4.14", "v0.4.15-no-start"
 AHEAD_S = 45  # the vote takes 10 s, and the agent checks the plan every 30 s
@@ -344,8 +346,9 @@ class ByHeight(Upgraded):
         self.assertEqual([(upgrade["name"], upgrade["height"], upgrade["verdict"]) for upgrade in self.history()], [("v2", height, "pass")])
 
 
-if __name__ == "__main__":
-    need_stagger()
+pytestmark = pytest.mark.own_process
+
+
+def setUpModule():
     own_world()  # no node outlives the test
-    with Place(1, cables=False):
-        unittest.main(verbosity=2)
+    unittest.enterModuleContext(Place(1, cables=False))

@@ -8,12 +8,11 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
 from tests.cli.test_docs import find_code_blocks, read_section
-from tests.support.net import STAGGER, Devnet, need_stagger, poll
+from tests.support.net import STAGGER, Devnet, poll
 
 PAGE = "node/guide/MOVE.md"
 WAIT_S = 180
@@ -179,8 +178,3 @@ class Move(unittest.TestCase):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(int(words[field]), signal.SIGTERM)
                 poll(lambda words=words, field=field: not Path(f"/proc/{words[field]}/exe").exists(), "it has ended")
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main(argv=[sys.argv[0], *(sys.argv[1:] or ["Move"])], verbosity=2)

@@ -16,7 +16,7 @@ import unittest
 from pathlib import Path
 from typing import Self
 
-from tests.support.net import CLAIMS, PATIENCE_S, STAGGER, claim_ports, poll
+from tests.support.net import PATIENCE_S, STAGGER, claim_ports, poll
 
 KEY = "0102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f20"
 TOKEN = "correct-horse-battery"
@@ -256,8 +256,3 @@ class Crowd(unittest.TestCase):
                     except OSError:
                         pass  # it need not read all of it, and may have hung up
                 self.assertEqual(agent.ask("/healthz").text, "ok\n")
-
-
-if __name__ == "__main__":
-    assert CLAIMS
-    unittest.main(verbosity=2)

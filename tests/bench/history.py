@@ -6,7 +6,7 @@
                       (latest): only what the latest draw needs, older blocks as headers
     baseline          a bare client that asks for the same blocks over as many connections and throws them away
 
-usage: history.py --stagger FILE --tools DIRECTORY [--blocks N] [--validators N] [--busy N] [--limit SECONDS]
+usage: python3 -m tests.bench.history --stagger FILE --tools DIRECTORY [--blocks N] [--validators N] [--busy N] [--limit SECONDS]
 
 DIRECTORY holds make_history and history_server. Exit status 1 when `--all` takes longer than the limit.
 """

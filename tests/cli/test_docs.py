@@ -1,8 +1,7 @@
 """Tries the examples in the documentation: every `stagger ...` line against --help, settings against --check-config and
 --print-config, the service unit, scripts against a mock agent, and the example signer.
 
-    test_docs.py                        all of this; no network, nothing that waits for time to pass
-    test_docs.py FirstAgent             the README's first agent, on a devnet
+Only the class FirstAgent, the README's first agent, needs a devnet. The others do not wait for time to pass.
 """
 import functools
 import glob
@@ -16,7 +15,7 @@ import subprocess
 import threading
 import unittest
 
-from tests.support.cli_case import SECONDS_MAX, STAGGER, Case, main
+from tests.support.cli_case import SECONDS_MAX, STAGGER, Case
 
 SOURCE = os.environ.get("STAGGER_SOURCE_DIR") or os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PAGES = [path for path in glob.glob(SOURCE + "/**/*.md", recursive=True) if "/build/" not in path[len(SOURCE):]]
@@ -275,13 +274,3 @@ class FirstAgent(Case):
             one.communicate()
             subprocess.run([STAGGER, "devnet", "stop", "--dir", "mynet"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                            check=False)
-
-
-def load_tests(loader, tests, pattern):
-    """Selects the default tests: all but FirstAgent, which needs a devnet."""
-    del tests, pattern
-    return unittest.TestSuite(map(loader.loadTestsFromTestCase, (Lines, Texts, Settings, Unit, Scripts, Signer)))
-
-
-if __name__ == "__main__":
-    main()

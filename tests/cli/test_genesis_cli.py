@@ -9,7 +9,6 @@ import json
 import os
 import signal
 import subprocess
-import unittest
 from typing import Any
 
 from tests.support.cli_case import FAILED, SECONDS_MAX, STAGGER, WRONG, Case
@@ -443,7 +442,3 @@ exec sleep 1000
                     os.remove("left")
                     poll(lambda left=left: not os.path.exists(f"/proc/{left}"), "it has ended")
                     poll(lambda: os.listdir("tmp") == [], "the folder is gone")
-
-
-if __name__ == "__main__":
-    unittest.main()

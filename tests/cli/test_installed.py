@@ -3,7 +3,7 @@
 A copy of the program lies in PREFIX/bin, so that PREFIX/etc/stagger/agent.conf is read and no file of this machine. The
 program in its build folder reads neither: the last test shows it, and with it that no other test depends on /etc/stagger.
 
-    STAGGER=build/dev/stagger SYSTEMD_STANDIN=build/dev/tests/systemd_standin python3 -m tests.cli.test_installed [TEST...]
+    pytest tests/cli/test_installed.py
 """
 import json
 import os
@@ -231,9 +231,3 @@ class NotInstalled(unittest.TestCase):
         self.assertIn("[agent]", done.stdout)
         self.assertIn("no agent is running at ./stagger/control", done.stderr)
         self.assertNotIn("agent.conf", done.stdout + done.stderr)
-
-
-if __name__ == "__main__":
-    if not STAGGER:
-        raise SystemExit("STAGGER names no executable")
-    unittest.main(verbosity=2)

@@ -5,7 +5,6 @@ The services are those of notify_services.py, on loopback.
 import os
 import tempfile
 import time
-import unittest
 from email.utils import formatdate
 
 from tests.support.cli_case import FAILED, SENT, WRONG, Case, Done
@@ -167,7 +166,3 @@ class Notify(Case):
             self.assertEqual(file.read(), "test\n")
         self.assertIn("status 3", self.notify(command="sh -c 'exit 3'").out)
         self.assertIn("cannot be run", self.notify(command="./not-there").out)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -18,6 +18,8 @@ import threading
 import unittest
 from pathlib import Path
 
+import pytest
+
 from tests.support.rpc_server import self_signed
 
 STAGGER = os.path.realpath(os.environ.get("STAGGER", ""))
@@ -138,8 +140,10 @@ class Reach(unittest.TestCase):
         self.assertEqual(set(hook.asked), {"/hook"})  # type: ignore[attr-defined]
 
 
-if __name__ == "__main__":
+pytestmark = pytest.mark.own_process
+
+
+def setUpModule():
     if os.geteuid() == 0 and shutil.which("unshare") and shutil.which("ip") and not os.environ.get(INSIDE):
         os.execvpe("unshare", ["unshare", "--net", "--mount", "--propagation", "private", "sh", "-c", 'ip link set lo up && exec "$@"', "sh",
                                sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
-    unittest.main()

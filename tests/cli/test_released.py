@@ -1,8 +1,6 @@
 """Tests compatibility with releases: their commands, options and settings still exist, and their stored data still opens.
 
-    STAGGER=build/dev/stagger python3 -m tests.cli.test_released              what a moment shows; test_released
-    STAGGER=build/dev/stagger python3 -m tests.cli.test_released GoingOn Consumer  a network and its agents, and a program that
-                                                                       takes coord/ by FetchContent; released_goes_on
+The classes GoingOn (a network and its agents) and Consumer (a program that takes coord/ by FetchContent) are slow.
 
 Each folder of $STAGGER_SHARED/released is named after the commit that it comes from. Skipped where there is none.
 """
@@ -11,7 +9,6 @@ import json
 import os
 import re
 import subprocess
-import sys
 import tarfile
 import tempfile
 import unittest
@@ -153,7 +150,6 @@ class Consumer(Case):
             self.assertEqual(run_command(build / "consumer").stdout, (release.parent / "consumer" / "expected.txt").read_text())
 
 
-if __name__ == "__main__":
+def setUpModule():
     if not RELEASES:
         skip("there are no released files")
-    unittest.main(argv=sys.argv if len(sys.argv) > 1 else [sys.argv[0], "Offers", "Stored"])

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Checks the invariant `no-more-rights` for commands that root types, and that root's usual work still succeeds.
 
 Everything happens in the test's folder: the node's home belongs to a user that the system does not list, and "root's files" are a folder next to it.
@@ -413,8 +412,7 @@ class RootsUsualWork(Case):
         self.assertEqual({path.lstat().st_uid for path in self.home.rglob("*")}, {USER})
 
 
-if __name__ == "__main__":
+def setUpModule():
     if os.geteuid() != 0 or Path("/proc/self/uid_map").read_text().split()[2] == "1":
         print("skipped: the test needs root, and a second user")
         sys.exit(77)
-    unittest.main()

@@ -1,8 +1,7 @@
 """Tests `stagger setup` on hosts that are file trees: what it detects, asks, writes and keeps, and that the agent starts with the
 result.
 
-    test_setup.py                   everything that needs no network
-    test_setup.py FirstTurn         a devnet's node as the RPC of four hosts, and the agent of each until it waits for its turn
+Only the class FirstTurn needs a network: a devnet's node is the RPC of four hosts, and the agent of each runs until it waits for its turn.
 """
 import configparser
 import contextlib
@@ -21,7 +20,7 @@ from socketserver import ThreadingUnixStreamServer
 from threading import Thread
 
 from tests.runtime.test_runtime_systemd import Bus
-from tests.support.cli_case import STAGGER, Case, main
+from tests.support.cli_case import STAGGER, Case
 from tests.support.net import Devnet, poll
 
 CONF = "etc/stagger/agent.conf"
@@ -966,13 +965,3 @@ class FirstTurn(Host):
         self.make_home("/var/lib/kira/.sekaid", f"tcp://127.0.0.1:{self.port(2)}", self.net.public["chain_id"])
         self.unit("node.service", "[Service]\nUser=kira\nExecStart=/usr/bin/sekaid start\n")
         self.assertEqual(self.begin(2, SYSTEMD_BUS=bus.address)["runtime"], "systemd")
-
-
-def load_tests(loader, tests, pattern):
-    """Selects the default tests, which need no devnet."""
-    del tests, pattern
-    return unittest.TestSuite(map(loader.loadTestsFromTestCase, (Found, Written, Odd, Kept, Asked)))
-
-
-if __name__ == "__main__":
-    main()

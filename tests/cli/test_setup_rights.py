@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from tests.cli.test_setup import CONF, DROPIN, PASSWD, RULES, Host, describe_container
-from tests.support.cli_case import STAGGER, main
+from tests.support.cli_case import STAGGER
 
 SOURCE = Path(os.environ.get("STAGGER_SOURCE_DIR") or Path(__file__).resolve().parents[2])
 HOME = "srv/node"
@@ -434,7 +434,3 @@ class Earlier(Node):
         self.put(DROPIN, self.DROPIN + "ExecStartPre=+/srv/node/x\n")
         self.put("etc/polkit-1/localauthority/50-local.d/50-stagger.pkla", "Action=org.freedesktop.systemd1.manage-units;\n")
         self.assertRegex(self.check_config(), "(?s)remove the line ExecStartPre=.*amounts to root")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,6 +1,6 @@
 """What strangers cannot do: a plan's binary before it is accepted, other users of the host, and whoever reads our messages or runs a proxy.
 
-    STAGGER=build/dev/stagger python3 -m tests.cli.test_untrusted [TEST...]
+    pytest tests/cli/test_untrusted.py
 """
 import contextlib
 import ctypes
@@ -359,7 +359,3 @@ class Plans(Home):
         self.assertFalse((self.place / "first").exists())
         self.assertEqual(self.agent.command("upgrade", "go")[0], 0)
         poll((self.place / "first").exists, "the binary is tried")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,7 +1,7 @@
 """Tests `stagger upgrade prepare` against a server on loopback: every format in which plans or operators supply a binary, and
 what must never be installed as one.
 
-    STAGGER=build/dev/stagger python3 -m tests.cli.test_upgrade_fetch [TEST...]
+    pytest tests/cli/test_upgrade_fetch.py
 """
 import gzip
 import hashlib
@@ -12,7 +12,6 @@ import os
 import shutil
 import ssl
 import subprocess
-import sys
 import tarfile
 import tempfile
 import threading
@@ -455,9 +454,3 @@ esac
         with Server({"/loop": "/loop", "/file": ours.as_uri()}) as server:
             self.refused(self.info(server, "/loop", PROGRAM), "redirects")
             self.refused(self.info(server, "/file", PROGRAM), "rotocol")
-
-
-if __name__ == "__main__":
-    if not STAGGER:
-        sys.exit(77)
-    unittest.main(verbosity=2)

@@ -1,14 +1,12 @@
-#!/usr/bin/env python3
 """Tests how `stagger upgrade status` presents an agent's answer: what the node lacks, which validators are not ready, and whether
 the agents could roll the network back.
 
-    STAGGER=build/dev/stagger python3 -m tests.cli.test_upgrade_status
+    pytest tests/cli/test_upgrade_status.py
 """
 import json
 import os
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
@@ -157,9 +155,3 @@ class Check(unittest.TestCase):
                 ({"gave_up": True, "warnings": ["gossip | is off"]}, 1, "WARNING: the last work was abandoned; gossip / is off"),
                 ({"plan": {"voted_yes": False}}, 1, "WARNING: an upgrade comes, and this validator has not voted YES")):
             self.assertEqual(self.check({**well, **more}), (status, line + numbers))
-
-
-if __name__ == "__main__":
-    if not STAGGER:
-        sys.exit(77)
-    unittest.main(verbosity=2)

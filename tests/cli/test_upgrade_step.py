@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Tests what `stagger upgrade step` does to a node's home: the data and genesis of each attempt, and that nothing is signed
 twice.
 
-    STAGGER=build/dev/stagger python3 -m tests.cli.test_upgrade_step [TEST...]
+    pytest tests/cli/test_upgrade_step.py
 """
 from __future__ import annotations
 
@@ -257,7 +256,3 @@ class Rehearsals(unittest.TestCase):
                 second = subprocess.run(words, capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(second.returncode, 4, second)
             self.assertIn("export failed", second.stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,6 +1,6 @@
 """Tests `stagger upgrade status` with any node and no agent, and with an agent whose node does not answer yet.
 
-    STAGGER=build/dev/stagger python3 -m tests.cli.test_upgrade_without_agent
+    pytest tests/cli/test_upgrade_without_agent.py
 """
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from typing import Any
 from unittest import mock
 
 from tests.support.agent_case import Agent, Proxy
-from tests.support.net import STAGGER, Devnet, ask, need_stagger, poll
+from tests.support.net import STAGGER, Devnet, ask, poll
 
 HOUR_S = 3600
 
@@ -194,8 +194,3 @@ class Paused(unittest.TestCase):
         self.assertEqual(status, 0, said)
         agent.until(lambda status: status["state"] == "DONE" and status["signing"], "it is back")
         self.assertIn(net.address(0), net.members(net.height(1) + 1, 1))
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main(verbosity=2)

@@ -19,7 +19,7 @@ from pathlib import Path
 
 from tests.bench.agent import Stage
 from tests.support.browser import Browser, find_chromium
-from tests.support.net import PATIENCE_S, STAGGER, claim_ports, poll, skip
+from tests.support.net import PATIENCE_S, STAGGER, claim_ports, poll
 
 VALIDATORS = int(os.environ.get("PAGE_VALIDATORS", "64"))
 FIRST_MAX, BLOCK_MAX = 100_000, 2_000
@@ -192,9 +192,3 @@ class InBrowser(unittest.TestCase):
         self.assertTrue(all(re.search(": (live|paused|out of the set|not signing|leaving the set)", name) for name in names["option"]), names["option"][:9])
         self.assertTrue(any("floor" in name for name in names.get("image", names.get("img", []))), names.keys())
         self.assertGreater(len(names["heading"]), 3)
-
-
-if __name__ == "__main__":
-    if not os.environ.get("MAKE_HISTORY"):
-        skip("MAKE_HISTORY names no program")
-    unittest.main(verbosity=2)

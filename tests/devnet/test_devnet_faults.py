@@ -1,13 +1,13 @@
 """Checks on a running devnet what agents rely on when a node is in trouble: peers' heights, broken versions, and jail.
 
-    STAGGER=build/dev/stagger python3 -m tests.devnet.test_devnet_faults
+    pytest tests/devnet/test_devnet_faults.py
 """
 import base64
 import json
 import unittest
 
 from tests.devnet.upgrade import Homes  # type: ignore[import-not-found]
-from tests.support.net import need_stagger, poll  # type: ignore[import-not-found]
+from tests.support.net import poll  # type: ignore[import-not-found]
 
 GOOD = "1.5.2"
 
@@ -104,8 +104,3 @@ class Faults(unittest.TestCase):
             self.assertEqual(json.loads((net.dir / "genesis.json").read_text())["app_state"]["slashing"], {})
             self.assertIn("jails no one", net.command("node", "jail", "1")[1])
             self.assertIn("is for --chain cosmos", net.command("--signed-blocks-window", "50")[1])
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main()

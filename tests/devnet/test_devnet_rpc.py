@@ -412,7 +412,7 @@ def main():
     devnet.need_stagger()
     write = sys.argv[1:] == ["--write"]
     if sys.argv[1:] and not write:
-        sys.exit("usage: test_devnet_rpc.py [--write]")
+        sys.exit("usage: python3 -m tests.devnet.test_devnet_rpc [--write]")
     replies, captured = kira(write)
     more, captured_dcl = dcl()
     replies.update(more)

@@ -1,6 +1,6 @@
 """Runs sim/devnet/fork.sh step by step (a manual fork, rollback and switch of a devnet), and checks the blocks after each step.
 
-    STAGGER=build/dev/stagger python3 -m tests.devnet.test_devnet_upgrade
+    pytest tests/devnet/test_devnet_upgrade.py
 """
 import json
 import os
@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-from tests.support.cli_case import STAGGER, Case, main
+from tests.support.cli_case import STAGGER, Case
 from tests.support.net import ask, poll
 
 SCRIPT = HERE.parents[1] / "sim/devnet/fork.sh"
@@ -87,7 +87,3 @@ class ByHand(Case):  # type: ignore[misc]
         halted = self.height(0)
         poll(lambda: self.height(0) > halted + 2, "the chain goes on with the new program")
         self.assertEqual(self.ask(0, "abci_info")["response"]["version"], "v0.4.14")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,6 +1,6 @@
 """Architecture lint: prints one line for each measure of the code's structure, and fails if one is above its limit.
 
-usage: architecture.py ROOT
+usage: python3 -m tests.lint.architecture ROOT
 """
 import re
 import sys
@@ -130,7 +130,7 @@ def measures(paths: list[str], text_of: Read) -> list[tuple[str, int, int, list[
 
 def main() -> None:
     if len(sys.argv) != 2:
-        sys.exit("usage: architecture.py ROOT")
+        sys.exit("usage: python3 -m tests.lint.architecture ROOT")
     wrong = 0
     for what, count, limit, where in measures(csource.sources(sys.argv[1]), lambda path: csource.read(sys.argv[1], path)):
         print(f"{count:6} (at most {limit}) {what}")

@@ -2,7 +2,7 @@
 names the function of node/status/ that raises the concern and, if that raises several, a piece of the call. The words for which a scene
 waits have to be in a text of the program.
 
-usage: concerns.py ROOT
+usage: python3 -m tests.lint.concerns ROOT
 """
 import ast
 import re
@@ -102,12 +102,13 @@ def check(raised: list[Call], played: list[Scene]) -> Iterator[str]:
 
 def main() -> None:
     if len(sys.argv) != 2:
-        sys.exit("usage: concerns.py ROOT")
+        sys.exit("usage: python3 -m tests.lint.concerns ROOT")
     root = sys.argv[1]
     files = csource.tracked(root)
     raised = [call for path in files if path.startswith("node/status/") and path.endswith(".c") for call in calls(path, csource.read(root, path))]
-    played = [scene for path in files if path.startswith("tests/runbook/") for scene in scenes(csource.read(root, path))]
-    words = [word for path in files if path.startswith("tests/runbook/") for word in find_awaited_patterns(csource.read(root, path))]
+    runbook = [path for path in files if path.startswith("tests/runbook/") and path.endswith(".py")]
+    played = [scene for path in runbook for scene in scenes(csource.read(root, path))]
+    words = [word for path in runbook for word in find_awaited_patterns(csource.read(root, path))]
     said = "\n".join(extract_string_literals(csource.read(root, path)) for path in files if path.startswith(("coord/", "node/", "sim/devnet/")) and path.endswith(".c"))
     complaints = [*check(raised, played), *check_words(words, said)]
     print(*complaints, f"{len(raised)} concerns, {len(played)} scenes, {len(complaints)} complaints", sep="\n")

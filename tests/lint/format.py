@@ -3,7 +3,7 @@
 Versions of clang-format differ in what they make of one configuration, so only version 14 counts;
 exit 77 (skipped) where it is missing.
 
-usage: format.py ROOT [--fix]
+usage: python3 -m tests.lint.format ROOT [--fix]
 """
 import re
 import shutil
@@ -33,7 +33,7 @@ def run(formatter, root, *arguments):
 
 def main():
     if len(sys.argv) not in (2, 3) or sys.argv[2:] not in ([], ["--fix"]):
-        sys.exit("usage: format.py ROOT [--fix]")
+        sys.exit("usage: python3 -m tests.lint.format ROOT [--fix]")
     formatter = find_formatter()
     if not formatter:
         print(f"skipped: clang-format {VERSION} is not installed")

@@ -14,7 +14,7 @@ proto/message/NAME.proto) and its own headers are seen by proto/'s .c files and 
 The guard of a header is its path, STAGGER_NODE_BASE_FILE_H, or without the rooms, STAGGER_NODE_FILE_H, where no other has that:
 the second of two with one guard is not there for who includes both.
 
-usage: includes.py ROOT
+usage: python3 -m tests.lint.includes ROOT
 """
 import os
 import re
@@ -138,7 +138,7 @@ def check_guards(paths, text_of):
 
 def main():
     if len(sys.argv) != 2:
-        sys.exit("usage: includes.py ROOT")
+        sys.exit("usage: python3 -m tests.lint.includes ROOT")
     root = sys.argv[1]
     paths = csource.sources(root)
     complaints = check(paths, lambda path: csource.read(root, path),

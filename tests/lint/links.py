@@ -2,7 +2,7 @@
 
 With a build folder the pages are installed into a temporary folder as well, and their links are followed there.
 
-usage: links.py ROOT [CMAKE BUILD]
+usage: python3 -m tests.lint.links ROOT [CMAKE BUILD]
 """
 import os
 import posixpath
@@ -73,7 +73,7 @@ def check_installed(cmake: str, build: str) -> list[str]:
 
 def main() -> None:
     if len(sys.argv) not in (2, 4):
-        sys.exit("usage: links.py ROOT [CMAKE BUILD]")
+        sys.exit("usage: python3 -m tests.lint.links ROOT [CMAKE BUILD]")
     complaints = check_folder(sys.argv[1], csource.tracked(sys.argv[1]))
     if sys.argv[2:]:
         complaints += check_installed(*sys.argv[2:])

@@ -5,7 +5,7 @@ its new name.
 Versions of clang-tidy differ in what they find, so only version 14 counts, that of Debian 12; ruff and mypy are those of
 linters.txt, in an environment of their own in BUILD/lint-tools.
 
-usage: newer.py ROOT BUILD          BUILD: a configured build, for its compile_commands.json
+usage: python3 -m tests.lint.newer ROOT BUILD          BUILD: a configured build, for its compile_commands.json
 exit status: 77 where a linter can't be had, and the others have no complaint
 """
 import concurrent.futures
@@ -24,9 +24,9 @@ SKIP = 77
 TIDY = "14"
 # How far the analyzer follows one function; by default ten times as far, which takes five times as long.
 DEPTH = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000")]
-# Scripts that ctest runs, and what only they import; everything else in Python is a tool that must have its types.
-TESTS = ("tests/bench/", "tests/devnet/", "tests/fleet/", "tests/runbook/", "tests/package/", "tests/real/", "tests/agent/",
-         "tests/cli/", "tests/runtime/", "tests/scenarios/test_", "tests/support/driver_faults.py", "tests/reference/")
+# Tests, and what only they import; everything else in Python is a tool that must have its types.
+TESTS = re.compile(r"tests/(?:agent|bench|cli|devnet|fleet|package|real|reference|runbook|runtime)/|tests/conftest.py|"
+                   r"tests/support/driver_faults.py|tests/\w+/test_")
 
 
 def newer(tracked: list[str], older: set[str], ending: str) -> list[str]:
@@ -74,14 +74,14 @@ def lint_python(root: str, build: Path, files: list[str]) -> list[str]:
     if not files:
         return []
     tools = install_python_tools(build)
-    source = [file for file in files if not file.startswith(TESTS)]
+    source = [file for file in files if not TESTS.match(file)]
     return [run_linter(root, tools / "ruff", "check", "--no-cache", *files),
             run_linter(root, tools / "mypy", "--disallow-untyped-defs", "--follow-imports=silent", "--cache-dir", os.devnull, *source) if source else ""]
 
 
 def main() -> None:
     if len(sys.argv) != 3:
-        sys.exit("usage: newer.py ROOT BUILD")
+        sys.exit("usage: python3 -m tests.lint.newer ROOT BUILD")
     root, build = sys.argv[1], Path(sys.argv[2]).resolve()
     tracked, older = csource.tracked(root), set((HERE / "older.txt").read_text().split())
     c_files, python_files = newer(tracked, older, ".c"), newer(tracked, older, ".py")

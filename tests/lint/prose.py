@@ -2,7 +2,7 @@
 the machine on which somebody happens to work. Optional data beside the repository (../shared) is
 named in scripts, tests and documents only, never in the source of the program.
 
-usage: prose.py ROOT
+usage: python3 -m tests.lint.prose ROOT
 """
 import re
 import sys
@@ -35,7 +35,7 @@ def check(paths, text_of):
 
 def main():
     if len(sys.argv) != 2:
-        sys.exit("usage: prose.py ROOT")
+        sys.exit("usage: python3 -m tests.lint.prose ROOT")
     root = sys.argv[1]
     paths = csource.tracked(root)
     complaints = check(paths, lambda path: csource.read(root, path))

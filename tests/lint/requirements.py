@@ -1,7 +1,7 @@
 """Checks tests/lint/requirements.tsv, which maps the requirements of KIP_65 and of DCL's page on pool upgrades to tests. Each requirement
 needs an existing test, or a reason. If the two documents are available, each of their sentences, fields and rules needs a row.
 
-usage: requirements.py ROOT
+usage: python3 -m tests.lint.requirements ROOT
 """
 import os
 import posixpath
@@ -75,7 +75,7 @@ def check(pieces: dict[str, list[Piece]], text_of: Callable[[str], str | None], 
 
 def main() -> None:
     if len(sys.argv) not in (2, 3):
-        sys.exit("usage: requirements.py ROOT")
+        sys.exit("usage: python3 -m tests.lint.requirements ROOT")
     root = sys.argv[1]
 
     def text_of(path: str) -> str | None:

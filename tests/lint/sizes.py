@@ -3,7 +3,7 @@
 The house rule is a median of about 13 lines, nearly all functions under 50, none over 70, files
 under 600 lines. The report shows that; what fails is the hard limit behind it.
 
-usage: sizes.py ROOT
+usage: python3 -m tests.lint.sizes ROOT
 """
 import statistics
 import sys
@@ -51,7 +51,7 @@ def too_long(functions, files):
 
 def main():
     if len(sys.argv) != 2:
-        sys.exit("usage: sizes.py ROOT")
+        sys.exit("usage: python3 -m tests.lint.sizes ROOT")
     root = sys.argv[1]
     functions, files = measure(csource.sources(root), lambda path: csource.read(root, path))
     for title, wanted in (("source", False), ("tests", True)):

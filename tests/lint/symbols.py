@@ -5,7 +5,7 @@ no clock, file, socket, environment or entropy. Memory is taken and given back o
 named *_create and *_destroy and their helpers: the lint looks the calls up in the source of the
 object that asks for malloc.
 
-usage: symbols.py NM ARCHIVE ROOT FOLDER        e.g. symbols.py nm libstagger_coord.a . coord
+usage: python3 -m tests.lint.symbols NM ARCHIVE ROOT FOLDER        e.g. python3 -m tests.lint.symbols nm libstagger_coord.a . coord
 The objects must hold machine code, so not be built for optimisation at link time.
 """
 import re
@@ -85,7 +85,7 @@ def check(listing, source_of):
 
 def main():
     if len(sys.argv) != 5:
-        sys.exit("usage: symbols.py NM ARCHIVE ROOT FOLDER")
+        sys.exit("usage: python3 -m tests.lint.symbols NM ARCHIVE ROOT FOLDER")
     nm, archive, root, folder = sys.argv[1:]
     listing = subprocess.run([nm, "-P", "-A", archive], check=True, text=True,
                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL).stdout

@@ -1,9 +1,9 @@
 """Checks that each broken variant of variants.txt is caught by the tests that it names.
 
-    catch.py simulator build/dev/tests/broken_simulator          the same for search, worlds, open and host
-    catch.py units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
-    catch.py worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
-    catch.py chaos build/dev/tests/broken_stagger                the real program, by the chaos test; 77 if that cannot run here
+    python3 -m tests.mutations.catch simulator build/dev/tests/broken_simulator          the same for search, worlds, open and host
+    python3 -m tests.mutations.catch units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
+    python3 -m tests.mutations.catch worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
+    python3 -m tests.mutations.catch chaos build/dev/tests/broken_stagger                the real program, by the chaos test; 77 if that cannot run here
 """
 import glob
 import json

@@ -14,11 +14,9 @@ foreach(name IN ITEMS protobuf-c czmq zmq sodium jansson secp256k1 z crypto bsd 
 endforeach()
 
 # The project's libraries are named by their files, since as targets they would bring the shared libraries along.
-stagger_executable(lean_runtime_tool node/runtime_tool.c
+stagger_executable(lean_runtime_tool runtime_tool.c
     "$<TARGET_FILE:stagger_node>;$<TARGET_FILE:stagger_proto>;$<TARGET_FILE:stagger_coord>;${archives};-l:libstdc++.a;m")
 add_dependencies(lean_runtime_tool stagger_node)
 target_include_directories(lean_runtime_tool PRIVATE "$<TARGET_PROPERTY:runtime_tool,INCLUDE_DIRECTORIES>")
 target_link_options(lean_runtime_tool PRIVATE "$<TARGET_PROPERTY:runtime_tool,LINK_OPTIONS>" -no-pie -static-libgcc
     -Wl,--unresolved-symbols=ignore-all)
-set_property(TEST test_runtime_sweep test_runtime_sweep_all test_runtime_sweep_twice APPEND PROPERTY ENVIRONMENT
-    "RUNTIME_TOOL=$<TARGET_FILE:lean_runtime_tool>")

@@ -3,8 +3,8 @@
  * outputs must say that, and nothing else, within a minute of its start. They must be calm before
  * it, and again a minute after its end, apart from a closing message.
  *
- *     test_nights            runs all incidents
- *     test_nights signer     runs those whose name contains this word, and prints the outputs
+ *     test_incidents            runs all incidents
+ *     test_incidents signer     runs those whose name contains this word, and prints the outputs
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -94,7 +94,7 @@ def run_comparison(comparison: Comparison, release: Path, folder: Path) -> list[
     """Runs one comparison against the release that is built in `release`, and returns its faults."""
     places = {"OLD_SOURCE": release / "source", "NEW_SOURCE": SOURCE, "OLD": release / "build" / "stagger", "NEW": STAGGER}
     words = re.sub("|".join(places), lambda name: str(places[name[0]]), comparison.words).split()
-    shell = ["bash"] if words[0].endswith(".sh") else [sys.executable, "-B"]
+    shell = ["bash"] if words[0].endswith(".sh") else ["python3", "-B"]  # the one on the path, which has what they import
     environment = {**os.environ, "OLD_TESTS": str(release / "source/tests"), "NEW_TESTS": str(SOURCE / "tests"), "TMPDIR": str(folder)}
     if words[0] == "setup.py":  # it imports test_setup and cli_case by their bare names
         environment["PYTHONPATH"] = os.pathsep.join(str(SOURCE / part) for part in ("", "tests/cli", "tests/support"))

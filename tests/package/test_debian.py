@@ -81,7 +81,6 @@ class Debian(unittest.TestCase):
             root.run("id", "stagger")
 
 
-if __name__ == "__main__":
+def setUpModule():
     if not Path("/var/lib/dpkg/status").exists() or not shutil.which("dpkg-shlibdeps"):
         skip("packages are made on Debian, with dpkg-dev")
-    unittest.main()

@@ -113,7 +113,3 @@ class Packaged(unittest.TestCase):
                     self.assertLessEqual(find_gaps_in_code(code), {"clash"})  # Only a library with a large frame shows that one.
                     touches += bool(re.search(TOUCH, code))
         self.assertGreaterEqual(touches, 3)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -11,7 +11,7 @@ from pathlib import Path
 from tests.package.scratch import packages
 from tests.package.test_notices import CERTIFICATES, find_gaps, read_linked
 from tests.support.docker_engine import Engine, Missing
-from tests.support.net import Devnet, need_stagger, poll, skip
+from tests.support.net import Devnet, poll, skip
 
 # No container gets a network of its own here, since that would change this machine's.
 HERE = """services:
@@ -75,8 +75,6 @@ class Image(unittest.TestCase):
         self.assertEqual(sorted(self.engine.running()), ["test_stagger_1", "validator"])
 
 
-if __name__ == "__main__":
-    need_stagger()
+def setUpModule():
     if not shutil.which("docker-compose"):
         skip("there is no docker-compose")
-    unittest.main()

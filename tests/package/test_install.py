@@ -118,7 +118,3 @@ class Version(Case):
             self.skipTest("this is no clone")
         run_checked("sh", "-c", f"git -C '{SOURCE}' archive HEAD node/package .gitattributes | tar -x -C '{self.folder}'")
         self.assertEqual(self.commit(self.folder), run_checked("git", "-C", SOURCE, "rev-parse", "HEAD")[:12])
-
-
-if __name__ == "__main__":
-    unittest.main()

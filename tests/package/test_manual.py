@@ -116,8 +116,7 @@ class Completion(unittest.TestCase):
             subprocess.run(["zsh", "-n", MANUAL / "zsh" / "_stagger"], check=True)
 
 
-if __name__ == "__main__":
+def setUpModule():
     if not (MANUAL / "made").exists():
         print("skipped: the manual is not built")
         sys.exit(77)
-    unittest.main()

@@ -69,7 +69,3 @@ class Clean(unittest.TestCase):
             (BINFMT / "register").write_bytes(FOREIGN.read_bytes())
             self.addCleanup(name.write_text, "-1")
         self.check("bookworm", "arm64")
-
-
-if __name__ == "__main__":
-    unittest.main()

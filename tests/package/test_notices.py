@@ -147,7 +147,3 @@ class Notices(unittest.TestCase):
                               capture_output=True, check=False)
         self.assertEqual(done.returncode, 1)
         self.assertIn("no line `licence libnew", done.stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

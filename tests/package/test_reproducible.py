@@ -46,7 +46,6 @@ class Same(unittest.TestCase):
         self.assertEqual(first, second)
 
 
-if __name__ == "__main__":
+def setUpModule():
     if os.geteuid():
         skip("only root can build as a different user")
-    unittest.main()

@@ -60,7 +60,3 @@ class Inside(unittest.TestCase):
         status, text = run_security_check(status="open")
         self.assertEqual(status, 0)
         self.assertIn("1 not fixed by Debian yet", text)
-
-
-if __name__ == "__main__":
-    unittest.main()

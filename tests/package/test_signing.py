@@ -94,7 +94,6 @@ class Signing(unittest.TestCase):
         self.check_refused("no secret key other@stagger.invalid", "--key", "other@stagger.invalid")
 
 
-if __name__ == "__main__":
+def setUpModule():
     if not shutil.which("gpg") or not shutil.which("gpg-agent"):
         skip("there is no gpg with its agent")
-    unittest.main()

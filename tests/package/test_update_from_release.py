@@ -5,12 +5,11 @@ in $STAGGER_SHARED/released is built from its commit.
 import signal
 import subprocess
 import tempfile
-import unittest
 from pathlib import Path
 
 from tests.package import test_update_in_turn
 from tests.package.scratch import SOURCE
-from tests.support.net import SHARED, need_stagger, skip
+from tests.support.net import SHARED, skip
 
 RELEASES = sorted(path.parent.name for path in (SHARED / "released").glob("*/offers.txt"))
 INSTALL = """case $1 in
@@ -52,6 +51,7 @@ def build_release(commit, folder, packaged):
 
 class Before(test_update_in_turn.Agent):
     """Base class for an agent of an earlier release; load_tests() derives a class for each release."""
+    __test__ = not RELEASES  # without releases it stands for their classes, and is skipped
     commit, packaged = "", False  # of the release
     account = "key = validator\nkeys_dir = /var/lib/stagger/keys\npassphrase_file = /etc/stagger/passphrase"
 
@@ -81,19 +81,20 @@ class Before(test_update_in_turn.Agent):
         self.assertIn("the same effects in every one", self.root.run("stagger", "replay", "/var/lib/stagger/journal"))
 
 
-def load_tests(loader, _tests, _pattern):
-    """Creates the tests for each release: installed by hand, and from its package if it has one."""
-    suite = unittest.TestSuite()
+def make_release_cases():
+    """Returns a class for each release, by name: installed by hand, and from its package if it has one."""
+    cases = {}
     for commit in RELEASES:
-        has_package = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}:node/package"], check=False).returncode == 0
-        for name, packaged in [("ByHand", False), ("Packaged", True)][:1 + has_package]:
-            more = {"commit": commit, "packaged": packaged}
-            suite.addTests(loader.loadTestsFromTestCase(type(f"{name}_{commit}", (Before,), more)))
-    return suite
+        has_package = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}:node/package"], stderr=subprocess.DEVNULL,
+                                     check=False).returncode == 0
+        for way, packaged in [("ByHand", False), ("Packaged", True)][:1 + has_package]:
+            cases[f"{way}_{commit}"] = type(f"{way}_{commit}", (Before,), {"commit": commit, "packaged": packaged, "__test__": True})
+    return cases
 
 
-if __name__ == "__main__":
-    need_stagger()
+globals().update(make_release_cases())
+
+
+def setUpModule():
     if not RELEASES or not (SOURCE / ".git").exists():
         skip("there are no released files, or this is no clone")
-    unittest.main()

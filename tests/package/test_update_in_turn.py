@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 from tests.package.scratch import Scratch, packages
-from tests.support.net import STAGGER, Devnet, need_stagger, poll
+from tests.support.net import STAGGER, Devnet, poll
 
 CONFIG = "/etc/stagger/agent.conf"
 SETTINGS = """[chain]
@@ -116,8 +116,3 @@ class Turns(Agent):
         self.stagger("unpause", "--wait")
         self.assertEqual(self.active(), 4)
         self.root.run("dpkg", "-r", "stagger")
-
-
-if __name__ == "__main__":
-    need_stagger()
-    unittest.main()

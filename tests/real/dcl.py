@@ -5,10 +5,7 @@ undo nothing.
 
     STAGGER=build/dev/stagger STAGGER_DCLD=FOLDER python3 -m tests.real.dcl        FOLDER/v1.5.0/dcld, and likewise the others
 
-The programs are built in a clone of github.com/zigbee-alliance/distributed-compliance-ledger, since no module can be had of the older ones:
-
-    git checkout v1.5.0 && CGO_ENABLED=0 go build -ldflags "-checklinkname=0 -X github.com/cosmos/cosmos-sdk/version.Version=1.5.0" \\
-        -o FOLDER/v1.5.0/dcld ./cmd/dcld
+It needs the binaries of dcld that the Distributed Compliance Ledger has released for these three versions. Without them it is skipped.
 """
 from __future__ import annotations
 

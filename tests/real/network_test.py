@@ -84,7 +84,10 @@ class NetworkTest(unittest.TestCase):
         self.check_end(signal.SIGKILL, False)
 
 
-if __name__ == "__main__":
+def setUpModule():
     need_stagger()
     peer("sekaid")
+
+
+if __name__ == "__main__":
     unittest.main()

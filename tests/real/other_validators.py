@@ -1,7 +1,7 @@
 """Runs the other validators of host_lifecycle.py's network: a devnet with an agent next to every node but the first, which host_lifecycle.py
 runs.
 
-    other_validators.py kira|dcl PORT VERSION...
+    python3 -m tests.real.other_validators kira|dcl PORT VERSION...
 
 starts them, prints "ready FOLDER SEEDS", and reads commands from standard input: `upgrade VERSION` makes the network approve an
 upgrade, and is answered with "agreed". It exits at the end of its input.

@@ -111,7 +111,3 @@ class CosmosSdk(unittest.TestCase):
             self.assertEqual(rehearsal.wait(60), -signal.SIGINT)
             self.assertEqual([pid for pid in pids if Path(f"/proc/{pid}").exists()], [])
             self.assertEqual(os.listdir(folder), [])
-
-
-if __name__ == "__main__":
-    unittest.main()

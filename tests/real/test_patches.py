@@ -2,7 +2,7 @@
 with its own node as the only RPC. A good patch stays. Three real binaries with a fault (peers/simd-0.50/faulty) are each undone, and the
 validator signs again without jail and without a person. Every turn is a real draw.
 
-    STAGGER=build/dev/stagger python3 -m tests.real.test_patches [Patches.test_a_wrong_app_hash ...]
+    pytest tests/real/test_patches.py
 """
 import json
 import os
@@ -10,15 +10,16 @@ import shutil
 import signal
 import subprocess
 import time
-import unittest
 from pathlib import Path
 from typing import Any
+
+import pytest
 
 from tests.fleet.place import own_world
 from tests.real import test_trial
 from tests.real.open import FIRST_DRAW
 from tests.real.peers import peer
-from tests.support.net import STAGGER, need_stagger, poll
+from tests.support.net import STAGGER, poll
 
 TRIAL_S = 300
 
@@ -104,10 +105,11 @@ class Patches(test_trial.Judged):
         self.assertEqual((self.host.tree / "config/app.toml").read_text(), before)
 
 
-if __name__ == "__main__":
-    need_stagger()
+pytestmark = pytest.mark.own_process
+
+
+def setUpModule():
     peer(PatchNet.peer_name)
     peer("simd-faulty")
     own_world()
     os.environ.pop("STAGGER_CONFIG", None)
-    unittest.main()

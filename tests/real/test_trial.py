@@ -1,7 +1,7 @@
 """Tests faulty new versions on one of seven real Cosmos SDK 0.50 validators: the previous version and its data must return before
 the chain would jail the validator. A version that is only slow is left alone, and a halted chain gets its patch at once.
 
-    STAGGER=build/dev/stagger python3 -m tests.real.test_trial [Trial.test_it_hangs ...]
+    pytest tests/real/test_trial.py
 
 The chain forgives 50 of 100 blocks, a minute. The versions are scripts around one simd. In every scene all blocks are read for missing
 signatures and evidence, and what the validator has signed last is watched: it never becomes less.
@@ -15,11 +15,13 @@ import unittest
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.fleet.place import Place, own_world
 from tests.real.network import set_values
 from tests.real.open import STAKES, OpenFleet, OpenHost, OpenNet
 from tests.real.peers import peer
-from tests.support.net import STAGGER, need_stagger, poll
+from tests.support.net import STAGGER, poll
 
 FAST, SLOW = "10ms", "900ms"  # between blocks
 MIGRATES_S = 20
@@ -267,8 +269,9 @@ class Trial(Judged):
         self.is_patched(others)
 
 
-if __name__ == "__main__":
-    need_stagger()
+pytestmark = pytest.mark.own_process
+
+
+def setUpModule():
     peer(TrialNet.peer_name)
     own_world()
-    unittest.main()

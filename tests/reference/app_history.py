@@ -2,7 +2,7 @@
 through it, and every result (code, codespace, log, data, gas, events in their order), every validator update and
 every set with its priorities has to be what the network answered.
 
-usage: app_history.py APP_TOOL
+usage: python3 -m tests.reference.app_history APP_TOOL
 """
 import base64
 import gzip

@@ -1,6 +1,6 @@
 """Transactions built a second time, from the specifications alone, and compared byte by byte.
 
-    tx_vectors.py TX_TOOL [--count N] [--seed S]
+    python3 -m tests.reference.tx_vectors TX_TOOL [--count N] [--seed S]
 
 Everything here is written anew in Python: protobuf, bech32, RIPEMD-160, secp256k1 with the nonces of
 RFC 6979. It draws keys, sequences, fees, memos, timeouts, classes, plans and votes at random, builds each

@@ -32,7 +32,6 @@ import signal
 import stat
 import subprocess
 import sys
-from pathlib import Path
 
 from tests.support.runtime_case import TOOL
 from tests.support.runtime_host import (

@@ -35,7 +35,7 @@ def node_program():
         return Path(out).read_bytes()
 
 
-def setUpModule():
+def start_engine():
     global ENGINE, NODE
     NODE = node_program()
     ENGINE = Engine()
@@ -678,15 +678,17 @@ class Compose(Case):
         self.assertEqual(self.there()["/sekin-interx-1"][1], "interx:release")
 
 
-if __name__ == "__main__":
-    if not TOOL:
-        raise SystemExit("RUNTIME_TOOL names no executable")
+def setUpModule():
     try:
-        setUpModule()
+        start_engine()
     except Missing as why:
         if ENGINE is not None:
             ENGINE.close()
         print("skipped: %s" % why)
         raise SystemExit(77)
-    setUpModule = None  # done already, so that its failure could be told apart
+
+
+if __name__ == "__main__":
+    if not TOOL:
+        raise SystemExit("RUNTIME_TOOL names no executable")
     unittest.main(verbosity=2)

@@ -1,13 +1,12 @@
 """Tests backups that start while the node runs: whatever the node then changes, the result must equal a backup made after its
 stop.
 
-    RUNTIME_TOOL=/path/of/runtime_tool python3 -m tests.runtime.test_runtime_live_backup [TEST...]
+    pytest tests/runtime/test_runtime_live_backup.py
 """
 import hashlib
 import os
 import random
 import shutil
-import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -20,7 +19,7 @@ from tests.runtime.test_runtime_backup import (
     install,
     turned,
 )
-from tests.support.runtime_case import TOOL, wait_for
+from tests.support.runtime_case import wait_for
 
 NAME = "data-backup-2026-12-18T150402Z"
 AHEAD = f"{NAME}.ahead.part"
@@ -168,9 +167,3 @@ class Ahead(unittest.TestCase):
             self.assertEqual(backups(home), [])
             made = home.home / install(tool, "v2").rpartition(" ")[2]
             self.assertEqual((made / "large").stat().st_size, 65 << 20)
-
-
-if __name__ == "__main__":
-    if not TOOL:
-        sys.exit("RUNTIME_TOOL is not set")
-    unittest.main(verbosity=2 if sys.stdout.isatty() else 1)

@@ -1,6 +1,6 @@
 """node.log stays within its limit, however fast the node writes.
 
-    RUNTIME_TOOL=... python3 -m tests.runtime.test_runtime_output [Bursts|Flood]
+    pytest tests/runtime/test_runtime_output.py
 """
 import os
 import sys
@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from tests.support.runtime_case import TOOL, Home, wait_for
+from tests.support.runtime_case import Home, wait_for
 
 MIB = 1 << 20
 LIMIT = 128 * MIB
@@ -63,9 +63,3 @@ class Flood(Case):
     def test_the_limit_holds_at_full_speed(self):
         """The node never waits, so the agent needs its share of a processor."""
         self.assert_log_is_limited(bursts=1, lines=800, largest=LIMIT)
-
-
-if __name__ == "__main__":
-    if not TOOL:
-        sys.exit("RUNTIME_TOOL does not name tests/runtime_tool")
-    unittest.main()

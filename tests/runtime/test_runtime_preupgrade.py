@@ -1,11 +1,10 @@
 """Tests what runs between the backup and the new binary in an upgrade that the chain requests: the operator's script, then the
 binary's `pre-upgrade` command, with cosmovisor's exit statuses.
 
-    RUNTIME_TOOL=build/dev/tests/runtime_tool python3 -m tests.runtime.test_runtime_preupgrade [TEST...]
+    pytest tests/runtime/test_runtime_preupgrade.py
 """
 import json
 import os
-import sys
 import unittest
 
 from tests.support.runtime_case import LASTS, TOOL, Home, alive, wait_for
@@ -187,9 +186,3 @@ class Preupgrade(unittest.TestCase):
         self.program("v3", [30])
         self.assertIn("reinit ok", self.reinit("v3", COSMOVISOR_CUSTOM_PREUPGRADE=SCRIPT))
         self.assertEqual(self.lines(), [])
-
-
-if __name__ == "__main__":
-    if not TOOL:
-        sys.exit(77)
-    unittest.main(verbosity=2)

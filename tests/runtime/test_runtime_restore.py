@@ -1,6 +1,6 @@
 """Restores and rollbacks on a host whose layout, room or settings make them hard, and what is kept of backups.
 
-    RUNTIME_TOOL=... FAULT_INJECTOR=... python3 -m tests.runtime.test_runtime_restore [TEST...]
+    pytest tests/runtime/test_runtime_restore.py
 """
 import codecs
 import fcntl
@@ -18,6 +18,8 @@ import tomllib
 import unittest
 from contextlib import contextmanager
 from pathlib import Path
+
+import pytest
 
 from tests.support.runtime_case import TOOL, wait_for
 from tests.support.runtime_host import (
@@ -605,10 +607,10 @@ class Settings(Case):
                              {"config.toml": {"priv_validator_laddr": "tcp://a:1", **returns}, "app.toml": {}})
 
 
-if __name__ == "__main__":
-    if not TOOL or not INJECTOR:
-        sys.exit("RUNTIME_TOOL and FAULT_INJECTOR do not name tests/runtime_tool and tests/fault_injector")
+pytestmark = pytest.mark.own_process
+
+
+def setUpModule():
     enter_mount_namespace()
     if subprocess.run([INJECTOR, "kill", "0", os.devnull, "/bin/true"], check=False).returncode == SKIP:
         sys.exit(SKIP)
-    unittest.main()

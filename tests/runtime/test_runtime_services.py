@@ -1,7 +1,7 @@
 """Tests a plan's resources other than the node, which are installed in its turn and rolled back with it, and a plan's host
 reboot.
 
-    RUNTIME_TOOL=build/dev/tests/runtime_tool python3 -m tests.runtime.test_runtime_services [TEST...]
+    pytest tests/runtime/test_runtime_services.py
 
 The commands write down what they are told. A `docker` of the tests' own stands in for Compose, and another boot id for a boot.
 """
@@ -9,7 +9,6 @@ import fcntl
 import json
 import os
 import signal
-import sys
 import time
 import unittest
 from collections.abc import Iterator
@@ -251,9 +250,3 @@ class Services(unittest.TestCase):
             wait_for(lambda trouble=trouble: (said := tool.ask("look", "looked")) != fetching and self.assertEqual(said, trouble) is None,
                      "it is known")
             self.assertEqual(self.states(tool), {"interx": "waits"})
-
-
-if __name__ == "__main__":
-    if not os.environ.get("RUNTIME_TOOL"):
-        sys.exit(77)
-    unittest.main(verbosity=2)

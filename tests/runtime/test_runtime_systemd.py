@@ -416,10 +416,13 @@ class Faults(Case):
             tool.quit()
 
 
-if __name__ == "__main__":
-    if not TOOL or not STANDIN:
-        raise SystemExit("RUNTIME_TOOL and SYSTEMD_STANDIN name executables")
+def setUpModule():
     if shutil.which("dbus-daemon") is None:
         print("skipped: there is no dbus-daemon; apt-get install dbus-daemon")
         raise SystemExit(77)
+
+
+if __name__ == "__main__":
+    if not TOOL or not STANDIN:
+        raise SystemExit("RUNTIME_TOOL and SYSTEMD_STANDIN name executables")
     unittest.main(verbosity=2)

@@ -1,17 +1,15 @@
-#!/usr/bin/env python3
 """Tests with `stagger sim --chain cosmos` that the open draw does well enough, compared with what operators do without it.
 
-    STAGGER=build/dev/stagger test_open_sim.py [RUNS]
+    OPEN_SIM_RUNS=20 pytest tests/scenarios/test_open_sim.py        more runs than the 4 by default
 """
 import json
 import os
 import statistics
 import subprocess
-import sys
 import unittest
 
 STAGGER = os.environ.get("STAGGER", "")
-RUNS = sys.argv.pop() if len(sys.argv) > 1 and sys.argv[-1].isdigit() else "4"
+RUNS = os.environ.get("OPEN_SIM_RUNS", "4")
 
 
 def run_simulator(*words):
@@ -72,7 +70,3 @@ class OpenSim(unittest.TestCase):
             self.assertEqual(done.returncode, 1)
             self.assertIn(said, done.stderr)
             self.assertEqual(len(done.stderr.splitlines()), 1)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,6 +1,6 @@
 """Tests `stagger sim` with a user's own network: how it is read, which chain's rules apply, and the summaries of many runs.
 
-    STAGGER=build/dev/stagger test_sim_answers.py
+    pytest tests/scenarios/test_sim_answers.py
 """
 import base64
 import csv
@@ -211,7 +211,3 @@ class Answers(unittest.TestCase):
         write_file("large.csv", "name,power\n" + "a,1\n" * (5 << 20))
         for name, said in (("many.csv", "more than 131072 rows"), ("large.csv", "16777216 bytes")):
             self.assertIn(said, run_simulator("--genesis", name, status=1).stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

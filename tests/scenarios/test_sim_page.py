@@ -1,6 +1,6 @@
 """Tests the result page of every kind of simulated run: what its script renders from the data, and how it looks in a browser.
 
-    STAGGER=build/dev/stagger python3 -m tests.scenarios.test_sim_page
+    pytest tests/scenarios/test_sim_page.py
 
 Node.js runs the script where it is installed, and a Chromium lays the page out; without either, those tests are skipped. Pictures are
 left in $PAGE_PICTURES, if that names a folder.
@@ -110,8 +110,3 @@ class InBrowser(unittest.TestCase):
                     if folder:
                         browser.picture(Path(folder) / f"{kind}-{width}{'-dark' if dark else ''}.png", width, dark=dark)
             self.assertEqual(browser.complaints, [])
-
-
-if __name__ == "__main__":
-    STAGGER = os.path.abspath(STAGGER)
-    unittest.main()

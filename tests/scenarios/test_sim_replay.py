@@ -1,6 +1,6 @@
 """Tests `stagger sim --replay` on a chain's history, read from a mock CometBFT node or from saved answers.
 
-    STAGGER=build/dev/stagger python3 -m tests.scenarios.test_sim_replay
+    pytest tests/scenarios/test_sim_replay.py
 """
 import json
 import os
@@ -219,7 +219,3 @@ class Sets(unittest.TestCase):
             blocks = run_replay(saved)[0][0]["blocks"]
             self.assertGreaterEqual(blocks, 80)
             self.assertIn(f"blocks {chain.first} to {chain.first + blocks - 1} ", out)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -86,5 +86,5 @@ def main(cases, names):
             while line.tb_next:
                 line = line.tb_next
             print("FAIL", name, "line", line.tb_lineno, str(error)[:2000], flush=True)
-            print("     repeat:", "CHAIN_PROBE=" + os.environ["CHAIN_PROBE"], sys.executable, Path(sys.argv[0]), name)
+            print("     repeat:", "CHAIN_PROBE=" + os.environ["CHAIN_PROBE"], sys.executable, "-m", "tests.agent." + Path(sys.argv[0]).stem, name)
     return 1 if failed else 0

@@ -22,7 +22,7 @@ What can be wrong with such a node, as arguments of Node and as options:
     delay_s, drop    each answer late; every n-th connection cut
     refuse  methods and paths of abci_query that this node does not have
 
-usage: history_server.py HISTORY TRACE [--port N] [--alter H:REPLY:PATH[:PLACE]] [--lag N] [--below H] ...
+usage: python3 -m tests.support.history_server HISTORY TRACE [--port N] [--alter H:REPLY:PATH[:PLACE]] [--lag N] [--below H] ...
 """
 import argparse
 import base64

@@ -1,0 +1,38 @@
+# A running agent, and its feed, chain driver and gossip.
+
+# --- feed, chain driver and gossip, each in a tool of tests/node ---
+
+stagger_pytest(test_feed run 600 test_feed.py
+    ONLY Ranges Following WithoutResults Elsewhere Journals::test_an_answer_that_cannot_be_read_is_not_another_chain
+    TOOLS make_history feed_tool PROPERTIES COST 100)
+stagger_pytest(test_feed_all long 900 test_feed.py TOOLS make_history feed_tool)
+stagger_script(test_chain_driver_network run 300 TOOLS chain_probe)
+stagger_script(test_submit_network run 300 TOOLS chain_probe)
+stagger_pytest(test_gossip_net run 300 test_gossip_net.py TOOLS gossip_node PROPERTIES COST 60)
+stagger_script(gossip_hostile long 900 TOOLS gossip_node)
+
+# --- what operators see and are told ---
+
+stagger_pytest(test_web command 300 test_web.py)
+stagger_pytest(test_metrics devnet 300 test_metrics.py)
+stagger_pytest(test_page_headline devnet 600 test_page_headline.py)
+stagger_pytest(test_notify_agent devnet 600 test_notify_agent.py)
+stagger_pytest(test_status_advice devnet 600 test_status_advice.py)
+stagger_pytest(test_control_cli devnet 600 test_control_cli.py)
+
+# --- hosts, operators' mistakes, agents that are stopped and started, nodes that refuse ---
+
+stagger_pytest(test_host_conditions devnet 900 test_host_conditions.py)
+stagger_pytest(test_validator_move devnet 600 test_validator_move.py)
+stagger_pytest(test_agent_errors long 1800 test_agent_errors.py PROPERTIES RUN_SERIAL ON)
+stagger_pytest(test_agent_life long 1800 test_agent_life.py PROPERTIES RUN_SERIAL ON)
+stagger_script(test_fault_recovery long 3600 TOOLS systemd_standin)
+
+# --- upgrades ---
+
+stagger_pytest(test_infra_plan devnet 300 test_infra_plan.py)
+stagger_pytest(test_upgrade_script devnet 300 test_upgrade_script.py EXCEPT Missed Halted Migrates)
+stagger_pytest(test_upgrade_missed devnet 300 test_upgrade_script.py ONLY Missed Halted)
+stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrates)
+stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py)
+stagger_pytest(test_upgrade_single_validator long 900 test_upgrade_single_validator.py)

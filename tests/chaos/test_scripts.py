@@ -1,0 +1,16 @@
+"""The runs of the chaos test that the suites have."""
+import pytest
+
+from tests.support.scripts import run_script
+
+SCRIPTS = {
+    "chaos_few": "tests.chaos --build {build} --seeds 20,30,39,58 --any-speed --no-shrink",
+    "chaos_calm": "tests.chaos --build {build} --calm",
+    "chaos_all": "tests.chaos --build {build} --seeds 1-2000",
+    "chaos_released": "tests.chaos --build {build} --released --seeds 1-100 --expect 7 --no-shrink",
+}
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_script(name):
+    run_script(SCRIPTS[name], from_root=True)

@@ -1,0 +1,54 @@
+# The commands that an operator types.
+
+stagger_command(command_table command 60 sh "${CMAKE_CURRENT_SOURCE_DIR}/command_table.sh")
+stagger_pytest(test_run_cli command 300 test_run_cli.py)
+stagger_pytest(test_tx_cli command 300 test_tx_cli.py PROPERTIES COST 20)
+stagger_pytest(test_chain_cli command 300 test_chain_cli.py)
+stagger_pytest(test_keys_command command 600 test_keys.py PROPERTIES COST 20)
+stagger_pytest(test_notify command 300 test_notify.py)
+stagger_pytest(test_outbound_connections command 300 test_outbound_connections.py)
+stagger_pytest(test_installed command 300 test_installed.py TOOLS systemd_standin)
+if(TARGET journal_tool)
+    stagger_pytest(test_replay command 120 test_replay.py TOOLS journal_tool)
+endif()
+
+stagger_pytest(test_genesis_cli command 600 test_genesis_cli.py)
+# Debian's jq 1.6-2.1+deb12u3 loses strings while it reads its own library. Only whole stacks tell who has lost what.
+set_property(TEST test_genesis_cli PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::fast_unwind_on_malloc=0"
+    "LSAN_OPTIONS=set:suppressions=${PROJECT_SOURCE_DIR}/tests/data/leaks.txt:print_suppressions=0")
+
+# --- `stagger turns` and `stagger watch`: made-up networks, served truthfully and not ---
+
+stagger_pytest(test_turns run 600 test_turns.py ONLY Draws::test_recorded_network Draws::test_tables Distortions Worlds Usage
+    TOOLS make_history feed_tool)
+stagger_pytest(test_turns_all long 900 test_turns.py TOOLS make_history feed_tool)
+stagger_pytest(test_watch_page run 600 test_watch_page.py TOOLS make_history feed_tool)
+stagger_pytest(test_watch_page_all long 900 test_watch_page.py TOOLS make_history feed_tool ENV PAGE_VALIDATORS=400)
+
+# --- `stagger upgrade` ---
+
+stagger_pytest(test_upgrade_fetch command 300 test_upgrade_fetch.py)
+stagger_pytest(test_upgrade_status command 60 test_upgrade_status.py)
+stagger_pytest(test_upgrade_step command 300 test_upgrade_step.py)
+stagger_pytest(test_upgrade_without_agent devnet 300 test_upgrade_without_agent.py)
+stagger_pytest(test_untrusted command 120 test_untrusted.py EXCEPT Plans)
+stagger_pytest(test_untrusted_plan devnet 300 test_untrusted.py ONLY Plans)
+
+# --- the first configuration of a host ---
+
+stagger_pytest(test_root_rights run 600 test_root_rights.py)
+stagger_pytest(test_setup command 600 test_setup.py EXCEPT FirstTurn)
+stagger_pytest(test_setup_rights command 600 test_setup_rights.py)
+if(TARGET systemd_standin)
+    stagger_pytest(test_setup_first_turn devnet 600 test_setup.py ONLY FirstTurn TOOLS systemd_standin)
+endif()
+
+# --- what the pages tell people to copy ---
+
+stagger_pytest(test_docs command 600 test_docs.py EXCEPT FirstAgent)
+stagger_pytest(test_docs_first_agent devnet 600 test_docs.py ONLY FirstAgent PROPERTIES ${devnet_ports})
+
+# --- what was released, where $STAGGER_SHARED has it ---
+
+stagger_pytest(test_released command 300 test_released.py EXCEPT GoingOn Consumer)
+stagger_pytest(released_goes_on long 900 test_released.py ONLY GoingOn Consumer PROPERTIES ${devnet_ports})

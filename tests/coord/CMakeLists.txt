@@ -1,0 +1,58 @@
+# Tests of the core.
+
+# --- charter, view and member ---
+
+stagger_test(test_charter SOURCES test_charter.c LIBS stagger_coord PkgConfig::LIBCRYPTO)
+stagger_test(test_draw_key SOURCES test_draw_key.c oracle.c LIBS stagger_coord PkgConfig::LIBCRYPTO)
+stagger_test(test_view_oracle
+    SOURCES test_view_oracle.c oracle.c history.c
+    LIBS stagger_coord PkgConfig::LIBCRYPTO
+)
+stagger_test(test_view_story SOURCES test_view_story.c oracle.c LIBS stagger_coord PkgConfig::LIBCRYPTO)
+stagger_test(test_view_trace
+    SOURCES test_view_trace.c trace_read.c oracle.c
+    LIBS stagger_coord PkgConfig::LIBCRYPTO PkgConfig::YAJL
+)
+
+foreach(name IN ITEMS alone crash limits operator properties return rules silent story trial window)
+    stagger_test(test_member_${name}
+        SOURCES test_member_${name}.c member_world.c member_chain.c
+        LIBS stagger_coord
+    )
+endforeach()
+stagger_test(test_member_table SOURCES test_member_table.c LIBS stagger_coord)
+stagger_test(test_boundary SOURCES test_boundary.c LIBS stagger_coord)
+if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # allocations are made to fail by wrapping them
+    stagger_test(test_coord_edges SOURCES test_coord_edges.c member_world.c member_chain.c
+        LIBS stagger_coord PkgConfig::LIBCRYPTO)
+    target_link_options(test_coord_edges PRIVATE -Wl,--wrap=calloc -Wl,--wrap=EVP_MD_fetch
+        -Wl,--wrap=EVP_MD_CTX_new -Wl,--wrap=EVP_DigestInit_ex2)
+endif()
+set_tests_properties(test_view_oracle PROPERTIES COST 20)
+
+# --- upgrades ---
+
+stagger_test(test_upgrade_table SOURCES test_upgrade_table.c LIBS stagger_coord)
+stagger_test(test_upgrade_wait SOURCES test_upgrade_wait.c upgrade_world.c LIBS stagger_coord)
+
+stagger_test(test_roll SOURCES test_roll.c LIBS stagger_coord)
+stagger_test(test_reopen SOURCES test_reopen.c LIBS stagger_coord)
+
+# Upgrades with the core itself: random ones, and all ways that small ones can go for a while.
+stagger_fast_executable(test_upgrade_worlds "${upgrade_worlds}" stagger_coord)
+add_dependencies(first test_upgrade_worlds)
+stagger_command(test_upgrade_worlds model 300 test_upgrade_worlds)
+stagger_command(test_upgrade_worlds_all long 3600 test_upgrade_worlds --full)
+
+# --- the open draw ---
+
+stagger_test(test_open SOURCES test_open.c LIBS stagger_coord)
+stagger_executable(open_tool open_tool.c stagger_coord)
+stagger_fast_executable(open_search "open_search.c;cheap_digest.c" stagger_coord)
+add_dependencies(first open_search)
+stagger_command(test_open_search unit 120 open_search 3000)
+
+# --- fuzz targets ---
+
+stagger_fuzz(fuzz_coord SOURCES fuzz_coord.c fuzz_checks.c LIBS stagger_coord)
+stagger_fuzz(fuzz_upgrade SOURCES fuzz_upgrade.c upgrade_world.c LIBS stagger_coord)

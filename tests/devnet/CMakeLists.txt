@@ -1,0 +1,13 @@
+# `stagger devnet` and `stagger demo` from the outside: their own processes, plain HTTP, an encoder of the tests' own.
+
+stagger_pytest(test_devnet_cli devnet 400 test_devnet_cli.py PROPERTIES ${devnet_ports} COST 100)
+stagger_pytest(test_devnet_upgrade devnet 400 test_devnet_upgrade.py PROPERTIES ${devnet_ports})
+stagger_pytest(test_demo devnet 900 test_demo.py PROPERTIES ${devnet_ports} COST 220)
+stagger_pytest(test_devnet_faults devnet 300 test_devnet_faults.py)
+stagger_script(test_devnet_replies command 300)
+
+# DEVNET_LONG=1 makes them thorough, DEVNET_SEED chooses what is killed and altered.
+foreach(name IN ITEMS table shapes upgrade kill)
+    stagger_script(devnet_${name} devnet 900)
+endforeach()
+stagger_script(devnet_verify devnet 900 TOOLS feed_tool)

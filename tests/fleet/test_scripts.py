@@ -1,0 +1,46 @@
+"""The tests of this folder that are scripts, each with its arguments."""
+import pytest
+
+from tests.support.scripts import run_script
+
+SCRIPTS = {
+    "fleet_effects": "tests.fleet.effects --step 16",
+    "fleet_effects_all": "tests.fleet.effects",
+    "fleet_fork": "tests.fleet.fork",
+    "fleet_fork_command": "tests.fleet.fork --driver command",
+    "fleet_fork_dark": "tests.fleet.fork --dark",
+    "fleet_fork_docker": "tests.fleet.fork --driver docker",
+    "fleet_fork_lacking": "tests.fleet.fork --lacking",
+    "fleet_fork_late": "tests.fleet.fork --late",
+    "fleet_fork_off": "tests.fleet.fork --off",
+    "fleet_fork_systemd": "tests.fleet.fork --driver systemd",
+    "fleet_fork_unfetched": "tests.fleet.fork --unfetched",
+    "fleet_height": "tests.fleet.height --validators 4 --kills 0",
+    "fleet_height_all": "tests.fleet.height",
+    "fleet_host_faults": "tests.fleet.host_faults",
+    "fleet_judge_test": "tests.fleet.judge_test",
+    "fleet_kills": "tests.fleet.kills --validators 10 --kills 50 --faults 15",
+    "fleet_kills_all": "tests.fleet.kills",
+    "fleet_late_exit": "tests.fleet.late_exit",
+    "fleet_open": "tests.fleet.open",
+    "fleet_quiet": "tests.fleet.fork --quiet --kills 2",
+    "fleet_reboot": "tests.fleet.reboot",
+    "fleet_rehearse": "tests.fleet.fork --rehearse",
+    "fleet_rolling": "tests.fleet.fork --rolling",
+    "fleet_rolling_building": "tests.fleet.fork --rolling --driver building",
+    "fleet_services": "tests.fleet.services",
+    "fleet_services_hard": "tests.fleet.services --hard",
+    "fleet_services_late": "tests.fleet.services --no-turns",
+    "fleet_services_rolling": "tests.fleet.services --rolling",
+    "fleet_small": "tests.fleet.small",
+    "fleet_switch": "tests.fleet.fork --switch",
+    "fleet_switch_building": "tests.fleet.fork --switch --driver building",
+    "fleet_switch_command": "tests.fleet.fork --switch --driver command",
+    "fleet_switch_docker": "tests.fleet.fork --switch --driver docker",
+    "fleet_switch_systemd": "tests.fleet.fork --switch --driver systemd",
+}
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_script(name):
+    run_script(SCRIPTS[name])

@@ -1,0 +1,16 @@
+# The protocol as a model that spin explores, and small worlds that are searched through with the core itself.
+
+stagger_fast_executable(host_search host_search.c stagger_coord)
+add_dependencies(first host_search)
+stagger_command(test_host_search unit 120 host_search 3)
+stagger_command(test_host_search_all long 3600 host_search 5)
+
+if(STAGGER_LINTS) # once is enough, so in the builds with lints
+    stagger_script(test_model model 300 PROPERTIES COST 20)
+    stagger_script(test_model_all long 900)
+    stagger_fast_executable(search "${search_sources}" stagger_coord)
+    add_dependencies(first search)
+    stagger_command(test_search model 300 search --quick --drains 100)
+    stagger_command(test_search_all long 1800 search)
+    set_tests_properties(test_search PROPERTIES COST 20)
+endif()

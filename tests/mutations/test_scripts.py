@@ -1,0 +1,19 @@
+"""The tests of this folder that are scripts, each with its arguments."""
+import pytest
+
+from tests.support.scripts import run_script
+
+SCRIPTS = {
+    "test_broken_simulator": "tests.mutations.catch simulator {build}/tests/broken_simulator",
+    "test_broken_search": "tests.mutations.catch search {build}/tests/broken_search",
+    "test_broken_worlds": "tests.mutations.catch worlds {build}/tests/broken_worlds",
+    "test_broken_open": "tests.mutations.catch open {build}/tests/broken_open",
+    "test_broken_host": "tests.mutations.catch host {build}/tests/broken_host",
+    "test_broken_units": "tests.mutations.catch units {build}/tests/broken_unit_",
+    "chaos_broken": "tests.mutations.catch chaos {build}/tests/broken_stagger",
+}
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_script(name):
+    run_script(SCRIPTS[name])

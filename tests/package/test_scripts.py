@@ -1,0 +1,15 @@
+"""The tests of this folder that are scripts, each with its arguments."""
+import pytest
+
+from tests.support.scripts import run_script
+
+SCRIPTS = {
+    "released_compared_3651e96": "tests.package.compared 3651e96",
+    "released_compared_f5dacce": "tests.package.compared f5dacce",
+    "released_compared_71fa521": "tests.package.compared 71fa521",
+}
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_script(name):
+    run_script(SCRIPTS[name])

@@ -1,0 +1,36 @@
+# Real chains and programs: built once, outside of this folder, from modules that pin them. Without a Go that is new enough, the tests
+# say so and are skipped.
+
+add_custom_target(peers COMMAND "${test_python}" -B "${CMAKE_CURRENT_SOURCE_DIR}/peers.py" USES_TERMINAL VERBATIM)
+
+# Hosts as people set them up, from `setup` to removal; cosmovisor is built for them where there is a Go.
+foreach(hosts IN ITEMS KIRA container DCL cosmovisor unit)
+    stagger_script(host_lifecycle_${hosts} long 7200)
+endforeach()
+
+if(STAGGER_FUZZ)
+    return()
+endif()
+stagger_script(real_peers real 3600 PROPERTIES FIXTURES_SETUP peers)
+
+# These count no signatures, so other tests may run beside them.
+set(parallel PROPERTIES FIXTURES_REQUIRED peers)
+stagger_pytest(real_network_test real 900 network_test.py ${parallel})
+stagger_script(real_cometbft real 900 TOOLS feed_tool reply_tool ${parallel})
+stagger_script(real_takeover real 900 ${parallel})
+
+set(serial ${parallel} RUN_SERIAL ON)
+# reboot_docker needs root and docker.io: setup-debian.sh --real
+foreach(name IN ITEMS proposer reboot reboot_killed reboot_docker upgrade height supervisors dcl cases histories)
+    stagger_script(real_${name} real 900 ${serial})
+endforeach()
+foreach(story IN ITEMS fork switch public)
+    stagger_script(real_upgrade_${story} real 1800 ${serial})
+endforeach()
+foreach(sdk IN ITEMS 0.46 0.50)
+    stagger_script(real_open_${sdk} real 2400 ${serial})
+endforeach()
+stagger_pytest(real_trial real 900 test_trial.py ${serial})
+stagger_pytest(real_patches real 900 test_patches.py ${serial})
+stagger_pytest(real_genesis real 1800 test_genesis.py ${serial}) # ten geneses, each made and started
+stagger_script(real_serf real 600 TOOLS gossip_node ${serial})

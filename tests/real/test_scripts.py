@@ -1,0 +1,37 @@
+"""The tests of this folder that are scripts, each with its arguments."""
+import pytest
+
+from tests.support.scripts import run_script
+
+SCRIPTS = {
+    "real_peers": "tests.real.peers",
+    "real_cometbft": "tests.real.cometbft",
+    "real_proposer": "tests.real.proposer",
+    "real_reboot": "tests.real.reboot",
+    "real_reboot_killed": "tests.real.reboot_killed",
+    "real_reboot_docker": "tests.real.reboot_docker",
+    "real_upgrade": "tests.real.upgrade",
+    "real_height": "tests.real.height",
+    "real_supervisors": "tests.real.supervisors",
+    "real_takeover": "tests.real.takeover",
+    "real_dcl": "tests.real.dcl",
+    "real_upgrade_fork": "tests.real.fork fork --kills 1",
+    "real_upgrade_switch": "tests.real.fork switch --kills 1",
+    "real_upgrade_public": "tests.real.fork public --kills 1",
+    "real_open_0.46": "tests.real.open --sdk 0.46",
+    "real_open_0.50": "tests.real.open --sdk 0.50",
+    "real_cases": "tests.real.cases {build}/tests/model_tool",
+    "real_histories": "tests.real.histories {build}/tests/app_tool {build}/tests/model_tool",
+    "host_lifecycle_KIRA": "tests.real.host_lifecycle KIRA",
+    "host_lifecycle_container": "tests.real.host_lifecycle container",
+    "host_lifecycle_DCL": "tests.real.host_lifecycle DCL",
+    "host_lifecycle_cosmovisor": "tests.real.host_lifecycle cosmovisor",
+    "host_lifecycle_unit": "tests.real.host_lifecycle unit",
+    # 100 agents of gossip, then 100 of serf: the limits of the benchmark, in a short run
+    "real_serf": "tests.bench.gossip --with-serf --settle 5 --idle 8 --news 15 --churn 12 --lose 0 --cut 0",
+}
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_script(name):
+    run_script(SCRIPTS[name])

@@ -1,0 +1,17 @@
+"""The scenes that the suites play: two quick ones, and each file of scenes."""
+import pytest
+
+from tests.support.scripts import run_script
+
+SCRIPTS = {
+    "runbook_quick": "tests.runbook.play disk_full paused_elsewhere",
+    "runbook_care": "tests.runbook.play care",
+    "runbook_network": "tests.runbook.play network",
+    "runbook_upgrade": "tests.runbook.play upgrade",
+    "runbook_validator": "tests.runbook.play validator",
+}
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_script(name):
+    run_script(SCRIPTS[name])
