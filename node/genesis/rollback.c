@@ -42,7 +42,9 @@ static char *format_rollback_times(struct state *state, uint64_t time, struct fa
     size_t count = 0;
     struct text out = {0};
     char *old = read_optional_part(state, state_find(state_root(state), "rollback_times"), fault);
-    for (const char *at = old; at && *at && count < TIMES_MAX; at++) {
+    if (!old)
+        return NULL;
+    for (const char *at = old; *at && count < TIMES_MAX; at++) {
         if (*at < '0' || *at > '9')
             continue;
         char *end;
@@ -56,7 +58,7 @@ static char *format_rollback_times(struct state *state, uint64_t time, struct fa
             text_append_format(&out, "%s%" PRIu64, i ? "," : "[", times[i]);
     text_append_format(&out, "]");
     free(old);
-    return old ? out.bytes : NULL;
+    return out.bytes;
 }
 
 /* Ends the output with a newline if `ok` is true. Returns whether everything was written. */
@@ -182,6 +184,8 @@ bool rollback_write_genesis(struct state *export, struct rollback *r, const stru
     snprintf(height, sizeof height, "\"%" PRIu64 "\"", r->height);
     edits[count++] = (struct edit){"initial_height", height};
     char *times = r->plan->time ? format_rollback_times(export, r->plan->time, fault) : NULL;
+    if (r->plan->time && !times)
+        return false;
     if (times)
         edits[count++] = (struct edit){"rollback_times", times};
     if (state_find(upgrade, "next_plan"))

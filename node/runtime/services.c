@@ -481,9 +481,11 @@ void services_check_installable(struct services *services)
         const char *way = in_text(service, "way");
         bool good = services_check_install_method(way, &fault);
         if (services_record_has_state(service, SERVICE_WAITS) && good &&
-            compose_is_install_method(way))
+            compose_is_install_method(way)) {
             services->errand =
                 start_service_command(services, service, "look", on_service_checked, &fault);
+            good = services->errand != NULL;
+        }
         if (services->errand)
             return;
         if (services_record_has_state(service, SERVICE_WAITS))

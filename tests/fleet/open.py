@@ -1,7 +1,7 @@
 """Tests turns on a network that cannot pause validators, with keyless agents next to its nodes. Each node restarts in its turn,
 and never so many at once that one more failure would stop the chain.
 
-    STAGGER=build/dev/stagger python3 -m tests.fleet.open [--validators N] [--agents N]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.open [--validators N]
 """
 import argparse
 import json

@@ -56,14 +56,16 @@ static void write_script(const char *path, const char *text)
  * service. */
 static void sudo_is_refused(void **state)
 {
-    static const char *const refused[] = {"env sudo true", "sh -c 'true && sudo true'",
-                                          "sh -c 'doas true'", "/tmp/stagger-test-orders"};
+    char script[] = "/tmp/stagger-hook-XXXXXX";
+    const char *const refused[] = {"env sudo true", "sh -c 'true && sudo true'",
+                                   "sh -c 'doas true'", script};
     static const char *const taken[] = {"echo sudoers", "sh -c 'true /etc/sudo.conf'",
                                         "sh -c 'echo use sudo here'"};
     char conf[200], text[FAULT_MAX];
     int status;
     (void)state;
-    write_script("/tmp/stagger-test-orders", "#!/bin/sh\n# as root\nset -e\n  sudo true\n");
+    assert_int_equal(close(mkstemp(script)), 0);
+    write_script(script, "#!/bin/sh\n# as root\nset -e\n  sudo true\n");
     pid_t child = fork();
     assert_true(child >= 0);
     if (child == 0) {
@@ -81,7 +83,7 @@ static void sudo_is_refused(void **state)
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
-    (void)unlink("/tmp/stagger-test-orders");
+    (void)unlink(script);
 }
 
 int main(void)
