@@ -87,7 +87,7 @@ def pytest_sessionfinish(session):
 
 @contextlib.contextmanager
 def run_subtest(_case, *words, **parameters):
-    """Stands for TestCase.subTest, which pytest 7 ignores: names the subtest that fails, and goes on after one that is skipped."""
+    """Stands for TestCase.subTest, which pytest 7 ignores: names the subtest that fails, and continues after one that is skipped."""
     try:
         yield
     except unittest.SkipTest as why:
