@@ -102,7 +102,7 @@ static struct session *open_on(const char *command, const struct settings *setti
     return session;
 }
 
-/* agent.json, which node/agent/file.c writes, says what the settings called the chain when it changed its id. */
+/* agent.json, which node/state/self.c writes, says what the settings called the chain when it changed its id. */
 const char *session_chain_id(const struct settings *settings, char id[CHAIN_ID_MAX])
 {
     const char *given = settings_text(settings, SETTING_CHAIN_ID), *now = NULL;

@@ -95,7 +95,7 @@ def check(raised: list[Call], played: list[Scene]) -> Iterator[str]:
         shown.update(meant)
         if len(meant) != 1:
             where = f"{scene.function}()" + (f" with {scene.piece!r}" if scene.piece else "")
-            yield f"tests/runbook: {scene.name} means one concern, and node/stand has {len(meant)} of {where}"
+            yield f"tests/runbook: {scene.name} means one concern, and node/status has {len(meant)} of {where}"
     yield from (f"{call.path}: no scene in tests/runbook shows what {call.function}() raises here: {call.text[:200]}"
                 for call in raised if call not in shown)
 

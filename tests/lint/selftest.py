@@ -63,7 +63,7 @@ def clock(world): ...
         self.assertIn('what look() raises here: care(all, "clock", agent->clock)', line)
 
     def test_a_scene_means_one(self):
-        self.assertIn("node/stand has 2 of look()", self.complaints('@scene("look")\ndef any(world): ...')[0])
+        self.assertIn("node/status has 2 of look()", self.complaints('@scene("look")\ndef any(world): ...')[0])
 
 
 class Includes(unittest.TestCase):
