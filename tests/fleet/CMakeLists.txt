@@ -1,7 +1,7 @@
 # Fleets: a devnet whose nodes belong to agents, judged from its blocks. FLEET_SEED repeats what is killed, and FLEET_LOOPBACK=1 does
 # without namespaces.
 
-stagger_script(fleet_judge_test command 60)
+stagger_script(fleet_judge_test run 60)
 stagger_script(fleet_small run 900)
 stagger_script(fleet_late_exit long 900)
 

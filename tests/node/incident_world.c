@@ -622,7 +622,7 @@ static void copy_durable_state(struct agent *agent, const struct agent *before)
     halt->begun = of_before->begun;
     halt->on = of_before->on;
     halt->asks = of_before->asks;
-    memcpy(halt->voters.voters, of_before->voters.voices, MEMBERS * sizeof *halt->voters.voices);
+    memcpy(halt->voters.voices, of_before->voters.voices, MEMBERS * sizeof *halt->voters.voices);
     agent->upgrade->at_height = before->upgrade->at_height;
 }
 
