@@ -8,7 +8,8 @@
 #define BLIND_MS 15000 /* how long the core waits for blocks before it runs blind */
 #define POLL_MS 3000
 
-/* Starts the core on an empty view, so that it can finish a turn in progress. */
+/* Starts the core (the state machine of turns) on an empty view of the chain, so that it can finish
+ * a turn in progress. It does nothing if the charter or the view cannot be built. */
 static void start_core_without_blocks(struct agent *agent)
 {
     struct charter charter;

@@ -71,15 +71,15 @@ static bool is_maintenance_requested(const struct agent *agent)
     return agent->turn.started && agent->core.memory.errand == ERRAND_MAINTENANCE;
 }
 
-/* Returns whether that pause has taken effect, so that the host can reboot. */
+/* Returns whether a pause for work on this host has taken effect, so that the host can reboot. */
 static bool is_out_for_maintenance(const struct agent *agent)
 {
     return is_maintenance_requested(agent) && agent_is_away(agent);
 }
 
-/* Returns whether a reboot must wait because the node's version has just begun its trial. A pause
- * would interrupt the trial, and keep a broken version for that long. It does not wait after a good
- * first minute, nor outside the set, where a trial can last long. */
+/* Returns whether a host reboot must wait because a newly installed node version is still being
+ * judged (its trial). A pause would interrupt that, and keep a broken version for that long. It
+ * does not wait after a good first minute, nor outside the set, where a trial can last long. */
 static bool must_wait_for_trial(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -165,8 +165,8 @@ static void cancel_pause(struct agent *agent)
 
 /* --- the reboot-required file --- */
 
-/* Stores durably for which version of the file a reboot was requested, when, in which boot, and
- * whether it failed. */
+/* Stores the last reboot request durably: the modification time of the reboot-required file, the
+ * time and boot id of the request, and whether the reboot failed. */
 static bool save_reboot_state(struct agent *agent, struct fault *fault)
 {
     const struct agent_host *host = agent->host;
@@ -190,7 +190,7 @@ static void load_reboot_state(struct agent *agent)
         host->file_ns = 0;
 }
 
-/* Stores why this host is not rebooted, and logs that when it changes. */
+/* Keeps the reason why this host is not rebooted for `status`, and logs it when it changes. */
 __attribute__((format(printf, 2, 3))) static void report_reboot_trouble(struct agent *agent,
                                                                         const char *format, ...)
 {
@@ -204,9 +204,9 @@ __attribute__((format(printf, 2, 3))) static void report_reboot_trouble(struct a
     memcpy(agent->log.host_trouble, text, sizeof text);
 }
 
-/* Returns whether the file with the modification time `file_ns` justifies a reboot: it is new, or
- * its reboot failed. It reports a file that survived its reboot, or that asks for a second one
- * within a day. */
+/* Returns whether the reboot-required file, modified at `file_ns`, justifies a reboot: it is new,
+ * or its reboot failed. It warns and returns false if the file has survived its reboot, or asks for
+ * a second one within a day. */
 static bool check_reboot_file(struct agent *agent, const char *path, int64_t file_ns)
 {
     const struct agent_host *host = agent->host;

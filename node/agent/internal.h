@@ -22,8 +22,9 @@
 
 /* --- start.c --- */
 
-/* Opens the journal and the runtime if agent.json has given the identity. Otherwise it creates only
- * a runtime, without stored state. */
+/* Opens what needs no answer from the chain. If agent.json has given the identity, that is the
+ * journal, the runtime and, during an upgrade, gossip. Otherwise it is only a runtime without
+ * stored state. */
 MUST_CHECK bool agent_open_known(struct agent *agent, struct fault *fault);
 /* Starts a try to learn from the chain what the agent needs at its start. It is repeated until it
  * succeeds. */
@@ -41,27 +42,29 @@ void agent_blocks_beat(struct agent *agent);  /* each second */
 
 /* --- blind.c --- */
 
-/* Stops the core, and keeps its memory so that it can restart as after a crash. */
+/* Stops the core (the state machine of turns), if it runs. Its state is kept in agent->found, from
+ * which it restarts as after a crash. */
 void agent_suspend(struct agent *agent);
 /* Starts the core without blocks at once if a turn or a maintenance has the node down. Call it when
  * no node answers. */
 void agent_blind_start_if_node_down(struct agent *agent);
 /* Stops the core that runs without blocks, because blocks can be read again. */
 void agent_blind_end(struct agent *agent);
-/* Starts the core without blocks if none could be read for a while, and then polls the node's state
- * for it. Call it each second. */
+/* Starts the core on an empty view if it has had no blocks for BLIND_MS. While it runs like that,
+ * queries the node's and the validator's state for it every POLL_MS. Call it each second. */
 void agent_blind_poll(struct agent *agent);
 
-/* Suspends turns and the reading of blocks until the agent is replaced, because the node is busy
- * with an upgrade. */
+/* Stops turns and the reading of blocks until the agent is replaced, because an upgrade takes over
+ * the node. It also ends a version's trial and discards the agent's copy of the signing state. */
 void agent_suspend_for_upgrade(struct agent *agent);
 
 /* --- forget.c --- */
 
-/* Restarts the agent as for the first time, because its identity belongs to a different chain or
- * key. */
+/* Requests a restart of the agent without its journal and agent.json, because they belong to a
+ * different chain or key. agent_forget_files() removes them. */
 void agent_forget(struct agent *agent);
-/* Moves the journal aside and removes agent.json, when an agent that forgets is destroyed. */
+/* Moves the journal aside and removes agent.json; a failure is only logged. Call it when the agent
+ * is destroyed after agent_forget(). */
 void agent_forget_files(struct agent *agent);
 
 /* --- step.c --- */
@@ -118,10 +121,12 @@ void agent_chain_beat(struct agent *agent); /* each second */
 
 /* --- node_state.c --- */
 
-/* Returns the node's state for the core, as far as its latest answer proves it. */
+/* Returns the node's state for the core, from its latest RPC status: reachable, catching up, right
+ * key, lag and new blocks. It also updates queries.node_since, the height from which new blocks
+ * count. */
 struct coord_node agent_derive_node_state(struct agent *agent);
-/* Adds to `node` the verdict on a version on trial, and whether a restart costs no signature now
- * (`halted`). */
+/* Adds to `node` the verdict on a newly installed version (guard_judge_trial()). Sets node->halted
+ * if a restart costs no signature now, because the chain or the node has stopped. */
 void agent_judge_trial(struct agent *agent, struct coord_node *node);
 
 /* --- notifications.c: notifications to the operator --- */
@@ -154,20 +159,23 @@ void agent_add_core(json_t *reasons, enum coord_reason reason); /* unless it is 
 
 /* --- status_open.c: chains without a pause --- */
 
-/* Returns the JSON keys that `turns` adds or replaces on a chain without a pause. Turns follow the
- * open draw there. The other draw is still reported, since programs read its floor and its live
- * count. */
+/* Returns the JSON keys that `turns` adds or replaces on an ordinary Cosmos SDK chain: the queue of
+ * all live validators (the open draw, coord/open.h), and this one's permit and position. The draw
+ * among joins is still reported, since programs read its floor and live count. */
 json_t *agent_open_draw_turns_json(const struct agent *agent);
-/* Returns {"open_draw": ...}, with null before the first draw. Returns NULL on a chain with a
- * pause. */
+/* Returns {"open_draw": ...}, the latest draw of permits on an ordinary Cosmos SDK chain without
+ * its queue, or null before the first draw. Returns NULL on a chain that can pause validators. */
 json_t *agent_boundary_json(const struct agent *agent);
-/* Returns the JSON keys that the live page adds on a chain without a pause, or NULL on any
- * other. */
+/* Returns the JSON keys that the live page adds on an ordinary Cosmos SDK chain: the queue, the
+ * permit, and the blocks left before jail. Returns NULL on other chains, and before the agent is
+ * ready. */
 json_t *agent_open_draw_page_json(const struct agent *agent);
-/* Decides `ok-to-stop`: returns why the node can stop, or NULL after adding the reasons against it
- * to `reasons`. */
+/* Decides `ok-to-stop` on an ordinary Cosmos SDK chain. Returns a sentence that says why the node
+ * can stop, or NULL after adding the reasons against it to `reasons`. */
 const char *agent_open_draw_judge_stop(const struct agent *agent, json_t *reasons);
-/* Writes the metrics of the open draw. It writes none on a chain with a pause. */
+/* Writes the gauges of turns on an ordinary Cosmos SDK chain: position, permit, blocks left before
+ * jail, and the voting power that is down and may be. It writes none on a chain that can pause
+ * validators. */
 void agent_open_draw_write_metrics(const struct agent *agent, struct metrics *metrics);
 
 #endif

@@ -26,8 +26,9 @@ static void write_seconds_gauge(struct metrics *metrics, const char *name, const
 
 /* --- the network --- */
 
-/* Writes the gauges of the current draw: floor, reserve, budget, and the overdue and waiting
- * validators. */
+/* Writes the gauges of the current draw of permits: how many validators must stay live (floor), how
+ * many more cover sudden failures (reserve), how many may leave (budget), and how many are overdue
+ * or in the queue. */
 static void write_draw_metrics(struct metrics *metrics, const struct draw *draw)
 {
     metrics_write_gauge(metrics, "stagger_floor_validators",
@@ -123,6 +124,7 @@ static void write_turn_metrics(struct metrics *metrics, const struct agent *agen
                             agent->core.own.funded);
 }
 
+/* Writes whether the node's RPC answers and, if the node is on this chain, its height. */
 static void write_node_metrics(struct metrics *metrics, const struct feed_own *own)
 {
     metrics_write_gauge(metrics, "stagger_node_up", "1: this node's RPC answers.", own->answers);
@@ -231,6 +233,7 @@ static void write_concern_metrics(struct metrics *metrics, const struct agent *a
     free(all);
 }
 
+/* Answers /metrics with all metrics that are known now, in the format that the client accepts. */
 void agent_on_metrics(void *owner, struct web_exchange *exchange)
 {
     const struct agent *agent = owner;

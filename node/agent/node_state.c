@@ -8,10 +8,9 @@
  * block. If all who wait for a turn began, a stumble would become a halt. */
 #define UNATTENDED_HALT_MS 600000
 
-/* Returns whether the chain has stopped outside an upgrade, or the node has missed an upgrade and
- * so signs nothing until it is changed. The agent must have followed the chain for a while, since
- * blocks that were just read can end long before the chain does. In a halt for an upgrade, that
- * upgrade decides about the node. */
+/* Returns whether the chain makes no blocks, or the node has missed an upgrade and so signs
+ * nothing. In a halt for an upgrade it is false: the upgrade decides. The agent must have followed
+ * the chain for a while, as blocks that were just read can end long before the chain does. */
 static bool has_chain_stopped(const struct agent *agent, const struct coord_node *node)
 {
     bool asked = agent->turn.asked_ms > agent->follow.block_seen_ms;
@@ -23,7 +22,7 @@ static bool has_chain_stopped(const struct agent *agent, const struct coord_node
 
 /* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting
  * or has a stale signing state. Blocks do not show that if the node is their only source. */
-static bool is_restart_free(const struct agent *agent, const struct coord_node *node)
+static bool is_restart_harmless(const struct agent *agent, const struct coord_node *node)
 {
     bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
     bool crashes = guard_is_crashing(agent) && !node->reachable;
@@ -34,7 +33,7 @@ static bool is_restart_free(const struct agent *agent, const struct coord_node *
 void agent_judge_trial(struct agent *agent, struct coord_node *node)
 {
     guard_judge_trial(agent, node);
-    node->halted = has_chain_stopped(agent, node) || is_restart_free(agent, node);
+    node->halted = has_chain_stopped(agent, node) || is_restart_harmless(agent, node);
 }
 
 /* --- evidence that the node works ---

@@ -97,9 +97,9 @@ static const char state_letters[ROLL_WORD_COUNT + 1] = {
     [ROLL_STALLED] = 's',  [ROLL_BARRED] = 'l',    [ROLL_GIVEN_UP] = 'x', [ROLL_PROVEN] = 'v',
 };
 
-/* Returns the name and the reported upgrade state of each validator while the chain has halted for
- * an upgrade, or else NULL. */
-static json_t *make_upgrade_roll_json(const struct agent *agent)
+/* Returns each validator's name, and one letter for the upgrade state that its agent reports.
+ * Returns NULL unless the chain has halted for an upgrade. */
+static json_t *make_upgrade_states_json(const struct agent *agent)
 {
     const struct halt_summary summary = halt_summarize(agent);
     if (!summary.ladder || !agent->follow.halted || summary.roll->count == 0)
@@ -142,9 +142,9 @@ static json_t *make_upgrade_json(const struct agent *agent)
     return upgrade;
 }
 
-/* Returns the outcome of an upgrade that is final, whether the new version stays or not, or else
- * NULL. */
-static json_t *make_verdict_json(const struct agent *agent)
+/* Returns how an upgrade has ended: with the new version, or back on the old one. Returns NULL
+ * until that is final. */
+static json_t *make_upgrade_outcome_json(const struct agent *agent)
 {
     const struct halt_summary summary = halt_summarize(agent);
     char text[200];
@@ -213,7 +213,7 @@ static json_t *make_network_json(struct agent *agent)
     const struct agent_page *page = agent->page;
     agent_page_cache_network(agent);
     json_t *network = page->network ? json_copy(page->network) : json_object();
-    json_object_update_new(network, make_upgrade_roll_json(agent));
+    json_object_update_new(network, make_upgrade_states_json(agent));
     json_object_update_new(network, agent_open_draw_page_json(agent));
     return network;
 }
@@ -232,7 +232,7 @@ static json_t *make_page_state(struct agent *agent)
                          make_own_validator_json(agent, &status), "said", make_log_json(agent),
                          "upgrade", make_upgrade_json(agent), "plan",
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",
-                         make_verdict_json(agent)));
+                         make_upgrade_outcome_json(agent)));
     return state;
 }
 

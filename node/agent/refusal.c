@@ -11,9 +11,9 @@
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
 
-/* Runs a command on a copy of the core, and returns why it would be refused, or REASON_NONE. Only
- * refusals of the command count, not those of the turn that it requests: the state machine never
- * gives these four reasons, and an accepted force starts at once. */
+/* Tries an operator's command on a copy of the core, and returns why it would be refused, or
+ * REASON_NONE. Only the four reasons that a turn never gives count, so a delayed turn is no
+ * refusal. For `force` any reason counts, unless the turn starts at once. */
 enum coord_reason agent_rehearse(const struct agent *agent, enum coord_command command)
 {
     struct coord core = agent->core;
@@ -55,15 +55,16 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
     return starts ? ms + guard_read_double_sign_check(agent) * agent_block_ms(agent) : ms;
 }
 
-/* Returns whether the request can be carried out without a chain: a change of version for a node
- * that its own settings have halted. */
+/* Returns whether the request can be carried out although no blocks can be read: it installs a
+ * version on a node that its own settings, such as halt-height, have stopped. */
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request)
 {
     return request->question == ASK_REBOOT && *request->target && agent->node.halted;
 }
 
-/* Returns a refusal if the validator could never get the requested turn, as with too much power on
- * a chain without a pause, or else NULL. A forced request is the operator's own risk. */
+/* On an ordinary Cosmos SDK chain, returns a JSON refusal if waiting would not get the validator
+ * its turn, as with too much voting power or a risk of jail. Returns NULL otherwise, and for a
+ * forced request, which is the operator's own risk. */
 static json_t *refuse_if_never_permitted(const struct agent *agent,
                                          const struct agent_request *request)
 {
@@ -121,7 +122,8 @@ bool agent_cancels_version(const struct agent *agent, const struct agent_request
            (request->restore || (guard_can_roll_back(agent) && !status_is_version_working(agent)));
 }
 
-/* Converts a `cancel` request into the restart that restores the previous version. */
+/* Converts a `cancel` request into a restart request that rolls back to the previous version. Its
+ * expected downtime is shortened if a turn of that length would be refused. */
 struct agent_request agent_make_return(const struct agent *agent,
                                        const struct agent_request *cancel)
 {
@@ -136,9 +138,10 @@ struct agent_request agent_make_return(const struct agent *agent,
     return back;
 }
 
-/* Returns the refusal of a restart during maintenance or without a driver that can start the node,
- * or else NULL. */
-static json_t *refuse_reboot(const struct agent *agent, const struct agent_request *request)
+/* Returns a JSON refusal if the node is in maintenance and --end-maintenance is not given, or if
+ * the driver cannot start it. Otherwise it returns NULL. */
+static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
+                                             const struct agent_request *request)
 {
     if (agent_is_in_maintenance(agent) && !request->end_maintenance)
         return json_refusal(COMMAND_REFUSED, coord_reason_code(REASON_BUSY),
@@ -161,7 +164,7 @@ json_t *agent_refusal(const struct agent *agent, const struct agent_request *req
         return refusal;
     bool is_busy = !agent_needs_no_chain(agent, request) &&
                    agent_rehearse(agent, COMMAND_REBOOT) != REASON_NONE;
-    return is_busy ? NULL : refuse_reboot(agent, request);
+    return is_busy ? NULL : refuse_if_node_cannot_restart(agent, request);
 }
 
 /* Returns whether this stagger command line would be accepted now, without carrying it out. A line

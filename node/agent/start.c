@@ -195,8 +195,9 @@ static bool identify_validator(struct agent *agent, struct fault *fault)
     return true;
 }
 
-/* Completes the start once the chain has answered: identifies the validator, builds the charter,
- * opens the agent's files and starts reading blocks. */
+/* Completes the start once the chain has answered: identifies the validator, builds the charter
+ * (the settings that all agents share), opens journal, runtime and gossip, and starts reading
+ * blocks. */
 static bool start_following_chain(struct agent *agent, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
@@ -243,7 +244,8 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
     wake_set(agent->follow.again, CONNECT_RETRY_MS);
 }
 
-/* Queries the facts that the start needs. */
+/* Queries the chain for what the start needs (CONNECT_TOPICS), once the RPC endpoints are
+ * checked. */
 static void on_endpoints_compared(void *owner)
 {
     struct agent *agent = owner;

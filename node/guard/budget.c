@@ -23,8 +23,8 @@ struct signatures {
     uint32_t blocks, signs; /* before those */
 };
 
-/* Counts the validator's signatures in the view's blocks, apart from the blocks that it has missed
- * most recently in a row. */
+/* Counts the blocks that the validator has missed in a row up to the latest one and, separately,
+ * the view's earlier blocks and how many of them it signed. */
 static struct signatures count_signatures(const struct agent *agent)
 {
     struct signatures count = {0};
@@ -56,7 +56,9 @@ static enum backup_health classify_node_health(const struct agent *agent, struct
     return count.signs > 0 && !is_mute && agent_in_set(agent) ? BACKUP_SIGNING : BACKUP_IN_SYNC;
 }
 
-/* Returns how many blocks the validator may miss before the change is given up. */
+/* Returns how many blocks a version change may cost before it is rolled back: half of what the
+ * chain tolerates. It is VERDICT_NO_BUDGET if the chain has no known limit, or the previous version
+ * was stuck. */
 static uint64_t compute_miss_budget(const struct agent *agent)
 {
     int64_t forgiven = count_tolerated_misses(agent);
@@ -92,7 +94,7 @@ void guard_begin_budget(struct agent *agent)
     record->has_signed_last = false;
 }
 
-void guard_end_waiver(struct agent *agent)
+void guard_reinstate_budget(struct agent *agent)
 {
     struct verdict_account *account = &agent->guard.trial.record.account;
     if (account->budget != VERDICT_NO_BUDGET)
@@ -103,8 +105,9 @@ void guard_end_waiver(struct agent *agent)
 
 /* --- during the change --- */
 
-/* Counts a block from a time when no agent ran. A whole trial period without a missed block in that
- * time proves the version too. */
+/* Tracks the run of signed blocks while the agent reads blocks from a time when it did not run. A
+ * run of VERDICT_PERIOD_MS lets the version pass its trial, unless other nodes sign for the
+ * validator too. */
 static void track_past_signatures(struct agent *agent, struct instant time, bool is_signed)
 {
     struct guard_trial *trial = &agent->guard.trial;

@@ -143,8 +143,9 @@ static void on_app_info(void *owner, const struct rpc_answer *answer)
 
 /* --- each second --- */
 
-/* Forgets the cause of a failure when the node shows a new block. The log line about the next block
- * can be written before the agent sees this one, so the log counts from the block before. */
+/* Forgets the cause of a failure when the node shows a new block, and moves the start of the log
+ * search to where the log ended at the block before. A line about the next block can be written
+ * before the agent sees this one. */
 static void clear_cause_if_height_rose(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;

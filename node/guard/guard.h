@@ -71,8 +71,8 @@ void guard_load_signing_copy(struct agent *agent);
  * it. */
 void guard_close_signing(struct agent *agent);
 
-/* Reads the node's signing state if that is due, or if `at_once`, and keeps the highest one as the
- * agent's copy. */
+/* Reads the node's signing state if that is due, or if `at_once`, and saves the highest one as the
+ * agent's copy. It discards the copy if the network has restarted from a lower height. */
 void guard_poll_signing_state(struct agent *agent, bool at_once);
 /* Compares the node's signing state with the agent's copy now, and returns the facts that
  * start_decide() needs. */
@@ -81,14 +81,15 @@ struct signing_facts guard_gather_signing_facts(struct agent *agent);
 /* Replaces the node's lower signing state by the agent's copy. */
 MUST_CHECK bool guard_restore_signing_state(struct agent *agent, struct fault *fault);
 
-/* Discards the agent's copy of the signing state. If the copy has replaced the operator's file, the
- * node gets that file again. */
+/* Discards the agent's copy of the signing state. If the node's file is still that copy, the file
+ * that it replaced is put back, and a running node then needs a restart. A missing file is created
+ * blank. */
 MUST_CHECK bool guard_reset_signing_state(struct agent *agent, struct fault *fault);
 /* Discards the agent's copy of the signing state, and leaves the node's file as it is. */
 void guard_drop_signing_copy(struct agent *agent);
 
-/* Records that the node may sign from now on, so that the agent's copy of the signing state is no
- * longer final. */
+/* Records that the node is about to start. It can then sign beyond the agent's copy of the signing
+ * state, so the copy no longer counts as read after the node's last exit ("final"). */
 void guard_note_signing_allowed(struct agent *agent);
 
 /* --- start.c: the agent's part of each start, for struct runtime_config --- */
@@ -96,8 +97,9 @@ void guard_note_signing_allowed(struct agent *agent);
 /* Adds what the agent knows to the facts that decide whether the node can start: maintenance, an
  * unfinished rollback, the signing state, and whether it is too early. */
 void guard_add_start_facts(void *agent, struct start_facts *facts);
-/* Carries out the decision about a start, by restoring or discarding the copy of the signing state.
- * Returns the answer, which becomes a refusal if the copy cannot be restored. */
+/* Carries out and records the answer of start_decide(): restores or discards the agent's copy of
+ * the signing state, and notes an allowed start. Returns the answer, or a refusal if the copy
+ * cannot be restored. */
 enum start_answer guard_apply_start_answer(void *agent, enum start_answer answer,
                                            struct fault *why);
 
@@ -129,18 +131,20 @@ bool guard_free_reserve(const struct agent *agent);
  * and share of signatures before the change. */
 void guard_begin_budget(struct agent *agent);
 
-/* Sets a budget of missed blocks again when a further version follows one for which the operator
- * had waived it. */
-void guard_end_waiver(struct agent *agent);
+/* Sets a limit of missed blocks again, and restarts their count, if the present trial has none.
+ * Call it when a further version follows one for which the operator had waived the limit. */
+void guard_reinstate_budget(struct agent *agent);
 
 /* Returns whether the validator signs with the version on trial, which has replaced one that was
  * stuck. */
 bool guard_has_trial_fixed_node(const struct agent *agent);
-/* Counts a block as signed or missed against the budget of the change in progress. Blocks that no
- * one has read count like the one after them. */
+/* Counts a block as signed or missed for the version change in progress, if there is one. If it is
+ * missed, the blocks that were skipped since the last counted one count as missed too. */
 void guard_count_block(struct agent *agent, const struct view *view, struct height height);
 
-/* Updates the count of missed blocks, and keeps maintenances, halts and jail out of it. */
+/* Stops or resumes the count of missed blocks when a maintenance begins or ends, and restarts it
+ * after jail. It also estimates the blocks that the agent has not seen, leaving out halts of the
+ * chain. */
 void guard_poll_budget(struct agent *agent);
 
 /* --- trial.c --- */
@@ -152,7 +156,9 @@ enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind 
  * trial. */
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok);
 
-/* Continues a trial that an earlier release has recorded only in the journal. */
+/* Creates trial.json, without a limit of missed blocks, if it is missing and the journal's `memory`
+ * shows a trial or a rollback in progress. Earlier releases of stagger recorded those only in the
+ * journal. */
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory);
 
 /* Ends the trial without a verdict, since an upgrade replaces its version. */
@@ -161,8 +167,9 @@ void guard_drop_trial(struct agent *agent);
  * has passed, and saves changes. */
 void guard_poll_trial(struct agent *agent);
 
-/* Judges the version on trial by what the node has shown, and writes the verdict into `node` for
- * the core. */
+/* Judges a newly installed version by what the node has shown, and sets the flags of the verdict in
+ * `node` for the core. A failure's reason goes to agent->node.failure. It does nothing if no
+ * version is on trial. */
 void guard_judge_trial(struct agent *agent, struct coord_node *node);
 
 /* Returns whether a newly installed version is on trial. */

@@ -19,8 +19,9 @@
 
 /* --- the agent's file --- */
 
-/* Writes the agent's copy of the signing state to its file. If that fails, an old file is removed
- * where it would call a copy final that no longer is. */
+/* Writes the agent's copy of the signing state to its file. If that fails, it removes the old file
+ * if that would mislead: the copy was dropped, or is marked as read after the node's last exit
+ * ("final") and no longer is. */
 static void save_signing_copy(struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
@@ -55,7 +56,8 @@ void guard_load_signing_copy(struct agent *agent)
     json_decref(kept);
 }
 
-/* Forgets that the copy was restored to the node, and frees the file content that it replaced. */
+/* Clears the note that the agent's copy was written over the node's signing state, and frees the
+ * saved content of the file that it replaced. */
 static void forget_restoration(struct guard_signing *s)
 {
     json_decref(s->replaced);
@@ -139,8 +141,9 @@ static bool has_network_restarted(const struct agent *agent)
     return answering > 0 && later == answering;
 }
 
-/* Returns whether the chain has halted at the height of the copied signing state. If no one can
- * tell, it counts as halted. */
+/* Returns whether the chain has halted at the height of the copied signing state. A stalled node
+ * counts as a halt if no one else can tell. It stays true until the node answers and the chain
+ * moves. */
 static bool has_chain_halted_at_copy(const struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
@@ -187,7 +190,7 @@ static void raise_signing_copy(struct agent *agent, struct signing_state *file)
 }
 
 /* Returns whether the node's key or network differs from those for which the copy was made. */
-static bool has_signing_owner_changed(const struct agent *agent)
+static bool has_key_or_network_changed(const struct agent *agent)
 {
     const struct signing_owner now = signing_owner_read(place_home(agent->settings));
     return signing_owners_differ(&now, &agent->guard.signing.owner);
@@ -215,8 +218,9 @@ static bool is_implausible_height(const struct agent *agent, struct signing_poin
            point.height > guard_chain_height(agent) + FAR_BLOCKS;
 }
 
-/* Reads the node's signing state, and raises the agent's copy to it if it is higher. Returns
- * whether the copy has changed and must be saved. */
+/* Reads the node's signing state, and makes it the agent's copy if it is higher and plausible.
+ * Drops the copy if a running node has a lower state and a different key or network. Returns
+ * whether the copy must be saved. */
 static bool update_copy_from_file(struct agent *agent, bool is_down)
 {
     struct guard_signing *s = &agent->guard.signing;
@@ -228,7 +232,7 @@ static bool update_copy_from_file(struct agent *agent, bool is_down)
         s->is_final = false;
     } else if (file.content) {
         if (signing_is_lower(file.point, s->copy.point) && !is_down &&
-            has_signing_owner_changed(agent))
+            has_key_or_network_changed(agent))
             guard_drop_signing_copy(agent);
         rises = signing_is_lower(s->copy.point, file.point);
         if (!signing_is_lower(file.point, s->copy.point))
@@ -299,7 +303,7 @@ struct signing_facts guard_gather_signing_facts(struct agent *agent)
                             others->height >= s->down_height + PASSED_BLOCKS &&
                             others->height > s->copy.point.height,
         .has_network_restarted =
-            signing_is_lower(file.point, s->copy.point) && has_signing_owner_changed(agent)};
+            signing_is_lower(file.point, s->copy.point) && has_key_or_network_changed(agent)};
     signing_state_clear(&file);
     return facts;
 }

@@ -41,7 +41,7 @@ static struct signature read_last_signature_from_file(const struct agent *agent)
 }
 
 /* Returns the latest block that holds this validator's signature, as far as the view goes back, or
- * HEIGHT_NONE. */
+ * HEIGHT_NONE. If the turn has paused the validator, that is the block after the pause. */
 static struct height find_last_signature_in_view(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);

@@ -25,8 +25,9 @@ static bool has_reached_upgrade(const struct agent *agent)
     return height > 0 && (guard_chain_height(agent) + 1 >= height || agent->node.halted);
 }
 
-/* Returns whether the change installs a different version from the previous one, and is not only a
- * restart. Only the operator's commands know what they install. */
+/* Returns whether the change installs a different version, and is not only a restart. Where the
+ * agent cannot see what is installed, as with the operator's own commands, a named version counts
+ * as different; so does any change if command.restore is set. */
 static bool has_other_version(const struct agent *agent)
 {
     const struct runtime *runtime = agent->runtime;
@@ -73,7 +74,7 @@ static void update_failed_versions(struct trial_record *record, bool has_failed)
     memcpy(record->failed, others, sizeof others);
 }
 
-/* Moves the trial to `stage`, reopens its verdict, and saves it. */
+/* Moves the trial to `stage`, discards the verdict on its version, and saves trial.json. */
 static void set_trial_stage(struct agent *agent, enum trial_stage stage)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -130,9 +131,9 @@ static bool is_target_third_version(const struct agent *agent)
            strcmp(target, record->version) != 0;
 }
 
-/* Starts the trial's record and budget when the node is stopped for a change. A version that has
- * fixed a stuck node becomes the previous one even before it has passed, as a rollback to the stuck
- * one would not help. */
+/* Records that the node is being stopped for a change, with its limit of missed blocks and its
+ * halt-height. A trial in progress keeps its count. But a version that has fixed a stuck node
+ * becomes the previous one at once, as a rollback to the stuck one would not help. */
 static void begin_change(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
@@ -143,7 +144,7 @@ static void begin_change(struct agent *agent)
         record->stage = TRIAL_BEGUN;
     } else if (record->stage == TRIAL_INSTALLED && is_target_third_version(agent) &&
                agent->core.memory.attempts == 0) {
-        guard_end_waiver(agent);
+        guard_reinstate_budget(agent);
     }
     if (record->is_waived)
         record->account.budget = VERDICT_NO_BUDGET;
@@ -166,8 +167,8 @@ static void begin_rollback(struct agent *agent)
     set_trial_stage(agent, TRIAL_RETURNING);
 }
 
-/* Records that a version is being installed. Returns the step to carry out: STEP_REINIT, or
- * STEP_RESTORE if it is a rollback without a target. */
+/* Records that a version is being installed, as the start of its trial or as a rollback. Returns
+ * the step to carry out: STEP_REINIT, or STEP_RESTORE for a rollback that names no version. */
 static enum coord_step_kind begin_install(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
@@ -219,8 +220,9 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 
 /* --- each second --- */
 
-/* Records the height of the next upgrade, after which there is no rollback. It counts from when the
- * plan is scheduled, and stays until the node is beyond it with nothing on trial. */
+/* Updates record.last_height, the height of the next upgrade, from which no rollback is possible.
+ * It comes from the scheduled plan or the node's halt-height, and stays until the node is beyond it
+ * with nothing on trial. */
 static void track_upgrade_height(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
@@ -240,9 +242,9 @@ static void track_upgrade_height(struct agent *agent)
     record->last_height = height;
 }
 
-/* Moves the trial's stage on while no step runs, and ends a trial that has passed. A rollback that
- * the core has dropped leaves the version on trial, if its node runs. An operator who has restored
- * the previous version during a maintenance has done the rollback. */
+/* Updates the trial's stage while no step runs. It ends if the version has passed, if nothing was
+ * installed, or if the operator has restored the previous version in a maintenance. If the core has
+ * dropped a rollback and the node runs, the version is on trial again. */
 static void update_trial_from_turn(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -336,9 +338,9 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
                  *cause->text ? ": " : "", cause->text);
 }
 
-/* Returns whether the step in progress has used up the budget of missed blocks and must be cut
- * short. That applies only to a version that can be rolled back, and not to a migration without a
- * backup. */
+/* Returns whether the step in progress has cost more missed blocks than the change may, and must be
+ * cut short. That applies only to a version that can be rolled back, and not to a data migration
+ * without a backup. */
 static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sight)
 {
     struct guard_trial *trial = &agent->guard.trial;

@@ -108,7 +108,8 @@ static void code_voter(struct code *code, struct journal_voter *voter)
     voter->power = code_signed(code, voter->power);
 }
 
-/* Appends a new list of voters to the journal. Earlier final statements are forgotten. */
+/* Appends to the journal the validators whose statements count in an upgrade (voters). The final
+ * statements of earlier voters are forgotten. */
 void journal_append_voters(struct journal *journal, const struct journal_voter *voters,
                            uint32_t count)
 {
@@ -148,7 +149,8 @@ struct journal_voter *journal_voters(const struct journal *journal, uint32_t *co
 
 /* --- the voters' final statements --- */
 
-/* Keeps a copy of the content of a RECORD_FINAL in memory. */
+/* Adds the content of a RECORD_FINAL, a statement that a voter cannot retract, to the list in
+ * memory from which a new journal file gets it again. */
 void journal_keep_final(struct journal *journal, const uint8_t *bytes, size_t size)
 {
     code_number(&journal->finals, size);
@@ -156,7 +158,8 @@ void journal_keep_final(struct journal *journal, const uint8_t *bytes, size_t si
     journal->memory_short |= journal->finals.bad;
 }
 
-/* Appends a voter's final statement to the journal, with its standing
+/* Appends a gossip record that a voter cannot retract, such as that it has left an upgrade attempt.
+ * Of one voter's records, the one with the higher `standing` implies the others
  * (proto/gossip/statement.h). */
 void journal_append_final(struct journal *journal, uint32_t standing, const uint8_t *bytes,
                           size_t size)

@@ -11,7 +11,8 @@
 
 /* --- the draw --- */
 
-/* Returns why there is no permit before the first draw, and at which block that comes, if ever. */
+/* Returns the reason to wait before the first draw of permits: the block at which it comes, or that
+ * this chain's block interval allows none. */
 static struct agent_reason explain_no_draw_yet(const struct boundaries *boundaries)
 {
     struct height first = boundaries_first(boundaries);
@@ -41,7 +42,9 @@ static struct agent_reason explain_draw_refusal(const struct boundary *latest,
                          open_reason_sentence(answer.reason));
 }
 
-/* Returns whether the latest draw lets the node stop now, or else why not. */
+/* Returns this validator's position in the latest draw of permits, and why its node may not stop
+ * now: it has no permit, the permit has lapsed, or no blocks come. why.code is NULL if it may
+ * stop. */
 static struct agent_permit find_permit_in_draw(const struct agent *agent)
 {
     const struct boundaries *boundaries = agent->follow.boundaries;
@@ -81,9 +84,9 @@ struct agent_permit permit_decide(const struct agent *agent, int64_t expected_ms
     return permit.why.code ? permit : find_permit_in_draw(agent);
 }
 
-/* Returns whether the network would miss the node. It would not if the node signs nothing or the
- * chain has halted. A node that does not answer, with no other source of blocks, is helped by a
- * stop. */
+/* Returns whether stopping the node would cost the network signatures. It would not if the node
+ * signs nothing or the chain has halted, nor if the node does not answer and no blocks come from
+ * elsewhere. */
 static bool is_node_needed(const struct agent *agent)
 {
     bool answers = agent_get_own_node(agent)->answers;

@@ -11,7 +11,8 @@ struct agent_reason {
     struct shell_line remedy;
 };
 
-/* Builds a reason from its code and a formatted sentence. It has no remedy yet. */
+/* Builds a reason from its code and a formatted sentence, without a remedy. `lasts` means that new
+ * blocks alone do not remove it. */
 __attribute__((format(printf, 3, 4))) struct agent_reason reason_format(const char *code,
                                                                         bool lasts,
                                                                         const char *format, ...);

@@ -291,7 +291,8 @@ const struct view *agent_view(const struct agent *agent);
 
 /* Passes one event to the core and carries out its effects. It does nothing before EVENT_START. */
 void agent_event(struct agent *agent, struct coord_event *event);
-/* Tells the upper layer that something visible to others has changed. */
+/* Announces that the agent's status has changed: updates waiting commands, notifications and
+ * systemd's status line. */
 void agent_changed(struct agent *agent);
 /* Asks for this agent to be replaced by a new one at once, in this process. */
 void agent_request_restart(struct agent *agent);
@@ -308,7 +309,8 @@ __attribute__((format(printf, 2, 3))) void agent_report_progress(struct agent *a
                                                                  const char *format, ...);
 
 /* Starts a child process on the agent's loop, with the agent's rights. Its output goes to the file
- * `output` in agent.dir, where its mark is kept too. */
+ * `output` in agent.dir. The file config.mark, which identifies the process after a crash, is kept
+ * there too. */
 MUST_CHECK struct errand *agent_start_child(struct agent *agent, struct errand_config config,
                                             const char *output, struct fault *fault);
 /* Makes the journal durable. A failure is logged once, and agent_sync_beat() retries it each
@@ -329,12 +331,14 @@ const struct feed_own *agent_get_own_node(const struct agent *agent);
 bool agent_is_ready(const struct agent *agent);
 /* Returns whether the agent follows the chain's blocks and waits for nothing. */
 bool agent_is_following(const struct agent *agent);
-/* Returns the draw of permits for the current epoch, or NULL if there is none. */
+/* Returns the current epoch's draw, which decides who in the queue may pause. Returns NULL before
+ * the first draw, or if the agent is not ready. */
 const struct draw *agent_draw(const struct agent *agent);
 /* Returns whether this validator is in the set of the next block. It needs agent_is_ready(). */
 bool agent_in_set(const struct agent *agent);
-/* Returns whether the validator is in a turn in which its node can be worked on. On a chain without
- * a pause, the node is then already stopped, or is for its operator to stop. */
+/* Returns whether the validator's turn has reached the work on its node (COORD_OFFLINE). On an
+ * ordinary Cosmos SDK chain, where it stays in the set, this is false while the agent is still
+ * stopping the node. */
 bool agent_is_away(const struct agent *agent);
 /* Returns whether a node that reports this consensus address signs for this validator. An all-zero
  * address, from a node that reports no status, counts too. */
@@ -346,7 +350,8 @@ bool agent_node_is_wanted(const struct agent *agent);
 bool agent_is_in_maintenance(const struct agent *agent);
 /* Returns whether a turn has failed to start the node, and will try again. */
 bool agent_turn_cannot_start(const struct agent *agent);
-/* Returns whether the node should be running and no step or maintenance is in progress on it. */
+/* Returns whether an upgrade can work on the node now: it should be running, and no step or
+ * maintenance is in progress or waits. */
 bool agent_node_is_free(const struct agent *agent);
 
 /* Returns how many more blocks the validator can miss before the chain jails it: INT64_MAX for no
@@ -364,8 +369,8 @@ void agent_wake_at(const struct agent *agent, struct wake *wake, struct instant 
 struct instant agent_chain_time(const struct agent *agent);
 /* Returns the median time between the latest blocks, or 0 if it is not known. */
 int64_t agent_block_ms(const struct agent *agent);
-/* Returns the time between two blocks: the measured median, or the charter's block time before two
- * blocks are known. */
+/* Returns the time between two blocks: the measured median, or the setting charter.block_time
+ * before two blocks are known. */
 int64_t agent_pace_ms(const struct agent *agent);
 /* Returns how long no block has come, if that is longer than `least_ms` and than is normal for this
  * chain. Otherwise it returns 0. */

@@ -5,8 +5,9 @@
 #include "node/status/status.h"
 #include "proto/base/bech32.h"
 
-/* Advises sending coins from another wallet if the balance is below `fees`, the cost of `what`.
- * Returns whether it has given advice. */
+/* Fills `advice` with the command that tops the account up to the fees of a whole turn, if its
+ * balance is below `fees`, the cost of `what`. Otherwise it returns false and leaves `advice`
+ * unset. */
 static bool advise_funding(const struct agent *agent, uint64_t fees, const char *what,
                            struct advice *advice)
 {

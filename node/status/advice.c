@@ -104,7 +104,8 @@ struct candidates {
     char name[RUNTIME_TARGET_MAX];
 };
 
-/* Counts the version as a candidate, unless it has failed before. */
+/* Counts an installed version that the node has not run yet and keeps its name, unless it has
+ * failed a trial. */
 static void on_unused_version_found(void *owner, const char *name)
 {
     struct candidates *all = owner;

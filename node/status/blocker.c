@@ -62,8 +62,9 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
         agent->feed ? lag : node->lag, node->catching_up ? " and catching up" : "");
 }
 
-/* Writes what remains before a validator that an upgrade has paused returns by itself. Returns
- * false if the core's own sentence is better. */
+/* Writes what a validator still needs to return, after the chain has paused it at an upgrade for
+ * its missing YES. Returns false if stagger can still install that version; the core's own sentence
+ * is better then. */
 static bool explain_pause_by_upgrade(const struct agent *agent, char *text, size_t size)
 {
     const struct settings *settings = agent->settings;
@@ -78,8 +79,8 @@ static bool explain_pause_by_upgrade(const struct agent *agent, char *text, size
     return installed || by_hand;
 }
 
-/* Advises a validator that the trustees have disabled. Only they can enable it again; stagger's own
- * command cannot overrule them. */
+/* Returns the advice for a validator that DCL's trustees have disabled: the dcld command that
+ * enables it once they agree. Stagger's own command cannot overrule them. */
 static struct advice advise_trustees(const struct agent *agent)
 {
     struct advice advice = {.remedy = SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
@@ -134,6 +135,8 @@ static struct advice explain_reason(const struct agent *agent, enum coord_reason
     return advice;
 }
 
+/* Builds a reason with the advice's text and remedy. `lasts` means that new blocks alone do not
+ * remove it. */
 static struct agent_reason make_reason_from_advice(const char *code, bool lasts,
                                                    const struct advice *advice)
 {
@@ -195,7 +198,9 @@ struct agent_reason status_explain_no_permit(const struct draw *d, enum view_rea
                          view_reason_sentence(reason));
 }
 
-/* Returns why the node may not stop yet, on a chain without a pause. */
+/* Returns why a validator that waits for its turn on an ordinary Cosmos SDK chain may not stop its
+ * node yet: an obstacle that the core sees, or else the lack of a permit. The code is NULL if it
+ * may. */
 static struct agent_reason explain_wait_in_open_draw(const struct agent *agent)
 {
     enum coord_reason against = coord_may_stop(&agent->core, agent_view(agent));
@@ -203,7 +208,9 @@ static struct agent_reason explain_wait_in_open_draw(const struct agent *agent)
                                   : permit_decide(agent, agent->core.memory.expected_ms).why;
 }
 
-/* Returns what the present draw says or, with a permit, what keeps the validator from using it. */
+/* Returns why a validator in the queue may not pause yet: an obstacle such as a hold or an alert,
+ * no permit in this epoch's draw, or what keeps it from using its permit. The code is NULL if it
+ * may. */
 static struct agent_reason explain_wait_in_queue(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
@@ -241,8 +248,9 @@ static const char *format_retry_time(struct instant at, char text[AGAIN_MAX])
     return text;
 }
 
-/* Returns why the node's step does not end. One that goes well needs no reason; one without its
- * own time limit is reported once it has taken as long as a hook may. */
+/* Returns why the stop, install, start or restore of the node has not ended: it has failed, it
+ * waits for an upgrade or for double_sign_check_height, or it has taken longer than hooks.timeout.
+ * Otherwise the code is NULL. */
 static struct agent_reason explain_step_delay(const struct agent *agent)
 {
     static const char *const steps[] = {"", "stopping", "reinitialising", "starting", "restoring"};

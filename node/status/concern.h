@@ -30,8 +30,8 @@ struct concerns *concerns_collect(const struct agent *agent);
 /* Loads the memory of when each concern began and how it ended, which survives restarts
  * (concern_memory.c). A file that cannot be read counts as empty. */
 void concerns_load_memory(struct agent *agent);
-/* Updates that memory from the present concerns, records those that have ended, and saves
- * changes. */
+/* Stores the present concerns in the memory, and saves it if it has changed. One that is no longer
+ * listed counts as ended only if its kind could be checked (concern_mark_known()). */
 void concerns_remember(struct agent *agent, const struct concerns *all);
 /* Frees the memory of concerns. */
 void concerns_destroy(struct agent *agent);
@@ -39,8 +39,8 @@ void concerns_destroy(struct agent *agent);
  * if it did not end recently. */
 const char *concerns_describe_end(void *agent, enum message_kind kind, const char *about,
                                   char text[MESSAGE_TEXT_MAX]);
-/* Returns the subject of a concern of this kind that is active or was fixed a moment ago, or
- * NULL if there is none. */
+/* Returns the `about` key of a remembered concern of this kind that is active, or whose cause was
+ * fixed less than a minute ago. Returns NULL if there is none. */
 const char *concern_find_recent(const struct agent *agent, enum message_kind kind);
 
 /* Returns the keys headline, concerns and past, as JSON.md describes them. */
@@ -49,7 +49,7 @@ json_t *concerns_json(const struct agent *agent, const struct concerns *all);
 /* --- for the files that find and remember concerns --- */
 
 /* Adds to `all` what is wrong with the node or the agent: down, stuck, lagging, a wrong key, a full
- * disk. */
+ * disk. Call it first: it delays the notification of everything in the list by 30 seconds. */
 void concerns_check_node(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what is wrong with this validator: out of the set, missed blocks, a failed or
  * overdue turn, the risk of jail. */
@@ -66,8 +66,8 @@ __attribute__((format(printf, 6, 7))) struct concern *concern_add(
     int64_t since_ms, const char *format, ...);
 /* Formats a duration as roughly as people say it, such as "14m" or "3d". */
 const char *concern_format_duration(int64_t ms, char text[INPUT_DURATION_MAX]);
-/* Marks that the state of this kind is known now, so that its absence from the list means that
- * it is over. */
+/* If `known`, records that concerns of this kind could be checked, so that one that is not in the
+ * list counts as over. Otherwise it changes nothing. */
 void concern_mark_known(struct concerns *all, enum message_kind kind, bool known);
 /* Returns whether the list has a concern of this kind that is an error or worse. */
 bool concern_has_error(const struct concerns *all, enum message_kind kind);
@@ -86,8 +86,8 @@ bool status_is_node_worked_on(const struct agent *agent);
  * agent restarted, and are not known to be over. It adds none if the list has such a critical
  * concern already. */
 void concerns_add_from_before_restart(const struct agent *agent, struct concerns *all);
-/* Sets from the memory since when the concern has lasted, if that is earlier, and how long it
- * has been listed. */
+/* Moves concern->since_ms back to the remembered start of the same concern, or sets it to now if
+ * neither is known. Sets listed_ms to how long it has been in the list. */
 void concern_restore_start_time(const struct agent *agent, struct concern *concern);
 /* Describes this validator's status in one phrase, whatever is wrong elsewhere. */
 void concerns_describe_status(const struct agent *agent, char *text, size_t size);

@@ -16,8 +16,8 @@
 #define AROUND_MS 3000
 #define LEAST_BLOCKS 3 /* the first blocks of a chain, and of a return, lack signatures of many */
 
-/* Returns whether the node should be running. A turn or a maintenance may have it down, but not
- * if it cannot be started again. */
+/* Returns whether the node should be running now. It need not during an upgrade's halt, nor while a
+ * turn or a maintenance has it down, unless that turn has failed to start it again. */
 static bool is_meant_to_run(const struct agent *agent)
 {
     if (agent->life.suspended || agent->follow.halted)

@@ -116,8 +116,8 @@ static void check_block_production(const struct agent *agent, struct concerns *a
 
 /* --- too few validators --- */
 
-/* Reports the validator that has been out for a turn the longest. Only its own operator can fix
- * that. */
+/* Reports, as information, the other validator that has been overdue from its turn the longest.
+ * Only its own operator can fix that. */
 static void report_overdue_validator(const struct agent *agent, const struct draw *draw,
                                      struct concerns *all)
 {
@@ -137,7 +137,9 @@ static void report_overdue_validator(const struct agent *agent, const struct dra
     }
 }
 
-/* Reports too few validators or too few live ones, frozen turns, or an overdue validator. */
+/* Reports the first that applies: the network has fewer validators than min_validators, fewer are
+ * live than must be, turns are frozen because too many are overdue, or a validator is overdue from
+ * its turn. */
 static void check_validator_count(const struct agent *agent, const struct draw *draw,
                                   struct concerns *all)
 {

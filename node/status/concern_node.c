@@ -45,9 +45,9 @@ static void report_wrong_key(const struct agent *agent, const struct feed_own *o
             url, theirs, ours, never);
 }
 
-/* Reports that the others have continued after an upgrade without this node. Normally the agent
- * itself requests a turn or a confirmation, so this is only for upgrades by hand, and for a node
- * that is down, whose log does not help. */
+/* Reports that the others have continued after upgrade `name` without this node, if upgrade.mode is
+ * off or the node is `down` (its log does not help then). Otherwise the agent itself requests a
+ * turn or a confirmation. */
 static void report_missed_upgrade(const struct agent *agent, const char *name, bool down,
                                   struct concerns *all)
 {
@@ -82,9 +82,9 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
     concern_set_remedy(agent, concern, log.remedy);
 }
 
-/* Reports a node that is behind and not catching up. One that signs nothing and shows no new
- * block hangs; one that signs might only be slow to report. A rising height means catching up,
- * whatever the node says. */
+/* Reports a node that has stopped at its halt-height, has missed an upgrade, or is behind and not
+ * catching up. A smaller lag counts if it signs nothing; one that signs might only be slow to
+ * report. A rising height means catching up, whatever the node says. */
 static void check_node_lag(const struct agent *agent, const struct feed_own *own,
                            struct concerns *all)
 {
@@ -212,8 +212,9 @@ static bool has_logged_failure(const struct agent *agent)
            (kind >= FAILURE_WRONG_HASH || (kind == FAILURE_CONSENSUS && !is_planned));
 }
 
-/* Returns whether the agent waits without progress. While it reads blocks it gets some time,
- * because more might follow. */
+/* Returns whether what the agent waits for (log.waiting_for) is a problem, not normal progress.
+ * While it reads blocks, that counts only after GONE_MS without a change, because more might
+ * follow. */
 static bool is_agent_blocked(const struct agent *agent)
 {
     return !agent->log.progresses &&

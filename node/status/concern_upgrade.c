@@ -29,7 +29,8 @@ static const char *skip_to_after_colon(const char *text)
 
 /* --- the vote --- */
 
-/* Adds `text`, followed by the proposal's title, description and memo. */
+/* Adds a warning about a missing vote: `text`, followed by the proposal's title, description and
+ * memo. Returns it, or NULL if the list is full. */
 static struct concern *add_vote_concern(struct concerns *all, const char *about,
                                         const struct query_plan *plan, const char *text)
 {
@@ -66,8 +67,8 @@ static void check_upgrade_votes(const struct agent *agent, struct concerns *all)
 
 /* --- what is missing --- */
 
-/* Returns whether the node lacks something for the upgrade. Here and below, `plan` is the result
- * of upgrade_json(). */
+/* Returns whether the node lacks something for the upgrade, such as its binary or disk space. Here
+ * and below, `plan` is the result of upgrade_json(). */
 static bool is_something_missing(const json_t *plan)
 {
     return json_object_get(plan, "needs") ? *in_text(plan, "needs") != '\0'
@@ -195,7 +196,8 @@ static void check_network_readiness(const struct agent *agent, const json_t *pla
 /* --- the halt: planned, and no alarm as long as it goes as it should --- */
 
 /* Reports that the chain has halted and this node cannot continue, although the others might. */
-static void report_node_stuck(const struct agent *agent, const json_t *plan, struct concerns *all)
+static void report_node_stuck_in_upgrade(const struct agent *agent, const json_t *plan,
+                                         struct concerns *all)
 {
     const char *needs = get_needs_text(plan);
     const struct advice log = remedy_advise_log(agent->settings);
@@ -242,7 +244,8 @@ static void list_awaited_validators(const struct agent *agent, const json_t *pla
         snprintf(text + used, size - used, " and %zu more", count - CALLED_MAX);
 }
 
-/* Reports, and returns true, if too little voting power continues after the halt. Validators
+/* Reports, and returns true, if too little voting power takes part in the upgrade and no new block
+ * has come, `stood_ms` after the halt. `stops` means that the new chain makes no blocks. Validators
  * without an agent are not counted, because nothing reports that they have begun. */
 static bool report_too_few_continuing(const struct agent *agent, const json_t *plan, bool stops,
                                       int64_t stood_ms, struct concerns *all)
@@ -274,8 +277,9 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
     return true;
 }
 
-/* Reports whether the halt goes as planned, takes long or is stuck. Agents abandon an attempt
- * without blocks after half an hour; operators who know of it can do so at once. */
+/* Reports how the halt for an upgrade goes: as planned, too slowly, with too little voting power,
+ * or stuck because the new chain makes no blocks. Agents give that up after half an hour; operators
+ * who are told can do so at once. */
 static void report_halt_progress(const struct agent *agent, const json_t *plan,
                                  const struct halt_summary *summary, struct concerns *all)
 {
@@ -312,7 +316,8 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         concern->whose = CONCERN_UPGRADE;
 }
 
-/* Returns whether the list already reports on the upgrade's genesis, trial or verdict. */
+/* Returns whether the list already reports a differing genesis, a new chain that can still be
+ * rolled back, or the upgrade's outcome. */
 static bool has_attempt_concern(const struct concerns *all)
 {
     for (uint32_t i = 0; i < all->count; i++)
@@ -322,8 +327,9 @@ static bool has_attempt_concern(const struct concerns *all)
     return false;
 }
 
-/* Reports on the halt if the chain has halted, and otherwise on readiness. During a halt, only a
- * ready binary shows that nothing is missing, and nothing shows that blocks come again. */
+/* During a halt for an upgrade, reports that this node is stuck, or else the halt's progress.
+ * Before it, reports whether this node and the network are ready. In the halt, only a ready binary
+ * ends a concern about readiness; nothing shows that blocks come again. */
 static void check_upgrade_plan(const struct agent *agent, const struct halt_summary *summary,
                                const json_t *plan, struct concerns *all)
 {
@@ -336,7 +342,7 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
     bool there = summary->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
     concern_mark_known(all, MESSAGE_UNREADY, stands && there);
     if (stands && (agent->node.fails || is_node_unready(plan))) {
-        report_node_stuck(agent, plan, all);
+        report_node_stuck_in_upgrade(agent, plan, all);
     } else if (stands) {
         if (!has_attempt_concern(all)) /* how far it is */
             report_halt_progress(agent, plan, summary, all);
@@ -350,8 +356,8 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
 
 /* --- its genesis and its end --- */
 
-/* Reports that a third of the voting power, or as much as has this node's genesis, has a
- * different one. */
+/* Reports a critical concern if, while the agents compare the new chain's genesis, a different one
+ * has a third of the voting power, or at least as much as this node's. */
 static void check_genesis_agreement(const struct agent *agent, const struct halt_summary *summary,
                                     struct concerns *all)
 {
@@ -376,7 +382,8 @@ static void check_genesis_agreement(const struct agent *agent, const struct halt
             SHELL_LINE("stagger", "upgrade", "retry"));
 }
 
-/* Adds a concern. Below the level of an error it is a single event, whose end is not reported. */
+/* Adds a concern and returns it, or NULL if the list is full. Below the level of an error it is
+ * notified once, with no message when it ends. */
 static struct concern *add_event_concern(struct concerns *all, enum message_kind kind,
                                          enum message_level level, const char *about,
                                          const char *text)

@@ -162,7 +162,8 @@ static bool is_turn_overdue(const struct agent *agent)
            measure_time_out_of_set(agent) > compute_planned_turn_ms(agent);
 }
 
-/* Returns whether the validator is in the set again, and still within its minute to sign. */
+/* Returns whether the validator returned to the set less than a minute ago, and its turn waits for
+ * its signature. */
 static bool has_just_rejoined(const struct agent *agent)
 {
     return agent->core.memory.state == COORD_SETTLING && agent_is_ready(agent) &&
@@ -180,7 +181,8 @@ static bool is_step_being_retried(const struct agent *agent)
     return m->step != STEP_NONE && m->attempts > 0 && !plain;
 }
 
-/* Returns what is best known about a turn that takes long. */
+/* Returns the best sentence on why a turn takes long: what blocks it, why the node is down, the
+ * last failure, the runtime's progress, or else the turn's state. */
 static const char *explain_turn_delay(const struct agent *agent,
                                       const struct validator_status *status)
 {
@@ -247,9 +249,10 @@ static bool report_awaited_signature(const struct agent *agent, struct concerns 
     return false;
 }
 
-/* On a chain without a pause, which counts missed blocks, reports an overdue turn or a wrong
- * runtime.signs_on. */
-static void check_unpaused_downtime(const struct agent *agent, struct concerns *all)
+/* On an ordinary Cosmos SDK chain, reports a node that is down for its turn for longer than
+ * planned. It also reports missing signatures in a turn although runtime.signs_on says that other
+ * nodes sign. */
+static void check_turn_downtime(const struct agent *agent, struct concerns *all)
 {
     int64_t away_ms = status_get_turn_downtime_ms(agent);
     if (away_ms > 0 && settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
@@ -261,16 +264,16 @@ static void check_unpaused_downtime(const struct agent *agent, struct concerns *
         report_overdue_turn(agent, all, away_ms);
 }
 
-/* Returns whether the validator is out of the set and cannot pay for its return. `advice` then
- * says how to fund it. */
-static bool is_stranded(const struct agent *agent, struct advice *advice)
+/* Returns whether the validator is out of the set and cannot pay the fee for its return. Only then
+ * is `advice` set, to how to fund it. */
+static bool lacks_funds_for_return(const struct agent *agent, struct advice *advice)
 {
     bool out = agent_is_ready(agent) ? !agent_in_set(agent) : is_paused_for_turn(agent);
     return agent->turn.started && out && advise_funds_for_return(agent, advice);
 }
 
-/* Reports a maintenance that began without a pause while the chain had halted, once the chain
- * makes blocks again. */
+/* Reports a validator that misses blocks because its maintenance began while the chain had halted.
+ * No pause transaction was possible then, so it is still in the set when blocks come again. */
 static void check_maintenance_without_pause(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -313,7 +316,7 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
     }
     check_maintenance_without_pause(agent, all);
     if (settings_watches_only(agent->settings) && agent->chain)
-        check_unpaused_downtime(agent, all);
+        check_turn_downtime(agent, all);
     if (agent->core.memory.state == COORD_SETTLING &&
         status_signs_nothing(agent, SETTLE_MS, &since))
         report_not_signing(agent, MESSAGE_AWAY, since, all);
@@ -362,15 +365,16 @@ static bool is_known_to_sign(const struct agent *agent)
              agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);
 }
 
-/* Reports a validator that is out of the set other than for a turn that goes as planned. Without
- * its own pause it is the chain that keeps it out, whatever the agent does. */
+/* Reports a validator that is out of the set and cannot pay for its return, or is kept out by the
+ * chain (jailed, inactive, too little stake), or is out without a turn. It also checks the progress
+ * of a turn, unless the chain keeps the validator out. */
 static void check_set_membership(const struct agent *agent, struct concerns *all)
 {
     bool turn = is_paused_for_turn(agent), ready = agent_is_ready(agent);
     bool outside = status_is_outside_at_start(agent) && *agent->log.waiting_for;
     struct advice why;
     concern_mark_known(all, MESSAGE_AWAY, is_known_to_sign(agent));
-    if (is_stranded(agent, &why)) {
+    if (lacks_funds_for_return(agent, &why)) {
         concern_set_remedy(
             agent,
             concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
@@ -536,9 +540,9 @@ static void check_jail_distance(const struct agent *agent, struct concerns *all)
 
 /* --- its turn --- */
 
-/* Reports a step that is being retried, as the same kind of concern as the failed turn that can
- * follow. */
-static void report_failed_try(const struct agent *agent, struct concerns *all)
+/* Reports that a step of the turn has failed and is retried; it is critical if the turn is overdue.
+ * It has the same kind as the concern about a failed turn, which can follow it. */
+static void report_retried_step(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
     const char *why = agent->node.failure;
@@ -590,7 +594,7 @@ static void check_turn_failure(const struct agent *agent, struct concerns *all)
     const struct coord_memory *m = &agent->core.memory;
     concern_mark_known(all, MESSAGE_FAILED, agent->turn.started);
     if (agent->turn.started && is_step_being_retried(agent))
-        report_failed_try(agent, all);
+        report_retried_step(agent, all);
     else if (agent->turn.started && m->failed && m->errand == ERRAND_NONE)
         report_failed_turn(agent, all);
 }
@@ -666,8 +670,8 @@ static void check_minor_concerns(const struct agent *agent, struct concerns *all
     if (!agent->turn.started)
         return;
     check_host_clock(agent, all);
-    if (agent->core.own.known && !agent->core.own.funded && !is_stranded(agent, &funds) &&
-        advise_funds_for_turn(agent, &funds))
+    if (agent->core.own.known && !agent->core.own.funded &&
+        !lacks_funds_for_return(agent, &funds) && advise_funds_for_turn(agent, &funds))
         concern_set_remedy(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
 }
 

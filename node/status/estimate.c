@@ -47,21 +47,23 @@ struct places {
     uint32_t count;
 };
 
-/* Adds a place for a turn that becomes free in `free_ms`, unless the list is full. */
+/* Adds a place (room for one validator to be out) that becomes free in `free_ms`, unless the list
+ * is full. */
 static void add_place(struct places *places, int64_t free_ms)
 {
     if (places->count < PLACES_MAX)
         places->free_ms[places->count++] = free_ms > 0 ? free_ms : 0;
 }
 
-/* Returns the downtime that validator `v` has announced in its join, or 0 for this validator. */
+/* Returns the downtime that validator `v` announced when it joined the queue, or 0 for this
+ * validator. */
 static int64_t get_announced_ms(const struct agent *agent, uint32_t v)
 {
     return v == agent->core.self ? 0 : view_validator(agent_view(agent), v)->join_class * MINUTE_MS;
 }
 
-/* Occupies the place that is free first for `work_ms`, from the first draw after it is free.
- * Returns the time until that draw. */
+/* Simulates one turn of `work_ms`: it takes the place that is free first, at the next draw of
+ * permits from then on. Returns the time until that turn begins. */
 static int64_t take_place(const struct agent *agent, struct places *places, int64_t work_ms)
 {
     int64_t epoch_ms = view_charter(agent_view(agent))->epoch_blocks * agent_pace_ms(agent);
@@ -76,8 +78,8 @@ static int64_t take_place(const struct agent *agent, struct places *places, int6
     return at_ms;
 }
 
-/* Adds a place for each validator that is out for a turn. An overdue one might never return, so
- * its place is not counted on. */
+/* Adds a place for each other validator that is out for a turn; it becomes free when the announced
+ * downtime ends. One that is OVERRUN_MS beyond that might never return, and adds none. */
 static void add_occupied_places(const struct agent *agent, struct places *places)
 {
     const struct view *view = agent_view(agent);
@@ -93,8 +95,9 @@ static void add_occupied_places(const struct agent *agent, struct places *places
     }
 }
 
-/* Simulates handing the places to those ahead in the queue. A cancelled join of this validator
- * is in the draw, but does not count as ahead. */
+/* Estimates the time until this validator's turn by simulating the turns of those ahead in the
+ * queue, with their announced downtimes. A cancelled join of this validator is in the draw, but
+ * does not count as ahead. */
 static struct status_estimate estimate_turn_from_queue(const struct agent *agent,
                                                        const struct draw *d,
                                                        const struct validator_status *status)
@@ -128,8 +131,8 @@ static struct status_estimate estimate_turn_from_queue(const struct agent *agent
         room == 0 ? ", and one has to return first" : "", places.count, places.count - room);
 }
 
-/* Estimates the turn on a chain without a pause, from the next boundary at which the validator
- * would get a permit. */
+/* Estimates the time until this validator's turn on an ordinary Cosmos SDK chain: until the first
+ * draw that would give it a permit if the others stay as they are. */
 static struct status_estimate estimate_turn_in_open_draw(const struct agent *agent)
 {
     struct boundaries *boundaries = agent->follow.boundaries;
@@ -187,7 +190,9 @@ static struct instant find_pause_time(const struct agent *agent)
     return seen.pause.n == pause.n && seen.pause_ms.ms > 0 ? seen.pause_ms : INSTANT_NEVER;
 }
 
-/* Estimates the return from the planned duration of the work that is in progress. */
+/* Estimates the time until the validator is back in the set, from the planned duration of the work
+ * on its node. It is unknown if that has passed, or if the duration or the time of the pause is not
+ * known. */
 static struct status_estimate estimate_return_from_work(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -240,7 +245,8 @@ static struct status_estimate estimate_return(const struct agent *agent)
     return make_estimate("return", blocks * agent_pace_ms(agent), "%d blocks to return", blocks);
 }
 
-/* Estimates the turn of a validator whose joins for this round are used up. */
+/* Estimates the time until the turn of a validator that has joined the queue as often as one round
+ * (charter.round_blocks) allows: until the first draw of the next round. */
 static struct status_estimate estimate_turn_in_next_round(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);

@@ -35,8 +35,8 @@ static const char *describe_idle_state(const struct agent *agent,
     return agent->core.memory.state == COORD_DONE ? "the turn is over" : "no turn is in progress";
 }
 
-/* Describes the state in which the node is worked on. A validator that the network did not need
- * can still be in the set then. */
+/* Returns the status sentence for the part of a turn in which the node is stopped and worked on. A
+ * validator that the network did not need can still be in the set then. */
 static const char *describe_offline_state(const struct agent *agent,
                                           const struct validator_status *status)
 {
@@ -95,7 +95,8 @@ static const char *describe_state(const struct agent *agent, const struct valida
 
 /* --- the queue and the target --- */
 
-/* Sets the position in the queue, and whether the validator has a permit, in `status`. */
+/* Sets status->place, the position in the queue, while the validator waits for its turn. It sets
+ * status->permit only on a chain that can pause validators. */
 static void find_queue_position(const struct agent *agent, struct validator_status *status)
 {
     if (settings_watches_only(agent->settings)) {

@@ -60,7 +60,8 @@ int64_t status_get_inactive_ms(const struct agent *agent);
 /* Returns a validator's membership and last pause, from the feed or, without one, from the view. */
 struct feed_validator status_get_validator(const struct agent *agent, uint32_t validator);
 
-/* Returns why the agent makes no progress, from the other fields of `status` (blocker.c). */
+/* Returns the one reason why the agent or its turn makes no progress; the code is NULL if there is
+ * none. The other fields of `status` must be filled already (blocker.c). */
 struct agent_reason status_find_blocker(const struct agent *agent,
                                         const struct validator_status *status);
 /* Explains why the draw gave this validator no permit, with its position in the queue. */
@@ -84,8 +85,9 @@ MUST_CHECK bool advise_funds_for_turn(const struct agent *agent, struct advice *
 /* Advises how to fund the account if it cannot pay for the return to the set. Returns false if it
  * can, or that is unknown. */
 MUST_CHECK bool advise_funds_for_return(const struct agent *agent, struct advice *advice);
-/* Explains why the node is down although it should run, with a remedy (concern_down.c). Returns
- * false if it runs or a turn has it down; with `lasts`, also while it might be back in a moment. */
+/* Fills `advice` with why the node is down although it should run, and a remedy (concern_down.c).
+ * Returns false if it runs or is down on purpose. A known exit counts at once, or with `lasts` only
+ * after the node has not answered for a while. */
 MUST_CHECK bool status_explain_node_down(const struct agent *agent, bool lasts,
                                          struct advice *advice);
 /* Returns whether the validator signs although its node's RPC does not answer. */
@@ -133,14 +135,16 @@ int64_t status_get_turn_downtime_ms(const struct agent *agent);
  * 0 if that is not known. */
 int64_t status_get_time_to_jail_ms(const struct agent *agent);
 
-/* Advises how to get the validator out of jail. The key for that is on no host. */
+/* Returns the advice for a jailed validator: the unjail command, which needs the operator's key and
+ * so is never run by the agent, or that a double signature has removed it for good. */
 struct advice advise_unjail(const struct agent *agent);
 
 /* Returns whether the node has reported for which validator it signs. While it starts, it might
  * show only its latest block. */
 bool status_has_node_reported_key(const struct agent *agent);
 
-/* Returns whether the node's validator is not in the set, before any block has been read. */
+/* Returns whether the starting agent has found that its validator is not in the set of an ordinary
+ * Cosmos SDK chain. It is false once the agent reads blocks. */
 bool status_is_outside_at_start(const struct agent *agent);
 /* Explains why the validator is not in the set (from CHAIN_SELF), and what to do. */
 struct advice advise_outside_set(const struct agent *agent);

@@ -97,7 +97,7 @@ def few_ready(world: World) -> Acts:
 
 # --- the halt ---
 
-@scene("report_node_stuck", "is stuck in upgrade", limit_s=200)
+@scene("report_node_stuck_in_upgrade", "is stuck in upgrade", limit_s=200)
 def halts_without(world: World) -> Acts:
     """The chain has halted for it, and the binary is missing."""
     start_single_validator(world)
@@ -125,7 +125,7 @@ def no_program_for_height(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
-@scene("report_node_stuck", "is stuck in upgrade", limit_s=200, chains=("dcl", "cosmos"))
+@scene("report_node_stuck_in_upgrade", "is stuck in upgrade", limit_s=200, chains=("dcl", "cosmos"))
 def fails_at_height(world: World) -> Acts:
     """The new version exits at each start. The operator supplies a working one when status asks for it."""
     height = schedule_upgrade_at_height(world)
@@ -145,7 +145,7 @@ def as_planned(world: World) -> None:
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
-@scene("report_node_stuck", "needs your confirmation", "has halted for upgrade", limit_s=150)
+@scene("report_node_stuck_in_upgrade", "needs your confirmation", "has halted for upgrade", limit_s=150)
 def halted_without_a_word(world: World) -> None:
     """Everything is ready, but the operator has not confirmed the upgrade by the halt."""
     start_single_validator(world, GOOD, upgrade__mode="ask")

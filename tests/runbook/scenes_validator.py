@@ -365,7 +365,7 @@ def now_and_then(world: World) -> None:
         world.until(lambda: world.signs(0), "it signs again")
 
 
-@scene("check_unpaused_downtime", "runtime.signs_on says")
+@scene("check_turn_downtime", "runtime.signs_on says")
 def others_sign(world: World) -> Acts:
     """The settings say that a different host signs, and none does."""
     world.devnet("cosmos")
@@ -376,7 +376,7 @@ def others_sign(world: World) -> Acts:
 
 # --- its turn ---
 
-@scene("report_failed_try", "has failed", informs=True)
+@scene("report_retried_step", "has failed", informs=True)
 def does_not_start(world: World) -> None:
     """The new version exits at each start."""
     world.devnet()
@@ -443,7 +443,7 @@ def deaf(world: World) -> None:
     world.never = "stagger reboot"
 
 
-@scene("report_failed_try", "has failed", informs=True, limit_s=200)
+@scene("report_retried_step", "has failed", informs=True, limit_s=200)
 def dies_later(world: World) -> None:
     """The new version exits some seconds after each start."""
     world.devnet()
@@ -465,7 +465,7 @@ def long_migration(world: World) -> Acts:
     return {"is left alone": ready.touch}
 
 
-@scene("report_failed_try", "has failed", "the return to its previous version", limit_s=200)
+@scene("report_retried_step", "has failed", "the return to its previous version", limit_s=200)
 def nothing_starts(world: World) -> Acts:
     """The new version does not start, and neither does the old one any more, for a reason that no restore removes."""
     net = world.devnet()
