@@ -49,6 +49,8 @@ static bool begin_checksum(struct transfer *transfer, const char *kind, struct f
            fault_set(fault, "%s is not supported here", kind);
 }
 
+/* Finishes the transfer's hash, and fails unless it equals the hex digits `wanted`. A transfer
+ * without a checksum passes. */
 static bool verify_checksum(struct transfer *transfer, const char *wanted, struct fault *fault)
 {
     uint8_t bytes[EVP_MAX_MD_SIZE];
@@ -110,8 +112,9 @@ static char *extract_url_path(const char *address)
     return path;
 }
 
-/* Downloads the source's list of checksums, in the format of sha256sum, and takes the source's
- * from it. The list has no checksum itself, so it must come over https. */
+/* Downloads source->list, a file in the format of sha256sum, and sets source->checksum from its
+ * line for the source's file name. The list must come over https, unless its own URL has a strong
+ * checksum. */
 static bool fetch_listed_checksum(const struct fetch *fetch, struct plan_info_source *source,
                                   struct fault *fault)
 {

@@ -103,8 +103,9 @@ static const char *format_source_key(const struct fetch_source *from, char key[K
     return key;
 }
 
-/* Reads from bin/.plan for which plan a binary was downloaded. Returns false if the operator
- * supplied the binary, or installed it by hand so that there is no note. */
+/* Reads bin/.plan of version `name` into `known`: the checksum or address by which a plan specified
+ * that binary (format_source_key()). Returns false if the operator supplied the binary, or
+ * installed it by hand so that there is no note. */
 static bool read_plan_note(const struct cosmovisor *tree, const char *name, char known[KEY_MAX])
 {
     char path[COSMOVISOR_PATH_MAX];
@@ -142,8 +143,8 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
     return read_plan_note(tree, name, known) && !cosmovisor_is_current(tree, name);
 }
 
-/* Records in the draft's bin/.plan for which plan the binary was obtained, or that the operator
- * supplied it. */
+/* Writes bin/.plan in the temporary folder: the checksum or address by which the plan specifies the
+ * binary, or that the operator supplied it. */
 static bool write_plan_note(const struct install *install, struct fault *fault)
 {
     char key[KEY_MAX];
@@ -167,8 +168,8 @@ static bool remove_draft(int tree, const char *within, struct fault *fault)
     return marked_remove(tree, DRAFT, within, &(struct mark_owner){.data = ""}, fault);
 }
 
-/* Renames the draft to the version's folder. If that exists, as for its upgrade-info.json, only
- * its bin/ is added or exchanged. */
+/* Renames the temporary folder to the version's folder, cosmovisor/upgrades/NAME. If that exists,
+ * as for its upgrade-info.json, only its bin/ is added or exchanged. */
 static bool install_draft(const struct install *install, struct fault *fault)
 {
     const char *folder = install->folder;
@@ -188,7 +189,7 @@ static bool install_draft(const struct install *install, struct fault *fault)
     return (upgrades >= 0 && fsync(upgrades) == 0) || disk_fault("upgrades", fault);
 }
 
-/* Checks that the draft's binary fits this machine. */
+/* Checks that the binary in the temporary folder is a script, or an ELF file for this machine. */
 static bool check_draft_binary(const struct cosmovisor *tree, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
@@ -243,7 +244,8 @@ static bool obtain_and_install(const struct install *install, struct fault *faul
 
 /* --- locking, and the entry point --- */
 
-/* Takes the lock and creates an empty draft. A draft that a dead process has left is removed. */
+/* Locks cosmovisor's folder `root` without waiting, creates the empty temporary folder DRAFT in it,
+ * and opens that as install->draft. One that a dead process has left is removed. */
 static bool lock_and_create_draft(struct install *install, const char *root, struct fault *fault)
 {
     pid_t holder;

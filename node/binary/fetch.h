@@ -57,7 +57,9 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name);
  * commit. `folder` is the absolute path of a new, empty folder. */
 MUST_CHECK bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault);
 
-/* Obtains and installs the binary, unless it is already there. `path` receives its path. */
+/* Downloads or builds the binary and installs it; `path` receives its path. An existing one stays,
+ * unless fetch->replace_existing is set or it was downloaded for a different plan of the same name
+ * (F4). */
 MUST_CHECK bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX],
                                      struct fault *fault);
 

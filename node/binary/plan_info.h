@@ -41,12 +41,14 @@ enum plan_info_kind {
     PLAN_INFO_INVALID,  /* it is malformed; the fault says what is wrong */
 };
 
-/* Finds in a plan's `info` the source of the binary for `platform`, such as "linux/amd64"
- * (plan_info_get_platform()). */
+/* Parses a plan's `info` for the binary of `platform`, such as "linux/amd64". Returns whether
+ * `source` now points to that binary or to a JSON file that lists it; otherwise the fault says why
+ * there is none. */
 enum plan_info_kind plan_info_find_binary(const char *info, const char *platform,
                                           struct plan_info_source *source, struct fault *fault);
 
-/* Parses one ADDRESS into its URL, checksum and archive options. */
+/* Splits an http or https URL with go-getter's options (an ADDRESS, see above) into `source`: the
+ * plain URL, the checksum and the archive options. */
 MUST_CHECK bool plan_info_parse_address(const char *address, struct plan_info_source *source,
                                         struct fault *fault);
 

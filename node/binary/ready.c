@@ -63,8 +63,9 @@ __attribute__((format(printf, 3, 4))) static void set_state(struct ready *ready,
                               text);
 }
 
-/* Picks the binary's version, the reason why it was not tested, and the most useful last line out
- * of the child's output. */
+/* Reads a line of the child's output into `ready`: the binary's version, that it has no pre-upgrade
+ * command, or why it was not tested. Any other line becomes ready->line, unless that holds an error
+ * already. */
 static void on_output_line(void *owner, const char *text)
 {
     struct ready *ready = owner;
@@ -261,8 +262,8 @@ static void start_download(struct ready *ready, const struct fetch_source *sourc
         set_state(ready, READY_ABSENT, "%s", fault.text);
 }
 
-/* Returns whether the binary was downloaded for a different plan of the same name. If so, it
- * downloads the right one or reports it. */
+/* Returns whether the binary was downloaded for a different plan of the same name. If so, it starts
+ * the download of the right one when due or, if downloads are off, sets the state to unfit. */
 static bool handle_outdated_binary(struct ready *ready, const struct fetch_source *source)
 {
     const struct fetch wanted = {
@@ -321,7 +322,9 @@ static void on_image_fetched(void *owner, bool ok, const char *text)
         ((struct ready *)owner)->fetch_at_ms = 0;
 }
 
-/* Starts the command with which the driver runs the binary next to the node. */
+/* Starts beside->command as a child process, and sets ready->path to the name of its image or
+ * binary. The command is the driver's way to run a binary or pull an image while the node keeps
+ * running. */
 static bool run_driver_command(struct ready *ready, struct runtime_beside *beside,
                                int64_t timeout_ms, ended *done, struct fault *fault)
 {
@@ -347,8 +350,9 @@ static void fetch_image(struct ready *ready, const struct fetch_source *source)
         set_state(ready, READY_FETCHING, "%.200s is being fetched", beside.name);
 }
 
-/* Periodically runs `version` through the driver. If that has failed, it fetches the image from
- * where the plan says. */
+/* Tests an image, or a binary that only the driver can run, with its command `version` every
+ * DRIVER_TEST_MS. After a failure it pulls or builds the plan's image. Until the operator confirms
+ * the plan, what it supplies runs only in isolation, or not at all. */
 static void test_driver_binary(struct ready *ready, const struct fetch_source *source)
 {
     struct runtime_beside beside;

@@ -58,7 +58,8 @@ struct ready;
 MUST_CHECK bool ready_read_download_setting(const struct settings *settings, bool *download,
                                             struct fault *fault);
 
-/* Returns NULL with a fault if cosmovisor's variable for downloads is not a valid boolean. */
+/* Creates the tracker that downloads and tests upgrade binaries. Returns NULL with a fault if
+ * cosmovisor's variable for downloads is not a valid boolean. */
 struct ready *ready_create(const struct ready_config *config, struct fault *fault);
 void ready_destroy(struct ready **ready);
 
@@ -84,8 +85,8 @@ const uint8_t *ready_get_digest(const struct ready *ready);
  * skipped. */
 bool ready_lacks_preupgrade(const struct ready *ready);
 
-/* Returns whether the binary exists and fits this machine, which is enough once the chain has
- * halted. */
+/* Returns whether the binary of version `name` exists, and is a script or an ELF file for this
+ * machine. It is not run: this is enough once the chain has halted. */
 bool ready_is_binary_installed(const struct cosmovisor *tree, const char *name);
 
 #endif

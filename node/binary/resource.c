@@ -60,8 +60,9 @@ static bool parse_next_pair(const char **at, struct pair *pair)
     return is_install_method(pair->way);
 }
 
-/* Looks the id up in upgrade.resources, whose text for it goes to `way`, and then among the
- * well-known ids. */
+/* Returns what the plan's resource `id` is, by upgrade.resources or else by the well-known ids.
+ * `way` receives the setting's text for it, such as "container NAME", and is left unset if the
+ * setting has none. */
 static enum resource_use find_resource_use(const struct settings *settings, const char *id,
                                            char way[SERVICE_WAY_MAX])
 {
@@ -239,16 +240,18 @@ static bool pin_image_digest(const struct query_resource *from, const struct set
     return true;
 }
 
-/* Returns whether upgrade.build is usable. Any command can build a binary, but only the Docker
- * Engine an image (`contained`): access to it equals root, and sources are untrusted. */
+/* Returns whether upgrade.build is set and, if the result must be an image, is a `docker build`. No
+ * other command may build an image: access to the Docker Engine equals root, and sources are
+ * untrusted. */
 static bool can_build_sources(const struct settings *settings, bool uses_images)
 {
     const char *build = settings_text(settings, SETTING_UPGRADE_BUILD);
     return build && (!uses_images || has_prefix(build, RESOURCE_DOCKER_BUILD));
 }
 
-/* Fills `found` if the resource suits the driver and can be verified. Otherwise the fault ends
- * with `bring`, the command with which operators supply their own binary. */
+/* Fills `found` from the plan's resource, and returns whether it suits the driver and can be
+ * verified. If it is the wrong kind for the driver, the fault ends with `bring`, the command with
+ * which operators supply their own binary. */
 static bool accept_resource(const struct query_resource *from, const struct settings *settings,
                             const char *bring, struct resource *found, struct fault *fault)
 {

@@ -60,7 +60,8 @@ MUST_CHECK bool resource_check_install_methods(const struct settings *settings,
 
 /* Tells from its form whether a URL refers to a file, a repository or an image. */
 enum resource_form resource_classify_url(const char *url);
-/* Returns what the resource with this id is, by upgrade.resources or else by the well-known ids. */
+/* Returns whether the plan's resource `id` is the node's binary, another service, ignored or
+ * unknown, by upgrade.resources or else by the well-known ids. */
 enum resource_use resource_use(const struct settings *settings, const char *id);
 
 /* Finds the plan's resource for the node's binary. Fails if there is none or it must not be

@@ -57,8 +57,8 @@ static const char apparmor_advice[] =
 static const char *const proxies[] = {"http_proxy", "https_proxy", "all_proxy", "no_proxy",
                                       "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"};
 
-/* Runs the command `words` under bwrap with the options `around`, in which "@" stands for
- * `folder`. Its output goes to FOLDER/log. */
+/* Runs the command `words` under bwrap with `options`, in which "@" stands for `folder`, and waits
+ * for it. It gets this process's proxy variables. Its output replaces FOLDER/log. */
 static bool run_bwrap(const char *options, const char *const *words, const char *folder,
                       struct fault *fault)
 {

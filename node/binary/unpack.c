@@ -36,6 +36,7 @@ struct unpacking {
     char only[PATH_ROOM]; /* the path to which the first file was extracted */
 };
 
+/* Sets the fault to `what`, followed by libarchive's last error. Returns false. */
 static bool set_archive_fault(const struct unpacking *unpacking, const char *what,
                               struct fault *fault)
 {
@@ -212,7 +213,8 @@ static bool extract_debian_package(struct unpacking *unpacking, int fd, struct f
            (unlinkat(unpacking->folder, PACKED, 0) == 0 || disk_fault(PACKED, fault));
 }
 
-/* Treats the download itself as the binary, by giving it a second name. */
+/* Hard-links a download that is not an archive as FILE.program, and counts that as the only
+ * extracted file. */
 static bool link_plain_binary(struct unpacking *unpacking, struct fault *fault)
 {
     snprintf(unpacking->only, sizeof unpacking->only, "%s.program", unpacking->file);

@@ -427,8 +427,8 @@ static bool diff_lists(const struct comparison *s, const char *place,
 static bool diff_parts(const struct comparison *s, const char *place,
                        const struct state_part *parts[2]);
 
-/* Compares two objects of the state's index member by member. Paths leave out the leading
- * "app_state". */
+/* Compares two objects member by member, without loading them as a whole, and reports the members
+ * that only one has. Paths leave out the leading "app_state". */
 static bool diff_members(const struct comparison *s, const char *place,
                          const struct state_part *parts[2])
 {

@@ -10,7 +10,8 @@ struct edit {
 };
 
 /* Writes the state to `sink` with the edits applied. A member that does not exist is added,
- * provided that its parent exists. Faults are as for state_write(). */
+ * provided that its parent exists. Returns false with a fault, which can be empty if the sink has
+ * failed. */
 MUST_CHECK bool edit_write_state(struct state *state, const struct edit *edits, size_t count,
                                  const struct state_sink *sink, struct fault *fault);
 

@@ -16,6 +16,8 @@ bool merge_types_match(char example, char export)
     return !list && export != '[' && export != '{' && export != 'n';
 }
 
+/* Returns whether the member's key looks like an identifier, and not like data: a letter, '_' or
+ * '@', then letters, digits and '_', fewer than 64 in all. */
 static bool is_field_name(const struct text_member *member)
 {
     if (!isalpha((unsigned char)*member->name) && *member->name != '_' && *member->name != '@')

@@ -23,8 +23,9 @@ struct merge {
     void *owner;
 };
 
-/* Returns whether the export's value can replace the example's. Each argument is the first
- * character of a JSON value, which gives its type. */
+/* Returns whether an exported JSON value can replace the new binary's default (`example`): both
+ * have the same type, both are scalars other than null, or the default is null. Each argument is
+ * the value's first character. */
 bool merge_types_match(char example, char export);
 
 /* Returns whether `example` is a non-empty object whose keys are all field names, and not data such

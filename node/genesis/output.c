@@ -127,8 +127,8 @@ bool output_write_text(struct output *output, const char *text)
 
 /* --- the draft file --- */
 
-/* Opens the draft in `folder`: without a name (O_TMPFILE) if the file system allows that, or else
- * as o->draft. */
+/* Opens a temporary file for the output in `folder`: without a name (O_TMPFILE) if the file system
+ * allows that, or else at the path o->draft. */
 static bool open_draft(struct output *o, const char *folder, struct fault *fault)
 {
     o->fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0666);
@@ -204,8 +204,8 @@ static int copy_draft(struct output *o)
     return error;
 }
 
-/* Submits the last buffer and joins the writer thread. Does nothing if none runs, which o->thread
- * marks by naming the caller. */
+/* Submits the last buffer and joins the writer thread. Does nothing if none runs, in which case
+ * o->thread is the calling thread's own id. */
 static void stop_writer_thread(struct output *o)
 {
     if (pthread_equal(o->thread, pthread_self()))

@@ -25,10 +25,9 @@ struct state_sink output_get_sink(struct output *output);
 /* Appends a string to the output. Returns false if writing has failed. */
 bool output_write_text(struct output *output, const char *text);
 
-/* Frees the output. If `written` is true, it first puts the file in place and sets `hash` and
- * `size`, which can be NULL. Otherwise no file is left, and if `fault` is empty, the output itself
- * stopped the writer and now sets the reason. Returns false on any failure, and if *output is
- * NULL. */
+/* Finishes and frees the output. If the caller has `written` everything, it puts the file in place,
+ * and sets `hash` and, unless it is NULL, `size`. Otherwise no file is left, and an empty `fault`
+ * is set to the write error. Returns false on any failure, and if *output is NULL. */
 MUST_CHECK bool output_end(struct output **output, bool written, uint8_t hash[HASH_SIZE],
                            uint64_t *size, struct fault *fault);
 

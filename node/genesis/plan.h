@@ -29,9 +29,9 @@ void genesis_plan_parse(const char *text, struct genesis_plan_file *plan);
 MUST_CHECK bool genesis_plan_read_file(const char *path, struct genesis_plan_file *plan,
                                        struct fault *fault);
 
-/* Returns the initial height of the genesis for an upgrade attempt, counted from 1 (the ladder in
- * UPGRADE). `stored` is the last block that the old chain, `old_id`, has stored. Returns 0 if the
- * attempt has no genesis, because the chain continues with its data. */
+/* Returns the initial height of the rollback genesis for `attempt`, where 1 is the first rollback
+ * (coord/UPGRADE.md, "The ladder"). `stored` is the last block that the old chain, `old_id`, has
+ * stored. Returns 0 if the attempt has no genesis, because the chain continues with its data. */
 uint64_t genesis_plan_compute_initial_height(const struct genesis_plan_file *plan,
                                              const char *old_id, uint64_t stored, uint32_t attempt);
 

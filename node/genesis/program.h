@@ -36,8 +36,9 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
  * wait(2). */
 bool program_wait_for_exit(pid_t pid, int ms, int *status);
 
-/* Runs `argv` in the folder `home` and waits at most `ms`. Returns true if it exits with status 0;
- * otherwise the fault quotes its error message. */
+/* Runs `argv` in the folder `home`, with its output appended to run.log there, and waits at most
+ * `ms`. Returns true if it exits with status 0; otherwise the fault quotes its error message. After
+ * a timeout only a sandboxed binary is killed here. */
 MUST_CHECK bool program_run(const char *const *argv, const char *home, int ms, struct fault *fault);
 
 /* Does what program_run() does, with the output appended to the file `log`. */

@@ -148,10 +148,10 @@ static bool choose_initial_height(struct rollback *r, const struct update_chain 
                "has no genesis; attempt 2 has one");
 }
 
-/* Sets *current to whether the export's current_plan is the abandoned `plan`; only then is it
- * removed. Returns false if the export cannot be read. */
-static bool check_current_plan(struct state *export, const struct genesis_plan_file *plan,
-                               bool *current, struct fault *fault)
+/* Sets *current to whether the export's current_plan has the name of the abandoned `plan`; only
+ * then does the caller remove it. Returns false if the export cannot be read. */
+static bool compare_current_plan(struct state *export, const struct genesis_plan_file *plan,
+                                 bool *current, struct fault *fault)
 {
     const struct state_part *upgrade =
         state_find(state_find(state_root(export), "app_state"), "upgrade");
@@ -179,7 +179,7 @@ bool rollback_write_genesis(struct state *export, struct rollback *r, const stru
     if (!update_choose_chain(export, &options, &chain, fault) ||
         !update_check_plan_chain(export, r->plan, chain.old_id, fault) ||
         !choose_initial_height(r, &chain, fault) ||
-        !check_current_plan(export, r->plan, &current, fault))
+        !compare_current_plan(export, r->plan, &current, fault))
         return false;
     snprintf(height, sizeof height, "\"%" PRIu64 "\"", r->height);
     edits[count++] = (struct edit){"initial_height", height};

@@ -21,9 +21,10 @@ struct rollback {
     const char *version; /* of the old binary; NULL: see rollback_write_genesis() */
 };
 
-/* Writes the rollback genesis for an exported state to `sink`. KIRA's export always gives the
- * version v0.1.22.11, which its own binary refuses, so that is replaced by rollback->version, or
- * else by the newest known one. */
+/* Writes the export to `sink` as a genesis for the old binary: without the plan, with the plan's
+ * time in rollback_times, a new initial height (kept in rollback->height), and a previous_proposer
+ * if that is empty. The version becomes rollback->version; with NULL, the v0.1.22.11 that KIRA
+ * always exports and its own binary refuses becomes the newest known one. */
 MUST_CHECK bool rollback_write_genesis(struct state *export, struct rollback *rollback,
                                        const struct state_sink *sink, struct fault *fault);
 

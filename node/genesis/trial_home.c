@@ -109,7 +109,8 @@ static const struct setting_line *find_setting(const struct setting_line *lines,
 }
 
 /* Rewrites the TOML file home/config/`name` with the values in `lines`. Keys that the file lacks
- * are not added, as this binary does not have them. A file that cannot be read is skipped. */
+ * are not added, as this binary does not have them. A missing file is skipped; one that cannot be
+ * read is a failure. */
 static bool override_settings(const char *home, const char *name, const struct setting_line *lines,
                               struct fault *fault)
 {

@@ -14,8 +14,9 @@ MUST_CHECK bool trial_home_create(struct trial *trial, unsigned number, const ch
 MUST_CHECK bool trial_home_configure(const struct trial *trial, unsigned number,
                                      struct fault *fault);
 
-/* Writes the genesis with the local nodes' keys as validator keys. Sets trial->count to the nodes
- * that became validators, and trial->blocks. */
+/* Writes the genesis with the local test nodes' keys as validator keys, lowers trial->count to the
+ * nodes that became validators, and sets trial->blocks. If it finds no validators in a known
+ * format, it writes the genesis unchanged and clears trial->blocks. */
 MUST_CHECK bool trial_write_state(struct trial *trial, struct state *genesis,
                                   const struct state_sink *sink, struct fault *fault);
 

@@ -100,8 +100,8 @@ static bool take_over_validator(struct swaps *swaps, const char *record)
            add_replacement(swaps, was, is);
 }
 
-/* Appends a validator to the new list. An active one is taken over while local nodes are left; any
- * other is marked as out of the set. */
+/* Appends a validator's record to swaps->validators. An active one gets the key of the next local
+ * test node, while any is left; every other record is edited to take it out of the set. */
 static bool on_validator_record(void *owner, uint64_t index, const char *text, size_t size)
 {
     struct swaps *swaps = owner;
@@ -119,7 +119,8 @@ static bool on_validator_record(void *owner, uint64_t index, const char *text, s
     return true;
 }
 
-/* Keeps a record of the list of powers only if it belongs to a validator that was taken over. */
+/* Appends a record of the state's list of voting powers to swaps->powers, if its validator has got
+ * the key of a local test node. */
 static bool on_power_record(void *owner, uint64_t index, const char *text, size_t size)
 {
     struct swaps *swaps = owner;

@@ -80,8 +80,8 @@ static bool is_drop_allowed(const struct update *u, const char *place)
     return false;
 }
 
-/* Returns whether the path is in a module's parameters. These mention amounts and addresses, but
- * own nothing. */
+/* Returns whether the path contains "params", and so is taken for a module's parameters. These
+ * mention amounts and addresses, but own nothing. */
 static bool is_params_path(const char *place)
 {
     return strstr(place, "params") != NULL;
@@ -365,8 +365,9 @@ static bool write_consensus_params(struct update *u, const struct state_part *ex
            merge_field(u, "consensus_params", one, other) && (!inner || write_bytes(u, "}", 1));
 }
 
-/* Writes the new genesis's value for one top-level member of the example. Members that need no
- * conversion keep their default. */
+/* Writes one top-level member of the new genesis, with its name. It converts app_state and the
+ * consensus parameters, and fills in the chain id, height and time; any other member keeps the
+ * default in `example`. */
 static bool write_top_level_member(struct update *u, const struct state_part *example)
 {
     char text[80];

@@ -58,13 +58,15 @@ MUST_CHECK bool update_read_pending_plan(struct state *state, struct genesis_pla
 MUST_CHECK bool update_check_plan_chain(struct state *state, const struct genesis_plan_file *plan,
                                         const char *id, struct fault *fault);
 
-/* Reads the export's chain id, height and time, and chooses those of the new genesis as described
- * above. Fails if `export` is not an exported state. */
+/* Reads the export's chain id, height and time into `chain`, and chooses the new id (the requested
+ * one, else the plan's, else the old) and height (the requested one, else 1 under a new id, or the
+ * export's plus 1). Fails if `export` is not an exported state. */
 MUST_CHECK bool update_choose_chain(struct state *export, const struct update_options *options,
                                     struct update_chain *chain, struct fault *fault);
 
-/* Writes the new genesis to `sink`, and lists the changes in `report`. `example` is the new
- * binary's default genesis. After a fault the output must be discarded. */
+/* Converts `export` into the new binary's genesis, writes that to `sink`, and lists the changes in
+ * `report`. `example` is that binary's default genesis. After a fault the output must be
+ * discarded. */
 MUST_CHECK bool update_write_genesis(struct state *export, struct state *example,
                                      const struct rules *rules,
                                      const struct update_options *options,

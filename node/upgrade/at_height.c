@@ -28,7 +28,8 @@ static bool has_recent_answer(const struct agent *agent)
     return zclock_mono() - agent->upgrade->node.answered_ms < NODE_FRESH_MS;
 }
 
-/* Reacts at once to a change of upgrade-info.json, because the whole chain has halted and waits. */
+/* Discards the node's last reported heights and runs at_height_poll() when upgrade-info.json
+ * changes. It does not wait for the timer, because the whole chain has halted and waits. */
 static void on_upgrade_info_changed(void *owner)
 {
     node_height_forget(owner);
@@ -49,8 +50,8 @@ static struct height_plan get_scheduled_plan(const struct agent *agent)
     return plan;
 }
 
-/* Estimates by the clock how many blocks followed the journal's last one, while no node has
- * reported any to this agent. The node might have reached the height unobserved. */
+/* Estimates by the clock how many blocks have followed `head`, if that is still the last block from
+ * the journal; otherwise returns 0. The node might have reached the upgrade's height unobserved. */
 static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height head)
 {
     const struct view_pulse *pulse = head.n > 0 ? view_pulse(agent_view(agent), head) : NULL;
@@ -94,13 +95,15 @@ static enum height_node classify_node(const struct agent *agent, bool ours)
     return ours && up ? HEIGHT_NODE_ANSWERS : HEIGHT_NODE_UNKNOWN;
 }
 
+/* Returns whether the latest switch to the new binary has failed, or that binary fails here. */
 static bool has_last_try_failed(const struct upgrade_at_height *at_height)
 {
     return *at_height->failure.text != '\0';
 }
 
-/* Remembers a plan that the chain has withdrawn before its height. The history has it too, once
- * the agent knows its validator. */
+/* Remembers the scheduled plan `next` in at_height->named. If the chain drops that plan before its
+ * height, copies it to at_height->gone. The history has it too, once the agent knows its
+ * validator. */
 static void track_withdrawn_plan(const struct agent *agent, const struct height_plan *next)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -149,9 +152,10 @@ static void remember_early_upgrade_info(struct upgrade_at_height *at_height)
     facts->by_hand = at_height->by_hand > 0;
 }
 
-/* Checks whether the node's own settings have halted it, and whether it needs a restart. A node
- * that still answers read them at its start, so removing them takes effect only at the next one.
- * A node that has exited is started by its driver. */
+/* Sets facts->halted and node.halted if halt-height or halt-time has stopped the node. Sets
+ * facts->restart_plan if a new binary hangs or was replaced, or if those settings were removed
+ * while the node answers: it reads them only at its start. One that has exited is started by its
+ * driver. */
 static void check_halt_settings(struct agent *agent, bool ours)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -205,7 +209,9 @@ static void recover_upgrade_info_from_log(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
-/* Collects the facts for height_decide(), and chooses the upgrade that is due or comes next. */
+/* Collects the facts for height_decide(), and sets at_height->plan to the upgrade that is due or
+ * comes next. On the way it can write upgrade-info.json, judges a newly installed binary, and asks
+ * the node for its heights. `ours` means that no turn is using the node. */
 static void gather_facts(struct agent *agent, bool ours)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -263,8 +269,8 @@ static void gather_facts(struct agent *agent, bool ours)
         node_height_request(agent);
 }
 
-/* Checks what can be known before the height: the binary, the pre-upgrade script and the space
- * for the backup. */
+/* Advances the download and test of the binary, and checks the pre-upgrade script and the space for
+ * the backup. An obstacle in the last two goes to at_height->hindrance, and is logged once. */
 static void check_upgrade_readiness(struct agent *agent)
 {
     static char info[QUERY_INFO_MAX];
@@ -329,8 +335,8 @@ static void write_upgrade_info(struct agent *agent)
                   plan->height, plan->name);
 }
 
-/* Records in the tree that the node has passed the height in upgrade-info.json without that
- * upgrade. */
+/* Marks the plan in upgrade-info.json as handled in cosmovisor's tree, because the node has passed
+ * its height without that upgrade. */
 static void record_passed_upgrade(struct agent *agent)
 {
     const struct height_plan *asked = &agent->upgrade->at_height.facts.asked;
@@ -382,8 +388,9 @@ static void perform_effect(struct agent *agent, enum height_effect effect)
     start_node_step(agent, next);
 }
 
-/* Records whether the upgrade or the turns control the node. The upgrade keeps it between
- * retries and while the binary is missing, so that the core does not start it. */
+/* Sets node.holder, which says whether the upgrade or the restart turns control the node, and
+ * updates node.fails and follow.halted. The upgrade keeps the node between retries and while the
+ * binary is missing, so that the core does not start it. */
 static void update_node_holder(struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -402,8 +409,8 @@ static void update_node_holder(struct agent *agent)
     upgrade_update_halted(agent);
 }
 
-/* Lets the runtime do what it can in the last blocks before the height, because the whole chain
- * will wait during the switch. */
+/* Has the runtime prepare the installation next to the running node, in the last NEAR_BLOCKS before
+ * the upgrade's height, because the whole chain will wait during the switch. */
 static void prepare_near_height(struct agent *agent, bool ours)
 {
     const struct height_facts *facts = &agent->upgrade->at_height.facts;

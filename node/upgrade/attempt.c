@@ -56,8 +56,8 @@ static bool write_text_file(const struct attempt_work *work, const char *folder,
     return fd >= 0 && file_put(fd, name, text, strlen(text), true, work->fault) == FILE_PUT;
 }
 
-/* Reads the text that follows the plan's id in the file's first line. Returns false if the file
- * is not for this plan. */
+/* Reads the file `name` in `folder`, whose first line is "PLAN_ID NOTE", and copies NOTE to `note`.
+ * Returns false, with `note` empty, if the file is missing or has an id other than `plan`. */
 static bool read_plan_note(const char *folder, const char *name, const char *plan, char note[SMALL])
 {
     char path[COSMOVISOR_PATH_MAX], line[SMALL];
@@ -69,7 +69,8 @@ static bool read_plan_note(const char *folder, const char *name, const char *pla
     return ours;
 }
 
-/* Returns the attempt of this plan for which the data were made, or -1. */
+/* Returns for which attempt of the upgrade `plan` the folder `data` was built, as its file MARK
+ * says. Returns -1 for any other data, such as the chain's original ones. */
 static int read_attempt_number(const char *plan, const char *data)
 {
     char number[SMALL];
@@ -83,23 +84,24 @@ static bool link_or_copy_genesis(int from, int to, struct fault *fault)
     return linkat(from, GENESIS, to, GENESIS, 0) == 0 || tree_copy_file(from, to, GENESIS, fault);
 }
 
-/* Removes an entry of the folder for upgrades, or all of it if `within` is NULL. */
-static bool remove_from_store(const struct attempt_work *work, const char *within)
+/* Recursively removes the relative path `within` from HOME/data-upgrade, or that whole folder if
+ * `within` is NULL. It refuses a folder that is not marked as stagger's. */
+static bool remove_from_upgrade_folder(const struct attempt_work *work, const char *within)
 {
     return marked_remove(AT_FDCWD, work->store, within, &(struct mark_owner){.data = work->data},
                          work->fault);
 }
 
-/* Creates this upgrade's folder with the present genesis and the previous version. Removes the
- * folder of an earlier upgrade first. */
-static bool create_store(const struct attempt_work *work)
+/* Creates HOME/data-upgrade with the node's present genesis, and the file PLAN with the plan's id
+ * and the previous version. Removes the folder of an earlier upgrade first. */
+static bool create_upgrade_folder(const struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;
     char config[COSMOVISOR_PATH_MAX], line[SMALL];
     snprintf(config, sizeof config, "%s/config", attempt->home);
     snprintf(line, sizeof line, "%s %s\n", attempt->plan, attempt->before);
     int OPENED from = disk_folder(config, work->fault);
-    if (from < 0 || !remove_from_store(work, NULL))
+    if (from < 0 || !remove_from_upgrade_folder(work, NULL))
         return false;
     int OPENED to = marked_create(AT_FDCWD, work->store, "upgrade", work->data, work->fault);
     return to >= 0 && attempt_set_owner(work, work->store) &&
@@ -107,9 +109,10 @@ static bool create_store(const struct attempt_work *work)
            write_text_file(work, work->store, PLAN, line);
 }
 
-/* Adds the ownership mark to an upgrade folder that an earlier release has made. Its file PLAN
- * identifies it: the plan's id in hex, and a blank. */
-static void mark_legacy_store(const char *data)
+/* Marks HOME/data-upgrade as stagger's, so that it can be removed, if an earlier release has
+ * created it without a mark. It is recognized by its genesis and its file PLAN: the plan's id in
+ * hex, and a blank. */
+static void mark_legacy_upgrade_folder(const char *data)
 {
     char store[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX + sizeof PLAN], line[SMALL];
     struct mark mark;
@@ -124,12 +127,13 @@ static void mark_legacy_store(const char *data)
         (void)!marked_write(folder, "upgrade", data, NULL);
 }
 
-/* Sets the paths of the node's data and of the upgrade's folder in `work`. */
-static bool locate_store(const char *home, struct attempt_work *work)
+/* Sets work->data and work->store to the real paths of HOME/data and HOME/data-upgrade. If an
+ * earlier release has left the latter, it is marked as stagger's. */
+static bool locate_upgrade_folder(const char *home, struct attempt_work *work)
 {
     if (!place_data(home, work->data, sizeof work->data, work->fault))
         return false;
-    mark_legacy_store(work->data);
+    mark_legacy_upgrade_folder(work->data);
     place_next_to_data(work->data, STORE_END, work->store, sizeof work->store);
     return true;
 }
@@ -140,7 +144,7 @@ bool attempt_read_previous_version(const char *home, const char *plan,
     struct fault ignored;
     struct attempt_work work = {.fault = &ignored};
     char note[SMALL];
-    bool good = locate_store(home, &work) && read_plan_note(work.store, PLAN, plan, note);
+    bool good = locate_upgrade_folder(home, &work) && read_plan_note(work.store, PLAN, plan, note);
     snprintf(before, RUNTIME_TARGET_MAX, "%.199s", good ? note : "");
     return good;
 }
@@ -153,7 +157,7 @@ static bool open_attempt_work(struct attempt_work *work)
     char before[SMALL];
     struct stat about;
     if (!place_check_signing_state_path(attempt->home, work->fault) ||
-        !locate_store(attempt->home, work))
+        !locate_upgrade_folder(attempt->home, work))
         return false;
     bool aside =
         read_attempt_number(attempt->plan, work->data) >= 0 || access(work->data, F_OK) != 0;
@@ -163,10 +167,11 @@ static bool open_attempt_work(struct attempt_work *work)
         return disk_fault(work->halt, work->fault);
     work->uid = about.st_uid;
     work->gid = about.st_gid;
-    return read_plan_note(work->store, PLAN, attempt->plan, before) || create_store(work);
+    return read_plan_note(work->store, PLAN, attempt->plan, before) || create_upgrade_folder(work);
 }
 
-/* Returns the descriptor that holds the lock, or -1, as when the node runs. */
+/* Locks the node's data, so that no node can start on them while the returned descriptor is open.
+ * Returns -1 with a fault, as when the node runs. */
 static int lock_node_data(const struct attempt_work *work, struct fault *fault)
 {
     struct backup backup = {.data = ""};
@@ -201,8 +206,9 @@ static bool read_signing_file(const char *data, const char *name, struct ladder_
     return good;
 }
 
-/* Reads the signing state under its normal or its held name, whichever is later. Returns false
- * if there is none. */
+/* Reads the last signed height, round and step from priv_validator_state.json in `data`, or from
+ * HELD, its name while the node must not start, whichever is later. Returns false if neither can be
+ * read. */
 static bool read_signing_state(const char *data, struct ladder_signed *own)
 {
     struct ladder_signed held;
@@ -239,8 +245,9 @@ bool attempt_unhide_signing_state(const char *home, struct fault *fault)
     return rename_signing_state(home, STATE, HELD, fault);
 }
 
-/* Raises the signing state in `data` to what the validator has signed last. A state that is that
- * far already stays, because it also holds the signature. */
+/* Writes what the validator has signed last as the signing state of `data`, under the name HELD, so
+ * that it cannot sign twice. A state that is that far already stays, because it also holds the
+ * signature. */
 static bool raise_signing_state(const struct attempt_work *work, const char *data)
 {
     const struct ladder_signed *own = &work->attempt->own;
@@ -320,7 +327,8 @@ bool attempt_fits(const char *home, struct fault *fault)
 
 /* --- building an attempt --- */
 
-/* Copies the data of the halt to `data`, without signing state and mark. */
+/* Copies the node's data as they were when the chain halted into the folder `data`, without the
+ * signing state and the file MARK. */
 static bool copy_halt_data(const struct attempt_work *work, const char *data)
 {
     static const char *const without[] = {STATE, HELD, MARK, NULL};
@@ -330,7 +338,9 @@ static bool copy_halt_data(const struct attempt_work *work, const char *data)
     return to >= 0 && tree_copy(&copy, work->fault);
 }
 
-/* Creates the folder `part` with the attempt's data or genesis, its signing state and its mark. */
+/* Creates the folder `part` for one attempt: either data/ as a copy of the data at the halt, or an
+ * empty data/ and a genesis.json, whose SHA-256 goes to `genesis`. Adds the signing state and the
+ * file MARK to data/. */
 static bool build_attempt_folder(const struct attempt_work *work, const char *part,
                                  uint8_t genesis[HASH_SIZE])
 {
@@ -357,8 +367,8 @@ bool attempt_make(const struct attempt *attempt, const char *scratch, uint8_t ge
     snprintf(name, sizeof name, "%" PRIu32, attempt->rung.attempt);
     snprintf(part, sizeof part, "%s.part", name);
     snprintf(path, sizeof path, "%s/%s", work.store, part);
-    return store >= 0 && remove_from_store(&work, part) &&
-           build_attempt_folder(&work, path, genesis) && remove_from_store(&work, name) &&
+    return store >= 0 && remove_from_upgrade_folder(&work, part) &&
+           build_attempt_folder(&work, path, genesis) && remove_from_upgrade_folder(&work, name) &&
            ((renameat(store, part, store, name) == 0 && fsync(store) == 0) ||
             disk_fault(path, fault));
 }
@@ -372,16 +382,17 @@ static bool sync_folder(int beside, const char *name, struct fault *fault)
     return (fd >= 0 && fsync(fd) == 0) || disk_fault("its folder", fault);
 }
 
-/* Clears HOME/data. The data of the halt move into the store; those of a failed attempt are
- * removed. */
+/* Moves HOME/data into HOME/data-upgrade, which is open as `store`. The chain's original data stay
+ * there as halt/, without their signing state; those of a failed attempt are deleted. */
 static bool move_data_aside(const struct attempt_work *work, int store)
 {
     const char *name = read_attempt_number(work->attempt->plan, work->data) >= 0 ? "left" : "halt";
-    if (access(work->data, F_OK) == 0 &&
-        (!remove_from_store(work, name) || renameat(AT_FDCWD, work->data, store, name) != 0))
+    if (access(work->data, F_OK) == 0 && (!remove_from_upgrade_folder(work, name) ||
+                                          renameat(AT_FDCWD, work->data, store, name) != 0))
         return disk_fault(work->data, work->fault);
-    return remove_from_store(work, "left") && remove_from_store(work, "halt/" STATE) &&
-           remove_from_store(work, "halt/" HELD);
+    return remove_from_upgrade_folder(work, "left") &&
+           remove_from_upgrade_folder(work, "halt/" STATE) &&
+           remove_from_upgrade_folder(work, "halt/" HELD);
 }
 
 /* Returns whether the node's data are already those of this attempt. */
@@ -406,8 +417,8 @@ static bool install_attempt_data(const struct attempt_work *work)
            sync_folder(store, "..", work->fault) && sync_folder(store, ".", work->fault);
 }
 
-/* Replaces config/genesis.json by a rename. The old file is never written to, because the store
- * links to it too. */
+/* Replaces config/genesis.json by the attempt's genesis, if it has one. It renames, and never
+ * writes to the old file, because HOME/data-upgrade has a hard link to that. */
 static bool install_attempt_genesis(const struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;

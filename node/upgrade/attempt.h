@@ -54,8 +54,9 @@ struct attempt {
     const struct settings *settings;
 };
 
-/* Checks before the halt that the home has the rights, layout and disk space for an attempt. The
- * fault gives the obstacle and its remedy. */
+/* Checks that the node's home has the rights, layout and disk space to build new data next to
+ * HOME/data and to exchange the two. Call it before the halt too. The fault gives the obstacle and
+ * its remedy. */
 MUST_CHECK bool attempt_fits(const char *home, struct fault *fault);
 
 /* Reads the version that ran before this plan's first attempt. Returns false if there was no
@@ -69,8 +70,8 @@ bool attempt_read_previous_version(const char *home, const char *plan,
 MUST_CHECK bool attempt_make(const struct attempt *attempt, const char *scratch,
                              uint8_t genesis[HASH_SIZE], struct fault *fault);
 
-/* Makes the attempt's data and genesis the node's own. Does nothing if the node already runs on
- * them. */
+/* Replaces HOME/data and config/genesis.json by what attempt_make() has built. Does nothing if the
+ * node already runs on them, and fails if it runs on other data. */
 MUST_CHECK bool attempt_install(const struct attempt *attempt, struct fault *fault);
 
 /* Reads from HOME/data what the node's key has signed last, and for which attempt these data
@@ -79,8 +80,8 @@ MUST_CHECK bool attempt_install(const struct attempt *attempt, struct fault *fau
 MUST_CHECK bool attempt_read_signing_state(const char *home, const char *plan, int *attempt,
                                            struct ladder_signed *own, struct fault *fault);
 
-/* Renames the signing state of the stopped node, so that nothing can start it (A4). It can be
- * repeated. */
+/* Renames priv_validator_state.json of the stopped node, so that nothing can start the node (A4).
+ * It can be repeated. */
 MUST_CHECK bool attempt_hide_signing_state(const char *home, struct fault *fault);
 /* Gives the signing state its normal name again, before the node is started. It can be repeated. */
 MUST_CHECK bool attempt_unhide_signing_state(const char *home, struct fault *fault);
@@ -101,8 +102,9 @@ struct attempt_work {
 /* Gives `path` to the owner of the node's data, if this process runs as root. */
 MUST_CHECK bool attempt_set_owner(const struct attempt_work *work, const char *path);
 
-/* Writes FOLDER/genesis.json from the state at the halt, or downloads it from a node that runs
- * it. `genesis` receives its SHA-256. */
+/* Runs the old binary's `export` on the data at the halt, and converts the result into
+ * FOLDER/genesis.json. If the export fails or is not of the last block, it downloads the genesis
+ * from a node that runs it. `genesis` receives its SHA-256. */
 MUST_CHECK bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
                                       uint8_t genesis[HASH_SIZE]);
 

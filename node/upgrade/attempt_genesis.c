@@ -68,10 +68,11 @@ static bool check_export_height(const struct attempt_work *work, struct state *e
 
 /* --- the genesis --- */
 
-/* Has the binary create an example genesis. If it ran as root, it leaves a folder that the
- * node's user cannot read or remove, so that is reclaimed. */
-static bool make_example(const struct attempt_work *work, char *const *program,
-                         char path[PROGRAM_PATH_MAX])
+/* Runs the binary's `init`, and sets `path` to the default genesis that it writes (the "example").
+ * If it ran as root, it leaves a folder that the node's user cannot read or remove, so that is
+ * reclaimed. */
+static bool generate_default_genesis(const struct attempt_work *work, char *const *program,
+                                     char path[PROGRAM_PATH_MAX])
 {
     bool good = program_generate_default_genesis(program, work->attempt->chain_id, work->scratch,
                                                  path, work->fault);
@@ -79,11 +80,12 @@ static bool make_example(const struct attempt_work *work, char *const *program,
     return good;
 }
 
-/* Writes `state` to `path` and returns its digest in `genesis`. With `rollback`, an export
- * becomes the rollback genesis. Without, `state` was downloaded: nodes leave out what they do
- * not know, namely the times of abandoned plans. */
-static bool write_genesis(const struct attempt_work *work, struct state *state,
-                          struct rollback *rollback, const char *path, uint8_t genesis[HASH_SIZE])
+/* Writes a genesis to `path`, and its SHA-256 to `genesis`. With `rollback`, it converts the export
+ * `state` for the old binary. With NULL, it copies the downloaded genesis `state` in canonical
+ * form; for a rollback it adds the plan's time to rollback_times, a field that nodes leave out. */
+static bool write_rollback_or_downloaded_genesis(const struct attempt_work *work,
+                                                 struct state *state, struct rollback *rollback,
+                                                 const char *path, uint8_t genesis[HASH_SIZE])
 {
     const struct genesis_plan_file plan = {.time = work->attempt->time};
     struct output *output = output_begin(path, work->fault);
@@ -117,7 +119,8 @@ static bool write_updated_genesis(const struct attempt_work *work, struct state 
     return good;
 }
 
-/* Writes the rollback genesis with the version that `example` has. KIRA's binaries refuse a
+/* Converts the export into a genesis for the old binary, without the plan, and with the
+ * app_state.upgrade.version of `example`, that binary's default genesis. KIRA's binaries refuse a
  * state that specifies a different version, as their exports do. */
 static bool write_rollback_genesis(const struct attempt_work *work, struct state *export,
                                    struct state *example, const char *path,
@@ -134,13 +137,13 @@ static bool write_rollback_genesis(const struct attempt_work *work, struct state
         rollback.version = version + 1;
     }
     bool good = (version || !part) && update_read_pending_plan(export, &plan, work->fault) &&
-                write_genesis(work, export, &rollback, path, genesis);
+                write_rollback_or_downloaded_genesis(work, export, &rollback, path, genesis);
     free(version);
     return good;
 }
 
-/* Converts the export into the attempt's genesis, in the format of an example that the attempt's
- * binary creates. */
+/* Converts the export into the genesis at `path`: for the new binary or, in a rollback, for the old
+ * one. It runs that binary's `init` to learn the format. `genesis` receives the file's SHA-256. */
 static bool convert_export(const struct attempt_work *work, struct state *export, const char *path,
                            uint8_t genesis[HASH_SIZE])
 {
@@ -148,7 +151,7 @@ static bool convert_export(const struct attempt_work *work, struct state *export
     char *const *program = attempt->rung.new_program ? attempt->next : attempt->program;
     char example_path[PROGRAM_PATH_MAX];
     struct state *example = NULL;
-    bool good = make_example(work, program, example_path) &&
+    bool good = generate_default_genesis(work, program, example_path) &&
                 (example = state_open(example_path, work->fault)) &&
                 (attempt->rung.form == FORM_UPDATED
                      ? write_updated_genesis
@@ -219,7 +222,7 @@ static bool fetch_genesis_from_node(const struct attempt_work *work, struct sess
     snprintf(theirs, sizeof theirs, "%.3000s/theirs.json", work->scratch);
     bool good = download_genesis(session, node, theirs, work->fault) &&
                 (state = state_open(theirs, work->fault)) && check_genesis_matches(work, state) &&
-                write_genesis(work, state, NULL, path, genesis);
+                write_rollback_or_downloaded_genesis(work, state, NULL, path, genesis);
     state_close(&state);
     return good ||
            fault_within(work->fault, rpc_endpoint_url(chain_rpc(session_chain(session)), node));

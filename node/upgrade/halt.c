@@ -30,9 +30,9 @@ static void log_ladder_message(struct halt *halt, const struct ladder_say *what)
               ladder_sentence(what, text, sizeof text));
 }
 
-/* Makes the present STALLED records final, for this agent and those that it relays them to. It
- * does so even while the journal cannot be written, because the memory that depends on them is
- * written later. */
+/* Makes the validators' present STALLED reports (no block for too long) irrevocable, here and in
+ * what gossip relays, if the first effect asks for that. It does so even while the journal cannot
+ * be written, because the state that depends on them is written later. */
 static void keep_stalled_records(struct halt *halt, const struct ladder_effects *effects)
 {
     if (effects->count == 0 || effects->list[0].kind != LADDER_PERSIST || !effects->list[0].keep)
@@ -44,8 +44,9 @@ static void keep_stalled_records(struct halt *halt, const struct ladder_effects 
         roll_keep(&halt->voters.roll, attempt, halt->voters.self);
 }
 
-/* Writes the state machine's memory and the voters to the journal, and syncs it. Sets `broken`
- * on failure. */
+/* Writes the state machine's memory, the validator set and its irrevocable gossip records to the
+ * journal and syncs it, after recording a finished attempt in the history. On failure it sets
+ * halt->broken and returns false. */
 static bool persist_state(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -164,8 +165,8 @@ static void set_gossip_plan(const struct halt *halt)
         gossip_follow(halt->agent->gossip, m->state == LADDER_NONE ? NULL : m->plan.id);
 }
 
-/* Starts from the saved memory, as after a crash: every effect that was not performed is
- * requested again. */
+/* Initializes the state machine and, if the journal has an upgrade, resumes that as after a crash:
+ * every effect that was not performed is requested again. */
 static void start_state_machine(struct halt *halt)
 {
     struct ladder_event event = {.kind = LADDER_START};
@@ -180,8 +181,9 @@ static void start_state_machine(struct halt *halt)
     voters_read_gossip(halt);
 }
 
-/* Returns whether the node belongs to an attempt, or to the upgrade's new chain, which the agent
- * does not follow yet. */
+/* Returns whether the node is off the chain that this agent follows: it is being stopped or runs
+ * for an upgrade that is not final, or the upgrade is final under a new chain id that the agent has
+ * not adopted yet. */
 static bool has_node_left_chain(const struct halt *halt, const struct ladder_memory *m)
 {
     bool new_id = ladder_rung(m->plan.kind, m->last, halt->policy.trial, m->attempt).new_id;
@@ -232,9 +234,10 @@ void halt_restore_from_journal(struct halt *halt)
                        halt->kept.name);
 }
 
-/* Starts from the other agents' records if the old binary exits at each start and no known chain
- * answers: the others might have continued. If a chain answers after all, the agent begins as
- * usual. A large node takes long to exit, so the core might have begun blind by then. */
+/* Starts the state machine and gossip from the journal alone, if the upgrade is due, the old binary
+ * exits at each start and no known chain answers: the others might have continued. If a chain
+ * answers after all, the agent begins as usual. A large node takes long to exit, so the core might
+ * already run without blocks. */
 static void start_without_chain(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -325,8 +328,9 @@ static void follow_scheduled_plan(struct halt *halt)
         halt->kept = (struct journal_upgrade){.go = false};
 }
 
-/* Checks periodically that the home is fit for an attempt, and that the old binary can be run:
- * its export becomes the genesis. */
+/* Checks every HOME_MS before the halt that the node's data can be replaced (attempt_fits()), and
+ * that the old binary can be run, whose export becomes the genesis. Sets halt->hindrance to the
+ * obstacle or "", and halt->remote if the node has a remote signer. */
 static void check_node_home(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -346,7 +350,8 @@ static void check_node_home(struct halt *halt)
     text_fit(halt->hindrance, sizeof halt->hindrance, "%s", fits ? "" : fault.text);
 }
 
-/* Tells the state machine once the binary is there and the home is fit. */
+/* Sends LADDER_PREPARED to the state machine if it waits for that, the new binary has passed its
+ * test, and check_node_home() has found no obstacle. */
 static void report_if_prepared(struct halt *halt)
 {
     if (halt->core.memory.state == LADDER_PREPARING && !*halt->hindrance &&
@@ -392,8 +397,8 @@ static bool have_all_seen_final_block(const struct halt *halt)
     return roll_power(&halt->voters.roll, seen) >= roll_power(&halt->voters.roll, heard);
 }
 
-/* Restarts the agent on the chain that continues, once the upgrade is final and the others have
- * had time to hear it. */
+/* Restarts the agent once the upgrade can no longer be rolled back and the others have had time to
+ * hear that. First it saves a new chain id in agent.json, and the closed mempool in config.toml. */
 static void finish_if_final(struct halt *halt)
 {
     struct agent *agent = halt->agent;

@@ -142,7 +142,8 @@ static inline struct ladder_rung halt_get_attempt(const struct halt *halt)
 /* --- halt.c --- */
 
 /* Sets up the state machine for upgrades with a halt, if the chain, the driver and upgrade.mode
- * allow them. */
+ * allow them. With upgrade.mode = off it only gives a hidden signing state its name back, so that
+ * the operator can start the node. */
 MUST_CHECK bool halt_open(struct halt *halt, struct fault *fault);
 /* Ends or detaches the child processes of an upgrade with a halt, and frees its timers and
  * voters. */
@@ -166,10 +167,13 @@ MUST_CHECK bool halt_confirm(struct halt *halt, struct fault *fault);
 MUST_CHECK bool halt_steps_open(struct halt *halt, struct fault *fault);
 /* Frees that timer. A child process that builds or installs data keeps running. */
 void halt_steps_close(struct halt *halt);
-/* Sets the next goal for the node. The work begins from a timer, after any step in progress. */
+/* Sets how far the node is to be taken next; `wish` is the state machine's effect that asks for it.
+ * The work begins from a timer, after any step in progress. HALT_GOAL_STOPPED cuts that step
+ * short. */
 void halt_steps_set_goal(struct halt *halt, enum halt_goal want, const struct ladder_effect *wish);
-/* Handles the end of a step of the node: continues towards the goal, or tells the state machine the
- * result. `late` means that the journal could not be written for the step. */
+/* Continues towards the goal after a step of the node, or tells the state machine the result. After
+ * a stop it hides the signing state; after an installation it closes or opens the mempool. `late`
+ * means that the journal could not be written for the step, and sets halt->broken. */
 void halt_steps_on_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late);
 
 /* --- voters.c --- */
@@ -179,32 +183,45 @@ void voters_follow_set(struct halt *halt);
 /* Replaces the validators that count in the upgrade. Takes ownership of the list, even on
  * failure. */
 MUST_CHECK bool voters_replace(struct halt *halt, struct journal_voter *voters, uint32_t count);
-/* Copies what gossip has received from the voters into the roll. */
+/* Copies each validator's latest gossip record into halt->voters.roll, the table from which the
+ * state machine sums voting power. */
 void voters_read_gossip(struct halt *halt);
-/* Appends the list of voters to the journal, unless it has them. */
+/* Appends the validators that count in the upgrade to the journal, unless it has this list
+ * already. */
 void voters_save(struct halt *halt);
-/* Appends the voters' new final records from gossip to the journal. */
+/* Appends to the journal the validators' gossip records that have become irrevocable ("final")
+ * since the last call, so that they survive a restart of the agent. */
 void voters_save_final_records(struct halt *halt);
-/* Gives the final records of the journal back to gossip. */
+/* Loads the irrevocable ("final") records that voters_save_final_records() has saved back into
+ * gossip. */
 void voters_restore_final_records(struct halt *halt);
 void voters_free(struct halt_voters *voices);
 
 /* --- rehearse.c, reopen.c --- */
 
-/* Starts a rehearsal of a fork once for each binary, and stops it at the halt. */
+/* Starts `stagger upgrade rehearse` for an upgrade with a new genesis: once for each binary, and
+ * again after the operator's confirmation if it has not passed in the sandbox. Stops it once the
+ * upgrade is no longer READY, as at the halt. */
 void rehearse_if_due(struct halt *halt);
-/* Computes the rollback_checksum that the scheduled plan should have. */
+/* Starts a child process that computes from this node's genesis the rollback_checksum that the
+ * scheduled plan should have, into halt->announced.text. Does nothing if that is running or done,
+ * or failed recently. */
 void rehearse_compute_checksum(struct halt *halt);
 
 /* Reads from config.toml whether the mempool is closed, and until which block. */
 void reopen_restore_state(struct halt *halt);
-/* Closes the mempool before a new binary's launch, or else opens it. */
+/* Sets the mempool's size in config.toml to 0 if the attempt runs the new binary and
+ * may_close_mempool() allows it; otherwise restores the size. Sets send.opens to the block that
+ * makes the new chain final, or to none if it is not closed. */
 void reopen_set_mempool_for_launch(struct halt *halt, const struct ladder_rung *attempt);
-/* Writes the closed mempool to config.toml again, for the agent that runs after the trial. */
+/* Notes in config.toml again until which block the mempool is closed, if someone has edited that
+ * line. The agent that starts after the upgrade must know that the node needs a restart. */
 void reopen_save_closed_mempool(struct halt *halt);
-/* Begins the restart that opens the mempool, if it is this validator's turn. */
+/* Stops the node, to start it again with an open mempool, if the new chain is final and this
+ * validator's group is next to restart (coord/reopen.h). */
 void reopen_restart_if_due(struct halt *halt);
-/* Continues the restart that opens the mempool, after one of its steps has ended. */
+/* Continues the restart that opens the mempool: after the stop it restores the mempool's size in
+ * config.toml and starts the node; after the start, or a failure, it ends the restart. */
 void reopen_on_step_ended(struct halt *halt, bool ok);
 /* Describes whether the node accepts transactions. Returns false if there is nothing unusual to
  * report. */

@@ -21,14 +21,17 @@ static struct roll_record get_voter_record(const struct halt *halt, uint32_t who
 
 /* --- sums of voting power --- */
 
-/* Returns whether the record is at least at the current attempt and at the stage `word`. */
+/* Returns whether a validator's gossip record is of the current attempt or a later one, and reports
+ * the phase `word` or a later one. */
 static bool has_reached_stage(const struct halt *halt, const struct roll_record *record,
                               enum roll_word word)
 {
     return record->attempt >= halt->core.memory.attempt && record->word >= word;
 }
 
-/* Adds `power` to each stage of the current attempt that the record has reached. */
+/* Adds a validator's `power` to each sum in `count` that its record has reached in the current
+ * attempt: halted, has the same genesis as this node, launched, and has seen a block
+ * (`enrolled`). */
 static void add_attempt_power(const struct halt *halt, const struct roll_record *record,
                               int64_t power, struct halt_power *count)
 {
@@ -58,6 +61,7 @@ struct halt_power halt_sum_power(const struct halt *halt)
 
 /* --- the validators that are waited for --- */
 
+/* Returns the moniker and consensus address of validator `who` as a JSON object. */
 static json_t *build_voter_json(const struct halt *halt, uint32_t who)
 {
     const struct halt_voters *voices = &halt->voters;
@@ -67,9 +71,9 @@ static json_t *build_voter_json(const struct halt *halt, uint32_t who)
                      json_hex(voices->voters[who].validator, ADDRESS_SIZE));
 }
 
-/* Returns whether the upgrade waits for this voter. With `wait`, it does if the voter's record
- * does not answer that question; without, if the voter is not ready, or has not halted or
- * launched yet. */
+/* Returns whether the upgrade waits for validator `who`. Before the halt, it does for any that is
+ * not ready. After it, for any other validator that does not report what `wait` requires or, if
+ * `wait` is NULL, has not halted or launched its node yet. */
 static bool is_voter_awaited(const struct halt *halt, uint32_t who, const struct ladder_wait *wait)
 {
     const struct roll_record record = get_voter_record(halt, who);
@@ -218,8 +222,8 @@ static json_t *list_voter_binaries(const struct halt *halt)
 
 /* --- this agent's record, and its status --- */
 
-/* Returns whether the agent has the upgrade from its journal, and is still asking where the
- * chain is. */
+/* Returns whether an unfinished upgrade was read from the journal, and its state machine has not
+ * started yet, because the agent is still looking for the chain's latest block. */
 static bool is_restored_but_not_started(const struct halt *halt)
 {
     enum ladder_state state = halt->kept.memory.state;
@@ -266,8 +270,9 @@ static struct statement build_own_statement(const struct halt *halt)
     return statement;
 }
 
-/* Returns the command that the state machine's sentence about this wait recommends first, or an
- * empty one. */
+/* Returns the command that the operator can run to end a wait, or an empty one. `line` is the
+ * LINE_WAIT_* id of the message about that wait, and the command is the first that this message
+ * recommends. */
 static struct shell_line find_remedy(const struct halt *halt, uint32_t line)
 {
     switch (line) {
@@ -308,6 +313,7 @@ struct halt_summary halt_summarize(const struct agent *agent)
     };
 }
 
+/* Returns a phrase for the operator about this state of an upgrade with a halt. */
 static const char *describe_ladder_state(enum ladder_state state)
 {
     static const char *const words[LADDER_STATE_COUNT] = {
@@ -452,7 +458,8 @@ static json_t *build_readiness_json(const struct halt *halt)
              : json_null());
 }
 
-/* Reports until when the state machine waits, converted from its own clock to wall time. */
+/* Returns the JSON keys waits_until and waits_ms: when, in wall time, this agent will report that
+ * no blocks come. Both are null if there is no such deadline. */
 static json_t *build_deadline_json(const struct halt *halt)
 {
     const struct ladder *core = &halt->core;

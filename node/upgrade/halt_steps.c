@@ -48,7 +48,8 @@ static void report_build_result(struct halt *halt, bool ok)
     halt->event(halt, event);
 }
 
-/* Drops the present goal and tells the state machine, which decides whether to ask again. */
+/* Drops the present goal, and tells the state machine that the stop, the build or the launch has
+ * failed. That decides whether to ask again. */
 static void report_step_failure(struct halt *halt)
 {
     struct halt_steps *work = &halt->work;
@@ -62,6 +63,7 @@ static void report_step_failure(struct halt *halt)
                                                 .ok = false});
 }
 
+/* Returns whether the journal says that the binary for the requested attempt is installed. */
 static bool is_binary_installed(const struct halt *halt)
 {
     return halt->kept.placed == halt->work.wish.node.rung.attempt + 1;
@@ -69,8 +71,9 @@ static bool is_binary_installed(const struct halt *halt)
 
 /* --- data and genesis --- */
 
-/* Returns whether the work can continue. Otherwise it reports the failure, or turns to the new
- * goal if that has changed. */
+/* Returns true if a hook or child process has succeeded (`ok`) and its goal is still wanted. If the
+ * goal has changed, it schedules work on the new one; otherwise it logs `text` and reports the
+ * failure. */
 static bool check_step_result(struct halt *halt, bool ok, const char *text)
 {
     const struct halt_steps *work = &halt->work;
@@ -243,7 +246,9 @@ static void begin_data_step(struct halt *halt)
 
 /* --- the node itself --- */
 
-/* Starts a step of the node, for the version that it is to run afterwards. */
+/* Starts stopping the node, installing its binary or starting it, as `step` says: with the
+ * upgrade's version or, in a rollback, the previous one. Reports a failure if the step cannot
+ * begin. */
 static void start_node_step(struct halt *halt, enum coord_step_kind step)
 {
     char before[RUNTIME_TARGET_MAX];
@@ -283,7 +288,8 @@ static void start_node(struct halt *halt)
     node_height_schedule_poll(halt->agent);
 }
 
-/* Reserves the node for the upgrade. The agent does nothing else until it restarts. */
+/* Gives the upgrade sole control of the node, and stops taking turns and reading blocks until the
+ * agent restarts. */
 static void reserve_node(struct halt *halt)
 {
     node_height_forget(halt->agent);
@@ -291,8 +297,9 @@ static void reserve_node(struct halt *halt)
     halt->agent->callbacks.rest(halt->agent);
 }
 
-/* Starts the next step towards the goal. It runs from its own timer, because no caller may lose
- * the feed. For a rollback the old binary is restored first, as it makes its own genesis. */
+/* Starts the next step towards the goal, unless one is running. It has its own timer because it can
+ * stop the feed of blocks, which a caller might be using. For a rollback the old binary is restored
+ * first, as it creates its own genesis. */
 static void on_work_due(void *owner)
 {
     struct halt *halt = owner;

@@ -21,7 +21,7 @@ static bool is_stuck_at_height(const struct height_facts *facts, uint64_t height
            ladder_stands(&plan, height_at(facts->stored), height_at(facts->applied), INSTANT_NEVER);
 }
 
-/* Returns whether the node's own settings have halted it, at most one block before `height`. */
+/* Returns whether halt-height or halt-time has stopped the node, at block `height` - 1 or later. */
 static bool is_halted_by_settings(const struct height_facts *facts, uint64_t height)
 {
     uint64_t last = facts->stored > facts->signed_to ? facts->stored : facts->signed_to;
@@ -69,9 +69,9 @@ static enum height_effect request_upgrade_info(struct height_machine *machine,
     return HEIGHT_WRITE;
 }
 
-/* Requests that upgrade-info.json be written if the node has not done so, as when it cannot
- * write to its data. If its data are elsewhere, that is done ahead: at the height it might be
- * too late, because the chain continues and forgets its plan. */
+/* Returns HEIGHT_WRITE if the node has been stuck at the plan's height for STANDS_MS without
+ * writing upgrade-info.json, as when it cannot. If its data are not in process.home, it does so
+ * ahead: at the height it might be too late, as the chain continues and forgets its plan. */
 static enum height_effect check_missing_upgrade_info(struct height_machine *machine,
                                                      const struct height_facts *facts)
 {

@@ -97,11 +97,13 @@ bool height_is_by_hand(const struct height_facts *facts);
 /* Returns the upgrade that must be installed now, or a plan with height 0 if there is none. */
 struct height_plan height_find_due_plan(const struct height_facts *facts);
 
-/* Decides the next action. Call it whenever a fact might have changed, about once a second, and
- * at machine->again. */
+/* Returns the next action: start a step of the switch, write upgrade-info.json, mark that file as
+ * passed, or nothing. Call it whenever a fact might have changed, about once a second, and at
+ * machine->again. */
 enum height_effect height_decide(struct height_machine *machine, const struct height_facts *facts);
 
-/* Records the end of a step. Returns HEIGHT_STEP if another step follows. */
+/* Advances the switch after a step has ended. Returns HEIGHT_STEP if another step follows. If the
+ * switch has failed, it sets machine->again to the time of the retry. */
 enum height_effect height_end_step(struct height_machine *machine, struct instant now, bool ok);
 
 /* Returns whether a step is in progress or about to begin. Nothing else may touch the node then. */

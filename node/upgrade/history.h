@@ -35,7 +35,8 @@ bool history_was_cancelled(const char *dir, const char *name, uint64_t height);
 bool history_is_version_obsolete(const char *dir, const char *version, char *since, size_t size);
 
 /* Merges `entry` into the upgrade with the same name and time (or height, if it has no time), or
- * appends it. Takes ownership of `entry`. */
+ * appends it, and saves the file. A damaged file is renamed and begun again. Takes ownership of
+ * `entry`. */
 MUST_CHECK bool history_put(const char *dir, json_t *entry, struct fault *fault);
 
 #endif

@@ -36,14 +36,14 @@ enum upgrade_method { METHOD_NONE, METHOD_AT_HEIGHT, METHOD_ROLLING, METHOD_HALT
 enum upgrade_method plan_get_method(const struct query_plan *plan);
 /* Returns whether a plan with a halt keeps the data, forks, or forks with a new chain id. */
 enum ladder_kind plan_get_halt_kind(const struct agent *agent, const struct query_plan *plan);
-/* Returns whether the plan lists only other components, such as infra, so that the node does not
- * change. */
+/* Returns whether the plan has resources and all of them are known to be something other than the
+ * node's binary, such as KIRA's "infra" or "interx". */
 bool plan_leaves_node_unchanged(const struct agent *agent, const struct query_plan *plan);
 /* Computes the id by which all agents refer to the plan (proto/GOSSIP.md, section 5). */
 void plan_compute_id(const struct query_plan *plan, uint8_t id[HASH_SIZE]);
-/* Returns whether the chain has halted for the plan and continued: blocks of the new binary
- * follow the two at which every node halts. The plan that a node reports might be older than
- * that. */
+/* Returns whether the chain has halted for the plan and continued on the same data: blocks of the
+ * new binary follow the two at which every node halts. It is always false for a fork. The plan that
+ * a node reports might be older than that. */
 bool plan_is_past(const struct agent *agent, const struct query_plan *plan);
 /* Returns the scheduled plan if it is carried out in this way. Returns NULL otherwise, or if the
  * plan is not known yet. */
@@ -65,7 +65,8 @@ struct next_binary {
 
 /* Sets up the finding, downloading and testing of upgrade binaries for the node's driver. */
 MUST_CHECK bool next_binary_open(struct agent *agent, struct fault *fault);
-/* Reads from a plan with a time where its binary comes from and what else it lists. */
+/* Fills agent->upgrade->program from the resources of a KIRA plan: where the binary comes from or
+ * why it cannot be used, the name of its image, and which other services the plan lists. */
 void next_binary_read_plan(struct agent *agent, const struct query_plan *plan);
 /* Finds, downloads and tests the binary of upgrade `name` ("" for none). `info` is the text of a
  * plan with a height, or NULL. Does nothing while a turn has the node down. */
@@ -97,7 +98,8 @@ void node_height_request(struct agent *agent);
 void node_height_schedule_poll(struct agent *agent);
 /* Discards the node's last answer about its heights, and any open request. */
 void node_height_forget(struct agent *agent);
-/* Reserves the node for the upgrade. The agent does nothing else until it restarts. */
+/* Gives the upgrade sole control of the node, and marks the agent as suspended: it does nothing
+ * else until it restarts. */
 void node_height_reserve_node(struct agent *agent);
 /* Counts an exit of the node after the plan's time, and tells the state machine if an attempt was
  * running. */
@@ -118,14 +120,17 @@ struct pending_verdict {
     bool unnamed;           /* the version before it is not known yet */
 };
 
-/* Restores the upgrade that the history has without a verdict. */
+/* Loads the history's last entry into upgrade->open if it has no verdict yet. If its verdict is
+ * "fail", only its proposal is remembered, in open.failed. */
 void verdict_restore_pending(struct agent *agent);
 /* Updates the history when the chain schedules a plan or drops one. */
 void verdict_follow_plans(struct agent *agent);
-/* Records the version that the node reports as the one before the upgrade. */
+/* Fills in "from", the version before the upgrade, in the history's unfinished entry, if the node
+ * had not reported its version when the plan was recorded. */
 void verdict_record_previous_version(struct agent *agent);
-/* Records in the history that an attempt has failed or become final. Call it before the journal
- * gets the new memory: repeating it after a crash changes nothing. */
+/* Saves in the history that the upgrade has moved to another attempt ("fail" on leaving the first)
+ * or has become final ("pass" if in the first). `before` is the state machine's previous memory.
+ * Call it before the journal gets the new one: repeating it after a crash changes nothing. */
 void verdict_record_attempt(struct halt *halt, const struct ladder_memory *before);
 
 /* --- trial.c --- */
@@ -148,14 +153,19 @@ struct upgrade_trial {
     struct upgrade_trial_run run; /* since its start; well_ms: since when the node answers */
 };
 
-/* Resumes, after a restart of the agent, the trial of an upgrade's binary with which the validator
- * has not signed yet. */
+/* Watches an upgrade's binary again after the agent has restarted, if the signing state shows that
+ * the validator has not yet signed PROOF_BLOCKS after the upgrade's height. Does nothing with a
+ * remote signer. */
 void upgrade_trial_resume(struct agent *agent);
-/* Begins the trial of the binary that has just become current. */
+/* Begins to watch the binary that was just installed for `plan` (its "trial"). It has succeeded
+ * once the validator signs PROOF_BLOCKS after the plan's height, or after its last signature if
+ * that is later. */
 void upgrade_trial_begin(struct agent *agent, const struct height_plan *plan);
-/* Resets the trial's observations when the node is started. */
+/* Forgets what the newly installed binary has shown so far, and notes the state of its file, to
+ * detect a replacement. Call it when the node is started. */
 void upgrade_trial_reset(struct agent *agent);
-/* Checks whether the binary on trial has succeeded, fails or was replaced, from the facts of
+/* Stops watching the newly installed binary once the upgrade has succeeded. Until then it sets or
+ * clears at_height->failure, and notes changes of the binary's file. It needs current facts from
  * at_height.c. */
 void upgrade_trial_check(struct agent *agent);
 /* Returns whether the node must be restarted at once, because its binary was replaced or hangs. */
@@ -182,17 +192,21 @@ struct upgrade_at_height {
     struct wake *soon;      /* the next look, once the node has confirmed it */
 };
 
-/* Sets up upgrades at a height: watches upgrade-info.json, and resumes a trial in progress. */
+/* Sets up upgrades at a height. With the driver `process` it watches upgrade-info.json, and resumes
+ * watching a new binary with which the validator has not signed yet. */
 MUST_CHECK bool at_height_open(struct agent *agent, struct fault *fault);
 /* Stops watching upgrade-info.json, and frees the timer. */
 void at_height_close(struct agent *agent);
-/* Checks whether an upgrade at a height is due, and acts; runs each second and when `soon`
- * fires. */
+/* Starts the switch to the next binary if an upgrade at a height is due, and until then prepares
+ * that binary. With a driver other than `process` it only tracks the plan and the halt. It runs
+ * each second and when the timer `soon` fires. */
 void at_height_poll(void *agent);
 /* Handles the end of a step of the switch: begins the next one, or schedules a retry. */
 void at_height_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok,
                              const char *text);
-/* Returns whether the node has halted for an upgrade at a height. */
+/* Returns whether an upgrade at a height keeps the node from following the chain: it is due, is
+ * being installed, has failed or was installed too early, or the chain has no block after that
+ * height yet. */
 bool at_height_has_halted(const struct agent *agent);
 /* Returns the name of the upgrade that has failed here and is being retried, or NULL. */
 const char *at_height_get_failing_name(const struct agent *agent);
@@ -224,9 +238,11 @@ struct upgrade_rolling {
 void rolling_restore_state(struct agent *agent);
 /* Updates node.missed: the upgrade whose halt this node has missed. */
 void rolling_detect_missed_halt(struct agent *agent);
-/* Follows the chain's plan for a rolling upgrade, and checks the disk space for the backup. */
+/* Saves a new rolling upgrade or forgets a cancelled one, as the chain reports, and checks the disk
+ * space for the backup while one is pending. */
 void rolling_prepare(struct agent *agent);
-/* Requests the turn for the rolling upgrade once it is confirmed and ready. */
+/* Requests the turn for the rolling upgrade once it is confirmed and ready, and saves that it is
+ * requested. If the operator cancels that turn, it needs a new confirmation. */
 void rolling_request_if_due(struct agent *agent);
 /* Returns whether a rolling upgrade is still to be installed on this node. */
 bool rolling_is_pending(const struct agent *agent);
@@ -246,7 +262,8 @@ void rolling_withdraw_confirmation(struct agent *agent);
 
 /* --- confirmed.c --- */
 
-/* Saves the name and a digest of the resources of the plan that the operator confirms now. */
+/* Saves the name and a digest of the resources of the plan that the operator confirms now. Does
+ * nothing unless upgrade.mode is ask and a plan is known. */
 MUST_CHECK bool confirmed_save_plan(const struct agent *agent, struct fault *fault);
 /* Withdraws the operator's confirmation if the plan was replaced by one with the same name and
  * different resources. */
@@ -259,7 +276,8 @@ struct upgrade_services {
     bool ordered; /* the requested turn is for these services */
 };
 
-/* Passes the plan's other services to the runtime, and requests a turn for them before a halt. */
+/* Tells the runtime which other services, such as INTERX, the scheduled plan installs on this host.
+ * For a confirmed plan with a halt, it requests a turn to install them before that. */
 void upgrade_services_poll(struct agent *agent);
 /* Returns whether the plan makes the agent install other services or reboot the host. */
 bool upgrade_services_have_work(const struct agent *agent, const struct query_plan *plan);

@@ -66,10 +66,10 @@ static void schedule_next_poll(struct agent *agent)
     node_height_schedule_poll(agent);
 }
 
-/* Passes the node's heights to the state machine, which detects the halt. KIRA's chain executes
- * the first block that is due, and never the next one. So a node that has executed a due block
- * and stored one more has halted for good, however slow it is. The set after that block is U, so
- * the block must have been read. */
+/* Passes the node's stored and executed heights to the state machine, which detects the halt: KIRA
+ * executes the first block at or after the plan's time, and never the next, so a node that has
+ * stored that next one has halted for good, however slow it is. The validator set after it decides
+ * the upgrade, so unless it is the latest block read, this only asks the feed to read on. */
 static void report_node_heights(struct halt *halt, const struct reply_status *status)
 {
     struct agent *agent = halt->agent;
@@ -91,9 +91,9 @@ static void report_node_heights(struct halt *halt, const struct reply_status *st
     halt->event(halt, event);
 }
 
-/* Returns the first block at or after `due`, after which the chain halts, and sets its height in
- * `executed`. It might be old if the others have continued. Returns NULL if the view does not
- * have it. */
+/* Returns the first block with a time at or after `due`, which is the last that the old binary
+ * executes, and sets `executed` to its height. It might be old if the others have continued.
+ * Returns NULL unless the view has that block and both of its neighbours. */
 static const struct view_pulse *find_first_due_block(const struct view *view, struct instant due,
                                                      struct height *executed)
 {
@@ -110,8 +110,8 @@ static const struct view_pulse *find_first_due_block(const struct view *view, st
     return NULL;
 }
 
-/* Fills the event from blocks that were read earlier. Returns false if they do not show the
- * halt. */
+/* Fills event->node with the heights, time and hash at which the chain has halted, from blocks that
+ * the agent has read earlier. Returns false if they do not show the halt. */
 static bool infer_halt_from_blocks(const struct halt *halt, struct ladder_event *event)
 {
     const struct view *view = agent_view(halt->agent);
@@ -144,9 +144,9 @@ static bool read_last_vote(const struct halt *halt, struct vote *vote)
     return good;
 }
 
-/* Fills the event from this validator's last precommit. All hosts might have lost power before
- * any agent saw the last block, but the precommits are on their disks, and two thirds of them
- * for one hash have committed it. */
+/* Fills event->node with the block of this validator's last precommit, as that of the halt; returns
+ * false without one. All hosts might have lost power before any agent saw that block, but the
+ * precommits are on their disks, and two thirds of them for one hash have committed it. */
 static bool infer_halt_from_precommit(const struct halt *halt, struct ladder_event *event)
 {
     struct vote vote;
@@ -174,8 +174,9 @@ bool node_height_keeps_exiting(const struct agent *agent)
     return agent->upgrade->node.falls >= FALLS_MIN;
 }
 
-/* Reports the halt from other evidence, because an old binary that is restarted at the halt
- * exits at once and answers nothing. */
+/* Tells the state machine where the chain has halted if the node keeps exiting, from blocks read
+ * earlier or else from its last precommit. An old binary that is restarted at the halt exits at
+ * once and answers nothing. */
 static void report_halt_of_exiting_node(struct halt *halt)
 {
     struct ladder_event event = {.kind = LADDER_NODE};
@@ -206,7 +207,9 @@ static void report_attempt_progress(struct halt *halt, const struct reply_status
 
 /* --- requests to the node --- */
 
-/* Records the height of the node's block store, and passes it to the upgrade that waits for it. */
+/* Records the height of the node's block store from its /status, and schedules the next poll. It
+ * passes the height to the state machine of an upgrade with a halt, or else wakes at_height_poll()
+ * if the node had been silent. */
 static void on_status_answered(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
@@ -236,8 +239,9 @@ static void request_node_status(struct agent *agent)
         rpc_call(agent->rpc, "status", NULL, 0, on_status_answered, agent);
 }
 
-/* Records the application's height, and then asks for the store's. In this order the application
- * lags by no more than the difference, whatever the store has gained since. */
+/* Records the application's height and version from /abci_info, resets the count of exits, and asks
+ * /status for the block store's height. In this order the application lags by no more than the
+ * difference, whatever the store has gained since. */
 static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;

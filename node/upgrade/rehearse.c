@@ -88,8 +88,9 @@ void rehearse_if_due(struct halt *halt)
 
 /* --- the rollback_checksum that the plan should name --- */
 
-/* Records the checksum that this node's own genesis gives. KIP_65 wants that of the genesis with
- * which the old chain would continue. */
+/* Ends the computation of the rollback_checksum, whose digits or error are in announced->text, and
+ * allows a retry after AGAIN_MS if it failed. KIP_65 wants the checksum of the genesis with which
+ * the old chain would continue. */
 static void on_checksum_computed(void *owner, bool ok, const char *text)
 {
     struct halt_checksum *announced = &((struct halt *)owner)->announced;

@@ -18,8 +18,9 @@
 
 /* --- at a launch --- */
 
-/* Returns whether the mempool may be closed, which needs that the others can continue while this
- * node restarts later. An operator who leads an upgrade by hand might not be there then. */
+/* Returns whether the node may refuse transactions while the new chain can be rolled back.
+ * upgrade.quiet must be set, and the chain must make blocks without this node during the restart
+ * that ends it. Never if the operator leads the upgrade by hand, and so might not be there then. */
 static bool may_close_mempool(const struct halt *halt)
 {
     const struct halt_voters *voices = &halt->voters;
@@ -82,8 +83,9 @@ static struct reopen_member *list_members_at(const struct view *view, struct hei
     return members;
 }
 
-/* Returns whether it is this node's turn to restart. A validator that is out of the set need not
- * wait. */
+/* Returns whether this node may restart now to accept transactions again. After block `proof`,
+ * which makes the new chain final, groups of validators restart one after another (coord/reopen.h).
+ * One that is out of the set does not wait for a group. */
 static bool is_own_restart_due(const struct agent *agent, struct height proof)
 {
     const struct view *view = agent_view(agent);
@@ -120,8 +122,9 @@ void reopen_restore_state(struct halt *halt)
         halt->agent->send.opens = mempool_read_closed_until(home);
 }
 
-/* Returns whether a restart would open the mempool. A line that the operator has edited stays,
- * but the node has not read it yet. */
+/* Returns whether config.toml can be changed to open the mempool, which it tests by closing the
+ * mempool again; a failure is logged once. If the operator has edited that line, it stays, and the
+ * result is true: the node has not read it yet. */
 static bool can_open_mempool(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -154,7 +157,8 @@ void reopen_restart_if_due(struct halt *halt)
     start_restart_step(halt);
 }
 
-/* Gives the node back to the turns. A reboot that waits for its turn keeps its version. */
+/* Ends the restart that opens the mempool, and gives control of the node back to the ordinary
+ * turns. A `stagger reboot --to` that waits for its turn gets its version back. */
 static void finish_restart(struct halt *halt)
 {
     struct agent *agent = halt->agent;

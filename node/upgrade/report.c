@@ -126,7 +126,9 @@ static json_t *build_proposed_json(const struct agent *agent)
                   good ? json_null() : json_text(fault.text), "beside", beside));
 }
 
-/* Describes the most pressing upgrade, or returns JSON null. */
+/* Describes as JSON the first of these that exists: an upgrade with a halt, a rolling one, a
+ * proposed one, a mempool that is still closed after one, or an upgrade at a height. Otherwise
+ * returns JSON null. */
 static json_t *build_upgrade_json(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;

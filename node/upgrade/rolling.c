@@ -54,8 +54,9 @@ static const struct query_plan *get_latest_plan(const struct agent *agent)
     return facts->next.present ? &facts->next : &facts->current;
 }
 
-/* Returns whether the others have continued on the same data after a halt, while this node still
- * has the old binary. It then needs only the new binary, and no agreement with them. */
+/* Returns whether the others have continued on the same data after a halt, while this node has the
+ * old binary; it then needs only the new one, and no agreement. Also polls the node, sets
+ * rolling->fallen if it keeps exiting, and carries over the operator's confirmation. */
 static bool has_missed_halt(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
@@ -82,8 +83,9 @@ void rolling_detect_missed_halt(struct agent *agent)
     upgrade_update_halted(agent);
 }
 
-/* Takes up a new plan, or drops a cancelled one. A plan that is no longer scheduled has either
- * come or was cancelled before its time. */
+/* Saves a new plan that this node installs in a turn: a rolling one, or one whose halt it has
+ * missed. Forgets a pending plan that the chain has dropped before its time; one that disappears
+ * later has taken effect, and stays. */
 static void follow_rolling_plan(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
@@ -180,8 +182,9 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
 
 /* --- the turn --- */
 
-/* Returns whether the requested turn is gone without having installed the version or failed. Not
- * every driver can tell. */
+/* Returns whether the turn that was requested for the rolling upgrade is no longer pending,
+ * although it has neither installed the version nor failed. It is false for a driver that uses
+ * images or reports no version. */
 static bool was_turn_cancelled(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -206,8 +209,9 @@ bool rolling_is_allowed(const struct agent *agent)
     return (upgrade_mode(agent) == UPGRADE_AUTO && !asks) || rolling->stage == ROLLING_GO;
 }
 
-/* Requests the turn; what the operator has requested comes first. A refusal is logged, and the
- * request is repeated later. */
+/* Requests the turn that installs the rolling upgrade's version. A refusal is logged, and the
+ * request is repeated after AGAIN_MS. Call it only if the operator has requested nothing, which
+ * comes first. */
 static void request_upgrade_turn(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;

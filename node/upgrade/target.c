@@ -10,6 +10,7 @@
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 
+/* Returns whether `plan` is an upgrade at a height with the name `target`, in any case. */
 static bool is_height_plan_named(const struct query_plan *plan, const char *target)
 {
     return plan->present && plan->height > 0 && strcasecmp(plan->name, target) == 0;

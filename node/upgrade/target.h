@@ -15,9 +15,9 @@ MUST_CHECK bool target_is_early(const struct agent *agent, const char *target, c
 MUST_CHECK bool target_is_obsolete(const struct agent *agent, const char *target, char *text,
                                    size_t size);
 
-/* Installs `target` at once, as at the height of a plan, if the node's own settings have halted
- * it for an agreed release. That needs no turn and has no rollback. Returns false if it does not
- * apply. */
+/* Writes an upgrade-info.json for `target` at the node's height, so that it is installed at once,
+ * if halt-height or halt-time has stopped the node for an agreed release. That needs no turn and
+ * has no rollback. Returns false if it does not apply, or the file cannot be written. */
 MUST_CHECK bool target_install(struct agent *agent, const char *target);
 
 #endif

@@ -93,7 +93,9 @@ static bool is_new_binary_stalled(struct agent *agent, bool in_sync)
     return trial_is_stalled(&run->trial, &known);
 }
 
-/* Returns why the new binary fails here, NULL if it works, or "" if that is not known yet. */
+/* Returns why the new binary fails here, NULL if it works or halt-height has stopped it, or "" if
+ * that is not known yet. Sets trial->hangs, which causes a restart, if it has stalled and is not in
+ * sync. */
 static const char *diagnose_failure(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;

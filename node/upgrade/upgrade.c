@@ -92,7 +92,8 @@ static bool confirm_upgrade(struct agent *agent, struct fault *fault)
 
 #define WAY_BACK "; `stagger tx submit-upgrade --back` proposes to return from one that is final"
 
-/* Returns why there is no upgrade that a command could apply to. */
+/* Returns the sentence that tells the operator why `stagger upgrade go`, `retry`, `trust` or
+ * `give-up` has no upgrade to act on. */
 static const char *explain_no_upgrade(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
@@ -154,7 +155,8 @@ static enum ladder_command parse_operator_command(const char *word)
     return strcmp(word, "retry") == 0 ? LADDER_RETRY : LADDER_TRUST;
 }
 
-/* Passes the command to the state machine. Returns NULL if it took effect, or else the reason. */
+/* Passes the operator's command to the state machine; "retry" also has the binary installed again.
+ * Returns NULL, or the reason if a "give-up" had no effect. */
 static const char *dispatch_operator_command(struct agent *agent, enum ladder_command command)
 {
     struct halt *halt = &agent->upgrade->halt;

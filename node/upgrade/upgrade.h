@@ -49,14 +49,15 @@ void upgrade_on_step_ended(struct agent *agent, enum coord_step_kind step, bool 
 
 /* Runs the operator's command "go", "retry", "trust" or "give-up", and returns the answer. */
 json_t *upgrade_command(struct agent *agent, const char *word);
-/* Returns the refusal for such a command, or NULL if it is allowed. "turn" stands for any
- * command that needs a turn, which only a halt prevents. */
+/* Returns the JSON refusal for the command `word` ("go", "retry", "trust" or "give-up"), or NULL if
+ * it is allowed. "turn" stands for any command that needs a turn, which only a halt prevents. */
 json_t *upgrade_refusal(const struct agent *agent, const char *word);
 
 /* Returns whether the chain has reported that no upgrade comes, and none is in progress. */
 bool upgrade_is_idle(const struct agent *agent);
-/* Sets in `own` whether the validator was paused by an upgrade, and whether its node runs that
- * upgrade. */
+/* Sets own->by_upgrade if the chain has paused this validator for not voting yes on the latest
+ * upgrade. Sets own->upgraded if it is paused and its node runs that upgrade, or the network has
+ * rolled that back. */
 void upgrade_explain_pause(const struct agent *agent, struct coord_self *own);
 /* Returns the upgrade as `status` shows it, or JSON null if there is none. */
 json_t *upgrade_json(const struct agent *agent);

@@ -61,7 +61,8 @@ static const char *find_plan_version(const struct agent *agent, const struct que
     return "";
 }
 
-/* Describes the chain's current plan, which is what a return to the running version needs. */
+/* Returns the name and resources of the chain's current plan as JSON, or JSON null. The history
+ * keeps them, so that a later proposal can return to the version that runs now. */
 static json_t *build_previous_plan_json(const struct query_plan *current)
 {
     return current->present ? json_pack("{s:o, s:o}", "name", json_text(current->name), "resources",
@@ -142,8 +143,9 @@ static int64_t estimate_plan_query_height(const struct agent *agent)
     return facts->plan_at.height > 0 ? facts->plan_at.height : latest + BEHIND;
 }
 
-/* Records the verdict of a plan that is no longer scheduled. It stays open while this node can
- * still install it. */
+/* Saves in the history how the plan that is no longer scheduled has ended: "pass", "fail" (the
+ * chain continued without it) or "off" (cancelled, or never installed here). It gets no verdict
+ * while this node can still install it. */
 static void record_plan_outcome(struct agent *agent)
 {
     struct pending_verdict *open = &agent->upgrade->open;
@@ -220,7 +222,8 @@ void verdict_restore_pending(struct agent *agent)
 
 /* --- attempts, as our node went through them --- */
 
-/* Writes why the first attempt was abandoned, from the memory as it was before. */
+/* Writes a phrase that says why the network gave up the new binary. `m` is the state machine's
+ * memory from before the rollback began. */
 static void describe_attempt_failure(const struct ladder_memory *m, char *text, size_t size)
 {
     if (m->given_up)
