@@ -113,15 +113,17 @@ static const char *skip_bom(const char *text)
     return strncmp(text, BOM, strlen(BOM)) == 0 ? text + strlen(BOM) : text;
 }
 
-/* Finds the value of a key, with the comment after it. */
+/* Returns the rest of the line from where the value of `key` begins in a TOML text, including any
+ * comment. `begin` is NULL if the key is missing. */
 static struct line find_value(const char *text, const char *key)
 {
     const char *begin = node_config_find(skip_bom(text), key);
     return (struct line){begin, begin ? strcspn(begin, "\r\n") : 0};
 }
 
-/* Writes a value without its quotation marks, or "" if there is none. */
-static void unquote_value(struct line value, char out[PATH_MAX])
+/* Copies the text between the quotation marks of a TOML string value to `out`. Writes "" if the
+ * value is missing or not quoted, such as a number. */
+static void read_quoted_string(struct line value, char out[PATH_MAX])
 {
     *out = '\0';
     if (value.begin && (*value.begin == '"' || *value.begin == '\'')) {
@@ -136,8 +138,8 @@ bool config_is_value_different(const char *home, const char *saved_in, const cha
     snprintf(folder, sizeof folder, "%s/config", home);
     char *saved = config_read(saved_in, "config.toml"),
          *present = config_read(folder, "config.toml");
-    unquote_value(find_value(saved ? saved : "", key), saved_value);
-    unquote_value(find_value(present ? present : "", key), present_value);
+    read_quoted_string(find_value(saved ? saved : "", key), saved_value);
+    read_quoted_string(find_value(present ? present : "", key), present_value);
     bool differs = saved && strcmp(saved_value, present_value) != 0;
     free(saved);
     free(present);
@@ -166,12 +168,13 @@ static bool is_state_outdated(const char *home, const char *path)
     return is_lower;
 }
 
-/* Returns whether a saved line that the present file lacks is restored. It can be missing because a version has rewritten the file, or
+/* Returns whether to restore a saved key that the present file lacks, by the key's rule
+ * `if_absent`. `saved` is its value. It can be missing because a version has rewritten the file, or
  * because the operator has gone back to the default. */
 static bool should_restore_saved_line(const char *home, struct line saved, enum if_absent if_absent)
 {
     char value[PATH_MAX], path[PLACE_MAX];
-    unquote_value(saved, value);
+    read_quoted_string(saved, value);
     snprintf(path, sizeof path, "%s/%s", *value == '/' ? "" : home, value);
     if (if_absent == ABSENT_RETURNS_IF_FILE)
         return access(path, F_OK) == 0 || errno != ENOENT;
@@ -234,8 +237,9 @@ static char *drop_line(char *text, struct line value)
     return replace_piece(text, whole, "", (struct line){"", 0}, "");
 }
 
-/* Returns the saved settings `text` with one key set to its value in `present`, and takes ownership
- * of `text`. The key keeps the spelling that the previous version knows. */
+/* Returns the saved settings `text`, which it takes over, with one key set to its value in
+ * `present`. If `present` lacks the key, its `if_absent` rule keeps or drops the line. The key
+ * keeps the spelling that the previous version knows. */
 static char *preserve_present_value(const char *home, char *text, const char *present,
                                     const struct preserved_key *staying)
 {
@@ -269,6 +273,7 @@ static bool has_line(const char *text, struct line line)
     return false;
 }
 
+/* Returns whether a line contains a word such as "pass" or "token", or a URL. */
 static bool might_hold_secret(struct line line)
 {
     static const char *const words[] = {"pass", "secret", "token", "key",

@@ -22,19 +22,20 @@ char *config_read(const char *folder, const char *name);
  * which of its lines to preserve. */
 bool config_is_unreadable(const char *folder, const char *name);
 
-/* Returns whether a settings file of this name can have keys whose present values a restore
- * preserves. Such a file is never removed. */
+/* Returns whether this is config.toml or app.toml, in which a restore keeps the present values of
+ * some keys, such as the remote signer's. A restore never removes such a file. */
 bool config_has_preserved_keys(const char *name);
 
-/* Returns whether the node's config.toml and the one in the folder `saved_in` differ in the value of `key`. */
+/* Returns whether the node's config.toml and the one in the folder `saved_in` differ in the string
+ * value of `key`. Returns false if the saved one cannot be read. */
 bool config_is_value_different(const char *home, const char *saved_in, const char *key);
 
 /* Copies the node's settings files into the open folder `to`. Those that this user cannot read are
  * left out. */
 MUST_CHECK bool config_save(const char *home, int to, struct fault *fault);
 
-/* Returns the text with which the settings file `name` is restored, to be freed: `saved`, with the
- * preserved keys taken from `present`. */
+/* Returns the text with which the settings file `name` is restored, to be freed: `saved`, but with
+ * the signer's keys, the halt and the mempool's size as in `present`. */
 char *config_merge(const char *home, const char *name, const char *saved, const char *present);
 
 /* Appends the first lines in which two texts differ to `out`, without the values of secrets. */

@@ -69,7 +69,8 @@ bool copy_sync(struct copy *copy, struct fault *fault)
     return error == 0 || fault_set(fault, "cannot be made durable: %s", strerror(error));
 }
 
-/* Takes ownership of fd. Syncs and closes the batch when it is full. */
+/* Takes over `fd` and queues it for fsync(); syncs and closes the batch when it is full. With
+ * reflinks it only closes `fd`, since one syncfs() makes all files durable. */
 static bool queue_for_sync(struct copy *copy, int fd, struct fault *fault)
 {
     if (copy->clones) {
@@ -220,7 +221,8 @@ static int open_earlier_copy(int in, int to, const char *name)
     return -1;
 }
 
-/* Creates the file `name` in the folder `to`. Returns -1 if that fails or it exists. */
+/* Creates the file `name` in the folder `to`, and returns it open. Sets *changed and copy->made if
+ * that succeeds. Returns -1 if it fails or the file exists. */
 static int create_target(struct copy *copy, int to, const char *name, bool *changed)
 {
     int out =

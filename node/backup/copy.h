@@ -24,11 +24,12 @@ struct copy {
     bool made; /* a name was added or removed since the caller cleared this */
 };
 
-/* Copies the file `name` from one open folder to another. A file that has vanished in the meantime is not a fault. */
+/* Copies the file `name` from one open folder to another, or updates an earlier copy, and queues it
+ * for copy_sync(). A file that has vanished in the meantime is not a fault. */
 MUST_CHECK bool copy_file(struct copy *copy, int from, int to, const char *name,
                           struct fault *fault);
 
-/* Queues a folder whose entries have changed for the next sync. */
+/* Queues an open folder whose entries have changed for the next sync. It copies nothing. */
 MUST_CHECK bool copy_folder(struct copy *copy, int folder, struct fault *fault);
 
 /* Gives a file the mode in `about` and, if this process is root, the owner, since the node could not open root's copies. Sets *changed

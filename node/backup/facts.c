@@ -39,8 +39,9 @@ static void write_fingerprint(const struct backup *backup, char text[FINGERPRINT
     snprintf(text, FINGERPRINT_MAX, "%016" PRIx64, sum);
 }
 
-/* Returns a JSON object with the path of each part of the state that is outside of the data folder. */
-static json_t *list_places(const struct backup *backup)
+/* Returns a new JSON object with the path of each part of the node's state that is outside of the
+ * data folder, such as "wasm" or "db_dir". */
+static json_t *list_outside_paths(const struct backup *backup)
 {
     json_t *places = json_object();
     struct place_outside place;
@@ -63,7 +64,7 @@ bool backup_facts_write(const struct backup *backup, int outside, struct fault *
         json_pack("{s:i, s:o, s:s, s:s, s:o}", "version", VERSION, "height",
                   json_number(height > 0 ? height : place_signed_height(backup->tree.home)), "node",
                   health_names[backup->node.health], "fingerprint", fingerprint, "places",
-                  list_places(backup));
+                  list_outside_paths(backup));
     char *text = json_dumps(facts, JSON_COMPACT);
     bool good = text && file_put(outside, NAME, text, strlen(text), true, fault) == FILE_PUT;
     free(text);

@@ -22,7 +22,8 @@ struct backup_node backup_facts_read(const char *path);
 /* Returns whether no file of the node's state has changed since the backup at `path` was made. */
 bool backup_facts_are_current(const struct backup *backup, const char *path);
 
-/* Fills in where a part of the state was when the backup was made. Returns false if that is not known. */
+/* Sets the path in `place` to where that part of the node's state, such as db_dir, was when the
+ * backup at `path` was made. Returns false if the backup has not recorded that. */
 bool backup_facts_find_place(const char *path, struct place_outside *place);
 
 /* Returns "signing", "in sync", "stuck", or "" if it is not known. */

@@ -190,7 +190,8 @@ static time_t find_cosmovisor_time(int folder, const char *name)
     return tells_hour ? about.st_mtime : begin;
 }
 
-/* Fills in when a backup was made: from its name, or from its mark if the operator has named it. */
+/* Sets aged->stamp to when a backup was made: from its name, or from its mark file's time if the
+ * operator has named it. It is "" if that is not known. */
 static void find_timestamp(int folder, struct dated_name *aged)
 {
     char path[BACKUP_NAME_MAX + sizeof MARK_NAME];
@@ -258,6 +259,8 @@ bool backup_is_early_name(const char *name)
            ends_with(name, BACKUP_AHEAD_PART);
 }
 
+/* Returns whether the name is that of a backup or of replaced data with the ending ".part", other
+ * than an early backup. */
 static bool is_unfinished_copy(const char *name)
 {
     return (strncmp(name, BACKUP_BEGIN, strlen(BACKUP_BEGIN)) == 0 ||

@@ -20,20 +20,21 @@
 /* The names at the top of the data that are in no backup. */
 extern const char *const backup_left_out[];
 
-/* Writes the folder that contains data/, where replaced data are kept. If data/ cannot be renamed,
- * that is the TREE_STORE within it. */
+/* Writes the path of the folder in which a restore keeps the data that it replaces: the parent of
+ * data/, or data/.stagger-backups if data/ cannot be renamed. */
 void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_MAX]);
 
-/* Calls visit() for each folder, other than data/, that can have a TREE_STORE: the parts of the state, disks that are mounted in the data,
- * the settings and cosmovisor's tree. Returns whether all visits have succeeded. */
+/* Calls visit() for each folder, other than data/, in which a restore can keep replaced files:
+ * disks mounted in the data, state outside of it (wasm, db_dir, ...), config/ and cosmovisor/. It
+ * continues after a failure, and returns whether all visits have succeeded. */
 bool backup_visit_places(const struct backup *backup,
                          bool (*visit)(void *owner, const char *folder), void *owner);
 
 /* Opens a backup, or one that is being made, and keeps it from being removed until it is closed. Returns -1 with a fault. */
 int backup_open_in_use(int above, const char *name, struct fault *fault);
 
-/* Returns the identity by which the marks of this node's backups are recognised in the folder
- * `path` (node/base/marked.h). */
+/* Returns what marked_is_ours() needs to recognise this node's backups in the folder `path`: the
+ * node's data folder, and whether other nodes might use `path` too. */
 struct mark_owner backup_owner(const struct backup *backup, const char *path);
 
 /* Returns whether a backup belongs to a different node that exists, or to a different user. */
@@ -67,15 +68,17 @@ MUST_CHECK bool backup_names_find(const struct backup *backup, const char *path,
 void backup_name_replaced(const struct backup *backup, const char *name,
                           char replaced[BACKUP_NAME_MAX]);
 
-/* Removes one of this node's copies from the folder `path`, unless it is in use. */
+/* Removes the backup or replaced data `name` from the folder `path`. It succeeds without removing
+ * one that is in use, or that stagger has not made for this node. */
 MUST_CHECK bool backup_remove_copy(const struct backup *backup, const char *path, const char *name,
                                    struct fault *fault);
 
-/* Removes the unfinished copies that a killed process has left in the folder `path`. Without the
- * node's lock, it removes nothing while a restore has a record. */
+/* Removes the unfinished copies, NAME.part, that a killed process has left in the folder `path`.
+ * Unless the caller has the node's lock, it removes nothing while a restore is unfinished. */
 void backup_remove_parts(const struct backup *backup, const char *path, bool has_lock);
 
-/* Removes the early backups, which were begun while the node still ran. */
+/* Removes this node's early backups, the incomplete copies that were begun while the node still
+ * ran. Those in use stay. */
 MUST_CHECK bool backup_remove_early_copies(const struct backup *backup, struct fault *fault);
 
 #endif

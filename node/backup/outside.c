@@ -50,8 +50,9 @@ static bool copy_place(const struct backup *backup, const struct place_outside *
     return (to >= 0 && tree_copy(&copy, fault)) || fault_within(fault, place->path);
 }
 
-/* Adds the agent's copy of the version's files to the backup. It is left out if the version's folder differs from it and so might have
- * run since, unless the agent itself is about to install that patch. */
+/* Copies the binary and other files of `version` into the backup, from the agent's copy of them
+ * (version_copy.h). They are left out if that fails, or if the version's folder has changed and so
+ * might have run since, unless the agent itself is about to install that patch. */
 static bool copy_version(const struct backup *backup, const char *version, int outside,
                          struct fault *fault)
 {

@@ -14,8 +14,8 @@
 #define BACKUP_SETTINGS BACKUP_OUTSIDE "/settings"
 #define BACKUP_VERSION BACKUP_OUTSIDE "/version"
 
-/* Copies the parts of the state outside of the data, and the files of `version`, into `to`, the
- * open folder of a backup. An earlier copy is brought up to date. */
+/* Copies the node's state outside of data/ (wasm, db_dir, ...) and the files of `version` into
+ * `to`, the open folder of a backup. An earlier copy is brought up to date. */
 MUST_CHECK bool outside_copy_parts(const struct backup *backup, const char *version, int to,
                                    struct fault *fault);
 

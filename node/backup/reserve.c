@@ -23,7 +23,7 @@ struct reserving {
     size_t disk_count;
 };
 
-/* Enlarges the reserve by ENTRY_BYTES for each entry of the folder. */
+/* Adds ENTRY_BYTES for each entry of the folder to the size that the reserve files will have. */
 static bool add_room_for_entries(void *owner, const char *folder)
 {
     struct reserving *reserving = owner;
@@ -46,7 +46,8 @@ static bool record_disk_if_new(struct reserving *reserving, const char *folder)
     return true;
 }
 
-/* Allocates the reserve file in a folder, unless the disk is nearly full: its last bytes are for the node. */
+/* Allocates a file of `bytes` in an open folder, which a restore deletes to get free space. Does
+ * nothing if the disk is nearly full: its last bytes are for the node. */
 static void fill_reserve(int folder, off_t bytes)
 {
     struct statvfs disk;
@@ -62,7 +63,8 @@ static void fill_reserve(int folder, off_t bytes)
         (void)unlinkat(folder, RESERVE, 0);
 }
 
-/* Creates the reserve file in the folder's TREE_STORE, if its disk has none yet. */
+/* Creates the reserve file in FOLDER/.stagger-backups, unless this run has handled the folder's
+ * disk already. Always returns true. */
 static bool reserve_in_store(void *owner, const char *folder)
 {
     struct reserving *reserving = owner;
@@ -105,7 +107,7 @@ static void remove_reserve(const char *folder, const char *path)
         (void)unlinkat(opened, path, 0);
 }
 
-/* Removes the reserve file from the folder's TREE_STORE. */
+/* Removes the reserve file from FOLDER/.stagger-backups. Always returns true. */
 static bool release_in_store(void *owner, const char *folder)
 {
     (void)owner;

@@ -30,6 +30,7 @@
 
 #define LONG_PATH (PATH_MAX + 2 * NAME_MAX)
 
+/* Returns an empty list of file changes (swap.h) for this node. */
 static struct swap make_empty_swap(const struct backup *backup)
 {
     return (struct swap){.home = backup->tree.home,
@@ -40,7 +41,9 @@ static struct swap make_empty_swap(const struct backup *backup)
 
 /* --- the data --- */
 
-/* Stages the replacement of the data folder and of the parts outside of it. A backup that this uses up is removed at the end. */
+/* Prepares the backup's data/ and the state outside of it next to the node's, and adds the steps
+ * that put them in place. If files will move out of the backup for lack of space, it also adds the
+ * steps that remove the rest of it. */
 static bool plan_data(struct restore_plan *plan, struct fault *fault)
 {
     const struct backup *backup = plan->backup;
@@ -71,7 +74,8 @@ struct settings_plan {
     struct plan_site site; /* opened for the first file that changes */
 };
 
-/* Writes the file that will replace the present one, with the same owner and mode. */
+/* Writes `text` as the file `name` in the staging folder, with the owner and mode of `live`, the
+ * file that it will replace. */
 static bool stage_settings_file(const struct settings_plan *work, const char *name,
                                 const char *text, const char *live, struct fault *fault)
 {
@@ -110,8 +114,9 @@ static bool replace_settings_file(struct settings_plan *work, const char *name, 
     return !restored || stage_settings_file(work, name, restored, live, fault);
 }
 
-/* Adds the steps that restore the settings files in the folder `listed`. That is either `saved_in`,
- * for the saved files, or the node's folder, for files that were not saved and are removed. */
+/* Goes through the settings files in the folder `listed`. If that is `saved_in`, it adds the steps
+ * that restore those which differ. If it is the node's config/, it adds the steps that remove those
+ * which were not saved, except for config.toml and app.toml. */
 static bool plan_settings_files(struct settings_plan *work, const char *saved_in,
                                 const char *listed, struct fault *fault)
 {
@@ -170,7 +175,8 @@ static bool plan_settings(struct restore_plan *plan, struct fault *fault)
 
 /* --- the version --- */
 
-/* Finds the files of the version as it ran: the agent's copy in a rollback, else those in the backup. */
+/* Writes the path of the saved files of a version: the agent's copy (version_copy.h) in a rollback,
+ * else those in the backup. Returns false if there are none. */
 static bool find_version_files(const struct restore_plan *plan, const char *version,
                                char path[LONG_PATH])
 {
@@ -180,7 +186,8 @@ static bool find_version_files(const struct restore_plan *plan, const char *vers
     return *plan->source && access(path, F_OK) == 0;
 }
 
-/* Adds the steps that restore the files of a version's folder, if they differ from the saved ones. */
+/* Adds the steps that restore the files of a version's folder in cosmovisor's tree, if they differ
+ * from the saved ones. Without saved files, it only checks that the binary exists. */
 static bool plan_version_folder(struct restore_plan *plan, const char *version, const char *store,
                                 struct fault *fault)
 {
@@ -208,7 +215,8 @@ static bool plan_version_folder(struct restore_plan *plan, const char *version, 
     return true;
 }
 
-/* Stages a link to `version` in `store`, and adds the step that makes it cosmovisor's `current`. */
+/* Creates a link to `version` below the working folder `store`, and adds the step that moves it to
+ * cosmovisor/current. */
 static bool plan_current_link(struct restore_plan *plan, const char *version, const char *store,
                               struct fault *fault)
 {
@@ -249,8 +257,9 @@ static bool plan_version(struct restore_plan *plan, struct fault *fault)
 
 /* --- the whole restore --- */
 
-/* Finds the requested backup, checks that this node can restore it, and notes its version. */
-static bool open_backup(struct restore_plan *plan, struct fault *fault)
+/* Sets plan->source to the requested backup, checks that this node can restore it, and records the
+ * version with which it was made. A different node's backup needs --force. */
+static bool select_backup(struct restore_plan *plan, struct fault *fault)
 {
     const struct backup *backup = plan->backup;
     const struct restore_request *request = plan->request;
@@ -279,7 +288,8 @@ static bool open_backup(struct restore_plan *plan, struct fault *fault)
     return true;
 }
 
-/* Tells the caller where the present WAL will be after the restore. */
+/* Passes the path that the present consensus WAL will have after the restore to the request's
+ * announce_wal(), if it has one. */
 static void announce_wal(const struct restore_plan *plan)
 {
     char path[PLACE_MAX];
@@ -289,8 +299,9 @@ static void announce_wal(const struct restore_plan *plan)
     plan->request->announce_wal(path);
 }
 
-/* Stages everything that is restored, and collects the steps. Files that vanish during a copy are not noticed, so at the end it checks
- * that no one has removed the backup by hand. */
+/* Frees the reserved disk space, prepares the replacement of version, settings and data, and
+ * collects the steps that put it in place. Finally checks that the node is still down, and that no
+ * one has removed the backup: files that vanish during a copy are not noticed. */
 static bool build_plan(struct restore_plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
@@ -308,7 +319,8 @@ static bool build_plan(struct restore_plan *plan, struct fault *fault)
            backup_is_still_down(plan->backup, fault);
 }
 
-/* Finishes or drops an interrupted restore, whether of this release or of an earlier one. */
+/* Finishes or drops an interrupted restore, whether of this release of stagger or of an earlier
+ * one. `is_urgent` is as in swap_settle(). */
 static bool settle_earlier_change(const struct backup *backup, struct swap *swap, bool is_urgent,
                                   struct fault *fault)
 {
@@ -316,7 +328,8 @@ static bool settle_earlier_change(const struct backup *backup, struct swap *swap
            restore_earlier_finish(backup, swap, fault);
 }
 
-/* Settles an interrupted restore, then plans and commits this one. A restore by hand supersedes one that cannot be finished, since a
+/* Finishes an interrupted restore, then prepares and carries out this one, unless the former has
+ * used up the requested backup. A restore by hand replaces one that cannot be finished, since a
  * person has decided so. */
 static bool restore_with_plan(struct restore_plan *plan, struct fault *fault)
 {
@@ -330,7 +343,7 @@ static bool restore_with_plan(struct restore_plan *plan, struct fault *fault)
         plan->result->is_used_up = plan->result->was_interrupted = true;
         return true;
     }
-    if ((request->name && !open_backup(plan, fault)) || !find_settings(plan, fault))
+    if ((request->name && !select_backup(plan, fault)) || !find_settings(plan, fault))
         return false;
     int OPENED in_use = request->name ? backup_open_in_use(AT_FDCWD, plan->source, fault) : -1;
     if ((request->name && in_use < 0) ||

@@ -43,10 +43,12 @@ struct restore_result {
 MUST_CHECK bool restore_run(const struct backup *backup, const struct restore_request *request,
                             struct restore_result *result, struct fault *fault);
 
-/* Finishes or drops a restore that was interrupted (swap_settle()). Succeeds at once if there is none. */
+/* Takes the node's lock and finishes or drops an interrupted restore (swap_settle()); succeeds at
+ * once if there is none. With `is_urgent` it fails instead of copying data, which is slow. */
 MUST_CHECK bool restore_settle(const struct backup *backup, bool is_urgent, struct fault *fault);
 
-/* Gives up an interrupted restore that cannot be finished. */
+/* Deletes the record of an interrupted restore that cannot be finished, so that the node can start
+ * with its files as they are. Fails while a restore is running. */
 MUST_CHECK bool restore_abandon(const struct backup *backup, struct fault *fault);
 
 #endif

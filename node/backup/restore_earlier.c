@@ -55,8 +55,9 @@ static bool strip_ending(const struct restored_folder *folder, const char *entry
     return backup_is_replaced_name(name);
 }
 
-/* Finds the NAME of a restore that was moving this folder's entries. Returns false if the node has written to the folder since, as its
- * data are newer then. */
+/* Writes the name, data-replaced-TIME, of an earlier release's restore that was interrupted while
+ * it moved this folder's entries. Returns false if there is none, or if the node has written to the
+ * folder since, as its data are newer then. */
 static bool find_moving_name(const struct restored_folder *folder, char name[NAME_MAX + 1])
 {
     struct stat about;
@@ -69,7 +70,8 @@ static bool find_moving_name(const struct restored_folder *folder, char name[NAM
     return false;
 }
 
-/* Finds the NAME of an interrupted restore in any of the node's folders. */
+/* Runs find_moving_name() on data/ and on each part of the state outside of it, and returns whether
+ * one has an interrupted restore. */
 static bool find_unfinished_name(const struct backup *backup, char name[NAME_MAX + 1])
 {
     struct restored_folder folder;
@@ -91,8 +93,9 @@ static bool has_entries(const char *path)
     return disk_next(list) != NULL;
 }
 
-/* Adds the steps that move a folder's entries aside and the staged ones in. An empty replacement has moved in already, so the node's
- * entries must not move out again. */
+/* Adds the remaining steps for the staged folder with this `ending`, if it exists: the node's
+ * entries move aside, and the staged ones in. With ".in" or an empty staged folder, the node's
+ * entries have moved aside already, and must not do so again. */
 static bool add_moves(const struct restored_folder *folder, const char *name, const char *ending,
                       struct swap *swap, struct fault *fault)
 {

@@ -57,7 +57,8 @@ static void keep_joined_path(struct restore_plan *plan, const char *folder, cons
         plan_keep_entry(plan, path);
 }
 
-/* Notes that the file at `path` never moves: under its deepest existing folder, resolved, and also as it is written below HOME/data. */
+/* Records that the restore must leave the file at `path` where it is. It records the path with its
+ * folders' links resolved as far as they exist, and also the unresolved one below HOME/data. */
 static void keep_path(struct restore_plan *plan, const char *path)
 {
     char folder[PLACE_MAX], real[PATH_MAX];
@@ -88,7 +89,8 @@ void plan_find_fixed_files(struct restore_plan *plan)
 
 /* --- entries that stay in place --- */
 
-/* Excludes an entry from being replaced as a whole, unless it is excluded already. Returns false if the list is full. */
+/* Adds a name to the entries that are not replaced as a whole, unless it is listed already. With
+ * `is_entered` its contents are replaced instead. Returns false if the list is full. */
 static bool add_exception(struct exceptions *all, const char *name, size_t length, bool is_entered)
 {
     if (all->count == NAMES_MAX)
@@ -123,8 +125,9 @@ static bool exclude_entry_leading_to(struct exceptions *all, const struct plan_f
     return add_exception(all, name, length, is_folder && (is_mount || name[length] == '/'));
 }
 
-/* Excludes databases that have moved since the backup, so that they stay where they are: the present link is kept, or the present folder
- * is entered. */
+/* Excludes the databases that have moved to or from a different disk since the backup, so that they
+ * stay where they are: a link is kept, and of a folder only the contents are replaced. Returns
+ * false if the list is full. */
 static bool exclude_moved_databases(const struct restore_plan *plan, struct exceptions *all,
                                     const struct plan_folder *folder)
 {
@@ -170,9 +173,10 @@ bool plan_open_store(const char *folder, char store[PATH_MAX], struct fault *fau
            join_path(store, folder, TREE_STORE, fault);
 }
 
-/* Chooses the paths in `store` for the staged and the replaced files. All sites but the first get an unused number. */
-static bool name_site(struct restore_plan *plan, const char *store, bool is_first,
-                      struct plan_site *site, struct fault *fault)
+/* Fills in `site`, the paths below `store` of two working folders: one for the replacement, one for
+ * the replaced files. Unless `is_first`, their names get an unused number. */
+static bool choose_working_paths(struct restore_plan *plan, const char *store, bool is_first,
+                                 struct plan_site *site, struct fault *fault)
 {
     char name[BACKUP_NAME_MAX + 32], number[16] = "";
     if (!is_first)
@@ -181,7 +185,7 @@ static bool name_site(struct restore_plan *plan, const char *store, bool is_firs
     if (!join_path(site->aside, store, name, fault))
         return false;
     if (!is_first && access(site->aside, F_OK) == 0)
-        return name_site(plan, store, false, site, fault);
+        return choose_working_paths(plan, store, false, site, fault);
     snprintf(name, sizeof name, "%s%s.new" BACKUP_PART, plan->replaced, number);
     if (!join_path(site->staged, store, name, fault))
         return false;
@@ -189,7 +193,8 @@ static bool name_site(struct restore_plan *plan, const char *store, bool is_firs
     return join_path(site->aside_part, store, name, fault);
 }
 
-/* Creates a working folder of the restore, marked as from a rollback or from a restore by hand. */
+/* Creates a working folder of the restore, which is removed at the end unless it was renamed. Its
+ * mark says whether this is a rollback or a restore by hand. */
 static bool create_folder(struct restore_plan *plan, const char *path, struct fault *fault)
 {
     const char *label = plan->request->is_rollback ? BACKUP_GIVEN_UP : BACKUP_BY_HAND;
@@ -200,7 +205,7 @@ static bool create_folder(struct restore_plan *plan, const char *path, struct fa
 bool plan_open_site(struct restore_plan *plan, const char *store, bool is_first,
                     struct plan_site *site, struct fault *fault)
 {
-    if (!name_site(plan, store, is_first, site, fault) ||
+    if (!choose_working_paths(plan, store, is_first, site, fault) ||
         !create_folder(plan, site->staged, fault) || !create_folder(plan, site->aside_part, fault))
         return false;
     swap_add(&plan->swap, SWAP_OPEN, site->aside_part, site->aside);
@@ -254,8 +259,8 @@ enum space_saving {
     SAVING_LINKS, /* and all files are hard links, so a patch in place would change the copy too */
 };
 
-/* Copies a folder's replacement from the backup to the folder `staged`. A failed copy is removed,
- * since the next method needs its room. */
+/* Copies the saved files of a folder to the working folder `staged`, and succeeds at once if there
+ * are none. After a failure it empties `staged`, since the next method needs the space. */
 static bool copy_to_staging(const struct restore_plan *plan, const struct plan_folder *folder,
                             const char *staged, enum space_saving saving, struct fault *fault)
 {
@@ -275,6 +280,8 @@ static bool copy_to_staging(const struct restore_plan *plan, const struct plan_f
     return false;
 }
 
+/* Returns whether the saved files can be renamed into place instead of copied, which destroys the
+ * backup. That is never done with a version's files or a different node's backup. */
 static bool can_move_out_of_backup(const struct restore_plan *plan,
                                    const struct plan_folder *folder)
 {
@@ -283,8 +290,8 @@ static bool can_move_out_of_backup(const struct restore_plan *plan,
            faccessat(AT_FDCWD, folder->source, W_OK | X_OK, AT_EACCESS) == 0;
 }
 
-/* Returns whether the copy does not fit on the folder's disk. A copy that has failed for a different reason, such as an unreadable
- * backup, would fail again when the present data are gone. */
+/* Returns whether a dry run of the copy (tree_look()) fails, as it does for lack of space. A copy
+ * that has failed for a different reason would fail again when the present data are gone. */
 static bool lacks_room(const struct restore_plan *plan, const struct plan_folder *folder)
 {
     int OPENED from = disk_folder(folder->source, NULL);
@@ -344,8 +351,9 @@ static bool is_cancelled(const struct backup *backup)
     return backup->progress && !backup->progress(backup->owner, 0, 0);
 }
 
-/* Plans the replacement of a folder's entries in the first way for which there is room: copy, move out of the backup, or remove and then
- * copy. */
+/* Adds the steps that replace a folder's entries, in the first way for which there is space: copy;
+ * move out of the backup; copy into the node's spare space; or, if the request allows it, delete
+ * and then copy. CosmWasm contracts that are all still there stay instead of being deleted. */
 static bool replace_entries(struct restore_plan *plan, const struct plan_folder *folder,
                             const struct plan_site *site, struct fault *fault)
 {
@@ -377,10 +385,12 @@ static bool replace_entries(struct restore_plan *plan, const struct plan_folder 
 static bool replace_with_site(struct restore_plan *plan, const struct plan_folder *folder,
                               const struct plan_site *site, struct fault *fault);
 
-/* Plans the replacement of the entries of the subfolder `name`, which itself stays. A mounted disk gets a separate site, since nothing
- * can be renamed across a mount. */
-static bool enter_folder(struct restore_plan *plan, const struct plan_folder *outer,
-                         const struct plan_site *outer_site, const char *name, struct fault *fault)
+/* Adds the steps that replace the entries of the subfolder `name`, which itself stays, and is
+ * created if it is missing. A mounted disk gets separate working folders, since nothing can be
+ * renamed across a mount. */
+static bool replace_subfolder_entries(struct restore_plan *plan, const struct plan_folder *outer,
+                                      const struct plan_site *outer_site, const char *name,
+                                      struct fault *fault)
 {
     char live[PATH_MAX], source[PATH_MAX];
     const struct plan_folder inner = {.live = live,
@@ -404,7 +414,8 @@ static bool enter_folder(struct restore_plan *plan, const struct plan_folder *ou
            replace_with_site(plan, &inner, &site, fault);
 }
 
-/* Plans the replacement of a folder's entries through `site`, and descends into the subfolders that must stay in place. */
+/* Adds the steps that replace a folder's entries, using the working folders in `site`. Subfolders
+ * that cannot move, such as mount points, get their contents replaced instead. */
 static bool replace_with_site(struct restore_plan *plan, const struct plan_folder *folder,
                               const struct plan_site *site, struct fault *fault)
 {
@@ -416,13 +427,13 @@ static bool replace_with_site(struct restore_plan *plan, const struct plan_folde
         return false;
     for (size_t i = 0; i < exceptions.count; i++)
         if (exceptions.is_entered[i] &&
-            !enter_folder(plan, folder, site, exceptions.without[i], fault))
+            !replace_subfolder_entries(plan, folder, site, exceptions.without[i], fault))
             return false;
     return true;
 }
 
-/* Returns whether the data folder can change places with its replacement in one step. That is preferred: even a node that something
- * else starts in the middle finds whole data then. */
+/* Returns whether this is data/, and one atomic rename can exchange it with its replacement. That
+ * is preferred: even a node that something else starts in the middle finds whole data then. */
 static bool can_exchange(const struct restore_plan *plan, const struct plan_folder *folder)
 {
     struct exceptions exceptions = {.count = 0};
@@ -430,13 +441,14 @@ static bool can_exchange(const struct restore_plan *plan, const struct plan_fold
            find_exceptions(plan, folder, &exceptions, NULL) && exceptions.are_usual;
 }
 
-/* Stages a copy of the backup, and adds the step that exchanges it with the data folder. Returns false if the copy does not fit. A mark
- * in the data is from a backup that someone has moved there by hand, and is removed. */
+/* Copies the backup next to data/, and adds the step that exchanges both folders. Returns false if
+ * that fails, as for lack of space. It removes a mark file in data/, which is from a backup that
+ * someone has moved there by hand. */
 static bool exchange_folder(struct restore_plan *plan, const struct plan_folder *folder)
 {
     struct plan_site site;
     char mark[PATH_MAX];
-    if (!name_site(plan, folder->store, true, &site, NULL) ||
+    if (!choose_working_paths(plan, folder->store, true, &site, NULL) ||
         !join_path(mark, folder->live, MARK_NAME, NULL) || (unlink(mark) != 0 && errno != ENOENT) ||
         !create_folder(plan, site.aside_part, NULL))
         return false;

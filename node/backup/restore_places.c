@@ -66,8 +66,9 @@ bool plan_replaces_link_by_files(const struct restore_plan *plan, const char *na
            !follow_saved_link(plan, name, target);
 }
 
-/* Finds the folder for a part that the backup reaches through a link in the data. Fails if the node has such a link of its own, or the
- * saved one dangles. */
+/* Sets place->path to the target of the backup's link data/NAME, where a database on a separate
+ * disk is restored. Fails if the saved link dangles, or the node has a link of that name: the
+ * caller has found that one unusable. */
 static bool find_linked_place(const struct restore_plan *plan, struct place_outside *place,
                               struct fault *fault)
 {
@@ -92,7 +93,8 @@ static bool does_setting_change(const struct restore_plan *plan, const char *key
            config_is_value_different(plan->backup->tree.home, plan->settings, key);
 }
 
-/* Sets `place` to where the part was when the backup was made, and creates that folder. */
+/* Sets `place` to where db_dir or the WAL was when the backup was made, and creates that folder.
+ * Fails for a different node's backup. */
 static bool find_previous_place(const struct restore_plan *plan, struct place_outside *place,
                                 struct fault *fault)
 {
@@ -109,8 +111,9 @@ static bool find_previous_place(const struct restore_plan *plan, struct place_ou
     return true;
 }
 
-/* Refuses a backup from before the databases moved to db_dir, since the node would find old data next to new databases. cosmovisor's
- * backups never hold db_dir, so they cannot be judged. */
+/* Checks a part that is outside of data/ now and that the backup lacks. Fails if it is db_dir and
+ * the backup predates that setting, since the node would find old data next to new databases;
+ * --force or --settings passes. cosmovisor's backups never hold db_dir, and pass too. */
 static bool check_db_dir_is_saved(const struct restore_plan *plan,
                                   const struct place_outside *place, struct fault *fault)
 {
@@ -126,8 +129,8 @@ static bool check_db_dir_is_saved(const struct restore_plan *plan,
 
 /* --- all parts --- */
 
-/* Returns whether a part needs no place of its own, because it returns with the data. The usual wal_file lies behind the link
- * data/cs.wal, and is restored with that. */
+/* Returns whether a saved part of the state is restored along with data/, and needs no steps of its
+ * own: a link whose files replace it, or the usual wal_file behind the link data/cs.wal. */
 static bool is_restored_with_data(const struct restore_plan *plan,
                                   const struct place_outside *place, bool is_outside)
 {
@@ -138,8 +141,8 @@ static bool is_restored_with_data(const struct restore_plan *plan,
            find_part(plan, LINKED_WAL, source) && !does_setting_change(plan, place->name);
 }
 
-/* Finds or creates the folder in which the node will look for a part after the restore. `is_outside` says that it has that part outside
- * of the data now. */
+/* Sets `place` to the folder in which the node will look for a part of its state after the restore,
+ * and creates it if needed. `is_outside` says that the part is outside of data/ now. */
 static bool find_place(const struct restore_plan *plan, struct place_outside *place,
                        bool is_outside, struct fault *fault)
 {
@@ -218,10 +221,10 @@ bool plan_replace_places(struct restore_plan *plan, struct fault *fault)
 
 /* --- the WAL --- */
 
-/* Writes the innermost folder around `wal` that is replaced separately: a part outside of the data,
- * or a disk mounted in the data. Writes "" if there is none. */
-static void find_site_around(const struct restore_plan *plan, const char *wal,
-                             char folder[PLACE_MAX])
+/* Writes the innermost folder around `wal` that is replaced separately: a part of the state outside
+ * of data/, or a disk mounted in data/. Writes "" if there is none. */
+static void find_replaced_folder_around(const struct restore_plan *plan, const char *wal,
+                                        char folder[PLACE_MAX])
 {
     char mount[PATH_MAX];
     *folder = '\0';
@@ -245,7 +248,7 @@ void plan_find_replaced_wal(const struct restore_plan *plan, char path[PLACE_MAX
     char wal[PATH_MAX], folder[PLACE_MAX], above[COSMOVISOR_PATH_MAX];
     if (!place_find_wal(backup->tree.home, wal))
         snprintf(wal, sizeof wal, "%s", backup->data);
-    find_site_around(plan, wal, folder);
+    find_replaced_folder_around(plan, wal, folder);
     backup_find_above(backup, above);
     if (*folder)
         snprintf(path, PLACE_MAX, "%.4096s/" TREE_STORE "/%s-*", folder, plan->replaced);

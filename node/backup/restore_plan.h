@@ -55,7 +55,8 @@ struct plan_folder {
     bool has_contracts; /* as in struct place_outside */
 };
 
-/* Notes the files that never move: the signing state and the key, and the targets of links on the way to them. */
+/* Records in `plan` the files that the restore must leave where they are: the signing state and the
+ * validator's key, and their targets if they are links. */
 void plan_find_fixed_files(struct restore_plan *plan);
 
 /* Records that the restore must leave the file or folder at `path` where it is. */
@@ -66,28 +67,35 @@ void plan_keep_entry(struct restore_plan *plan, const char *path);
 bool plan_replaces_link_by_files(const struct restore_plan *plan, const char *name,
                                  char source[PATH_MAX]);
 
-/* Finds where the backup's parts outside of the data belong, and creates the folders that are missing. */
+/* Fills in plan->places with the folder to which each saved part of the state outside of data/
+ * (wasm, db_dir, ...) is restored, and creates the folders that are missing. */
 MUST_CHECK bool plan_find_places(struct restore_plan *plan, struct fault *fault);
 
-/* Stages the replacement of each part of the state outside of the data, and adds its steps. */
+/* Calls plan_replace_folder() for each part of the state outside of data/ that plan_find_places()
+ * has found. */
 MUST_CHECK bool plan_replace_places(struct restore_plan *plan, struct fault *fault);
 
-/* Writes where the present WAL will be after the restore. */
+/* Writes the folder to which the restore will move the present consensus WAL, or in which it stays.
+ * The path ends with "*" if the folder's number is not known yet. */
 void plan_find_replaced_wal(const struct restore_plan *plan, char path[PLACE_MAX]);
 
-/* Creates two working folders in `store`: one for the staged files, one for those that they
- * replace. With `is_first` they get the plain name, which users are shown. */
+/* Creates two working folders in the folder `store`, one for the replacement and one for the
+ * replaced files, and adds the step that gives the latter its final name. With `is_first` that is
+ * data-replaced-TIME, which users are shown; otherwise a number is added. */
 MUST_CHECK bool plan_open_site(struct restore_plan *plan, const char *store, bool is_first,
                                struct plan_site *site, struct fault *fault);
 
-/* Writes the path of stagger's folder within `folder`, and creates it if it is missing. */
+/* Writes the path FOLDER/.stagger-backups to `store`, and creates that folder if it is missing. */
 MUST_CHECK bool plan_open_store(const char *folder, char store[PATH_MAX], struct fault *fault);
 
-/* Builds the replacement of a folder and adds its steps. Writes where the replaced entries will be, if `aside` is not NULL. */
+/* Prepares the saved files of one folder, and adds the steps that put them in place of the present
+ * ones. If `aside` is not NULL, it writes where the replaced entries will be, except when data/ is
+ * exchanged as a whole. */
 MUST_CHECK bool plan_replace_folder(struct restore_plan *plan, const struct plan_folder *folder,
                                     char aside[PATH_MAX], struct fault *fault);
 
-/* Checks that everything which is copied after a removal will fit, now that all other copies are made. */
+/* Checks that each disk on which the present data are deleted before the backup is copied will have
+ * enough space. Call it when all other copies are made. */
 MUST_CHECK bool plan_check_room(const struct restore_plan *plan, struct fault *fault);
 
 #endif

@@ -9,7 +9,7 @@
 #define AFTER_SUCCESS_MS 300000 /* until the next check */
 #define AFTER_FAILURE_MS 15000  /* the operator might be making room */
 
-/* Records why no backup could be made, if so, and schedules the next check. */
+/* Stores in check->text why a backup would fail, or "", and sets the time of the next check. */
 static void on_room_checked(void *owner, bool ok, const char *text)
 {
     struct space_check *check = owner;

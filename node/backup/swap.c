@@ -76,7 +76,8 @@ bool swap_add_entries(struct swap *swap, enum swap_kind kind, const struct tree_
     return errno == 0 || disk_fault(listed->path, fault);
 }
 
-/* Returns the kind by which a step is sorted. Entries move out and in alternately, so those kinds share a rank and keep their order. */
+/* Returns the sort key of a kind of step. The kinds that move entries out and in share one, so that
+ * they stay in the order in which they were added. */
 static enum swap_kind get_sort_rank(enum swap_kind kind)
 {
     return kind == SWAP_SHARE || kind == SWAP_IN ? SWAP_OUT : kind;
@@ -116,8 +117,9 @@ static void free_steps(struct swap *swap)
 
 /* --- the record --- */
 
-/* Replaces the record in the home atomically and durably. The draft has a fixed name, so that swap_settle() finds one that a killed
- * process has left. */
+/* Replaces HOME/.stagger-restore, the record of a restore's steps, atomically and durably. The
+ * temporary file has a fixed name, so that swap_settle() finds one that a killed process has
+ * left. */
 static bool put_record(int home, const char *text, size_t size)
 {
     (void)unlinkat(home, RECORD_DRAFT, 0);
@@ -131,7 +133,8 @@ static bool put_record(int home, const char *text, size_t size)
     return false;
 }
 
-/* Writes the steps of the kind `least` and later kinds to the change's record file, durably. */
+/* Saves the steps whose kind is `least` or later in enum swap_kind to HOME/.stagger-restore,
+ * durably, so that they can be finished after a crash. */
 static bool write_record(const struct swap *swap, enum swap_kind least, struct fault *fault)
 {
     char *text = NULL;
@@ -251,7 +254,9 @@ static bool remove_record(int home, const char *name, struct fault *fault)
            disk_fault(name, fault);
 }
 
-/* Carries out the steps from the kind `least` on, which only tidy up, and removes the record. What cannot be removed only takes room. */
+/* Carries out the clean-up steps, those of the kind `least` or later, and removes the record file
+ * `name`. A folder that cannot be removed only takes space, but if an emptied backup cannot be
+ * renamed, it fails and keeps the record. */
 static bool close_record(const struct swap *swap, int home, const char *name, enum swap_kind least,
                          struct fault *fault)
 {
@@ -270,7 +275,8 @@ static bool sync_steps(const struct swap *swap, struct fault *fault)
     return true;
 }
 
-/* Takes all steps back and drops the change. Before its folders go, the record must no longer list steps that would miss them. */
+/* Undoes the steps in reverse order, then removes the working folders and the record. The record is
+ * first cut down to those removals, so that no recorded step needs a folder that is gone. */
 static bool undo_steps(const struct swap *swap, int home, struct fault *fault)
 {
     for (size_t i = swap->count; i-- > 0;)
@@ -290,7 +296,8 @@ static bool can_undo_at(const struct swap *swap, const struct swap_step *failed)
     return true;
 }
 
-/* Does the steps up to SWAP_LINK, and returns the first one that is not done. */
+/* Carries out the sorted steps that come before the clean-up, until one fails. Returns the first
+ * step that is not done: the failed one, the first clean-up step, or the end of the list. */
 static const struct swap_step *do_live_steps(const struct swap *swap, struct fault *fault)
 {
     const struct swap_step *step = swap->steps, *end = swap->steps + swap->count;
@@ -304,8 +311,9 @@ static const struct swap_step *do_live_steps(const struct swap *swap, struct fau
     return step;
 }
 
-/* Does the recorded steps, syncs them and removes the record. With `is_first_try`, no earlier process has got further than this one, so
- * a failure is undone if possible. */
+/* Carries out the recorded steps, syncs them, cleans up and removes the record. With
+ * `is_first_try`, no earlier process has done any of them, so after a failure they are undone if
+ * possible. */
 static bool carry_out_steps(const struct swap *swap, int home, bool is_first_try,
                             struct fault *fault)
 {
@@ -385,7 +393,8 @@ static bool has_foreign_changes(const struct swap *swap, struct timespec written
     return false;
 }
 
-/* Returns the backup whose entries move to the node, or NULL. */
+/* Returns the path of the backup that this restore uses up, by moving its files to the node instead
+ * of copying them; NULL if there is none. */
 static const char *find_used_backup(const struct swap *swap)
 {
     for (size_t i = 0; i < swap->count; i++)
@@ -433,7 +442,8 @@ static bool retire_used_backup(const struct swap *swap, struct fault *fault)
     return rename(backup, remains) == 0 || errno == ENOENT || disk_fault(backup, fault);
 }
 
-/* Drops the unfinished change if the validator has signed since, which shows that its node works with these files. Otherwise fails. */
+/* Removes the record `name` of an unfinished restore if the validator has signed a higher block
+ * since, which shows that its node works with these files. Otherwise it fails. */
 static bool accept_if_signed(const struct swap *swap, int home, const char *name,
                              struct fault *fault)
 {
@@ -443,8 +453,9 @@ static bool accept_if_signed(const struct swap *swap, int home, const char *name
                      "the node's files were changed since, and might be a mixture of two states");
 }
 
-/* Finishes an interrupted change if its files are untouched. Otherwise undoes it if no step was done, or drops it if the validator has
- * signed since. */
+/* Finishes an interrupted restore if nothing else has changed its files since it was `written`;
+ * with `is_urgent` it fails instead of copying data. If they have changed, it undoes a restore that
+ * has not begun, and leaves any other to accept_if_signed(). */
 static bool settle_steps(struct swap *swap, int home, struct timespec written, bool is_urgent,
                          struct fault *fault)
 {
@@ -483,8 +494,8 @@ bool swap_settle(struct swap *swap, bool is_urgent, struct fault *fault)
     return good || fault_within(fault, "a restore was interrupted and cannot be finished");
 }
 
-/* Gives up an unfinished change: renames its record to RECORD_MIXED, which keeps the node down, and
- * retires a backup that it has partly emptied. */
+/* Gives up an unfinished restore: renames its record to RECORD_MIXED, which keeps the node down. A
+ * backup that it has partly emptied is renamed to remains-of-NAME. */
 static bool mark_as_mixed(const struct swap *swap, int home, const char *name, struct fault *fault)
 {
     return retire_used_backup(swap, fault) &&

@@ -63,7 +63,8 @@ struct swap {
          1]; /* the backup that became the data in a change that swap_settle() has finished; or "" */
 };
 
-/* Creates a marked folder that is removed at the end of the change, and returns it open. Returns -1 with a fault. */
+/* Creates a working folder with a mark file (marked.h), and returns it open; -1 with a fault. It
+ * first records the step that removes it, so that it is removed even after a crash. */
 int swap_create_folder(struct swap *swap, const char *path, const char *label, struct fault *fault);
 
 /* Appends a step to the change. Both paths are copied. */
@@ -85,17 +86,22 @@ void swap_cancel(struct swap *swap);
  * start. */
 bool swap_is_pending(const char *home);
 
-/* Returns whether swap_settle() has anything to do, even if that is only to tidy up. */
+/* Returns whether a restore has left any record file in the home, so that swap_settle() has
+ * something to do, even if that is only to clean up. */
 bool swap_has_record(const char *home);
 
-/* Finishes or drops a change that was interrupted; `swap` has no steps. If it `is_urgent`, a change that has to copy data is left pending. */
+/* Finishes or drops an interrupted restore from its record in the home; `swap` must have no steps.
+ * With `is_urgent`, one that has to copy data stays pending, and the call fails. */
 MUST_CHECK bool swap_settle(struct swap *swap, bool is_urgent, struct fault *fault);
 
-/* Makes way for a restore of the backup at `source`, after swap_settle() has failed. The node stays down until that restore is complete. It
- * refuses, and leaves `fault` as it is, if finishing the interrupted change is the only way to that backup's data. */
+/* Gives up an interrupted restore that swap_settle() could not finish, so that the backup at
+ * `source` can be restored instead; the node stays down until then. It refuses, and leaves `fault`
+ * as it is, if finishing the interrupted one is the only way to that backup's data. */
 MUST_CHECK bool swap_supersede(struct swap *swap, const char *source, struct fault *fault);
 
-/* Drops an unfinished change, and leaves the node's files and everything that was moved aside as they are. */
+/* Removes the records of an unfinished restore, so that the node can start. The node's files and
+ * everything that was moved aside stay as they are; a partly emptied backup is renamed to
+ * remains-of-NAME. */
 MUST_CHECK bool swap_abandon(struct swap *swap, struct fault *fault);
 
 #endif

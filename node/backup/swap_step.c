@@ -97,8 +97,8 @@ static bool are_same_entry(const char *path, const char *other)
 
 /* --- the exchange of the data folder --- */
 
-/* Returns whether the staged folder and the data have changed places. The mark moves with the replacement, so the staged path has it
- * until then. */
+/* Returns whether the staged folder has been exchanged with data/. Only the replacement has a mark
+ * file, so the staged path has one until then. */
 static bool is_exchanged(const struct swap_step *step)
 {
     return !exists_in(step->from, MARK_NAME);
@@ -122,9 +122,10 @@ static bool bring_signing_state(const struct swap_step *step, struct fault *faul
     return fsync(staged) == 0 || disk_fault(step->from, fault);
 }
 
-/* Exchanges the staged folder with the data folder. If the file system cannot do that atomically (ZFS before 2.2), two renames do it,
- * with no data folder for an instant. */
-static bool change_places(const struct swap_step *step, const char *aside, struct fault *fault)
+/* Puts the present signing state into the staged folder, and exchanges that with data/. If the file
+ * system cannot do so atomically (ZFS before 2.2), two renames via `aside` do it, with no data
+ * folder for an instant. */
+static bool exchange_folders(const struct swap_step *step, const char *aside, struct fault *fault)
 {
     if (!path_exists(step->to))
         return rename_entry(step->from, step->to, fault);
@@ -142,7 +143,8 @@ static bool change_places(const struct swap_step *step, const char *aside, struc
     return false;
 }
 
-/* Renames the old data to `aside`, and moves the mark to them. They lose their signing state, so that no one signs with them again. */
+/* Renames the old data to `aside` after the exchange, and moves the mark file from the new data to
+ * them. It deletes their signing state, so that no one signs with them again. */
 static bool put_old_data_aside(const struct swap_step *step, const char *aside, struct fault *fault)
 {
     if (path_exists(step->from) && !rename_entry(step->from, aside, fault))
@@ -160,14 +162,15 @@ static bool put_old_data_aside(const struct swap_step *step, const char *aside, 
            disk_fault(aside, fault);
 }
 
-/* Does what is left of a SWAP_EXCHANGE step. */
+/* Exchanges data/ with the staged folder NAME.part, and renames the old data to NAME. It skips what
+ * an interrupted process has done already. */
 static bool exchange_data(const struct swap_step *step, struct fault *fault)
 {
     char aside[PATH_MAX];
     snprintf(aside, sizeof aside, "%.*s", (int)(strrchr(step->from, '.') - step->from), step->from);
     if (!path_exists(step->from) && !path_exists(aside))
         return fault_set(fault, "%.200s is missing; is its disk mounted?", step->from);
-    return (is_exchanged(step) || change_places(step, aside, fault)) &&
+    return (is_exchanged(step) || exchange_folders(step, aside, fault)) &&
            put_old_data_aside(step, aside, fault);
 }
 
@@ -181,8 +184,9 @@ static bool discard_entry(const struct swap_step *step, struct fault *fault)
     return marked_remove(AT_FDCWD, step->from, NULL, &marked_duplicate, fault);
 }
 
-/* Copies the entries of similar steps to the node; `names` is scratch space. What a killed process has copied is removed first, since
- * the room was counted without it. */
+/* Copies the entries of `count` SWAP_COPY steps between the same two folders; `names` is scratch
+ * space. What a killed process has copied is removed first, since the free space was counted
+ * without it. */
 static bool copy_entries(const struct swap *swap, const struct swap_step *steps, size_t count,
                          const char **names, struct fault *fault)
 {

@@ -12,7 +12,8 @@ bool swap_step_is_live(const struct swap_step *step);
 /* Returns whether the step's files show that it was done. Steps that copy or discard never do: they are repeated as a whole. */
 bool swap_step_is_done(const struct swap_step *step);
 
-/* Returns whether anyone but this change has written to the node's side of the step since that moment. */
+/* Returns whether anything but this restore has written to the node's file or folder that the step
+ * replaces, after that moment. */
 bool swap_step_is_touched(const struct swap_step *step, struct timespec moment);
 
 /* Returns whether `next` does the same as `step` for a different entry of the same folders. */
@@ -27,10 +28,11 @@ MUST_CHECK bool swap_steps_copy(const struct swap *swap, const struct swap_step 
 MUST_CHECK bool swap_step_do(const struct swap *swap, const struct swap_step *step,
                              struct fault *fault);
 
-/* Takes back a step of the kinds up to SWAP_IN, if it was done. */
+/* Reverses a step that only renames or links an entry (SWAP_OPEN to SWAP_IN), if it was done. For
+ * any other step it does nothing and succeeds. */
 MUST_CHECK bool swap_step_undo(const struct swap_step *step, struct fault *fault);
 
-/* Makes the names that the step has changed durable. */
+/* Calls fsync() on the parent folders of the step's two paths. Clean-up steps are skipped. */
 MUST_CHECK bool swap_step_sync(const struct swap_step *step, struct fault *fault);
 
 #endif

@@ -37,7 +37,8 @@ bool backup_is_full(const char *folder)
     return statvfs(folder, &about) == 0 && about.f_bavail * FULL_PART < about.f_blocks;
 }
 
-/* Records `name` as the latest backup, and as the latest usable or good one if the node's health at that time allows. */
+/* Records `name` as the latest backup; also as the latest usable one unless the node was stuck when
+ * it was made, and as the latest good one if the node was signing or in sync. */
 static void update_latest_backups(struct copies *copies, const char *name)
 {
     char path[PATH_MAX + BACKUP_NAME_MAX];
@@ -66,8 +67,9 @@ static void filter_own_copies(struct copies *copies)
     copies->count = kept;
 }
 
-/* Returns whether routine tidying must keep this backup. */
-static bool is_spared(const struct copies *copies, const char *name)
+/* Returns whether a backup must be kept regardless of process.backups: it is the latest one, the
+ * latest usable or good one, or the one that a rollback might need. */
+static bool must_keep_backup(const struct copies *copies, const char *name)
 {
     return name == copies->latest || name == copies->latest_usable || name == copies->latest_good ||
            (copies->backup->spared && strcmp(name, copies->backup->spared) == 0);
@@ -81,8 +83,9 @@ static bool is_given_up(const struct copies *copies, const char *name)
            strcmp(mark.label, BACKUP_GIVEN_UP) == 0;
 }
 
-/* Chooses what makes room for a node whose disk is full: the data of a version that has failed, else the oldest backup, the last good one
- * last. Data that a person has replaced are never chosen, since they can be the only copy of the newest state. */
+/* Returns the copy to remove from a full disk, or NULL: the data of a failed version, else the
+ * oldest backup, the last good one last, as far as backup->sacrifice allows. Data that a person has
+ * replaced are never chosen, since they can be the only copy of the newest state. */
 static const char *choose_copy_to_remove(const struct copies *copies)
 {
     for (size_t i = 0; i < copies->count; i++)
@@ -91,7 +94,7 @@ static const char *choose_copy_to_remove(const struct copies *copies)
     if (copies->backup->sacrifice == BACKUP_SACRIFICE_FAILED)
         return NULL;
     for (size_t i = 0; i < copies->count; i++)
-        if (backup_is_own_name(copies->names[i]) && !is_spared(copies, copies->names[i]))
+        if (backup_is_own_name(copies->names[i]) && !must_keep_backup(copies, copies->names[i]))
             return copies->names[i];
     if (copies->backup->sacrifice == BACKUP_SACRIFICE_OLDER)
         return NULL;
@@ -110,7 +113,9 @@ static bool is_disk_full_at(const struct backup *backup, const char *path)
     return is_nodes_disk && backup_is_full(path);
 }
 
-/* Removes all but the latest `count` in one folder. If there are no more than that and the disk is full, it removes one all the same. */
+/* Removes this node's unfinished copies from the folder `path`, and its backups and replaced data
+ * except for the latest `count` and those of must_keep_backup(). If none is due and the disk is
+ * full, it removes one all the same. */
 static bool tidy_folder(const struct backup *backup, const char *path, uint32_t count,
                         struct fault *fault)
 {
@@ -124,7 +129,7 @@ static bool tidy_folder(const struct backup *backup, const char *path, uint32_t 
     bool has_removed = false;
     filter_own_copies(&copies);
     for (size_t i = 0; i + count < copies.count; i++) {
-        if (is_spared(&copies, copies.names[i]))
+        if (must_keep_backup(&copies, copies.names[i]))
             continue;
         has_removed = true;
         good = backup_remove_copy(backup, path, copies.names[i], fault) && good;
@@ -142,8 +147,9 @@ struct tidying {
     struct fault *fault;
 };
 
-/* Tidies what restores have replaced in a folder other than data/. */
-static bool tidy_store(void *owner, const char *folder)
+/* Runs tidy_folder() on FOLDER/.stagger-backups, where restores keep the files that they have
+ * replaced in a folder other than data/. */
+static bool tidy_replaced_files(void *owner, const char *folder)
 {
     const struct tidying *tidying = owner;
     char path[PLACE_MAX + sizeof TREE_STORE];
@@ -158,7 +164,8 @@ bool backup_tidy(const struct backup *backup, uint32_t count, struct fault *faul
         return true; /* none is made any more, or an unfinished restore can need any of them */
     backup_find_above(backup, above);
     version_copy_tidy(&backup->tree);
-    bool good = backup_visit_places(backup, tidy_store, &(struct tidying){backup, count, fault});
+    bool good =
+        backup_visit_places(backup, tidy_replaced_files, &(struct tidying){backup, count, fault});
     if (strcmp(above, backup->folder) != 0)
         good = tidy_folder(backup, above, count, fault) && good;
     return backup_remove_early_copies(backup, fault) &&

@@ -194,9 +194,10 @@ static bool is_later(struct statx_timestamp time, struct timespec moment)
            (time.tv_sec == moment.tv_sec && time.tv_nsec > moment.tv_nsec);
 }
 
-/* Returns whether an entry was neither written nor created after the search's moment, or can be an unfinished copy from its source.
- * Files out of an archive keep their old modification times, so the time of creation counts too. Where the file system has none, that of
- * the last change stands in, except at the top, where stagger itself renames files. A modification time from the future proves nothing. */
+/* Returns whether an entry was neither written nor created after the search's moment, or can be an
+ * unfinished copy from its source. Files out of an archive keep old modification times, so the
+ * birth time counts too. Without one, ctime stands in, except at the top, where stagger itself
+ * renames files. A modification time from the future proves nothing. */
 static bool is_unchanged(void *owner, const struct entry *entry)
 {
     const struct change_search *search = owner;

@@ -79,8 +79,8 @@ static bool copy_files(const struct backup *backup, const char *folder, int part
     return to >= 0 && tree_copy(&copy, fault) && (fsync(part) == 0 || disk_fault(FILES, fault));
 }
 
-/* Copies the current version's folder to COPY_PART in `store`. Fails if the folder changes in the meantime, since it is not the running
- * version then. */
+/* Copies the current version's folder to running.part in the open folder `store`. Fails if the
+ * folder changes in the meantime, since it is not the running version then. */
 static bool build_copy(const struct backup *backup, int store, const char *root,
                        struct fault *fault)
 {

@@ -18,20 +18,23 @@ extern const char *const version_left_out[];
 bool version_find_folder(const struct cosmovisor *tree, const char *version,
                          char path[COSMOVISOR_PATH_MAX]);
 
-/* Writes the path of the copy's files. Returns false unless there is a copy of this version. */
+/* Writes the path of the agent's saved copy of a version's folder. Returns false if there is no
+ * copy, or it is of a different version. */
 bool version_copy_find(const struct cosmovisor *tree, const char *version,
                        char path[COSMOVISOR_PATH_MAX]);
 
-/* Returns whether there is a copy of this version, and its folder has changed since. Reads no file. */
+/* Returns whether a version's folder differs from the agent's saved copy of it, as after its binary
+ * was replaced in place; false without a copy. It compares only names, sizes and times. */
 bool version_is_patched(const struct cosmovisor *tree, const char *version);
 
-/* Returns whether the node was started, at least `least_ms` ago, with the current folder as it is now. */
+/* Returns whether the node was last started at least `least_ms` ago, and no file in
+ * cosmovisor/current has changed since. */
 bool version_has_run(const struct cosmovisor *tree, int64_t least_ms);
 
-/* Copies the current version's folder, in place of the copy that there is. */
+/* Saves a copy of cosmovisor's current version for a rollback, and replaces the previous copy. */
 MUST_CHECK bool version_copy_make(const struct backup *backup, struct fault *fault);
 
-/* Removes the earlier copy, if a killed process has left it. */
+/* Removes running.old, the previous copy, if a process was killed in version_copy_make(). */
 void version_copy_tidy(const struct cosmovisor *tree);
 
 #endif

@@ -65,7 +65,8 @@ bool disk_text(const char *path, char *text, size_t room);
 /* Reads the first line of a small file; "" if there is none. */
 void disk_read_first_line(const char *path, char *line, size_t room);
 
-/* Returns how many bytes of a disk stay free for the node, whatever stagger writes there. */
+/* Returns how many bytes of a disk stagger leaves free for the node: 16 MiB plus 1 % of its
+ * size. */
 uint64_t disk_spare_bytes(const struct statvfs *disk);
 
 /* Checks that `bytes` more can be written to the disk of an open file, and leave the node its spare room. */

@@ -50,9 +50,10 @@ static bool status_line_has_number(const char *status, const char *label, unsign
     return false;
 }
 
-/* Returns whether the process with this /proc/PID/status could change the locked file. The real user counts: a stranger can run a setuid
- * program. */
-static bool is_insider(const char *status, const struct holder_query *question)
+/* Returns whether the process with this /proc/PID/status is trusted to lock the file: its user is
+ * root, ours, the owner or question->friend, or can write to it. The real user counts, since anyone
+ * can run a setuid program. */
+static bool could_holder_write(const char *status, const struct holder_query *question)
 {
     const struct stat *about = &question->about;
     const uid_t users[] = {0, geteuid(), about->st_uid, question->friend};
@@ -66,8 +67,8 @@ static bool is_insider(const char *status, const struct holder_query *question)
 }
 
 /* Returns true if the process certainly does not have the locked file open. The kernel lists the
- * process that took the lock, but a stranger can let that one exit, and its pid can have been
- * reused. */
+ * process that took the lock, but an untrusted user can let that one exit, and its pid can have
+ * been reused. */
 static bool is_known_not_to_hold(pid_t pid, const struct stat *about)
 {
     char path[64];
@@ -92,8 +93,9 @@ static enum holder_trust classify_lock_holder(pid_t pid, const struct holder_que
         return UNKNOWN;
     if (!disk_text(path, status, sizeof status))
         return kill(pid, 0) != 0 && errno == ESRCH ? STRANGER : UNKNOWN;
-    return is_insider(status, question) && !is_known_not_to_hold(pid, &question->about) ? INSIDER
-                                                                                        : STRANGER;
+    return could_holder_write(status, question) && !is_known_not_to_hold(pid, &question->about)
+               ? INSIDER
+               : STRANGER;
 }
 
 /* Returns whether a device from stat() matches the numbers in /proc/locks. On btrfs and overlays
@@ -134,7 +136,8 @@ static struct holder find_holder(const struct holder_query *question)
     return found;
 }
 
-/* Returns the most trusted holder of a lock on an open file. With an access list, anyone might be allowed to write. */
+/* Runs find_holder() for an open file. `friend` is one more trusted user; with `alone`, only
+ * exclusive locks count. A group-writable file with an access list counts as writable by anyone. */
 static struct holder find_holder_of(int fd, uid_t friend, bool alone)
 {
     struct holder_query question = {.friend = friend, .alone = alone};
@@ -176,8 +179,8 @@ bool lock_is_held(int fd)
 
 /* --- locking a folder --- */
 
-/* Opens or creates the folder's lock file. Returns -1 if that fails, or if a stranger could open
- * the existing one. */
+/* Opens or creates the folder's lock file. Returns -1 if that fails, or if an untrusted user could
+ * open the existing one. */
 static int open_lock_file(int folder)
 {
     const int flags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;

@@ -29,13 +29,16 @@ struct folder_lock {
 bool lock_take_folder(struct folder_lock *lock, const char *path, int kind, uid_t friend,
                       pid_t *holder);
 
+/* Releases the lock, and removes the lock file if no other process shares it. */
 void lock_release_folder(struct folder_lock *lock);
 
-/* Returns whether a process that is not known to be a stranger holds a lock of any kind on this open file or folder. */
+/* Returns whether a lock of any kind is held on this open file or folder. It ignores a holder that
+ * is known to have no right to write to the file. */
 bool lock_is_held(int fd);
 
-/* Returns the pid of a process that holds a lock on this file and is not known to be a stranger; 0
- * if none is seen, -1 if it has no pid. With `alone`, only an exclusive lock counts. */
+/* Returns the pid of a process that holds a lock on this file; 0 if none is seen, -1 if it has no
+ * pid. It ignores a holder that is known to have no right to write to the file.
+ * With `alone`, only an exclusive lock counts. */
 pid_t lock_find_holder(const struct stat *about, bool alone);
 
 #endif

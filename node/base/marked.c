@@ -97,7 +97,8 @@ int marked_create(int above, const char *name, const char *label, const char *da
     return -1;
 }
 
-/* Returns whether the folder holds nothing but the draft of a mark whose writer was killed. */
+/* Returns whether the folder is missing, empty, or holds only temporary files of file_put(), as
+ * when a process was killed while it wrote the mark. */
 static bool is_empty(int above, const char *name)
 {
     int OPENED folder = open_without_link(above, name);
@@ -110,6 +111,7 @@ static bool is_empty(int above, const char *name)
     return errno == 0;
 }
 
+/* Returns whether the path's last component begins with a dot and contains ".stagger". */
 static bool is_hidden_name_of_stagger(const char *path)
 {
     const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;

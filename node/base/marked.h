@@ -35,24 +35,30 @@ struct mark_owner {
 /* For entries that need no mark because the same is in a second place: the caller has that copy, or is about to make it again. */
 extern const struct mark_owner marked_duplicate;
 
-/* Reads the mark of the folder `name`. Returns false, with empty texts, if it has none that can be read. */
+/* Reads NAME/.stagger, the mark that says for which node stagger has made the folder. Returns
+ * false, with an empty mark->data, if it has none that can be read. */
 bool marked_read(int above, const char *name, struct mark *mark);
 
-/* Returns whether the folder `name` has this node's mark. */
+/* Returns whether the mark file in the folder `name` specifies this node's data folder. One that no
+ * longer exists counts too, unless owner->shares_place. */
 bool marked_is_ours(int above, const char *name, const struct mark_owner *owner);
 
 /* Writes the mark file, with a label and the node's data folder, into an open folder. */
 MUST_CHECK bool marked_write(int folder, const char *label, const char *data, struct fault *fault);
 
-/* Creates a marked folder for the owner of `data` and returns it open. Returns -1 with a fault if that fails or the name is taken. */
+/* Creates a folder with a mark file, gives it to the user who owns the folder `data`, and returns
+ * it open. Returns -1 with a fault if that fails or the name is taken. */
 int marked_create(int above, const char *name, const char *label, const char *data,
                   struct fault *fault);
 
-/* Returns whether marked_remove() would take the folder `name`: it is this node's, empty or missing. */
+/* Returns whether marked_remove() would accept the folder `name`: it has this node's mark or a
+ * hidden ".stagger" name, or is empty or missing. With &marked_duplicate, any folder is
+ * accepted. */
 bool marked_is_removable(int above, const char *name, const struct mark_owner *owner);
 
-/* Removes the folder `name` with everything in it, or only its entry `within` if that is not NULL. It follows no link and leaves a mounted
- * file system alone, which is a fault. Removing what is missing succeeds. */
+/* Removes the folder `name` with everything in it, or only its entry `within` if that is not NULL.
+ * Fails unless marked_is_removable(). It follows no link and leaves a mounted file system alone,
+ * which is a fault. Removing what is missing succeeds. */
 MUST_CHECK bool marked_remove(int above, const char *name, const char *within,
                               const struct mark_owner *owner, struct fault *fault);
 

@@ -10,7 +10,8 @@ void named_keep_file(const char *path);
 /* Opens a file for reading, or returns a new descriptor of the one that was kept for this path. -1 with errno. */
 int named_open_file(const char *path);
 
-/* Returns a path at which a library can read a small file: its own, or that of a copy if it is closed to the present user. */
+/* Returns a path at which a library can open a small file: `path` itself, or /proc/self/fd/N of a
+ * copy in memory if named_keep_file() has kept the file and the present user cannot read it. */
 const char *named_find_readable(const char *path);
 
 #endif

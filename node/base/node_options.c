@@ -257,7 +257,8 @@ static void refresh_options(const char *home)
     free(words);
 }
 
-/* Returns whether a cached value is set and, if it is a path, still exists. A missing one was a different node's. */
+/* Returns whether a cached value is set and, for db_dir and wal_file, whether its path still
+ * exists. A missing one was a different node's. */
 static bool is_value_usable(const char *value, size_t index, const char *home)
 {
     char path[2 * PATH_MAX];
@@ -266,7 +267,9 @@ static bool is_value_usable(const char *value, size_t index, const char *home)
     return *value && (index > 1 || access(path, F_OK) == 0);
 }
 
-/* Finds the option names[index] of the running node, or of its unit if `written`. Refreshes a cache that is older than LOOK_S. */
+/* Copies the option names[index] of the running node to `value`, or with `written` that of its
+ * systemd unit. Returns false if it is not set. If the cache is older than LOOK_S, it first reads
+ * the unit and scans /proc again. */
 static bool find_cached_option(const char *home, size_t index, bool written,
                                char value[NODE_CONFIG_VALUE_MAX])
 {

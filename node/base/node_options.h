@@ -31,7 +31,8 @@ void node_options_set_unit(const char *unit);
 /* Registers the function that reads the node's command from its systemd unit. */
 void node_options_set_unit_reader(node_options_unit_reader *reader);
 
-/* Finds an option such as "halt-height" in the flags or the variables. `environment` NULL means our own. */
+/* Copies an option such as "halt-height" to `value`, from the flags in `args` or else from the
+ * variable PROGRAM_KEY. `environment` NULL means our own. Returns false if it is unset or empty. */
 bool node_options_find_in_command(const char *program, char *const *args, char *const *environment,
                                   const char *key, char value[NODE_CONFIG_VALUE_MAX]);
 

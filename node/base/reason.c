@@ -24,7 +24,8 @@ static bool is_usage_line(const char *line)
     return *line == ' ' || starts_with(line, "Use \"") || line[strlen(line) - 1] == ':';
 }
 
-/* Copies a line without its colour codes. Where a line has been made harmless already, their escape has become '?'. */
+/* Copies a line to `out` without its ANSI colour codes, and returns `out`. It also recognises codes
+ * whose ESC an earlier filter has replaced by '?'. */
 static const char *strip_colours(const char *line, char out[LINE_MAX_BYTES])
 {
     size_t used = 0;

@@ -41,8 +41,9 @@ struct failure_line {
     char text[FAILURE_TEXT_MAX]; /* the part of the line that says so, harmless */
 };
 
-/* Checks one line of a node's output for a known fatal failure, and stores it in `found` if it
- * explains more than the one there. Call it for each line in order, starting with all zeros. */
+/* Checks one line of a node's output for a failure that no restart fixes, such as a wrong app hash
+ * or a full disk, and stores it in `found` if its kind ranks higher than the one there. Call it for
+ * each line in order, starting with all zeros. */
 void failure_update_from_line(struct failure_line *found, const char *line);
 
 #endif

@@ -51,10 +51,10 @@ static char *make_variable(const char *name, const char *value)
     return variable;
 }
 
-/* Returns a new record of a user's groups and login variables from the system's database. Root has
- * the groups with which the process started. A user that is not listed has one group and no
- * home. */
-static struct rights_user *look_up_user(struct rights_owner owner)
+/* Allocates a record of a user's groups, HOME, USER and LOGNAME from the passwd and group
+ * databases. Root gets the process's present groups instead. A uid without a passwd entry gets the
+ * group owner.gid, HOME=/ and its number as its name. */
+static struct rights_user *make_user_record(struct rights_owner owner)
 {
     struct passwd entry, *found = NULL;
     char texts[ENTRY_BYTES], number[16];
@@ -91,7 +91,7 @@ static const struct rights_user *find_user(struct rights_owner owner)
     while (user && user->uid != owner.uid)
         user = user->next;
     if (!user) {
-        user = look_up_user(owner);
+        user = make_user_record(owner);
         user->next = users;
         users = user;
     }
@@ -159,8 +159,9 @@ static bool keep_search_right(void)
     return syscall(SYS_capset, &own.header, own.sets) == 0;
 }
 
-/* Changes the effective user of this thread alone: the C library's functions would change every thread. The kernel forgets the
- * signal for the parent's death at each change, so that is set again. */
+/* Sets the effective user and groups of this thread alone, by raw system calls: the C library's
+ * functions would change every thread. The kernel clears PR_SET_PDEATHSIG at each change, so that
+ * is set again. */
 static bool switch_thread(struct rights_owner owner)
 {
     int death_signal = 0;

@@ -41,7 +41,8 @@ struct rights_owner rights_find_controller(const char *path);
  * the file's folder counts, and not its present owner. */
 struct rights_owner rights_find_writer(const char *path);
 
-/* Returns the user of the agent that has this folder: the folder's owner, unless it is missing or root keeps a journal there. */
+/* Returns the user as whom to access the agent's folder `dir`: its owner, or root if the folder is
+ * missing or its journal.lock is root's. */
 struct rights_owner rights_find_agent(const char *dir);
 
 /* Returns the user that this thread acts as. */
@@ -50,14 +51,16 @@ struct rights_owner rights_find_present(void);
 /* Returns the user who has started the process. */
 uid_t rights_find_caller(void);
 
-/* Checks an open file before its contents go where the user can read them. A thread that is shut out can open any file, so it takes only
- * the user's own, and those that everybody can read in the user's open `folder` (-1: it lies elsewhere). False with errno. */
+/* Returns whether the open `file` can be copied to where this thread's user can read it. That is
+ * always so unless the thread has CAP_DAC_READ_SEARCH (is_shut_out). Then it must be the user's
+ * own, or world-readable in the user's open `folder` (-1: none). Sets errno if not. */
 MUST_CHECK bool rights_may_copy(int folder, int file);
 
 /* Records the node's home and its owner, so that rights_find_runner() recognises programs in it. */
 void rights_note_home(const char *home, struct rights_owner owner);
 
-/* Returns as whom a command of the operator's runs: `usual`, or the home's owner if its program or script lies in the home. */
+/* Returns the user as whom to run a command from the settings: `usual`, or the owner of the node's
+ * home if `usual` is root and the program or script lies in that home. */
 struct rights_owner rights_find_runner(char *const *argv, struct rights_owner usual);
 
 /* Records a folder of root's that the operator has specified for the node's files, such as that of
@@ -74,18 +77,21 @@ bool rights_can_be_root(void);
 /* Returns whether the process was started as root and acts as another user now, for a while or for good. */
 bool rights_are_reduced(void);
 
-/* Makes the whole process that user's for good, with the user's groups and HOME. No other thread may be lowered. Root as the owner
- * changes nothing, and an owner who is shut out is only lowered to. */
+/* Switches the whole process from root to that user for good, with the user's groups and HOME. No
+ * other thread may be lowered. Does nothing if `owner` is root or we are not. If owner.is_shut_out,
+ * it only calls rights_lower(). */
 MUST_CHECK bool rights_drop(struct rights_owner owner, struct fault *fault);
 
-/* Lets this thread act as that user from now on, outside of scopes. */
+/* Switches this thread's effective user to `owner` until further notice; the real user stays root.
+ * Does nothing unless rights_can_be_root(). */
 MUST_CHECK bool rights_lower(struct rights_owner owner, struct fault *fault);
 
 /* Makes the thread's reduced rights permanent in a child process, and detaches it from root's
  * terminal. It is safe between fork and exec. Returns false with errno. */
 MUST_CHECK bool rights_seal_child(void);
 
-/* Returns HOME=, USER= and LOGNAME= of the user that this thread was reduced to, and then NULL; only NULL if it was not. */
+/* Returns a NULL-terminated list of HOME=, USER= and LOGNAME= for the user that this thread has
+ * switched to from root. The list is empty if it has not switched. */
 char *const *rights_list_variables(void);
 
 /* Returns the user's name, or else the number, for a message. */

@@ -33,8 +33,8 @@ struct walk {
 static struct stat admitted_folder, home_folder;
 static struct rights_owner home_owner;
 
-/* Returns the user and group that own a file. Root's group is replaced, since it is never given to
- * a different user. */
+/* Returns the user and group that own a file. If the group is root's, it returns the uid as the
+ * gid, since a different user must never get root's group. */
 static struct rights_owner read_owner(const struct stat *about)
 {
     return (struct rights_owner){.uid = about->st_uid,

@@ -308,8 +308,8 @@ static void append_calls(struct call_filter *filter, const uint32_t *calls, size
         append_rule(filter, (struct call_rule){.call = calls[i], .action = action});
 }
 
-/* Appends the seccomp rules that allow listening on plain TCP, which is what Landlock guards. Of
- * the protocols, the mask leaves 0 and TCP, and two that have no streams. */
+/* Appends the seccomp rules that allow listening on IPv4 TCP sockets, whose ports Landlock guards.
+ * The protocol's mask admits 0 and IPPROTO_TCP, and two numbers that have no stream sockets. */
 static void append_listening(struct call_filter *filter)
 {
     append_load(filter, offsetof(struct seccomp_data, nr));

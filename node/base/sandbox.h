@@ -33,7 +33,8 @@ struct sandbox {
 /* Returns the version of Landlock that this process can use; 0 if there is none, or no filter for this processor. */
 int sandbox_find_landlock(void);
 
-/* Returns whether `secret`, a file or a folder, is out of reach of a sandbox with this `readable`. Links are followed. */
+/* Returns whether a sandboxed binary cannot read the file or folder `secret`: it is missing, or
+ * lies outside of `readable` and of the system's folders. Links are followed. */
 bool sandbox_hides_path(const char *readable, const char *secret);
 
 /* Confines this process for good. It is safe between fork and exec. Returns false with errno; then nothing must be executed. */

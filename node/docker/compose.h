@@ -23,14 +23,16 @@ struct compose {
 /* Returns whether a service's install method, `way`, has the form "container NAME". */
 bool compose_is_install_method(const char *way);
 
-/* Appends the command for a step to `words`. The step is "reinit", "restore" or "look", which only pulls or builds the image and checks
- * that Compose can read its files. */
+/* Appends to `words` a shell command that runs a Compose service with its new image (`step`
+ * "reinit") or its previous one ("restore"). "look" only pulls or builds the image and checks that
+ * Compose can read its files; "find" only checks that the container belongs to Compose. */
 void compose_add_command(const struct compose *service, const char *step, struct argv *words);
 
 /* Checks that the container exists and belongs to Compose, and that we are allowed to ask. Blocks until the Docker Engine answers. */
 MUST_CHECK bool compose_check_container(const char *way, const char *socket, struct fault *fault);
 
-/* Forgets the recorded previous image, so that the rollback of a new plan returns to the present one. */
+/* Removes the file that records the service's previous image, so that the rollback of a new plan
+ * returns to the present one. */
 void compose_forget_previous_image(const struct compose *service);
 
 #endif

@@ -252,7 +252,7 @@ static void inspect_next_exec(struct docker_inside *inside)
 }
 
 /* Updates the state of the node's process from the container's process list, then inspects the
- * execs. */
+ * execs. If the container's own command runs the node, it erases the saved start command. */
 static void on_processes_listed(void *owner, const struct docker_reply *reply)
 {
     struct docker_inside *inside = owner;
@@ -284,8 +284,9 @@ void docker_inside_inspect(struct docker_inside *inside, json_t *container)
 
 /* --- stopping and starting the node --- */
 
-/* Reports the outcome of an exec that starts or stops the node. A failed stop counts as a success
- * whose grace time is over, so the node is then killed with its container. */
+/* Reports the outcome of an exec that starts or stops the node. If a stop has failed, it reports
+ * success and marks the grace period as over, so that the driver kills the node with its
+ * container. */
 static void on_exec_started(void *owner, const struct docker_reply *reply)
 {
     struct docker_inside *inside = owner;

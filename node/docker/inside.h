@@ -56,9 +56,11 @@ void docker_inside_reset(struct docker_inside *inside);
 /* Starts finding the node's process in the container and the exec that started it, which it saves.
  * `container` is the inspected container, or NULL to check only the processes. */
 void docker_inside_inspect(struct docker_inside *inside, json_t *container);
-/* Sends SIGTERM to the node through an exec in its container. */
+/* Sends SIGTERM, through an exec, to each process in the container with "start" in its command
+ * line, other than pid 1. It signals nothing if the container shares its pid namespace. */
 void docker_inside_stop_node(struct docker_inside *inside);
-/* Starts the node through an exec in its container. `how` must be known. */
+/* Starts the node through an exec in its container, with the saved or configured command
+ * inside->how, which must not be NULL. */
 void docker_inside_start_node(struct docker_inside *inside);
 
 /* Copies what is known about the node's process into `seen`, for the driver's next decision. */

@@ -13,8 +13,8 @@ static void finish_check(struct docker_ready *ready, bool ok, const char *text)
     ready->done(ready->owner, ok, copy);
 }
 
-/* Finishes once the container has passed all checks. It fails only if a wanted image is not on this
- * host. */
+/* Ends the check after the container has passed it: reports success, or a failure if the target
+ * image is not on this host. */
 static void finish_with_image_check(struct docker_ready *ready)
 {
     const char *image = ready->look.seen.image;

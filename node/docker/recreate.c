@@ -34,7 +34,9 @@ static void on_container_created(void *owner, const struct docker_reply *reply)
     r->done(r->owner, reply);
 }
 
-/* Asks the Engine for a container like the old one with the new image, and with Compose's labels updated if the new hash is known. */
+/* Asks the Docker Engine to create a container like the old one, with the new image. If Compose's
+ * configuration hash for that image is known, it updates Compose's labels, so that the next `docker
+ * compose up` leaves the container alone. */
 static void create_container(struct recreate *r)
 {
     const struct docker_container *old = &r->look->seen.previous;

@@ -79,8 +79,8 @@ const char *binary_command_find_engine(void)
     return !spawn_find("docker", path) && spawn_find("podman", path) ? "podman" : "docker";
 }
 
-/* Writes line->confined: a command that runs the image without mounts, network or capabilities, so that it can be an image that the
- * operator has not accepted. */
+/* Sets line->confined to a second `docker run` command without mounts, network or capabilities,
+ * which is safe even for an image that the operator has not accepted. */
 static void write_confined_image(struct runtime_beside *line, const struct binary_image *about)
 {
     struct runtime_beside alone = {.bad = false};

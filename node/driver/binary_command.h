@@ -49,7 +49,8 @@ struct binary_image {
     const char *image, *program, *user; /* program: as the image has it; user: "" is the image's */
 };
 
-/* Builds the command that runs the node's binary in a temporary container, with the node's mounts. */
+/* Builds the `docker run` command that runs the node's binary in a temporary container, with the
+ * node's mounts, and line->confined, the same without them. It runs nothing. */
 MUST_CHECK bool binary_command_run_image(struct runtime_beside *line,
                                          const struct binary_image *about, struct fault *fault);
 

@@ -20,7 +20,8 @@ bool container_check_name(const struct settings *settings, struct fault *fault)
                      name, DOCKER_NAME_MAX - (int)sizeof DOCKER_PREVIOUS);
 }
 
-/* Records the container's image as NAME@ID; by its name alone if that has a digest, or by its id if the text is not a valid target. */
+/* Sets container->installed to the container's image as NAME@ID. It uses the name alone if that has
+ * a digest, and the id alone if runtime_target_is_valid() refuses the text. */
 static void record_installed_image(struct container *container, const struct docker_container *seen)
 {
     char text[DOCKER_IMAGE_MAX + DOCKER_ID_MAX];

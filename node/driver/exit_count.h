@@ -21,8 +21,9 @@ struct exit_count {
     int64_t exits;
 };
 
-/* Returns the initial count of a node's exits for a new driver. If it is all zero, the first check
- * only sets the baseline. */
+/* Returns the initial count of a node's exits when the agent starts. For a new version on trial (it
+ * can still be rolled back) it resumes from the exits in facts->attempt. Otherwise the count is
+ * unknown, and the first check only sets the baseline. */
 struct exit_count exit_count_init(const struct runtime_facts *facts);
 
 /* Returns whether the node has exited since the last call. `restarts` is the supervisor's count. `down` means that it has exited by

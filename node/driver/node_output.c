@@ -103,7 +103,8 @@ static bool forward_lines(struct node_output *output, int file, int64_t size)
 
 /* --- limiting the file's size --- */
 
-/* Moves the end of the file to node.log.1 and empties it, where the file system cannot cut off a beginning. */
+/* Copies the last few MiB of the log to node.log.1, and truncates the log. It is the fallback for
+ * file systems that cannot cut off a file's beginning. */
 static bool copy_and_empty(const struct node_output *output, int file, int64_t size)
 {
     char path[PATH_MAX + 8], piece[PIECE_BYTES];

@@ -18,7 +18,8 @@ struct node_output;
 struct node_output *node_output_create(zloop_t *loop, const char *dir);
 void node_output_destroy(struct node_output **output);
 
-/* Opens node.log as the output of a node that is about to start. Returns -1 with a fault. */
+/* Opens node.log as the output of a node that is about to start, after moving a long one to
+ * node.log.1. Records where this start's output begins. Returns -1 with a fault. */
 int node_output_open(struct node_output *output, struct fault *fault);
 
 /* Writes the line that says best why the node that was started last has exited (node/base/reason.h), or "". */

@@ -46,6 +46,7 @@ static int64_t find_plan_height(const struct cosmovisor *tree, const char *versi
     return strcasecmp(plan.name, version) == 0 ? (int64_t)plan.height : 0;
 }
 
+/* Returns $COSMOVISOR_CUSTOM_PREUPGRADE, the name of the operator's script, or "". */
 static const char *get_script_name(void)
 {
     const char *name = getenv(SCRIPT);
@@ -148,7 +149,8 @@ static void stop_commandless_binary(struct preupgrade *run)
     wake_set(run->slow_timer, ERRAND_GRACE_MS);
 }
 
-/* Stops the slow `pre-upgrade` if `version` has failed too, since the binary then has no commands. */
+/* Handles the end of `NEW_BINARY version`, which probes a binary whose `pre-upgrade` is slow. If it
+ * has failed, the binary has no subcommands and has started a node, so it is stopped. */
 static void on_version_exited(void *owner, bool ok, const char *text)
 {
     struct preupgrade *run = owner;
@@ -162,7 +164,8 @@ static void on_version_exited(void *owner, bool ok, const char *text)
     stop_commandless_binary(run);
 }
 
-/* Runs `version` to find out whether the binary has commands at all, or stops it again if it is known to have none. */
+/* Runs `NEW_BINARY version` when `pre-upgrade` is slow, to find out whether the binary has
+ * subcommands at all. If it is known to have none, it repeats stop_commandless_binary(). */
 static void on_preupgrade_slow(void *owner)
 {
     struct preupgrade *run = owner;
@@ -264,6 +267,8 @@ static bool start_script(struct preupgrade *run, char *path, struct fault *fault
 
 /* --- checking, starting and stopping --- */
 
+/* Reads $DAEMON_PREUPGRADE_MAX_RETRIES, how often `pre-upgrade` is repeated after exit status 31; 0
+ * if it is unset or empty. Fails if it is not a whole number. */
 static bool read_max_retries(uint64_t *retries, struct fault *fault)
 {
     const char *text = getenv(RETRIES);

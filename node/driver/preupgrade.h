@@ -39,22 +39,26 @@ struct preupgrade_config {
     void (*done)(void *owner, bool ok, const char *text);
 };
 
-/* Returns whether there is anything to run: data/upgrade-info.json names this version (turns that install other versions run nothing),
- * and the operator has a script or the binary is not `plain`. */
+/* Returns whether anything has to run before `version` is installed: data/upgrade-info.json
+ * specifies it, it is not current yet, and there is an operator's script or `plain` is false.
+ * `plain` means that the binary is known to lack `pre-upgrade`. */
 bool preupgrade_is_due(const struct cosmovisor *tree, const char *version, bool plain);
 
-/* Checks that the script in the environment, if any, can be run, that the retries are a whole number, and that DCL's note of an earlier
- * upgrade can be cleared, since the script would refuse this one otherwise. */
+/* Checks that $COSMOVISOR_CUSTOM_PREUPGRADE, if set, can be run, and that
+ * $DAEMON_PREUPGRADE_MAX_RETRIES is a whole number. With a script, it also checks that DCL's
+ * UPGRADE_IS_RUNNING=1 can be cleared, since the script would refuse this upgrade otherwise. */
 MUST_CHECK bool preupgrade_check(const struct cosmovisor *tree, struct fault *fault);
 
 /* Clears UPGRADE_IS_RUNNING=1 in HOME/cosmovisor/upgrade.info, which DCL's script sets. */
 void preupgrade_clear_running_flag(const struct cosmovisor *tree);
 
 struct preupgrade;
-/* Starts the script or `pre-upgrade`. Returns NULL with a fault. done() is never called from within this call. */
+/* Starts the operator's script, if any, and after it `NEW_BINARY pre-upgrade`. Returns NULL with a
+ * fault. done() is never called from within this call. */
 struct preupgrade *preupgrade_run(const struct preupgrade_config *config, struct fault *fault);
 
-/* Cancels the script or `pre-upgrade`, and frees `run`. done() is not called. */
+/* Cancels the script or `pre-upgrade`, clears DCL's UPGRADE_IS_RUNNING=1, and frees `run`. done()
+ * is not called. */
 void preupgrade_stop(struct preupgrade **run);
 
 #endif

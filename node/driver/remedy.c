@@ -16,7 +16,8 @@ struct advice remedy_advise(struct shell_line remedy, const char *effect)
     return advice;
 }
 
-/* Adds the words of a setting that holds a command. */
+/* Splits `command` into words and appends them. Marks `words` as invalid if it is NULL or cannot be
+ * split. */
 static void add_command(struct shell_line *words, const char *command)
 {
     char **list = command ? settings_words(command, NULL) : NULL;
@@ -26,10 +27,11 @@ static void add_command(struct shell_line *words, const char *command)
     free(list);
 }
 
-/* Returns advice to run one of a driver's command lines, or the text `otherwise` if its setting is missing. With podman's socket it
- * names `podman`, since the host might have no `docker`. */
-static struct advice advise_line(const struct settings *settings, const struct runtime_line *line,
-                                 const char *otherwise)
+/* Returns advice to run a driver's command for starting the node, stopping it or showing its log,
+ * or the text `otherwise` if its setting is missing. With podman's socket it uses `podman`, since
+ * the host might have no `docker`. */
+static struct advice advise_driver_command(const struct settings *settings,
+                                           const struct runtime_line *line, const char *otherwise)
 {
     const char *socket = settings_text(settings, SETTING_DOCKER_SOCKET);
     const char *value = line->exists ? settings_text(settings, line->setting) : NULL;
@@ -57,7 +59,7 @@ struct advice remedy_advise_log(const struct settings *settings)
     char unit[STDERR_UNIT_MAX], path[PLACE_MAX];
     if (!driver->is_parent)
         return file ? remedy_advise(SHELL_LINE("tail", "-n", "50", file), "")
-                    : advise_line(settings, &driver->to_log, "see its log");
+                    : advise_driver_command(settings, &driver->to_log, "see its log");
     if (stderr_is_journal()) {
         stderr_find_unit(unit);
         return remedy_advise(SHELL_LINE("journalctl", "-n", "50", "-u", unit), "");
@@ -71,7 +73,7 @@ struct advice remedy_advise_start(const struct settings *settings)
     if (runtime_driver(settings)->is_parent)
         return remedy_advise(remedy_advise_log(settings).remedy,
                              " shows why, and the agent starts it again");
-    return advise_line(settings, &runtime_driver(settings)->to_start, "start it");
+    return advise_driver_command(settings, &runtime_driver(settings)->to_start, "start it");
 }
 
 struct shell_line remedy_make_reboot_command(const struct settings *settings)
@@ -90,7 +92,7 @@ struct advice remedy_warn_node_outlives_agent(const struct settings *settings)
     char number[16];
     snprintf(number, sizeof number, "%d", pid);
     const struct advice stop = pid > 0 ? remedy_advise(SHELL_LINE("kill", number), "")
-                                       : advise_line(settings, &driver->to_stop, "");
+                                       : advise_driver_command(settings, &driver->to_stop, "");
     struct advice left = {.remedy = stop.remedy};
     if (*stop.text)
         snprintf(left.text, sizeof left.text,

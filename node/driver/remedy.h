@@ -16,7 +16,8 @@ struct advice {
 /* Returns advice whose text is the command between backquotes, followed by `effect`. */
 struct advice remedy_advise(struct shell_line remedy, const char *effect);
 
-/* Returns the command that reboots the host in a turn. */
+/* Returns the command with which an operator reboots the host safely: `stagger pause --until-boot
+ * ... --wait`, followed by && and agent.reboot_command. */
 struct shell_line remedy_make_reboot_command(const struct settings *settings);
 
 /* Returns advice on how to start the node, or to see why it does not start. */

@@ -7,8 +7,8 @@
 /* Checks by its first bytes that a file is a script, or an ELF binary for this machine. */
 MUST_CHECK bool binary_check_format(const char *path, struct fault *fault);
 
-/* Returns true only if the binary certainly lacks a command: its strings are readable, as one shows that cobra puts into every binary of
- * the Cosmos SDK, and the command's name is not among them. Reads the whole file. */
+/* Returns true only if the binary certainly lacks a subcommand: it contains a message of cobra, so
+ * it is not packed or a script, but it does not contain `command`. Reads the whole file. */
 bool binary_lacks_command(const char *path, const char *command);
 
 /* Checks that the binary runs here, knows the command and flags in `args`, and would use this home. It asks only for help, which starts

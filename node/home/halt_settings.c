@@ -82,8 +82,9 @@ static bool describe_reached_halt(const char *home, const char *program, char *c
     return true;
 }
 
-/* Returns the higher of the last signed height and `shown`. The former is not enough: a validator out of the set signs nothing, and a
- * remote signer has its file elsewhere. */
+/* Returns the higher of the last signed height and `shown`, the latest block that the node has
+ * reported. The former is not enough: a validator out of the set signs nothing, and a remote signer
+ * has its file elsewhere. */
 static uint64_t find_latest_height(const char *home, uint64_t shown)
 {
     uint64_t signed_to = place_signed_height(home);
@@ -106,7 +107,8 @@ static const char *get_binary_name(const struct settings *settings)
     return name ? name : "";
 }
 
-/* Returns whether the node, `ahead` blocks after its latest one, is at its configured halt. If so, writes advice to `text`. */
+/* Returns whether the node's latest height plus `ahead` has reached its halt-height, or the clock
+ * its halt-time. If so, writes advice to `text`. `shown` is as in find_latest_height(). */
 static bool is_halt_reached(const struct settings *settings, uint64_t shown, uint64_t ahead,
                             char *text, size_t size)
 {

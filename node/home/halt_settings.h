@@ -8,8 +8,9 @@
 
 #include "node/settings/settings.h"
 
-/* Returns whether a node that is about to start has reached its halt, judging by its signing state and by `shown`, the latest block that
- * it has reported (0 if unknown). `why` then says where, and how to continue. */
+/* Returns whether the node must not start because it has reached its halt-height or halt-time. It
+ * judges by the signing state and by `shown`, the node's latest reported block (0 if unknown). If
+ * so, `why` says how to continue. */
 bool halt_settings_block_start(const struct settings *settings, uint64_t shown, struct fault *why);
 
 /* Returns the height at which the node's settings will stop it; 0 for none. */
@@ -20,7 +21,8 @@ uint64_t halt_settings_read_height(const struct settings *settings);
 void halt_settings_list_unused_versions(const struct settings *settings, uint64_t height,
                                         void (*take)(void *owner, const char *name), void *owner);
 
-/* Returns whether a node that answers, but has not advanced for a while, is at its halt, and writes advice to `text`. Its settings might
+/* Returns whether a running node that is stuck at block `shown` is one block short of its
+ * halt-height, or past that or its halt-time. If so, writes advice to `text`. Its settings might
  * have been written after it started. */
 bool halt_settings_have_stopped_node(const struct settings *settings, uint64_t shown, char *text,
                                      size_t size);

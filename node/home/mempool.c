@@ -34,7 +34,8 @@ struct config {
     struct height until;
 };
 
-/* Fills in `until` and `original` if the line has the comment that mempool_close() writes. */
+/* Fills in config->until and config->original if the mempool's size line has the comment that
+ * mempool_close() writes. */
 static void read_mark(struct config *config)
 {
     char digits[24] = "";

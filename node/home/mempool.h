@@ -11,7 +11,8 @@
 #include "coord/units.h"
 #include "proto/base/fault.h"
 
-/* Returns the height until which stagger has closed the mempool; HEIGHT_NONE if it is open, or the operator has closed it. */
+/* Returns the height until which mempool_close() has set the mempool's size to 0 in config.toml;
+ * HEIGHT_NONE if it has not, even if the operator has set the size to 0. */
 struct height mempool_read_closed_until(const char *home);
 
 /* Sets the mempool's size to 0 in config.toml, and notes the height `until` there. Fails if the

@@ -62,8 +62,9 @@ bool home_has_root_node(const char *home)
            (stat(path, &folder) == 0 && folder.st_uid == 0);
 }
 
-/* Gives an entry of root's, and recursively its contents, to `owner`. A folder is given last, so that the user cannot put anything into
- * it in between. */
+/* Changes the owner of root's folders at or below `entry`, and of root's files in folders that only
+ * root can write to, to `owner`. A folder comes after its contents, so that the user cannot put
+ * anything into it in between. */
 static void reclaim_entry(int entry, const struct stat *above, struct rights_owner owner, int depth)
 {
     struct stat about;

@@ -4,7 +4,9 @@
 
 #include "node/base/rights.h"
 
-/* Returns the user who can replace the home's binaries, or write to the home. NULL is no home, and root's. */
+/* Returns the user as whom root works in this home: its owner. If that is root, it is the owner of
+ * data/ or config/ if that user can write to the home, or else the owner of cosmovisor/. Returns
+ * root for NULL. */
 struct rights_owner home_find_owner(const char *home);
 
 /* Returns whether the node writes its data as root, as in many containers. Only root can then read and replace them. */

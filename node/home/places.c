@@ -84,8 +84,9 @@ static const char *const linked[] = {"data-application.db", "data-blockstore.db"
 #define LINKS (sizeof linked / sizeof *linked)
 static_assert(FOLDERS + 2 + LINKS == PLACES_OUTSIDE, "and db_dir, and wal_file");
 
-/* Fills in the target of the link HOME/data/NAME. Returns false unless it is outside of the data and differs from HOME/wasm, which is a
- * part already. */
+/* Sets out->path to the target of the link HOME/data/NAME, where out->name is "data-NAME". Returns
+ * false unless it is outside of the data and differs from HOME/wasm, which is backed up
+ * separately. */
 static bool resolve_data_link(const char *home, const char *data, struct place_outside *out)
 {
     char path[PLACE_MAX + 32], known[PATH_MAX];
@@ -95,7 +96,8 @@ static bool resolve_data_link(const char *home, const char *data, struct place_o
            !(resolve_from_home(home, "wasm", known) && strcmp(out->path, known) == 0);
 }
 
-/* Restricts a part to the files of the WAL: `file`, and those with its name and a number. */
+/* Sets the patterns in out->only so that only the WAL's files match: `file`, and `file` with a
+ * number. */
 static void set_wal_patterns(struct place_outside *out, const char *file)
 {
     snprintf(out->wal[0], sizeof out->wal[0], "%.*s", NAME_MAX, file);
@@ -229,7 +231,8 @@ bool place_signs_remotely(const char *home)
     return node_options_find_value(home, "priv_validator_laddr", value);
 }
 
-/* Finds the file that a setting of the node names, as the node does. */
+/* Writes the path in the node's setting `key`, or `usual` if that is not set. A relative path
+ * starts at the home. */
 static void find_named_file(const char *home, const char *key, const char *usual,
                             char path[PLACE_MAX])
 {

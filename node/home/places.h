@@ -40,21 +40,24 @@ struct place_outside {
 /* The entries of HOME/data that operators move to a different disk and link to: parts of the state, and snapshots. */
 extern const char *const place_links[];
 
-/* Returns the name of the part of the state with this index, such as "wasm" or "db_dir". */
+/* Returns the name of a part of the node's state that can lie outside of data/, such as "wasm" or
+ * "db_dir", by its index (0 to PLACES_OUTSIDE - 1). */
 const char *place_name(unsigned index);
 
-/* Sets the folder and file patterns of a part of the state from a path as its setting has it: a
- * folder, or the WAL's file. */
+/* Sets place->path and the patterns of its files, according to place->index. `path` is as in the
+ * node's setting: a folder, or for wal_file a file, whose folder is taken. */
 void place_set_path(struct place_outside *place, const char *path);
 
-/* Creates the folder for a part of the state: in the home, or where a setting specifies. Fails if
- * its disk might not be mounted. */
+/* Creates the folder of the part place_name(index): in the home, or where db_dir or wal_file
+ * specifies; nothing if that setting is unset. Fails if its disk might not be mounted. The part
+ * must not be a link in data/. */
 MUST_CHECK bool place_create(const char *home, unsigned index, struct fault *fault);
 
 /* Finds the folder of the node's WAL, without links. Returns false if there is none. */
 bool place_find_wal(const char *home, char folder[PATH_MAX]);
 
-/* Checks that the folders which the node's settings name exist, or can be made in the home. */
+/* Checks that the paths in the node's db_dir and wal_file exist, or would be created within the
+ * home. Any other missing path might be on a disk that is not mounted. */
 MUST_CHECK bool places_are_reachable(const char *home, struct fault *fault);
 
 /* Returns whether an entry can be renamed from one of these folders to the other. */
@@ -66,19 +69,20 @@ FILE *place_open_mounts(void);
 /* Reads the next mount point's path. Returns false at the end, or if `mounts` is NULL. */
 bool place_next_mount(FILE *mounts, char path[PATH_MAX]);
 
-/* Fills in where the part `index` of the node's state is (0 to PLACES_OUTSIDE - 1). Returns whether
- * it exists outside of `data`, a resolved path. */
+/* Fills in `out` for the part place_name(index) of the node's state, such as wasm, db_dir or a
+ * linked database. Returns whether it exists outside of `data`, the resolved path of HOME/data. */
 bool place_outside(const char *home, const char *data, unsigned index, struct place_outside *out);
 
-/* Checks that all parts of the state can be found, and that no backup would include the signing state. The fault names the place and the
- * remedy. */
+/* Checks that db_dir and wal_file are reachable, that no essential database is a dangling link, and
+ * that no backup would include the signing state. The fault gives the path and the remedy. */
 MUST_CHECK bool places_check(const char *home, const char *data, struct fault *fault);
 
 /* Writes the path of HOME/data, or its target if it is a link, even if that does not exist. */
 MUST_CHECK bool place_data(const char *home, char *data, size_t room, struct fault *fault);
 
-/* Writes the path of a working folder next to the data: DATA with this ending, or a hidden name if
- * that one is someone else's. */
+/* Writes the path of a working folder next to the data: DATA with this ending. It uses the hidden
+ * .stagger-NAME with this ending instead if that exists, or if the former is a folder that stagger
+ * has not made for this node. */
 void place_next_to_data(const char *data, const char *ending, char *path, size_t room);
 
 /* Returns whether another program signs for the node (priv_validator_laddr). Its signing state file then means nothing. */

@@ -112,8 +112,9 @@ static void append_json_member_value(const char *text, const char *name, char *o
                  value);
 }
 
-/* Appends the genesis' time, chain id and initial height to `out`, reading only the file's head or tail. */
-static void read_network(const char *path, char *out, size_t room)
+/* Appends the genesis' time, chain id and initial height to `out`, reading only the file's
+ * beginning or end. */
+static void append_network_identity(const char *path, char *out, size_t room)
 {
     char *text = read_head_or_tail(path, GENESIS_HEAD_BYTES, false),
          *state = strstr(text, "\"app_state\"");
@@ -138,7 +139,7 @@ struct signing_owner signing_owner_read(const char *home)
     append_json_member_value(head, "\"address\"", owner.key, sizeof owner.key);
     free(head);
     place_find_genesis_file(home, path);
-    read_network(path, owner.network, sizeof owner.network);
+    append_network_identity(path, owner.network, sizeof owner.network);
     return owner;
 }
 

@@ -91,7 +91,8 @@ struct height_plan upgrade_info_read_installed(const struct cosmovisor *tree)
     return plan.height > 0 && cosmovisor_is_current(tree, plan.name) ? plan : nothing;
 }
 
-/* Returns the plan for which a version was installed. A version that has replaced it in a turn has the same plan. */
+/* Returns the upgrade plan in the upgrade-info.json of a version's folder; its height is 0 if there
+ * is none. A version that has replaced another without a new plan has the same plan as that one. */
 static struct height_plan read_version_plan(const struct cosmovisor *tree, const char *version)
 {
     char folder[COSMOVISOR_FOLDER_MAX], path[COSMOVISOR_PATH_MAX];

@@ -40,8 +40,8 @@ void upgrade_info_advance_batch(const struct cosmovisor *tree, uint64_t stored);
  * data/ can be replaced. */
 void upgrade_info_renew_watch(const struct cosmovisor *tree, struct watch *watch);
 
-/* Returns whether the home holds only cosmovisor's tree, so that the node has its data and its
- * upgrade-info.json elsewhere. */
+/* Returns whether the home has neither config/ nor data/application.db. It then holds only
+ * cosmovisor's tree, and the node writes its upgrade-info.json elsewhere. */
 bool upgrade_info_is_elsewhere(const struct cosmovisor *tree);
 
 /* Returns whether `version` predates an upgrade that this tree has carried out, so that the chain cannot run with it. Writes that
@@ -52,7 +52,8 @@ bool upgrade_info_is_version_outdated(const struct cosmovisor *tree, const char 
 /* Copies the `info` field of data/upgrade-info.json; "" if it has none or it does not fit. */
 void upgrade_info_read_info_field(const struct cosmovisor *tree, char *info, size_t room);
 
-/* Marks the plan as handled by the current version, so that it is no longer pending, even for cosmovisor. */
+/* Copies data/upgrade-info.json, if there is one, to cosmovisor/current, so that its plan is no
+ * longer pending, even for cosmovisor. */
 MUST_CHECK bool upgrade_info_mark_handled(const struct cosmovisor *tree, struct fault *fault);
 
 /* Writes data/upgrade-info.json on the node's behalf, for the next binary to read. `info` can be "". */

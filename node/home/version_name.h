@@ -9,10 +9,12 @@
 #define RUNTIME_TARGET_MAX 200 /* with its terminator, and where blanks and '%' take three bytes */
 #define VERSION_NAME_NONE "-"  /* stands for an empty name in the journal */
 
-/* Returns how many bytes a character takes in the journal, where blanks and percent signs are percent-encoded. */
+/* Returns how many bytes a character of a version's name takes in the agent's journal file: 3 for a
+ * blank or a percent sign, which are percent-encoded, and otherwise 1. */
 size_t version_name_char_size(char c);
 
-/* Returns whether a name is UTF-8 without control characters, is short enough, and is not VERSION_NAME_NONE. */
+/* Returns whether a text can be the name of a version: it is UTF-8 without control characters, fits
+ * RUNTIME_TARGET_MAX when percent-encoded, and is not "-". An empty text is valid. */
 bool runtime_target_is_valid(const char *target);
 
 #endif

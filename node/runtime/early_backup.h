@@ -16,11 +16,14 @@ struct early_backup {
     char name[BACKUP_NAME_MAX];      /* "" while there is none */
 };
 
-/* Starts copying the data on a thread, once for each target until the next early_backup_take_name(). `last` is passed to backup_name(). */
+/* Starts copying the running node's data on a thread, before the version `target` is installed.
+ * Does nothing if it was started for that target since early_backup_take_name(); cancels a copy for
+ * a different one. The name will sort after `last`, the previous backup's. */
 void early_backup_start(struct early_backup *early, struct runtime *runtime, zloop_t *loop,
                         const struct settings *settings, const char *target, const char *last);
 
-/* Stops the copying, and writes the name of the finished early copy, or else a new backup name. */
+/* Writes the name for the backup that is made now: that of the early copy if it has finished, or
+ * else a new one after `last`. Cancels a copy in progress, and resets `early`. */
 void early_backup_take_name(struct early_backup *early, const char *last,
                             char name[BACKUP_NAME_MAX]);
 

@@ -59,7 +59,8 @@ static void on_run_done(void *owner, bool ok, const char *text)
     runtime_tell_run(owner);
 }
 
-/* Adds the STAGGER_TURN_ variables for a hook or command. `job` is NULL for a health check. */
+/* Adds the STAGGER_TURN_ variables for a hook or command, and escapes the version names that can
+ * come from the chain. `job` is NULL for a health check. */
 static void build_run_environment(const struct runtime *runtime, const struct run *run,
                                   const struct runtime_job *job, struct hook_variables *variables)
 {

@@ -10,8 +10,9 @@ struct host_lock host_lock_prepare(const char *home, const char *agent_dir)
     return (struct host_lock){home, is_known ? about.st_uid : 0, FOLDER_LOCK_NONE, ""};
 }
 
-/* Takes the home's lock as LOCK_SH or LOCK_EX, or else describes its holder in host_lock->text. If a lock cannot change its kind, it is lost,
- * and the other holder goes first. */
+/* Locks the node's home as LOCK_SH or LOCK_EX, and succeeds at once if no home is known. If a
+ * different process holds the lock, it releases ours, describes that process in host_lock->text,
+ * and returns false. */
 static bool lock_home(struct host_lock *host_lock, int kind)
 {
     pid_t pid;

@@ -23,12 +23,14 @@ struct host_lock {
     char text[100]; /* describes its holder, if that is a different process */
 };
 
-/* Returns a lock that is not taken yet. Both arguments can be NULL. */
+/* Returns a lock on the node's home that is not taken yet. The owner of `agent_dir` is trusted as a
+ * holder. Both arguments can be NULL. */
 struct host_lock host_lock_prepare(const char *home, const char *agent_dir);
 
 /* Takes the lock exclusively; it can be ours already. Returns false if another process holds or shares it. */
 bool host_lock_take(struct host_lock *host_lock);
-/* Takes the lock shared, for work by hand. Returns false if another process holds it exclusively. */
+/* Takes the lock shared, for maintenance and for commands that an operator runs. Returns false if
+ * another process holds it exclusively. */
 bool host_lock_share(struct host_lock *host_lock);
 /* Releases the lock. */
 void host_lock_release(struct host_lock *host_lock);

@@ -9,8 +9,8 @@
 
 #include "node/home/version_name.h"
 
-/* Percent-encodes a word's blanks and percent signs for the journal's line, and returns `out`. An
- * empty word becomes "-". */
+/* Percent-encodes a word's blanks and percent signs, for the line of state that the runtime saves
+ * in the agent's journal file, and returns `out`. An empty word becomes "-". */
 const char *journal_note_encode_word(const char *word, char out[RUNTIME_TARGET_MAX]);
 
 /* Decodes the first word of the line into `out`; "" if it is empty or too long. Returns where the next word begins. */

@@ -56,8 +56,9 @@ struct rollback {
 
 /* --- the backup's name --- */
 
-/* Loads the name of the turn's backup. A driver with cosmovisor's tree leaves its word in the journal free for it; for other drivers it
- * is in a file. */
+/* Loads the name of the backup that a rollback would restore: from the agent's journal
+ * (runtime_kept()) with a driver that uses cosmovisor's tree, and otherwise from the file
+ * turn-backup, since those drivers need that slot themselves. */
 static void load_backup_name(struct rollback *rollback)
 {
     bool missing;
@@ -72,6 +73,8 @@ static void load_backup_name(struct rollback *rollback)
     snprintf(rollback->last, sizeof rollback->last, "%s", rollback->name);
 }
 
+/* Sets rollback->name, and saves it where load_backup_name() finds it; "" means no backup. Returns
+ * false if it cannot be saved. */
 static bool save_backup_name(struct rollback *rollback, const char *name)
 {
     snprintf(rollback->name, sizeof rollback->name, "%s", name);
@@ -85,6 +88,7 @@ bool rollback_has_backup(const struct rollback *rollback)
     return *rollback->name != '\0';
 }
 
+/* Returns whether the agent's folder has a copy of the previous version's config files. */
 static bool has_saved_settings(const struct rollback *rollback)
 {
     RIGHTS_OF_AGENT(rollback->config->dir);
@@ -140,7 +144,9 @@ bool rollback_is_patched(const struct rollback *rollback)
            version_is_patched(&tree, runtime_installed(rollback->runtime));
 }
 
-/* Returns whether installing this target gives the node a different version, whose binary is there. */
+/* Returns whether installing `target` gives the node a different version. With cosmovisor's tree,
+ * that needs the target's binary to exist, or for "" and the current version, that its files were
+ * replaced in place. */
 static bool changes_version(const struct rollback *rollback, const char *target)
 {
     struct cosmovisor tree;
@@ -182,7 +188,9 @@ static void on_tidied(void *owner, bool ok, const char *text)
                      text);
 }
 
-/* Starts removing old backups. That happens while the node runs, as large files take a while. */
+/* Starts removing old backups on a thread, unless that is in progress or no backups are wanted.
+ * `sacrifice` says what else can go from a full disk. The node can run meanwhile, as large files
+ * take a while. */
 static void tidy_backups(struct rollback *rollback, enum backup_sacrifice sacrifice)
 {
     struct backup_run_config config = describe_run(rollback, on_tidied);
@@ -207,7 +215,8 @@ static void make_room(struct rollback *rollback)
         tidy_backups(rollback, BACKUP_SACRIFICE_ANY);
 }
 
-/* Sets disk space aside for a restore if there is none: a restore has used it, or the backups are from cosmovisor or an earlier release. */
+/* Sets disk space aside for a restore (node/backup/reserve.h) if backups are wanted and none is
+ * reserved: a restore has used it, or the backups are from cosmovisor or an earlier release. */
 static void renew_reserve(const struct rollback *rollback)
 {
     struct backup backup;
@@ -217,8 +226,9 @@ static void renew_reserve(const struct rollback *rollback)
         backup_reserve_room(&backup);
 }
 
-/* Starts copying the running version's folder if its copy is missing or outdated. If that fails, a rollback finds the previous version
- * by its name. */
+/* Starts saving a copy of the running version's folder for a rollback, if there is none or the node
+ * has run for a minute with changed files. If that fails, a rollback finds the previous version by
+ * its name. */
 static void refresh_version_copy(struct rollback *rollback)
 {
     const struct backup_run_config config = describe_run(rollback, NULL);
@@ -233,8 +243,9 @@ static void refresh_version_copy(struct rollback *rollback)
         (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION, NULL, NULL);
 }
 
-/* Renews the reserve and the version's copy, and frees a full disk, every minute between turns. The last two wait during a trial, which
- * might still need the backup and the copy. */
+/* Reserves disk space for a restore, saves the running version's folder, and removes a backup from
+ * a full disk, every minute between turns. The last two wait while a new version is on trial, since
+ * its rollback would need the backup and the saved folder. */
 static void on_upkeep(void *owner)
 {
     struct rollback *rollback = owner;
@@ -299,8 +310,9 @@ static void append_to_summary(struct rollback *rollback, const char *prefix, con
                  prefix, text);
 }
 
-/* Returns whether the present step installs a different version, before which settings or data must be saved. */
-static bool has_copies_to_make(const struct rollback *rollback)
+/* Returns whether the present step installs a different version, before which settings or data must
+ * be backed up. That excludes a rollback, and steps of runtime_upgrade(). */
+static bool must_back_up(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
     bool keeps_settings = get_home(rollback) && !rollback->config->facts->at_height;
@@ -328,15 +340,16 @@ static void on_copied(void *owner, bool ok, const char *text)
     runtime_drive(rollback->runtime);
 }
 
-/* Starts saving the settings and data if the step needs that, and otherwise continues with the driver. The name is saved first, so that
- * after a crash the agent finds the same backup, complete or not. */
-static void make_copies(struct rollback *rollback)
+/* Starts backing up the settings and data on a thread if the step needs that, and otherwise runs
+ * the driver's step. The name is saved first, so that after a crash the agent finds the same
+ * backup, complete or not. */
+static void back_up_then_continue(struct rollback *rollback)
 {
     const struct runtime_facts *facts = rollback->config->facts;
     struct backup_run_config config = describe_run(rollback, on_copied);
     struct fault fault;
     char name[BACKUP_NAME_MAX];
-    if (!has_copies_to_make(rollback)) {
+    if (!must_back_up(rollback)) {
         runtime_drive(rollback->runtime);
         return;
     }
@@ -370,9 +383,10 @@ void rollback_hurry(struct rollback *rollback)
 
 /* --- before the previous version returns --- */
 
-/* Returns whether the present step must restore saved files first: the previous version returns, or a further version replaces a failed
- * one, whose data it must not get. */
-static bool has_copies_to_restore(const struct rollback *rollback)
+/* Returns whether the present step must first restore saved data, settings or binaries: they exist,
+ * and the previous version returns, or a further version replaces a failed one, whose data it must
+ * not get. */
+static bool must_restore(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
     bool replaces_failed = job->step == STEP_REINIT && rollback->config->facts->is_given_up;
@@ -382,8 +396,9 @@ static bool has_copies_to_restore(const struct rollback *rollback)
            (*job->previous && rollback_is_patched(rollback));
 }
 
-/* Continues the step after the restore. A failure ends the step, unless the operator is installing a further version, and so has decided
- * against the previous one, and no change is left unfinished. */
+/* Forgets the restored backup and continues the step. A failed restore ends the step as failed,
+ * unless the operator is installing a further version, and so has decided against the previous one,
+ * and the restore has left nothing unfinished. */
 static void on_restored(void *owner, bool ok, const char *text)
 {
     struct rollback *rollback = owner;
@@ -397,17 +412,18 @@ static void on_restored(void *owner, bool ok, const char *text)
         runtime_progress(rollback->runtime, -1,
                          "the backup's name stays noted: if this step is requested again, the data "
                          "are restored again");
-    make_copies(rollback);
+    back_up_then_continue(rollback);
 }
 
-/* Starts restoring the previous version's files if the step needs that, and otherwise continues with make_copies(). */
-static void restore_copies(struct rollback *rollback)
+/* Starts restoring the previous version's files on a thread if the step needs that, and otherwise
+ * goes on to back_up_then_continue(). */
+static void restore_then_continue(struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
     struct backup_run_config config = describe_run(rollback, on_restored);
     struct fault fault;
-    if (!has_copies_to_restore(rollback)) {
-        make_copies(rollback);
+    if (!must_restore(rollback)) {
+        back_up_then_continue(rollback);
         return;
     }
     config.progress = on_progress;
@@ -433,7 +449,7 @@ static bool has_to_stop_first(const struct rollback *rollback)
     if (rollback->job->step == STEP_RESTORE)
         return get_home(rollback) != NULL;
     return runs && !rollback->driver->runs_commands &&
-           (has_copies_to_restore(rollback) || has_copies_to_make(rollback));
+           (must_restore(rollback) || must_back_up(rollback));
 }
 
 void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job)
@@ -446,7 +462,7 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
     if (job->step == STEP_STOP && !rollback->config->facts->trial)
         rollback_forget(rollback);
     if (!has_to_stop_first(rollback)) {
-        restore_copies(rollback);
+        restore_then_continue(rollback);
         return;
     }
     rollback->stop = *job;
@@ -462,7 +478,7 @@ bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
         rollback->is_stopping = false;
         if (!ok && !runtime_starts_anyway(rollback->runtime, text))
             return false; /* the step has failed, and is tried again */
-        restore_copies(rollback);
+        restore_then_continue(rollback);
         return true;
     }
     if (ok)

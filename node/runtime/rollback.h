@@ -27,31 +27,38 @@ void rollback_destroy(struct rollback **rollback);
  * target. The result goes to runtime_checked(). */
 void rollback_check(struct rollback *rollback, void *driver, const char *target);
 
-/* Makes the backup or does the restore that a step needs before the driver's part, and then calls
- * runtime_drive(). */
+/* Begins a step of the driver, such as stop or install. If it changes the version, this first stops
+ * the node, and restores or backs up its files on a thread. runtime_drive() then runs the driver's
+ * part. A STOP forgets the previous backup, unless a version is on trial. */
 void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job);
 
-/* Handles the end of a driver's step. Returns true if that was the stop before a backup or restore,
- * so that the step itself continues. Otherwise it appends to `text` what became of the data. */
+/* Handles the end of a driver's step. Returns true if that was only the stop that rollback_step()
+ * has put first, and the real step now continues. Returns false if the step is over; after a
+ * success it appends what became of the data to `text`, and after a start or restore it can begin
+ * to remove old backups. */
 bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room);
 
 /* Cancels a backup in progress, and ends its step as failed. A restore continues. */
 void rollback_hurry(struct rollback *rollback);
 
-/* Begins the backup for a target while the node still runs. Further calls for the same target do nothing. */
+/* Starts an early backup while the node still runs, if installing `target` needs a backup. Further
+ * calls for the same target do nothing. */
 void rollback_ahead(struct rollback *rollback, const char *target);
 
-/* Forgets the previous version's data and settings: they are never put back. */
+/* Deletes the saved settings of the previous version and forgets its backup's name, so that no
+ * rollback restores them. The backup stays on disk. */
 void rollback_forget(struct rollback *rollback);
 
-/* Records whether the node is meant to run outside of a turn. Only then is its version copied, and
- * are backups removed from a full disk. */
+/* Records whether the node is meant to run, with no turn or maintenance in progress. Only then does
+ * the periodic upkeep work: it reserves disk space, saves the version's folder and frees a full
+ * disk. It runs at once when that state begins, or a version passes its trial. */
 void rollback_idle(struct rollback *rollback, bool idle);
 
 /* Returns whether there is a backup to return to. */
 bool rollback_has_backup(const struct rollback *rollback);
 
-/* Returns whether the installed version's folder has changed since it last ran outside of a trial. */
+/* Returns whether the installed version's files were replaced in place: its folder differs from the
+ * copy that the agent has saved for a rollback. Always false during an upgrade at a height. */
 bool rollback_is_patched(const struct rollback *rollback);
 
 #endif

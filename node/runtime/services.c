@@ -49,6 +49,8 @@ struct services {
 
 /* --- the saved state --- */
 
+/* Writes the record of the plan's services and their progress (services_record.h) to the file
+ * "services" in the agent's folder. */
 static bool save_state(struct services *services, struct fault *fault)
 {
     char *text = json_dumps(services->kept, JSON_COMPACT);
@@ -57,6 +59,7 @@ static bool save_state(struct services *services, struct fault *fault)
     return good;
 }
 
+/* Reads the record that save_state() has written; an empty one if it is missing or damaged. */
 static void load_state(struct services *services)
 {
     char *text = calloc(1, KEPT_MAX);
@@ -142,7 +145,9 @@ static void add_build_command(const struct settings *settings, const json_t *ser
     argv_add(words, "--checksum=%s", *commit ? commit : "none");
 }
 
-/* Returns how long the next command can take. A check gets longest, since it pulls images so that installing them is quick. */
+/* Returns the timeout of a service's next command: an hour for a check, which pulls images, and
+ * otherwise hooks.timeout. While the chain is halted, it is at most what is left of config.halt_ms,
+ * which can be 0 or less. */
 static int64_t get_timeout_ms(const struct services *services)
 {
     int64_t ms = settings_ms(services->config.settings, SETTING_HOOKS_TIMEOUT);
@@ -201,8 +206,9 @@ static struct errand *start_service_command(struct services *services, const jso
 
 /* --- a step --- */
 
-/* Ends the services' part of the step, and reports its result through done(). */
-static void finish_step(struct services *services, bool ok, const char *text)
+/* Ends the work that services_step() has begun: clears the job and any wait for a reboot, and
+ * passes `ok` and `text` to the caller's done(). */
+static void finish_services_step(struct services *services, bool ok, const char *text)
 {
     services->job = NULL;
     services->booting = false;
@@ -225,7 +231,9 @@ __attribute__((format(printf, 3, 4))) static void report_message(const struct se
 
 static void continue_step(struct services *services);
 
-/* Saves a service's state and error text. Returns whether the step continues; otherwise it has ended it as failed. */
+/* Saves a service's state and error `text` ("" for success), and returns whether the step
+ * continues. An error ends the step as failed, except in a rollback or while the chain is
+ * halted. */
 static bool record_result(struct services *services, json_t *service, const char *state,
                           const char *text)
 {
@@ -240,7 +248,7 @@ static bool record_result(struct services *services, json_t *service, const char
     if (good || services->back || services->job->upgrade)
         return true;
     snprintf(why, sizeof why, "%.60s: %.500s", id, text);
-    finish_step(services, false, why);
+    finish_services_step(services, false, why);
     return false;
 }
 
@@ -288,8 +296,8 @@ static bool start_install(struct services *services, json_t *service, struct fau
     return services->errand != NULL;
 }
 
-/* Returns whether the present step still has to install this service, or to restore it in a
- * rollback. */
+/* Returns whether the present step still has to install this service, or in a rollback, to restore
+ * it because this turn or upgrade has changed it. */
 static bool needs_command(const struct services *services, const json_t *service)
 {
     bool touched = !services_record_has_state(service, SERVICE_WAITS);
@@ -310,7 +318,7 @@ static void give_up_reboot(struct services *services, const char *why)
     report_message(services, false,
                    "upgrade %.60s requires a reboot of this host, which has not happened: %.300s",
                    in_text(services->kept, "plan"), why);
-    finish_step(services, true, "");
+    finish_services_step(services, true, "");
 }
 
 /* Waits for the host to go down if the reboot command has succeeded, and otherwise gives up the
@@ -328,7 +336,8 @@ static void on_reboot_command_exited(void *owner, bool ok, const char *text)
         give_up_reboot(services, why);
 }
 
-/* Returns true while packages are being installed, since a host rebooted then might not start. Retries for ten minutes, then gives up. */
+/* Returns true if a package manager is running, since a host rebooted then might not start. It then
+ * schedules a retry, or after ten minutes gives up the reboot and ends the step. */
 static bool defer_reboot_for_packages(struct services *services)
 {
     if (!packages_locked())
@@ -368,7 +377,9 @@ static void reboot_host(struct services *services)
         give_up_reboot(services, fault.text);
 }
 
-/* Ends the step, or first reboots the host if the plan requires it. All is installed, so only a reboot from now on counts. */
+/* Runs after the last service. Reboots the host if the plan still requires that, the operator
+ * allows it and the chain is not halted; otherwise ends the step as successful. It saves the
+ * present boot id first, since only a reboot after the installation counts. */
 static void reboot_or_finish(struct services *services)
 {
     const struct settings *settings = services->config.settings;
@@ -385,14 +396,15 @@ static void reboot_or_finish(struct services *services)
     if ((wanted || services->back) && !save_state(services, &fault))
         report_message(services, false, "%s", fault.text);
     if (!wanted || *fault.text || services->job->upgrade || !services_may_reboot_host(settings))
-        finish_step(services, true, "");
+        finish_services_step(services, true, "");
     else
         reboot_host(services);
 }
 
 /* --- a step: one service after another --- */
 
-/* Starts the command of the next service that needs one. After the last one, it continues with the reboot. */
+/* Starts the command of the next service that needs one, and skips services when a halted chain has
+ * waited too long. After the last one it calls reboot_or_finish(). */
 static void continue_step(struct services *services)
 {
     json_t *service;
@@ -416,8 +428,10 @@ static void continue_step(struct services *services)
     reboot_or_finish(services);
 }
 
-/* Clears each service's `turn` flag: a turn does not put back what earlier ones installed, unless it replaces a version on trial. */
-static void begin_turn(struct services *services)
+/* Clears and saves each service's `turn` flag when a new turn begins, so that its rollback does not
+ * undo what earlier turns have installed. It is not called for a turn that replaces a version on
+ * trial. */
+static void forget_services_of_last_turn(struct services *services)
 {
     json_t *service;
     struct fault fault;
@@ -440,7 +454,7 @@ void services_step(struct services *services, const struct runtime_job *job, run
     bool back = job->step == STEP_RESTORE || (reinit && job->back);
     bool meant = json_is_string(target) && strcmp(json_string_value(target), job->target) == 0;
     if (job->step == STEP_STOP && !job->upgrade && !services->config.facts->trial)
-        begin_turn(services);
+        forget_services_of_last_turn(services);
     if (!back && !(reinit && meant)) {
         done(driver, true, "");
         return;

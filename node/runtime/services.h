@@ -60,16 +60,21 @@ struct services;
 struct services *services_create(const struct services_config *config, struct fault *fault);
 void services_destroy(struct services **services); /* a command keeps running */
 
-/* Sets the plan that is scheduled now; NULL for none. Call it repeatedly. */
+/* Sets the upgrade plan whose services are to be installed; NULL for none. If that changes the
+ * record, it saves it and restarts the checks. It does nothing during a step, so call it
+ * repeatedly. */
 void services_plan(struct services *services, const struct services_plan *plan);
 /* Checks that each service could be installed, and pulls images. Call it periodically while a plan is scheduled. */
 void services_check_installable(struct services *services);
 
-/* Does the services' part of a step, and then calls done(). It serves as runtime_config.also. */
+/* Installs the plan's services one after another in a step that installs the plan's version, or
+ * restores them in a rollback, and then calls done(). In any other step it calls done() at once. It
+ * serves as runtime_config.also. */
 void services_step(struct services *services, const struct runtime_job *job, runtime_run_done *done,
                    void *driver);
 
-/* Returns whether a separate turn is needed, for a service or for the reboot, and none has been requested yet. */
+/* Returns whether the agent has to request a turn (a time in which its validator can be down), to
+ * install a service or to reboot the host, and has not requested one yet. */
 bool services_need_turn(const struct services *services);
 
 /* Records that the turn for the services or the reboot has been requested, whatever its outcome, so
@@ -78,7 +83,8 @@ void services_mark_turn_requested(struct services *services);
 
 /* Returns whether the first check of the services' images is still in progress. */
 bool services_are_pulling_images(const struct services *services);
-/* Returns what prevents the installation, or "". The text is borrowed. */
+/* Returns why the plan's services cannot be installed yet: the error of the first one that has
+ * failed, or that images are being pulled; "" if nothing prevents it. The text is borrowed. */
 const char *services_find_obstacle(const struct services *services);
 /* Returns whether the plan still requires a reboot, and writes what the agent will do or the operator has to do. Sets *now if the
  * operator has to reboot now. */

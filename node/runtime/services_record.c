@@ -33,7 +33,9 @@ static json_t *find_service(const json_t *kept, const char *id)
     return NULL;
 }
 
-/* Returns a service's record for a plan. The same plan keeps its progress; in a trial it might still have to be put back. */
+/* Returns a new record of one service of a plan. It keeps the progress in `kept` if the plan and
+ * the service are unchanged. Otherwise the service waits, or counts as begun if a turn whose
+ * version is on `trial` has changed it, since a rollback must still restore it. */
 static json_t *build_service_record(const json_t *kept, const struct service *service,
                                     bool same_plan, bool trial)
 {
@@ -63,7 +65,8 @@ static json_t *build_service_record(const json_t *kept, const struct service *se
                      back ? SERVICE_BEGUN : SERVICE_WAITS, "turn", back, "text", "");
 }
 
-/* Adds to `list` the services that the turn of a version on trial has touched, and that the next plan does not list. */
+/* Adds to `list` the services in `kept` that the latest turn has changed and that `list` lacks.
+ * That turn's version is on trial, so a rollback must still restore them. */
 static void add_trial_leftovers(const json_t *kept, json_t *list)
 {
     json_t *service, *other;

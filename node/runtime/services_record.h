@@ -26,7 +26,8 @@ bool services_record_has_state(const json_t *service, const char *state);
 json_t *services_record_get_list(const json_t *kept);
 
 /* Returns a new record for a plan, with the progress that the saved record `kept` has for it. If
- * nothing is to be installed and the node changes at the halt, any reboot from now on counts. */
+ * the plan requires a reboot, but has no service and no version for a turn, it records the present
+ * boot id at once, so that any reboot from now on counts. */
 json_t *services_record_build(const json_t *kept, const struct services_plan *plan);
 
 #endif

@@ -22,11 +22,12 @@ static const char *const sentences[] = {
     [START_NOT_YET] = "it would exit, because of its double_sign_check_height",
 };
 
-/* Adds the facts that the node's home shows: databases in use, an unfinished restore, a reached
- * halt height. Returns false if the databases are locked and the driver cannot tell whether its
- * node runs: they are its own node's then, and starting that again does nothing. */
-static bool add_facts_of_home(struct runtime *runtime, const struct runtime_config *config,
-                              struct start_facts *facts, struct fault *why)
+/* Sets in `facts` whether the databases are in use, a restore is unfinished, or the halt height is
+ * reached, with details in `why`. It first finishes an interrupted restore if that needs no
+ * copying. Returns false if the databases are locked and the driver does not report its node as
+ * down: they are that node's then, and starting it again does nothing. */
+static bool inspect_home_before_start(struct runtime *runtime, const struct runtime_config *config,
+                                      struct start_facts *facts, struct fault *why)
 {
     const char *home = place_home(config->settings);
     bool is_down = runtime_traits(runtime)->is_parent || runtime_health(runtime) == RUNTIME_DOWN;
@@ -55,7 +56,7 @@ enum start_answer start_gate_ask(struct runtime *runtime, const struct runtime_c
     struct fault detail = {""};
     if (!runtime_traits(runtime)->starts)
         return START_NOW; /* its operator does */
-    if (add_facts_of_home(runtime, config, &known, &detail) && config->add_start_facts)
+    if (inspect_home_before_start(runtime, config, &known, &detail) && config->add_start_facts)
         config->add_start_facts(config->owner, &known);
     enum start_answer answer = start_decide(&known);
     bool has_detail =
