@@ -13,8 +13,9 @@ enum slashing_query { LIMIT, PREFIX, COUNTER, OPERATORS, PROGRAM, ALL_KNOWN, FAI
 
 static void send_slashing_query(struct ask *ask, enum slashing_query slashing_query);
 
-/* Ends the queries, and stores their result if it is `known`. Membership comes from the validator
- * set, which is already there; if memory runs out, it stays as it was. */
+/* Ends the slashing queries, stores their result if it is `known`, and completes the request for
+ * this validator's state. The validators' records are rebuilt from the validator set in either
+ * case; if memory runs out, they stay as they were. */
 static void finish_slashing_query(struct ask *ask, bool known)
 {
     struct chain_facts *facts = &ask->job.chain->facts;
@@ -59,7 +60,8 @@ static enum slashing_query read_address_prefix(struct ask *ask, struct told *tol
 }
 
 /* Reads this validator's count of missed blocks; no answer means that none has been counted yet.
- * Returns the next query, which is none for a known validator in the set. */
+ * Returns the next query. A validator that was found in x/staking before and is in the set needs
+ * none, and is marked as not jailed. */
 static enum slashing_query read_missed_counter(struct ask *ask, struct told *told)
 {
     if (told->good && !query_missed_read(told->value, told->size, &ask->patience.own, &told->fault))
@@ -134,7 +136,9 @@ static void send_slashing_query(struct ask *ask, enum slashing_query slashing_qu
     job_query(&ask->job, "patience", &query, 0, ask->endpoint, on_query_answered, slashing_query);
 }
 
-/* Starts the queries for this validator's slashing state, beginning from the facts known so far. */
+/* Starts the queries for this validator's slashing state: how many missed blocks the chain
+ * tolerates ("patience"), how many it has counted, and whether it is jailed. It begins from the
+ * facts known so far. */
 void ask_patience_start(struct ask *ask)
 {
     ask->patience = ask->job.chain->facts.patience;

@@ -53,8 +53,8 @@ static void ask_endpoints_in_order(struct submit *submit,
 }
 
 /* Returns true if the call succeeded; otherwise asks the next endpoint and returns false. The two
- * given refusals are definite answers. Any other failure sets submit->open, as a later try might
- * succeed. */
+ * given refusals mean that asking that node again is useless. Any other failure is recorded and
+ * sets submit->open, as a later try might succeed. */
 static bool accept_or_ask_next(struct submit *submit, const struct rpc_answer *answer,
                                enum rpc_refusal definite, enum rpc_refusal also_definite)
 {
@@ -79,7 +79,8 @@ static void skip_bad_answer(struct submit *submit, uint32_t endpoint, const char
     ask_next_endpoint(submit);
 }
 
-/* Marks an endpoint as caught with false data, and asks the next one. */
+/* Reports that an endpoint has sent provably false data, so that it is distrusted, and asks the
+ * next one. */
 static void skip_false_answer(struct submit *submit, uint32_t endpoint, const char *text)
 {
     compare_caught(submit->job.chain, endpoint, text);
@@ -98,8 +99,9 @@ static void report_included(struct submit *submit, int64_t height,
 
 /* --- inferring the result from the state, if no node keeps it --- */
 
-/* Returns what the submitted transaction does to its own validator, such as a pause. TX_OTHER means
- * nothing that the validator's record would show. */
+/* Returns what the submitted transaction does to its own validator, such as a pause. Returns
+ * TX_OTHER if it cannot be decoded, or does nothing that the validator's on-chain record would
+ * show. */
 static enum tx_kind decode_tx_kind(const struct submit *submit)
 {
     enum tx_kind kind = TX_OTHER;
@@ -117,7 +119,7 @@ static enum tx_kind decode_tx_kind(const struct submit *submit)
 }
 
 /* Returns whether the validator's status is what a successful transaction of this kind leaves. A
- * join changes no status, so it always counts. */
+ * join, which only enters the queue for planned downtime, changes no status and always counts. */
 static bool state_shows_effect(const struct chain_facts *facts, enum tx_kind kind)
 {
     enum coord_status status = facts->self_registered ? facts->record.status : COORD_UNKNOWN;
@@ -126,8 +128,9 @@ static bool state_shows_effect(const struct chain_facts *facts, enum tx_kind kin
     return kind == TX_JOIN || status == COORD_ACTIVE;
 }
 
-/* Gives `result` the error code with which this chain refuses every join, if it has one, as DCL
- * does. A join changes no state, but one whose sequence is used has been paid for. */
+/* Sets `result` to the error code that this chain gives every join (a request for planned
+ * downtime), as DCL does; otherwise leaves it as it is. A join changes no state, but one whose
+ * sequence is used has been paid for. */
 static void infer_join_result(const struct chain_driver *driver, struct reply_result *result)
 {
     for (uint32_t i = 0; i < driver->advice_count; i++) {
@@ -140,8 +143,9 @@ static void infer_join_result(const struct chain_driver *driver, struct reply_re
     }
 }
 
-/* Infers the included transaction's result from the validator's state, provided that the state is
- * at least as new as its block. */
+/* Ends the check by inferring the included transaction's result from the validator's status. If the
+ * query failed, or its state is older than the transaction's block, the check ends without a
+ * result. */
 static void on_own_state_fetched(void *owner, const struct fault *fault)
 {
     struct submit *submit = owner;
@@ -277,8 +281,9 @@ static void on_block_unavailable(struct submit *submit)
     submit_looked(submit, submit->open ? LOOK_NOTHING : LOOK_UNKNOWN);
 }
 
-/* Requests the block at submit->at, or ends the check if all candidate blocks have been searched or
- * there are too many. */
+/* Requests the block at submit->at, or ends the check. If no block held the transaction, a
+ * different one has used its sequence; or, if the sequence is unknown, it is still pending. After
+ * BLOCKS_MAX blocks the outcome is unknown. */
 static void search_next_block(struct submit *submit)
 {
     if (submit->at > last_height_to_search(submit) && submit->account_untold) {
@@ -328,8 +333,8 @@ static void request_tx_by_hash(struct submit *submit, uint32_t endpoint)
              on_tx_lookup, endpoint);
 }
 
-/* Starts searching the blocks themselves. An index is written a moment after its block, so a miss
- * proves nothing. */
+/* Starts searching the blocks themselves, after the last one at which the sequence was unused. An
+ * index is written a moment after its block, so a miss there proves nothing. */
 static void on_tx_not_indexed(struct submit *submit)
 {
     submit->at = submit->unused + 1;

@@ -32,8 +32,9 @@ static bool parse_number_after(const char *log, const char *words, uint64_t *num
     return true;
 }
 
-/* Takes a corrected account number, height or fee from the node's refusal of an unaided
- * transaction. Returns true if it found one, so that a new transaction might pass. */
+/* Stores a corrected account number, height or fee from the node's error message for a transaction
+ * that was sent "unaided", without answers about its account. Returns true if it found one, so that
+ * a new transaction might pass. */
 bool submit_learns(struct submit *submit)
 {
     const char *log = submit->refusal.log;
@@ -59,8 +60,9 @@ bool submit_learns(struct submit *submit)
     return false;
 }
 
-/* Returns whether the transaction is sent even if no node answers the queries for its account. Only
- * a return to the validator set is that urgent. */
+/* Returns whether the transaction is sent even if no node answers the queries for its account
+ * ("unaided"). Only a return to the validator set is that urgent. It needs a known chain id, and a
+ * sequence that the caller has not fixed. */
 bool submit_goes_unaided(const struct submit *submit)
 {
     enum tx_action action = submit->order.request->action;
@@ -79,8 +81,9 @@ void submit_remember(const struct submit *submit)
 
 /* --- filling in the transaction --- */
 
-/* Returns the highest block height that a node has reported lately. The timeout height is counted
- * from it. */
+/* Returns the highest block height known from the node's status or error message and, if the
+ * account's queries went unanswered, from the other nodes of this chain. The timeout height is
+ * counted from it. */
 int64_t submit_head(const struct submit *submit)
 {
     const struct chain *chain = submit->job.chain;
@@ -95,8 +98,8 @@ int64_t submit_head(const struct submit *submit)
     return head;
 }
 
-/* Sets the request's account number and sequence from the cached account, corrected by what
- * refusals have reported. */
+/* Sets the request's account number and sequence from the cached account, or to 0 without one.
+ * Values from a node's error message for an earlier try correct them. */
 static void fill_account_fields(const struct submit *submit, struct tx_request *request)
 {
     const struct chain_facts *facts = &submit->job.chain->facts;
@@ -108,8 +111,8 @@ static void fill_account_fields(const struct submit *submit, struct tx_request *
     request->sequence = sequence > submit->expected ? sequence : submit->expected;
 }
 
-/* Sets the request's fee unless it has one: by the chain's rules, or to a default if the
- * transaction is unaided and they are not known. */
+/* Sets the request's fee by the chain's rules, unless it has one. If the rules are unknown and the
+ * transaction is sent without answers to its queries, it gets a default. */
 static bool fill_fee(const struct submit *submit, struct tx_request *request, struct fault *fault)
 {
     const struct chain *chain = submit->job.chain;

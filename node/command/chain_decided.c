@@ -71,8 +71,8 @@ static int64_t query_applied_height(struct session *session, const char *name)
     return height;
 }
 
-/* Appends the approved upgrades, or the rejected ones, to `decided`, each with the height at which
- * it was applied. */
+/* Queries the upgrades that DCL's trustees have approved, or else rejected, and appends each to
+ * `decided` with the height at which it was applied, or 0. */
 static void add_decided_upgrades(struct session *session, struct chain_decided *decided,
                                  bool approved)
 {

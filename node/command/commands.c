@@ -51,6 +51,7 @@ static const struct command *get_subcommand_at(const struct command *family, int
     return rows[place].name ? rows + place : NULL;
 }
 
+/* Returns the subcommand of `family` that argv[1] names, or NULL. */
 const struct command *command_of(const struct command *family, int argc, char **argv)
 {
     const struct command *one;
@@ -103,12 +104,16 @@ static int run_subcommand(const struct command *family, int argc, char **argv)
 
 /* --- running one command --- */
 
+/* Stores an option's value in the string pointer at `at`, and fails if it is empty. */
 bool take_filled(void *at, const char *value, struct fault *fault)
 {
     *(const char **)at = value;
     return *value || fault_set(fault, "it is empty");
 }
 
+/* Runs a command or its subcommand: parses the options, drops privileges, calls run(), and prints
+ * any error. Returns the exit status, which is a failure too if standard output could not be
+ * written. */
 int command_do(const struct command *command, int argc, char **argv)
 {
     if (command->family)
@@ -143,6 +148,8 @@ static int on_scratch_folder_ready(void *owner, const char *folder)
     return report_command_result(scratch->call, scratch->work(scratch->call, folder));
 }
 
+/* Runs `work` in a child process with a temporary folder that is removed afterwards, and returns
+ * its exit status. Returns `lacking` if the process or the folder cannot be created. */
 int command_scratch(struct command_call *call,
                     int (*work)(struct command_call *call, const char *folder),
                     enum command_status lacking)
@@ -154,6 +161,7 @@ int command_scratch(struct command_call *call,
                : (int)lacking;
 }
 
+/* Formats the command's error message into call->fault, and returns `status`. */
 int command_fail(struct command_call *call, enum command_status status, const char *format, ...)
 {
     char text[FAULT_MAX];
@@ -165,6 +173,8 @@ int command_fail(struct command_call *call, enum command_status status, const ch
     return (int)status;
 }
 
+/* Prints a formatted line, cut at LINE_BYTES, with the characters that are unsafe for a terminal
+ * replaced. */
 void print_line(FILE *out, const char *format, ...)
 {
     char text[LINE_BYTES], shown[LINE_BYTES];
@@ -177,6 +187,7 @@ void print_line(FILE *out, const char *format, ...)
     fprintf(out, "%s\n", text_shown(text, shown, sizeof shown));
 }
 
+/* Prints the value as one line of compact JSON in UTF-8, and releases the reference. */
 void json_line(json_t *value, FILE *out)
 {
     (void)json_dumpf(value, out, JSON_COMPACT);

@@ -45,8 +45,9 @@ static bool read_validator_address(const char *home, uint8_t address[ADDRESS_SIZ
     return good;
 }
 
-/* Returns the latest height if that block has the validator's signature, and the oldest of the
- * recent heights if only an earlier block has it. Returns 0 if none has it, or no node answers. */
+/* Returns a lower bound for the last height that the validator has signed: the latest block if that
+ * has its signature, or the oldest of the recent blocks if any of them has. Returns 0 if none has
+ * it, or no node answers. */
 static uint64_t find_last_signed_height(struct session *session,
                                         const uint8_t address[ADDRESS_SIZE])
 {

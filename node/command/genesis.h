@@ -9,7 +9,8 @@
 
 extern const struct command genesis_check, genesis_diff, genesis_digest, genesis_rehearse;
 
-/* Parses a value of --drop into the struct update_options at `at`. */
+/* Adds a value of --drop to the struct update_options at `at`. It names a part of the state that
+ * can be dropped although it holds accounts or money. */
 bool genesis_parse_drop_option(void *at, const char *value, struct fault *fault);
 
 /* These read a state, a plan or rules from a path on the command line, with the rights of the user

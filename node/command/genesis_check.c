@@ -52,8 +52,8 @@ static struct state *convert_export_to_genesis(struct command_call *call, const 
     return genesis;
 }
 
-/* Prints the trial network's address, and then each new block until a signal ends the process.
- * Returns false if no blocks come. */
+/* Prints the local test network's address, and then each new block until a signal ends the process.
+ * It returns only on an error, with false: when no blocks come. */
 static bool print_blocks_until_signal(struct trial *trial, struct fault *fault)
 {
     if (!trial->blocks)
@@ -123,6 +123,7 @@ static const struct command_option options[] = {
     {"drop", "PLACE", "as for `genesis update`", offsetof(struct arguments, update),
      genesis_parse_drop_option, REHEARSE, .many = true},
     {0}};
+/* Returns the binary of --program, so that root runs the command as the user who controls it. */
 static struct command_needs list_needs(const struct command_call *call)
 {
     return (struct command_needs){.program = ((const struct arguments *)call->wishes)->program};

@@ -20,8 +20,8 @@ struct arguments {
     struct genesis_plan_file plan;
 };
 
-/* Writes the rollback genesis for the exported state `from` to `path`, and its SHA-256 to
- * `hash_text`. */
+/* Converts the exported state `from` into the genesis with which the old version continues. Writes
+ * it to `path`, and its SHA-256 to `hash_text`. */
 static bool write_rollback_genesis(struct arguments *args, const char *from, const char *path,
                                    char hash_text[HEX_TEXT(HASH_SIZE)], struct fault *fault)
 {
@@ -37,6 +37,8 @@ static bool write_rollback_genesis(struct arguments *args, const char *from, con
     return good;
 }
 
+/* Writes the genesis with which the old version continues, or with --announce prints the
+ * rollback_checksum for a proposal. Returns the exit status. */
 static int run_genesis_rollback(struct command_call *call)
 {
     struct arguments *args = call->wishes;
@@ -67,6 +69,7 @@ static int run_genesis_rollback(struct command_call *call)
 
 /* --- the command line --- */
 
+/* Stores --version in the string pointer at `at`, and checks it by the rules for a chain id. */
 static bool parse_version_option(void *at, const char *value, struct fault *fault)
 {
     *(const char **)at = value;

@@ -173,6 +173,7 @@ static const struct command_option options[] = {
      .at = offsetof(struct arguments, report_path)},
     {"json", NULL, "print the report as JSON; needs --out", .at = offsetof(struct arguments, json)},
     {0}};
+/* Returns the binary of --program, so that root runs the command as the user who controls it. */
 static struct command_needs list_needs(const struct command_call *call)
 {
     return (struct command_needs){.program = ((const struct arguments *)call->wishes)->program};

@@ -87,9 +87,10 @@ static bool query_service(struct service *service)
 
 /* --- advice for the operator --- */
 
-/* Returns whether the command is meant for an installed systemd service, and writes that service's
- * name and the installed configuration's path. That is so if no other folder or configuration was
- * specified, and ./stagger has no agent. `why` is the errno of the failed connection. */
+/* Returns whether the command is meant for the agent's systemd service: no option or variable sets
+ * the agent's folder or socket, and either the service's configuration `file` was read or ./stagger
+ * has no agent. If so, `installed` and `service` are set. `why` is the errno of the failed
+ * connection. */
 static bool targets_service(const struct settings *settings, const char *file,
                             char installed[SETTINGS_PATH_MAX], int why,
                             char service[SETTINGS_SERVICE_MAX])

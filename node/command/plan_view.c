@@ -160,8 +160,8 @@ static void warn_of_bad_checksums(const struct query_plan *plan, json_t *warning
     }
 }
 
-/* Adds a warning if the plan gives the new version less time to produce blocks than agents wait in
- * any case. */
+/* Adds a warning if the plan's max_enrolment_duration, the time in which the new version must
+ * produce blocks, is below the least that agents wait before they roll back. */
 static void warn_of_short_enrolment(const struct query_plan *plan, json_t *warnings)
 {
     int64_t least_s = LADDER_ENROLMENT_MIN_MS / MS_PER_S;
@@ -204,8 +204,8 @@ int64_t plan_view_estimate_enactment_s(struct session *session, int64_t time_s, 
     return by_height_s > time_s ? by_height_s : time_s;
 }
 
-/* Adds a warning if the upgrade's time never comes, has passed, or is too early for the vote to
- * take effect. */
+/* Adds a warning if the upgrade's time is after the year 9999. For a plan that is not scheduled
+ * yet, also if it has passed or is too early for the vote to take effect. */
 static void warn_of_bad_time(const struct query_plan *plan, const struct plan_view_context *context,
                              json_t *warnings)
 {

@@ -50,11 +50,15 @@ const char *plan_view_describe_effect(const char *kind);
 /* Calls `tell` with a label and the text for each of the proposal's title, description and memo
  * that is not empty. */
 typedef void plan_view_text_handler(void *owner, const char *label, const char *text);
+/* Calls tell() with the name and the text of the plan's title, description and memo, unless they
+ * are empty. */
 void plan_view_list_texts(const struct query_plan *plan, plan_view_text_handler *tell, void *owner);
 
 /* Writes the three lines that are shown before a vote: the time, the files and the chain ids. */
 #define PLAN_VIEW_LINES 3
 #define PLAN_VIEW_LINE_MAX 1024
+/* Writes three lines that are safe to print: when the upgrade is due, its files, and whether the
+ * chain id changes. */
 void plan_view_format_summary(const struct query_plan *plan,
                               const struct plan_view_context *context,
                               char lines[PLAN_VIEW_LINES][PLAN_VIEW_LINE_MAX]);
@@ -77,8 +81,9 @@ uint32_t plan_view_count_yes_votes(const struct chain_ballot *ballot);
  * where trustees vote, who need not run a validator. */
 json_t *plan_view_list_missing_votes(const struct chain *chain, const struct chain_ballot *ballot);
 
-/* Prints a DANGER warning if any validator in `missing`, from plan_view_list_missing_votes(), is
- * fatal. `over` means that voting has ended. */
+/* Prints a DANGER warning if a validator without a YES vote is paused or jailed, which stops a KIRA
+ * chain for good at the upgrade. `missing` is from plan_view_list_missing_votes(); `over` means
+ * that voting has ended. */
 void plan_view_warn_of_fatal_votes(const json_t *missing, bool over, FILE *out);
 
 #endif

@@ -35,8 +35,9 @@ static bool admit_backup_folder(const struct settings *settings, struct rights_o
 }
 
 /* Switches to the owner of the node's home: for good, or reversibly if the command needs root
- * later. Stays root if the node runs as root, because it leaves files that the home's owner cannot
- * read or replace. */
+ * later. Before that it gives cosmovisor's folders back to that owner, if `needs.binaries`. Stays
+ * root if the node runs as root, because it leaves files that the home's owner cannot read or
+ * replace. */
 static bool become_home_owner(const struct settings *settings, struct command_needs needs,
                               struct fault *fault)
 {
@@ -65,7 +66,8 @@ static bool become_program_owner(const char *program, struct fault *fault)
            rights_lower(rights_find_controller(path), fault);
 }
 
-/* Switches to the user that the command's declared `rights` and `needs` call for. */
+/* Switches to the user whom the command declares in `rights`: the caller, or the owner of the
+ * binary, of the agent's folder or of the node's home. */
 static bool change_rights(const struct settings *settings, enum command_rights rights,
                           struct command_needs needs, struct fault *fault)
 {
@@ -80,6 +82,8 @@ static bool change_rights(const struct settings *settings, enum command_rights r
     return become_home_owner(settings, needs, fault);
 }
 
+/* Drops root's privileges as the command declares, after opening the files that it might not be
+ * able to read later. Returns false with a fault if that fails; the command must not run then. */
 bool command_settle_rights(struct command_call *call)
 {
     const struct command_input *input = call->command->input;

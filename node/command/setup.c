@@ -17,7 +17,7 @@
 /* --- choosing the node --- */
 
 /* Selects the node whose home is `setup->node_home`. It need not be running or have been
- * discovered: a valid home is enough. */
+ * discovered: a home with config/config.toml is enough. */
 static bool select_node_by_home(struct setup *setup, struct fault *fault)
 {
     struct host_node *node = &setup->named;
@@ -61,8 +61,9 @@ static bool matches_options(const struct setup *setup, const struct host_node *n
            (url && *node->rpc && network_is_same_url(url, node->rpc));
 }
 
-/* Selects the node that matches the existing configuration (`configured`) or else the command line.
- * Returns whether exactly one matches. */
+/* Sets `setup->node` to the node that the existing configuration describes if `configured`, and
+ * otherwise to the one on the command line. Returns whether exactly one matches; of several, the
+ * last stays set. */
 static bool select_matching_node(struct setup *setup, bool configured)
 {
     uint32_t meant = 0;
@@ -76,7 +77,8 @@ static bool select_matching_node(struct setup *setup, bool configured)
     return meant == 1;
 }
 
-/* Selects the node that has no agent yet. Returns whether there is exactly one. */
+/* Sets `setup->node` to a node for which no agent is configured yet. Returns whether there is
+ * exactly one. */
 static bool select_node_without_agent(struct setup *setup)
 {
     char config[HOST_PATH_MAX];
@@ -89,8 +91,9 @@ static bool select_node_without_agent(struct setup *setup)
     return left == 1;
 }
 
-/* Selects the node to set up: the one on the command line, the one in the configuration, the only
- * one, or the one that the operator picks. */
+/* Selects the node to set up: the one on the command line or in the configuration, the only one,
+ * the only one without an agent, or the operator's pick. With --node URL it can succeed with
+ * `setup->node` NULL. */
 static bool choose_node(struct setup *setup, struct fault *fault)
 {
     if (setup->node_home)
@@ -187,8 +190,8 @@ static void note_keyring_export(struct setup *setup)
     }
 }
 
-/* Adds a note if no driver stops and starts the node: either none was found, or the operator did
- * not want it. */
+/* Adds a note if the new settings have no runtime.driver, so that the agent cannot stop and start
+ * the node: either no way was found, or the operator did not want it. */
 static void note_missing_driver(struct setup *setup)
 {
     const struct answers found = {.node = setup->node, .given = setup->given};
@@ -208,8 +211,8 @@ static void note_missing_driver(struct setup *setup)
             "validator out of the set for your maintenance; set what does with --runtime");
 }
 
-/* Adds a note for each automatic job of the host that restarts the node or reboots without waiting
- * for a turn. Each note has the command that prevents it. */
+/* Adds a note for each automatic job of the host that restarts the node or reboots without
+ * coordinating with the other validators. Each note has the command that prevents it. */
 static void note_uncoordinated_restarts(struct setup *setup)
 {
     char stem[HOST_WORD_MAX], file[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
@@ -284,8 +287,9 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
     return true;
 }
 
-/* Queries the node's RPC for its chain, or guesses the chain from its files. Adds a note if the
- * node has no RPC, or if the RPC is on a different chain than the node's genesis. */
+/* Fills `setup->network` from the node's RPC, or guesses the chain from its files, and sets
+ * `setup->same_node`. Adds a note if the node has no RPC. A discovered RPC on a different chain
+ * than the node's genesis is noted and ignored. */
 static void probe_node_rpc(struct setup *setup)
 {
     const struct answers answers = {

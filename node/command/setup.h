@@ -55,16 +55,20 @@ struct setup {
 
 /* Asks which of several nodes to set up. */
 MUST_CHECK bool setup_ask_node(struct setup *setup, struct fault *fault);
-/* Asks for the driver, other nodes' RPC and the hours for turns, where they are not set. */
+/* Asks for the settings that are not set yet: whether the agent replaces cosmovisor, other nodes'
+ * RPC, and the hours in which the node can go down. With --yes it asks nothing. */
 MUST_CHECK bool setup_ask_settings(struct setup *setup, struct fault *fault);
-/* Asks where to import the account's key from, if it is missing. */
+/* Asks where to import the account's key from, if it is missing, and sets `setup->import` unless
+ * the answer is "later". With --yes, --dry-run or --import it asks nothing. */
 MUST_CHECK bool setup_ask_key(struct setup *setup, struct fault *fault);
-/* Asks whether to write the configuration, and stores the answer in `go`. */
+/* Asks whether to write the configuration, and stores the answer in *go. With --yes, or if nothing
+ * differs, it asks nothing and leaves *go as it is. Returns false if there is no terminal. */
 MUST_CHECK bool setup_ask_to_write(struct setup *setup, bool *go, struct fault *fault);
 
 /* --- setup_write.c --- */
 
-/* Sets the paths of the agent's files, and whether a service runs it. */
+/* Decides whether a systemd service runs the agent, and sets the default paths of the agent's
+ * folder, key store and passphrase file. */
 void setup_choose_paths(struct setup *setup);
 /* Chooses the user that runs the agent, once its settings are known. Creates no user yet. */
 MUST_CHECK bool setup_choose_user(struct setup *setup, struct fault *fault);

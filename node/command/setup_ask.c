@@ -114,8 +114,8 @@ bool setup_ask_settings(struct setup *setup, struct fault *fault)
                        fault);
 }
 
-/* Turns a typed path into an absolute one in place, and returns whether that file is readable. The
- * error never shows the answer, which might be a pasted secret. */
+/* Turns a typed path into an absolute one in place if that file is readable. Otherwise prints an
+ * error and returns false. The error never shows the answer, which might be a pasted secret. */
 static bool resolve_key_file(char answer[SETUP_ANSWER_MAX])
 {
     (void)input_unquote(answer);

@@ -124,8 +124,9 @@ static bool agent_takes_over(const struct setup *setup)
     return runtime_driver(setup->after)->is_parent && setup->node && !setup->node->by_agent;
 }
 
-/* Writes the node's own variables as a prefix for a shell command: "env SIMD_DB_DIR='/fast' ".
- * Every user can read a command line, so a secret is only named in a note. */
+/* Writes the node's own variables as a prefix for a shell command, "env SIMD_DB_DIR='/fast' ", or
+ * "" unless the agent takes over starting the node. Every user can read a command line, so a secret
+ * is only named in a note. */
 static void format_env_prefix(const struct setup *setup, char out[LINE_MAX_SHOWN / 2])
 {
     char word[SHELL_TEXT_MAX];

@@ -82,7 +82,8 @@ void setup_choose_paths(struct setup *setup)
              own, at ? "." : "");
 }
 
-/* Writes the folder of an agent that is started by hand, as settings_place_agent() chooses it. */
+/* Writes the folder of an agent that is started by hand: agent.dir, or by default NAME.agent for
+ * the configuration NAME.conf, as in settings_place_agent(). */
 static void get_manual_agent_dir(const struct setup *setup, char folder[HOST_PATH_MAX])
 {
     size_t length = strlen(setup->config);
@@ -94,8 +95,9 @@ static void get_manual_agent_dir(const struct setup *setup, char folder[HOST_PAT
         snprintf(folder, HOST_PATH_MAX, "%s", settings_text(setup->after, SETTING_AGENT_DIR));
 }
 
-/* Chooses the user of an agent without a service: the one who runs `setup`. Root would run the node
- * as root, so it is then the user of an earlier agent, or else the node's user. */
+/* Chooses the user of an agent without a systemd service: the one who runs `setup`. If that is root
+ * and the agent starts the node, it is the user of an earlier agent or else `node_user`, so that
+ * the node does not run as root. */
 static bool choose_user_without_service(struct setup *setup, const char *node_user,
                                         struct fault *fault)
 {
@@ -151,8 +153,9 @@ static struct conf_owner make_agent_ownership(const struct setup *setup, mode_t 
 
 /* --- who owns the configuration --- */
 
-/* Returns whether root can use this setting's value without giving more rights to `user`, who might
- * have written it. */
+/* Returns whether root can obey this setting although `user` might have written it: it is no
+ * command but process.args, and no path other than setup's own, the node's home, or one that this
+ * user controls anyway. */
 static bool is_setting_harmless(const struct setup *setup, enum setting setting, uid_t user)
 {
     enum setting_kind kind = setting_row(setting)->kind;
@@ -172,7 +175,7 @@ static bool is_setting_harmless(const struct setup *setup, enum setting setting,
  * file with a secret to the agent's user. Root's file is obeyed as root, so one to which that user
  * might have added a command or a path stays the user's until the operator has read it and passes
  * --tighten. */
-static struct rights_owner find_config_user(const struct setup *setup)
+static struct rights_owner choose_config_owner(const struct setup *setup)
 {
     const struct rights_owner root = {.uid = 0};
     const struct rights_owner user = access_find_controller(&setup->host, setup->config);
@@ -185,8 +188,9 @@ static struct rights_owner find_config_user(const struct setup *setup)
     return returns ? root : user;
 }
 
-/* Returns a copy of the host whose files are read with the rights that suit a configured path. A
- * path other than the `usual` one gets the rights of the user who might have written it. */
+/* Returns a copy of `setup->host` through which to access the configured `path`. Unless that is the
+ * default, `usual`, the copy has only the rights of the configuration's owner, who might have
+ * chosen it. */
 static struct host get_host_with_path_rights(const struct setup *setup, const char *path,
                                              const char *usual)
 {
@@ -198,8 +202,8 @@ static struct host get_host_with_path_rights(const struct setup *setup, const ch
 
 /* --- the key --- */
 
-/* Fills in where the account's key and passphrase are stored, and who owns them. Returns false if
- * the settings sign with no key of the store. */
+/* Fills `place` with the paths and the owner of the account's key and passphrase. Returns false,
+ * and leaves it unset, if the settings use no key from the agent's key store. */
 static bool locate_account_key(const struct setup *setup, struct key_place *place)
 {
     const struct settings *after = setup->after;
@@ -318,8 +322,8 @@ static bool write_config(struct setup *setup, struct fault *fault)
     return true;
 }
 
-/* Lets the agent enter the configuration's folder, which stays root's, or returns to root with
- * --tighten. */
+/* Makes the configuration's folder root's, with mode 0750 and access for the agent's user, if that
+ * user cannot enter it. A folder that a different user controls is changed only with --tighten. */
 static void set_folder_rights(struct setup *setup)
 {
     const struct conf_owner shared = conf_share_with(&setup->host, &setup->user, 0750);
@@ -377,6 +381,8 @@ static bool update_service_file(struct setup *setup, const struct service_file *
     return good;
 }
 
+/* Writes or removes the drop-ins, variables and polkit rules of the agent's systemd service, if it
+ * has one. */
 static bool write_service_files(struct setup *setup, struct fault *fault)
 {
     struct service_file files[SERVICE_FILES];
@@ -424,8 +430,9 @@ static bool create_cosmovisor_tree(struct setup *setup, struct fault *fault)
     return true;
 }
 
-/* Creates the agent's folder: the service's, or one for the node's user who is to start the agent
- * by hand. */
+/* Creates the agent's folder and gives it to the agent's user. Without a service that happens only
+ * if root sets up an agent for a different user, with a note if that user cannot reach the
+ * configuration. */
 static bool make_agent_folder(struct setup *setup, struct fault *fault)
 {
     const struct conf_owner owner = make_agent_ownership(setup, 0700);
@@ -459,7 +466,7 @@ bool setup_write_files(struct setup *setup, struct fault *fault)
             return false;
         setup_add_line(setup->changes, "the user %s: created", setup->user.name);
     }
-    setup->config_user = find_config_user(setup);
+    setup->config_user = choose_config_owner(setup);
     if (!install_folder(&setup->host, setup->folder, &plain, fault) ||
         !make_agent_folder(setup, fault))
         return false;
@@ -480,8 +487,8 @@ static void on_check_result(void *owner, bool is_fault, const char *line)
     fprintf(owner, "%c%s\n", is_fault ? 'F' : 'N', line);
 }
 
-/* Reports to `out` if the account does not own the node's validator, since the agent would then
- * start no turn. */
+/* Reports to `out` if the signing account does not own the node's validator, or if that cannot be
+ * told yet. With a wrong account the agent would never take the validator down. */
 static void check_account(const struct setup *setup, const struct settings *settings, FILE *out)
 {
     struct fault fault;
@@ -536,8 +543,8 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
     settings_destroy(&settings);
 }
 
-/* Adds a line of the check to the notes, and counts it if it is a fault. A key that is still to be
- * imported is no fault. */
+/* Adds a line from on_check_result() to the notes, and counts it in `setup->faults` if it is an
+ * error. A line about a key that is still to be imported is dropped. */
 static void record_check_line(struct setup *setup, const char *line)
 {
     if (setup->key_missing && strstr(line, ": account.key: "))

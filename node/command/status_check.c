@@ -59,7 +59,7 @@ static void add_concern_if(json_t *list, bool wrong, const char *level, const ch
 }
 
 /* Returns whether this validator has been down for more than twice the expected time plus a minute.
- * Maintenance is never overdue. */
+ * Downtime for the operator's own maintenance is never overdue. */
 static bool is_turn_overdue(const json_t *status)
 {
     int64_t most_ms = 2 * in_number(status, "expected_ms") + SPARE_MS;
@@ -75,7 +75,8 @@ static bool is_turn_overdue(const json_t *status)
     return false;
 }
 
-/* Returns a new array of problems, the worst first, derived from the other keys of the status. */
+/* Returns a new array of problems, the worst first, for an older agent whose status lists none.
+ * They are derived from its other keys. */
 static json_t *derive_concerns(const json_t *status)
 {
     const json_t *draw = json_object_get(status, "draw"),

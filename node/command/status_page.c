@@ -63,8 +63,8 @@ static bool is_turn_requested(const json_t *status_json)
 
 /* --- current and past problems --- */
 
-/* Prints one problem with its level and start time, and the remedy if it is the first. An expected
- * event is only a note with its sentence. */
+/* Prints one problem with its level and start time, and the command that fixes it if it is the
+ * `first`. One of level info, an expected event, is printed as a note without either. */
 static void print_concern(FILE *out, const json_t *concern, bool first)
 {
     const char *level = in_text(concern, "level");
@@ -105,7 +105,8 @@ static bool is_in_concerns(const json_t *status_json, const char *text)
 
 /* --- this validator's state and its reason --- */
 
-/* Prints this validator's position in the queue for a turn, if it has one. */
+/* Prints this validator's position in the queue for planned downtime, if it has one. It prints
+ * nothing on an ordinary Cosmos SDK chain, where the reason for the state gives the position. */
 static void print_queue_position(FILE *out, const json_t *status_json)
 {
     const json_t *draw = json_object_get(status_json, "draw");
@@ -140,8 +141,8 @@ static void print_validator_state(FILE *out, const json_t *status_json)
 
 /* --- holds, failures and the journal --- */
 
-/* Prints a line for a hold on turns, the last failure, a forced turn and trouble with the journal,
- * where there is one. */
+/* Prints a line for each of these that applies: the operator has put planned downtime on hold, the
+ * last one failed, the present one was forced, or the agent's journal cannot be written. */
 static void print_holds_and_failures(FILE *out, const json_t *status_json)
 {
     const json_t *journal = json_object_get(status_json, "journal");
@@ -188,8 +189,8 @@ static void format_permit_holder(const json_t *v, char *text, size_t size)
              in_bool(v, "me") ? " (this validator)" : "", in_bool(v, "used") ? " (paused)" : "");
 }
 
-/* Like format_permit_holder(), but marks this validator's unused permit as not needed. The draw
- * still counts a cancelled turn. */
+/* Like format_permit_holder(), but marks this validator's unused permission to pause as not needed.
+ * It gets one even after it has cancelled its request. */
 static void format_unneeded_permit(const json_t *v, char *text, size_t size)
 {
     char address[16];
@@ -200,7 +201,7 @@ static void format_unneeded_permit(const json_t *v, char *text, size_t size)
         format_permit_holder(v, text, size);
 }
 
-/* Writes the name of a validator that is down, why, and since when. */
+/* Writes the name of a validator that is down, why, since when, and whether that is planned. */
 static void format_down_validator(const json_t *v, char *text, size_t size)
 {
     char address[16], clock[16], since[48] = "";
@@ -214,7 +215,7 @@ static void format_down_validator(const json_t *v, char *text, size_t size)
 }
 
 /* Prints the current epoch's draw, which selects the validators that can go down: its limits and
- * who has a permit. `wanted` means that this validator requests a turn. */
+ * who is permitted to. `wanted` means that this validator requests downtime. */
 static void print_draw(FILE *out, const json_t *d, bool wanted)
 {
     if (!json_is_object(d)) {
@@ -257,7 +258,8 @@ static void print_upgrade(FILE *out, const json_t *status_json)
     print_field_if_set(out, "doubt", upgrade, "doubt");
 }
 
-/* Prints the latest block, how many validators are live, which are down, and the draw for turns. */
+/* Prints the latest block, how many validators are live, which are down, and how many are permitted
+ * to go down now. Prints nothing before the agent knows a block. */
 static void print_chain(FILE *out, const json_t *status_json)
 {
     char clock[16], pace[64] = "none since";
@@ -311,7 +313,8 @@ static void print_runtime(FILE *out, const json_t *r, const json_t *node)
     print_field_if_set(out, "rpc", node, "text");
 }
 
-/* Prints what a newly installed version still has to do before it is final, if one is on trial. */
+/* Prints what a newly installed version still has to do before it is final. Prints nothing if
+ * `trial` is no object, because no version is on probation. */
 static void print_trial(FILE *out, const json_t *trial)
 {
     char budget[100] = "";

@@ -18,6 +18,9 @@ static const json_t *find_last_passed_upgrade(const json_t *list)
     return NULL;
 }
 
+/* Builds the plan for --back, which returns the network to the version before its last upgrade, as
+ * new JSON in the format of a plan file. Returns NULL with a fault if the agent's history has no
+ * upgrade, or if neither it nor the options give the earlier version. */
 json_t *tx_plan_back(const struct tx_wish *wish, const struct settings *settings,
                      struct fault *fault)
 {

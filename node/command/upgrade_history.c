@@ -50,7 +50,8 @@ static void insert_entry(json_t *list, json_t *entry)
     (void)json_array_insert_new(list, place, entry);
 }
 
-/* Adds an upgrade that was planned for a Unix time to the history. */
+/* Adds an upgrade that was planned for a Unix time to the history, unless it is there. `source`
+ * says where it is known from; `verdict` is "pass", "fail", or NULL if it is still to come. */
 static void insert_entry_at_time(json_t *list, const char *source, const char *name, int64_t time_s,
                                  const char *verdict, const char *reason)
 {
@@ -127,8 +128,8 @@ static void add_rollbacks_from_genesis(json_t *list, const struct settings *sett
 
 /* --- text output --- */
 
-/* Returns the table's word for an upgrade's result. One without a result is "in progress" once its
- * planned time has come, since the new version is on trial then. */
+/* Returns the table's word for an upgrade's result. One without a result is "scheduled", or "in
+ * progress" once its planned time has come, since it can still be rolled back then. */
 static const char *format_verdict(const char *verdict, const char *planned)
 {
     char now[UTC_TEXT_MAX];

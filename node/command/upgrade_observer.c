@@ -165,8 +165,8 @@ static json_t *describe_next_upgrade(const struct node_view *view, bool halted)
     return upgrade;
 }
 
-/* Returns the name of the upgrade that the chain runs, and as `proof` the height at which it
- * becomes final if it is still on trial. Returns JSON null if there was none. */
+/* Returns a new object with the name of the chain's last upgrade, or JSON null if there was none.
+ * While that can still be rolled back, the key "proof" has the height at which it becomes final. */
 static json_t *describe_current_upgrade(const struct node_view *view)
 {
     const struct query_plan *plan = &view->facts->current;

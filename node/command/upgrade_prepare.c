@@ -82,9 +82,9 @@ static bool is_node_not_past(struct session *session, uint64_t height)
 }
 
 /* Stores the plan to prepare in the call's arguments. That is the one for which the node has
- * halted, according to `tree` (can be NULL), even if the network has moved on. Otherwise it is the
- * scheduled plan, or KIRA's current plan if its binary is not installed yet. Returns false if the
- * chain cannot be queried. */
+ * halted, according to cosmovisor's folders `tree` (can be NULL), even if the network has moved on.
+ * Otherwise it is the scheduled plan, or KIRA's current plan if its binary is not installed yet.
+ * Returns false if the chain cannot be queried. */
 static bool find_plan_to_prepare(struct command_call *call, const struct cosmovisor *tree)
 {
     struct arguments *args = call->wishes;
@@ -175,8 +175,9 @@ static int report_not_tried(const char *how, const char *why)
     return COMMAND_DONE;
 }
 
-/* Runs the installed binary's `version` in the temporary folder, in a sandbox if the operator has
- * not accepted it, and prints the result. Returns the exit status. */
+/* Runs `BINARY version` in the temporary folder and prints the result. A binary that the operator
+ * has not approved runs in a sandbox, where a failure counts only if the sandbox cannot be its
+ * cause. Returns the exit status. */
 static int test_binary(struct command_call *call, const char *folder)
 {
     const struct arguments *args = call->wishes;
@@ -333,6 +334,8 @@ static int prepare_image(struct command_call *call)
 
 /* --- the command --- */
 
+/* Downloads, verifies, installs and tests the upgrade's binary, or prepares its container image.
+ * Returns the exit status. */
 static int run_upgrade_prepare(struct command_call *call)
 {
     struct arguments *args = call->wishes;
@@ -402,6 +405,8 @@ static const enum setting settings_used[] = {
     SETTING_DOCKER_SOCKET,     SETTING_DOCKER_UPGRADES,
     SETTING_UPGRADE_MODE,      SETTING_COUNT,
 };
+/* Returns which privileges the command keeps: root for a container image, or else access to
+ * cosmovisor's folders. The file of --file is opened before they are dropped. */
 static struct command_needs list_needs(const struct command_call *call)
 {
     const struct arguments *args = call->wishes;

@@ -127,8 +127,8 @@ static bool run_stagger_subcommand(const char *const *argv, const char *folder, 
 }
 
 /* Returns COMMAND_FAILED for a rehearsal whose new binary has failed. If that ran in the sandbox,
- * the error says so, because the sandbox might be the cause. */
-static int fail_with_new_version(struct command_call *call)
+ * it adds this to the error, because the sandbox might be the cause. */
+static int explain_new_binary_failure(struct command_call *call)
 {
     const struct rehearsal *rehearsal = call->wishes;
     const struct fault why = call->fault;
@@ -159,10 +159,10 @@ static int export_convert_and_check(struct command_call *call, const char *folde
         return COMMAND_FAILED;
     int64_t exported_ms = zclock_mono();
     if (!run_stagger_subcommand(update, folder, "update", &call->fault))
-        return fail_with_new_version(call);
+        return explain_new_binary_failure(call);
     int64_t made_ms = zclock_mono();
     if (!run_stagger_subcommand(check, folder, "check", &call->fault))
-        return fail_with_new_version(call);
+        return explain_new_binary_failure(call);
     printf("the new version makes blocks with today's state: exported in %.1f s, turned into a "
            "genesis in %.1f s, started in %.1f s; it needed %" PRId64 " MB of disk\n",
            (double)(exported_ms - began_ms) / 1000, (double)(made_ms - exported_ms) / 1000,
@@ -193,8 +193,8 @@ static int lock_work_folder(const char *path, struct fault *fault)
     return -1;
 }
 
-/* Marks the locked folder as a rehearsal's, removes what a killed rehearsal has left in it, and
- * makes it TMPDIR. */
+/* Marks the locked folder `path`, open as `place`, as a rehearsal's so that it can be removed
+ * later. Then it removes what a killed rehearsal has left in it, and makes it TMPDIR. */
 static bool reset_work_folder(int place, const char *path, const struct mark_owner *owner,
                               struct fault *fault)
 {
@@ -253,6 +253,7 @@ static int run_upgrade_rehearse(struct command_call *call)
     return rehearse_next_to_data(call, tree->home);
 }
 
+/* Declares that the command does not change the node's data, so it need not stay root for that. */
 static struct command_needs list_needs(const struct command_call *call)
 {
     (void)call;

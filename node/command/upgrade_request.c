@@ -182,8 +182,8 @@ static void print_extra_services(FILE *out, const json_t *status, const json_t *
     print_labeled_line(out, "host", "%s", in_text(status, "reboot"));
 }
 
-/* Prints what a plan that nodes report does to the chain, and which validators have not voted
- * YES. */
+/* Prints what the upgrade does to the chain, and which validators have not voted YES. It is for a
+ * status from --node. */
 static void print_effect_and_votes(FILE *out, const json_t *upgrade)
 {
     const json_t *votes = json_object_get(upgrade, "votes"), *who;
@@ -231,8 +231,8 @@ static void print_trial_and_node_problems(FILE *out, const json_t *status)
     }
 }
 
-/* Prints the part of the status that does not change merely because time passes. It starts with a
- * blank if it needs a heading before it. */
+/* Prints the part of the upgrade's status that does not change merely because time passes. If the
+ * text starts with a blank, the caller must put print_upgrade_heading() before it. */
 static void print_status_body(FILE *out, const json_t *status)
 {
     const json_t *upgrade = json_object_get(status, "upgrade");
@@ -270,8 +270,8 @@ static void print_upgrade_heading(const json_t *upgrade)
                    in_text(upgrade, "time"), about_ms(left_ms, left));
 }
 
-/* Prints the lines that change with time: how long the attempt still waits for blocks, and the
- * latest block. */
+/* Prints the lines that change with time: how long agents still wait for blocks before they can
+ * abandon this start of the chain, and the latest block. */
 static void print_status_footer(const json_t *status)
 {
     const char *version = in_text(status, "version");

@@ -51,8 +51,8 @@ static bool parse_digest_option(void *at, const char *value, struct fault *fault
     return true;
 }
 
-/* Fails if agent.dir belongs to a different user, because the service could not read what root
- * writes there. */
+/* Fails if agent.dir exists and belongs to a different user than this process, because the service
+ * could not read what root writes there. */
 static bool check_agent_dir_owner(const struct settings *settings, struct fault *fault)
 {
     RIGHTS_AS(0);
@@ -199,8 +199,8 @@ static void ask_to_confirm_genesis(struct foreground_run *foreground, const char
               "command with --digest.");
 }
 
-/* Gets the genesis confirmed, by --digest or by asking the operator once, if too few other agents
- * are there to compare it with. */
+/* Gets the new genesis confirmed if too few other agents are there to compare it with. If it
+ * matches --digest, the agent is told to start with it; otherwise the operator is asked, once. */
 static void confirm_genesis_if_needed(struct foreground_run *foreground, const json_t *upgrade)
 {
     const json_t *power = json_object_get(upgrade, "power");
@@ -339,6 +339,7 @@ static const struct command_option options[] = {
      "SHA-256 of the next chain's genesis, as others have it; without it you are asked, if too few agents can compare it",
      offsetof(struct foreground_run, digest), .take = parse_digest_option},
     {0}};
+/* Declares that the command writes backups and installs binaries, for dropping privileges. */
 static struct command_needs list_needs(const struct command_call *call)
 {
     (void)call;

@@ -23,8 +23,8 @@ struct arguments {
     uint64_t kind, last, number;
 };
 
-/* Builds the data and genesis for this attempt at the upgrade, and prints the genesis's SHA-256.
- * Returns the exit status. */
+/* Builds the data and genesis for one attempt to restart the halted chain, with the new version or
+ * as a rollback, and prints the genesis's SHA-256. Returns the exit status. */
 static int build_attempt(struct command_call *call, const char *scratch)
 {
     const struct arguments *args = call->wishes;
@@ -43,8 +43,8 @@ static bool copy_if_fits(const char *word, char *out, size_t room)
     return word && (size_t)snprintf(out, room, "%s", word) < room;
 }
 
-/* Builds (`make`) or installs (`install`) the attempt that the options describe. Returns the exit
- * status. */
+/* Builds (`make`) the data and genesis for one attempt to restart the halted chain, or makes them
+ * the node's own (`install`). Returns the exit status. */
 static int run_upgrade_step(struct command_call *call)
 {
     struct arguments *args = call->wishes;
@@ -90,7 +90,8 @@ static bool parse_command_option(void *at, const char *value, struct fault *faul
     return (*words = settings_words(value, fault)) != NULL;
 }
 
-/* Parses HEIGHT/ROUND/STEP into the struct ladder_signed at `at`. */
+/* Parses HEIGHT/ROUND/STEP, the last thing that the validator has signed, into the struct
+ * ladder_signed at `at`. */
 static bool parse_signed_option(void *at, const char *value, struct fault *fault)
 {
     struct ladder_signed *own = at;
@@ -119,6 +120,7 @@ static const struct command_option options[] = {
     {"signed", "H/R/S", "what the validator has signed last there",
      offsetof(struct arguments, attempt.own), .take = parse_signed_option},
     {0}};
+/* Declares that the command needs root later if --programs-need-root is given. */
 static struct command_needs list_needs(const struct command_call *call)
 {
     return (struct command_needs){

@@ -121,7 +121,8 @@ static void disconnect_from_chain(struct watch *watch)
     watch->ticket = 0;
 }
 
-static void on_retry_due(void *owner)
+/* Reconnects to the node after the delay that schedule_reconnect() has set. */
+static void on_reconnect_due(void *owner)
 {
     connect_to_chain(owner);
 }
@@ -136,7 +137,8 @@ static void schedule_reconnect(struct watch *watch, const char *why)
     wake_set(watch->reconnect_timer, RETRY_MS);
 }
 
-/* Records a new block's time and validators for the page. */
+/* Notes when the latest block arrived, and adds its count of live validators to the page's
+ * chart. */
 static void on_block_read(void *owner, const struct feed *feed, struct height height)
 {
     struct watch *watch = owner;
@@ -278,7 +280,7 @@ static bool open_page(struct watch *watch, struct fault *fault)
  * following the chain. */
 static bool start_watching(struct watch *watch, struct fault *fault)
 {
-    if (!wake_open(&watch->reconnect_timer, watch->loop, on_retry_due, watch, fault) ||
+    if (!wake_open(&watch->reconnect_timer, watch->loop, on_reconnect_due, watch, fault) ||
         (!watch->text && !open_page(watch, fault)))
         return false;
     day_chart_init(&watch->day);

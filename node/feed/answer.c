@@ -12,7 +12,8 @@ static bool is_stale_set_call(const struct call *call)
     return call->into && call->attempt != call->into->attempt;
 }
 
-/* Repeats the call on an endpoint that has not been tried. Returns false if there is none. */
+/* Repeats the call on an endpoint that has not been tried. A validator set starts again from its
+ * first page. Returns false if no endpoint is left. */
 static bool retry_on_other_endpoint(struct feed *feed, struct call *call)
 {
     uint32_t *tried = call->into ? &call->into->tried : &call->tried;
@@ -32,7 +33,7 @@ static bool retry_on_other_endpoint(struct feed *feed, struct call *call)
 }
 
 /* Reports that a call has failed for good, for the reason `why`, to the part of the feed that waits
- * for it. */
+ * for it. If the feed cannot do without the answer, it retries later or stops. */
 static void fail_call(struct feed *feed, const struct call *call, const char *why)
 {
     struct fault fault;
@@ -188,8 +189,8 @@ static struct call *find_overdue_call(const struct feed *feed, int64_t now)
     return call;
 }
 
-/* Cancels each overdue call and sends it to a different endpoint. The search restarts each time,
- * because giving up one call can end others. */
+/* Cancels each overdue call and sends it to a different endpoint, then sends any further calls that
+ * are due. The search restarts each time, because giving up one call can end others. */
 void feed_hedge(struct feed *feed)
 {
     int64_t now = zclock_mono();

@@ -29,8 +29,8 @@ int64_t observer_count_members(const struct view *view)
     return view_by_power(view) ? pulse->members_weight : pulse->members;
 }
 
-/* Returns the "head" object: the latest block, the live validators, and the limits of the current
- * draw if there is one. */
+/* Returns the "head" object: the latest block, the live validators and, if the epoch has them, the
+ * limits on downtime, such as the floor, the least that must keep signing. */
 static json_t *make_head_json(const struct view *view)
 {
     const struct draw *draw = observer_get_current_draw(view);
@@ -52,7 +52,8 @@ static json_t *make_head_json(const struct view *view)
     return head;
 }
 
-/* Returns the validator's letter in the "states" string (see observer.h). */
+/* Returns the letter for the validator's state, such as L for live or P for paused; observer.h
+ * lists them. */
 static char get_state_letter(const struct feed *feed, uint32_t validator)
 {
     static const char letters[] = {
@@ -70,8 +71,8 @@ static json_t *make_name_json(const struct feed *feed, uint32_t validator)
                      json_hex(view_validator(feed_view(feed), validator)->address, ADDRESS_SIZE));
 }
 
-/* Returns since when a validator has been absent and, if it is taking a turn, how many minutes it
- * announced. */
+/* Returns a new object with the time since when a validator has been absent and, if that is planned
+ * downtime, how many minutes it announced. */
 static json_t *make_absence_json(const struct feed *feed, uint32_t validator)
 {
     const struct view_validator *v = view_validator(feed_view(feed), validator);
@@ -87,8 +88,8 @@ static json_t *make_absence_json(const struct feed *feed, uint32_t validator)
     return out;
 }
 
-/* Returns how many of the blocks in the view the validator missed while in the set, or its run of
- * missed blocks if that is longer. */
+/* Returns how many of the recent blocks the validator missed while in the set, or its current run
+ * of missed blocks if that is longer. */
 static uint32_t count_missed_blocks(const struct feed *feed, uint32_t validator)
 {
     const struct view *view = feed_view(feed);
@@ -99,7 +100,8 @@ static uint32_t count_missed_blocks(const struct feed *feed, uint32_t validator)
     return count > row ? count : row;
 }
 
-/* Adds "names", "out", "missed" and "states" for all validators to `object`. */
+/* Adds to `object`, by validator index: monikers and addresses ("names"), absences ("out"), counts
+ * of missed blocks ("missed"), and a string with a letter for each one's state ("states"). */
 static void add_validator_fields(const struct feed *feed, json_t *object)
 {
     uint32_t count = view_count(feed_view(feed));
@@ -124,8 +126,8 @@ static void add_validator_fields(const struct feed *feed, json_t *object)
     free(states);
 }
 
-/* Returns the indexes of the validators with a permit in this epoch, used or not, those next in the
- * queue, and the number that wait. */
+/* Returns the queue for planned downtime as a new object: the indexes of the validators that are
+ * permitted to pause in this epoch, whether they have or not, of those next, and how many wait. */
 static json_t *make_queue_json(const struct view *view)
 {
     const struct draw *draw = observer_get_current_draw(view);

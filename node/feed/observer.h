@@ -21,16 +21,19 @@
 
 #define OBSERVER_QUEUE_MAX 20 /* waiting validators that are listed */
 
-/* Returns the summary as a new JSON object, or NULL before the first block. */
+/* Returns the live page's summary of the chain and its validators as a new JSON object, or NULL
+ * before the first block. */
 json_t *observer_make_summary(const struct feed *feed);
 
-/* Returns the draw of permits for the current epoch. Returns NULL before the first boundary, and on
- * a chain without a pause. */
+/* Returns the current epoch's draw, which selects the validators that can go down. Returns NULL
+ * before the first epoch, and on an ordinary Cosmos SDK chain, which has no transaction to pause a
+ * validator. */
 const struct draw *observer_get_current_draw(const struct view *view);
 /* Returns how many validators are live at the latest block, or their voting power if the view
  * counts by power. Returns 0 before the first block. */
 int64_t observer_count_live(const struct view *view);
-/* Returns the size of the validator set in the same measure. */
+/* Returns the size of the validator set, or its voting power if the view counts by power. Returns 0
+ * before the first block. */
 int64_t observer_count_members(const struct view *view);
 
 #endif

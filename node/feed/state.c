@@ -39,7 +39,7 @@ void feed_stop(struct feed *feed, enum feed_end end, const struct fault *fault)
         feed->fault = *fault;
 }
 
-/* Passes a log line to the feed's owner, unless it repeats the previous line within
+/* Passes a log line to the feed's owner, unless it is like the previous one and comes within
  * NOTE_AGAIN_MS. */
 void feed_note(struct feed *feed, const char *line)
 {
@@ -52,7 +52,8 @@ void feed_note(struct feed *feed, const char *line)
     feed->config.note(feed->config.owner, line);
 }
 
-/* Marks that the feed cannot follow the chain, and logs the reason once until a round succeeds. */
+/* Marks that the feed cannot follow the chain, and logs the reason, but only once until it reads
+ * blocks again. */
 void feed_lost(struct feed *feed, const char *why)
 {
     if (!feed->lost)
@@ -70,8 +71,8 @@ int64_t feed_wait(const struct feed *feed, int64_t ms)
     return block_ms * 10 > FEED_BLOCK_MS ? ms * block_ms / FEED_BLOCK_MS : ms / 10;
 }
 
-/* Abandons the current round of reading blocks, to retry it after a short pause. With `all`, every
- * block that the view does not have yet is read again. */
+/* Abandons the current round of reading blocks, to retry it after a short pause, and logs `why`.
+ * With `all`, the blocks that were fetched but not yet processed are fetched again too. */
 void feed_stand_back(struct feed *feed, const char *why, bool all)
 {
     assert(feed->config.follow);
@@ -157,8 +158,8 @@ struct set *feed_set_kept(const struct feed *feed, const struct hash *hash)
     return NULL;
 }
 
-/* Discards the download of a validator set and counts a new attempt, so that late answers are
- * ignored. */
+/* Discards the download of a validator set. It increments `into->attempt`, so that late answers to
+ * its calls are ignored. */
 void feed_set_reset(struct set_ask *into)
 {
     feed_set_drop(&into->set);
@@ -168,7 +169,8 @@ void feed_set_reset(struct set_ask *into)
 
 /* --- the window of blocks that are being fetched --- */
 
-/* Returns the slot for this height in the window, which can still hold a different height. */
+/* Returns the slot for this height in the ring of blocks that are being fetched. It can still hold
+ * a different height. */
 struct slot *feed_slot(struct feed *feed, uint64_t height)
 {
     return &feed->slots[height % FEED_WINDOW];

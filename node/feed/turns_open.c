@@ -8,8 +8,8 @@
 #include "node/feed/observer.h"
 #include "node/feed/turns.h"
 
-/* Returns the draw's validators in order, each with position, permit, address and power. The one
- * with the address `self` is marked "me". */
+/* Returns the validators in the order in which they can go down, as a new array: position, whether
+ * permitted now, address and power. The one with the address `self` is marked "me". */
 static json_t *make_queue_json(const struct boundary *boundary, const uint8_t *self)
 {
     const struct open_draw *d = boundary->draw;
@@ -25,8 +25,9 @@ static json_t *make_queue_json(const struct boundary *boundary, const uint8_t *s
     return line;
 }
 
-/* Returns the draw at an epoch boundary as a new JSON object, with the keys of node/guide/JSON.md.
- * `self` is this validator's address, or NULL. */
+/* Returns which validators of an ordinary Cosmos SDK chain can go down in the epoch that starts at
+ * `boundary`, as a new object with the keys of node/guide/JSON.md. `self` is this validator's
+ * address, or NULL. */
 json_t *turns_open_json(const struct boundary *boundary, const char *chain_id, const uint8_t *self)
 {
     const struct open_draw *d = boundary->draw;
@@ -40,8 +41,9 @@ json_t *turns_open_json(const struct boundary *boundary, const char *chain_id, c
                      (int)d->permits, "order", make_queue_json(boundary, self));
 }
 
-/* Returns the "open" and "line" members for the live page, with validators as indexes in the
- * view. */
+/* Returns a new object for the live page of an ordinary Cosmos SDK chain. "open" has the epoch's
+ * heights and how much voting power is and can be down. "line" is the queue for planned downtime,
+ * with validators as indexes in `view`. */
 json_t *turns_open_page(const struct boundary *boundary, const struct view *view)
 {
     const struct open_draw *d = boundary->draw;
@@ -65,7 +67,8 @@ static double percent_of_power(const json_t *object, const char *key)
     return whole > 0 ? 100.0 * (double)in_number(object, key) / (double)whole : 0;
 }
 
-/* Writes a one-line summary of an object from turns_open_json() into `text`, and returns it. */
+/* Writes one line on how much voting power is down and how many validators can go down, from an
+ * object of turns_open_json(). Returns `text`. */
 const char *turns_open_line(const json_t *object, char text[TURNS_OPEN_MAX])
 {
     snprintf(text, TURNS_OPEN_MAX,

@@ -112,8 +112,8 @@ static bool resolve_signers(struct fetcher *fetcher, uint32_t from, struct fault
     return true;
 }
 
-/* Fetches the commits of `count` heights from `first`, and adds them in order up to the first that
- * is missing. Saves those whose signers could be resolved. */
+/* Fetches the commits of `count` heights from `first`, and adds them to the history in order, up to
+ * the first that is missing. Those whose signers are known also go to the file of saved answers. */
 static bool fetch_commits(struct fetcher *fetcher, int64_t first, uint32_t count,
                           struct fault *fault)
 {
@@ -246,7 +246,8 @@ static void fetch_names_and_properties(struct fetcher *fetcher)
         fetch_min_validators(fetcher);
 }
 
-/* Saves the kind of chain and the validators' monikers as one more answer. */
+/* Appends the kind of chain and the validators' monikers to the file of saved answers, if there is
+ * one. */
 static void save_names(const struct fetcher *fetcher)
 {
     const struct block_history *history = fetcher->import->history;

@@ -131,8 +131,9 @@ static bool load_folder(struct history_import *import, const char *path, struct 
     return ok;
 }
 
-/* Sets a fault that says which answer is missing and gives the curl command to save it. `lacks` is
- * the height of a missing validator set, or 0. Always returns false. */
+/* Sets a fault that says which answer is missing and gives the curl command to save it; if none is,
+ * the fault stays as it is. `lacks` is the height of a missing validator set, or 0. Always returns
+ * false. */
 static bool explain_missing_answer(const struct history_import *import, int64_t lacks,
                                    struct fault *fault)
 {

@@ -40,7 +40,8 @@ struct alerts {
 
 /* --- answers --- */
 
-/* Returns whether an alert of this name counts under limits.alerts. */
+/* Returns whether an alert of this name passes the pattern in limits.alerts, and so blocks planned
+ * downtime. Without a pattern all do. */
 static bool matches_alert_filter(const struct alerts *alerts, const char *name)
 {
     return !alerts->has_pattern ||
@@ -82,7 +83,7 @@ static bool store_firing_alerts(struct alerts *alerts, const json_t *list, bool 
     return true;
 }
 
-/* Calls the owner's changed() if alerts have started or stopped blocking turns. */
+/* Calls the owner's changed() if alerts have started or stopped blocking planned downtime. */
 static void notify_if_changed(struct alerts *alerts)
 {
     bool blocked = alerts_block(alerts);

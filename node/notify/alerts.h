@@ -38,14 +38,15 @@ MUST_CHECK bool alerts_create(const struct alerts_config *config, struct alerts 
                               struct fault *fault);
 void alerts_destroy(struct alerts **alerts); /* not from within changed() */
 
-/* Polls for alerts when that is due; call it every second. `alerts` can be NULL. While this
- * validator wants a turn, the interval is shorter. */
+/* Polls for alerts when that is due; call it every second. `alerts` can be NULL. The interval is
+ * shorter with `wants_turn`, while this validator waits to go down. */
 void alerts_poll_if_due(struct alerts *alerts, bool wants_turn);
 
-/* Returns whether alerts, or the lack of an answer, keep turns from starting. It is false for
- * NULL. */
+/* Returns whether planned downtime must not start, because an alert is firing, or the service does
+ * not answer and limits.prometheus_away is not "go". It is false for NULL. */
 bool alerts_block(const struct alerts *alerts);
-/* Writes why alerts keep turns from starting into `text`. Returns false if they do not. */
+/* Writes why alerts block planned downtime into `text`. Returns false, and writes nothing, if they
+ * do not. */
 MUST_CHECK bool alerts_explain_block(const struct alerts *alerts, char *text, size_t size);
 
 #endif

@@ -84,7 +84,8 @@ enum message_level message_parse_level(const char *name)
     return level;
 }
 
-/* Returns the length of an `about` key without its trailing '!'. */
+/* Returns the length of an `about` key, which identifies a problem within its kind, without the
+ * trailing '!' that mark urgency. */
 static size_t length_without_urgency(const char *about)
 {
     size_t length = strlen(about);

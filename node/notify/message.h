@@ -106,8 +106,8 @@ enum message_level message_parse_level(const char *name);
 /* Returns the kind with this name, or MESSAGE_KIND_COUNT. */
 enum message_kind message_parse_kind(const char *name);
 
-/* Returns whether two `about` keys of one kind mean the same case. Trailing '!' are ignored: each
- * only makes a case more urgent. */
+/* Returns whether two `about` keys, which identify problems within one kind, mean the same problem.
+ * Trailing '!' are ignored: each only makes it more urgent. */
 bool message_is_same_case(const char *about, const char *other);
 
 /* Returns the message's subject in a few words, such as "its turn has failed" or "the failed turn

@@ -41,6 +41,7 @@ struct message_queue {
     bool closing; /* nothing more is sent */
 };
 
+/* Formats a line and passes it to the owner's log. */
 __attribute__((format(printf, 3, 4))) static void log_line(const struct message_queue *queue,
                                                            enum coord_level level,
                                                            const char *format, ...)
@@ -93,8 +94,9 @@ static void drop_oldest_if_full(struct message_queue *queue)
     queue_file_remove_message(file, place);
 }
 
-/* Gives a message its id, time and sender, and queues it for the receivers that get its kind. The
- * first message about a concern also gives that its id. */
+/* Gives a message its id, time and sender, and queues it for the receivers that get its kind, if
+ * any. The id of the first message about a problem is kept in `reported`, and later ones refer to
+ * it. */
 static void enqueue_message(struct message_queue *queue, struct message *message,
                             struct reported_concern *reported)
 {
@@ -183,9 +185,9 @@ static void mark_receiver_working(struct message_queue *queue, enum receiver_typ
 }
 
 /* Clears the marks on the messages that this receiver has refused, so that they are tried again
- * later. With `drop` they are dropped instead: it has just accepted a different one, so the URL and
- * key are right. */
-static void end_refusals(struct message_queue *queue, enum receiver_type type, bool drop)
+ * later. With `drop` it gives them up for this receiver instead, and logs each: it has just
+ * accepted a different one, so the URL and key are right. */
+static void retry_or_drop_refused(struct message_queue *queue, enum receiver_type type, bool drop)
 {
     for (uint32_t i = 0; i < queue->file.count; i++) {
         struct queued_message *queued = queue->file.queue[i];
@@ -220,7 +222,7 @@ static void on_delivery_done(void *owner, enum receiver_type type,
         next = find_next_message(queue, type, &unused) != NULL;
     }
     if (!next)
-        end_refusals(queue, type, taken);
+        retry_or_drop_refused(queue, type, taken);
     for (uint32_t i = 0; i < file->count; i++)
         if (file->queue[i]->due == 0)
             queue_file_remove_message(file, i--);
@@ -259,7 +261,7 @@ static void on_send_timer(void *owner)
 
 /* --- comparing concerns with what was reported --- */
 
-/* Returns the entry for the same case as `concern` among those already reported, or NULL. */
+/* Returns the entry for the same problem as `concern` among those already reported, or NULL. */
 static struct reported_concern *find_reported(struct queue_file *file,
                                               const struct concern *concern)
 {
@@ -270,8 +272,9 @@ static struct reported_concern *find_reported(struct queue_file *file,
     return NULL;
 }
 
-/* Queues a message for a concern that is new and has lasted long enough, or has become more urgent.
- * Returns whether it did. */
+/* Queues a message for a problem that is new and has lasted long enough, or has become more urgent,
+ * and records it as reported. Returns whether it did. It also resets the time since which the
+ * problem was gone. */
 static bool report_begin_if_due(struct message_queue *queue, const struct concern *concern)
 {
     struct queue_file *file = &queue->file;
@@ -295,8 +298,9 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     return true;
 }
 
-/* Queues the "over" message for a concern that has been absent for MESSAGE_SETTLE_MS. A single
- * event gets none. Returns true if the entry can be removed. */
+/* Queues the "over" message for a reported problem once it has been gone for MESSAGE_SETTLE_MS,
+ * counted from the first call. A one-time event gets none. Returns true if the entry can be
+ * removed. */
 static bool report_end_if_due(struct message_queue *queue, struct reported_concern *reported)
 {
     struct message message = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};

@@ -44,14 +44,14 @@ struct message_queue_config {
 struct message_queue;
 
 /* Creates the queue of notifications and loads it from its file. Returns NULL if no receiver is
- * configured. Mistakes in [notify] are logged and are not fatal. */
+ * configured. Mistakes in [notify] are logged, and the other receivers still work. */
 struct message_queue *message_queue_create(const struct message_queue_config *config);
 /* Waits up to two seconds for the answers to requests in flight, then frees the queue. Must not be
  * called while the loop runs. */
 void message_queue_destroy(struct message_queue **queue);
 
-/* Compares the current concerns with those already reported, and sends a message for each that has
- * begun or ended. `moniker` and `chain_id` name the sender. */
+/* Compares the agent's current problems, `all`, with those already reported, and sends a message
+ * for each that has begun or ended. `moniker` and `chain_id` name the sender. */
 void message_queue_report_changes(struct message_queue *queue, const char *moniker,
                                   const char *chain_id, const struct concerns *all);
 

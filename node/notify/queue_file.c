@@ -51,8 +51,8 @@ static uint32_t parse_receiver_list(const json_t *list)
     return bits;
 }
 
-/* Adds one stored entry to the reported concerns, unless its kind is unknown or the list is
- * full. */
+/* Adds one stored entry to the problems that were already reported, unless its kind is unknown or
+ * the list is full. */
 static void load_reported_concern(struct queue_file *file, const json_t *object)
 {
     enum message_kind kind = message_parse_kind(in_text(object, "kind"));
@@ -65,8 +65,8 @@ static void load_reported_concern(struct queue_file *file, const json_t *object)
     copy_string_member(object, "about", reported->about, sizeof reported->about);
 }
 
-/* Adds one stored message to the queue, unless its kind is unknown, no receiver is due, or the
- * queue is full. */
+/* Adds one stored message to the queue, unless its kind is unknown, no receiver still has to get
+ * it, or the queue is full. */
 static void load_queued_message(struct queue_file *file, const json_t *object)
 {
     enum message_kind kind = message_parse_kind(in_text(object, "kind"));

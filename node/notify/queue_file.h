@@ -35,6 +35,7 @@ struct queue_file {
 /* Loads the file, or starts an empty one if it is missing. If it cannot be read, it also starts an
  * empty one, but returns false with a fault. */
 MUST_CHECK bool queue_file_read(struct queue_file *file, const char *dir, struct fault *fault);
+/* Saves the queued messages and the reported problems as JSON in the file "messages" in `dir`. */
 MUST_CHECK bool queue_file_write(const struct queue_file *file, const char *dir,
                                  struct fault *fault);
 /* Frees all queued messages. */

@@ -299,7 +299,7 @@ static bool refuse_unknown_kind(const char *word, struct fault *fault)
                      input_hint(&nearest).text);
 }
 
-/* Adds the receiver `word`, or "all" or "none", to the bits in *hears. Fails if it is unknown or
+/* Adds the receiver `word`, or "all" or "none", to the bits in *routes. Fails if it is unknown or
  * not configured. */
 static bool parse_receiver_name(const struct receivers *receivers, const char *word,
                                 uint32_t *routes, struct fault *fault)
@@ -384,7 +384,7 @@ static bool parse_urgent_kinds(struct receivers *receivers, const char *text, st
 
 /* --- the interface --- */
 
-/* Stores the fault as the error in the receivers' settings, unless there already is one. */
+/* Copies the fault's text to `receivers->trouble`, unless that has an earlier error. */
 static void keep_first_error(struct receivers *receivers, const struct fault *fault)
 {
     if (!*receivers->trouble)

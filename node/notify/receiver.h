@@ -35,12 +35,14 @@ struct receivers {
 };
 
 /* Reads the receivers, rules and quiet hours from the settings, and returns the number of usable
- * receivers. Always call receivers_clear() afterwards. */
+ * receivers. The first mistake is stored in `receivers->trouble`. Always call receivers_clear()
+ * afterwards. */
 uint32_t receivers_read(struct receivers *receivers, const struct settings *settings);
 /* Wipes and frees the URLs and secrets of all receivers. */
 void receivers_clear(struct receivers *receivers);
 
-/* Returns the receivers that get this message, as a bit for each type of receiver. */
+/* Returns the configured receivers that get this message, as a bit for each type of receiver.
+ * PagerDuty gets none of level info, unless it ends an incident. */
 uint32_t receivers_select_for_message(const struct receivers *receivers,
                                       const struct message *message);
 

@@ -50,9 +50,9 @@ static uint32_t count_refusal(struct pace *pace, uint32_t kind)
     return ++found->refused;
 }
 
-/* Counts a refusal, and returns whether the endpoint does not serve this kind of call: it, or its
- * method with any path, has been refused more often than a rate limit explains, while other calls
- * were answered. */
+/* Counts a rate-limit refusal, and returns whether the endpoint never serves this kind of call
+ * (method and query path). That is so if the kind or its method was refused more than REFUSED_MAX
+ * times in a row, while other calls were answered. */
 static bool count_and_check_unserved(struct pace *pace, uint32_t kind)
 {
     uint32_t method = count_refusal(pace, kind & PACE_METHOD), all = count_refusal(pace, kind);
@@ -77,8 +77,9 @@ void pace_record_sent(struct pace *pace, int64_t now_us)
 
 /* --- speeding up --- */
 
-/* Shortens the gap between calls; it runs once a second. It goes halfway to just below the rate
- * that was refused. From there it goes slowly, and faster the longer nothing is refused. */
+/* Shortens the gap between calls; it runs at most once a second. Without a known limit it halves
+ * the gap. Otherwise it goes halfway to just below the rate that was refused, and from there
+ * slowly, but faster the longer nothing is refused. */
 static void raise_rate(struct pace *pace, int64_t now_us)
 {
     int64_t near_us = pace->refused_gap_us + pace->refused_gap_us / 25;
@@ -112,8 +113,8 @@ void pace_record_answer(struct pace *pace, uint32_t kind, int64_t now_us)
 
 /* --- slowing down --- */
 
-/* Sets the gap after a first refusal from the number of answers in the last second. That counts as
- * the endpoint's limit only if there were RELIABLE_COUNT or more. */
+/* Sets the gap between calls after a first rate-limit refusal, from the number of answers in the
+ * last second. That counts as the endpoint's limit only if there were RELIABLE_COUNT or more. */
 static void estimate_first_gap(struct pace *pace)
 {
     uint32_t count = pace->taken > pace->taken_before ? pace->taken : pace->taken_before;
@@ -121,8 +122,9 @@ static void estimate_first_gap(struct pace *pace)
     pace->refused_gap_us = count >= RELIABLE_COUNT ? pace->gap_us : 0;
 }
 
-/* Widens the gap after a further refusal to the rate of answers since the previous one. Half of the
- * pause counts, since an endpoint might count all of it or none. */
+/* Widens the gap between calls after a further refusal, to the mean time per answer since the
+ * previous one. Half of the wait after that refusal counts, since an endpoint might count all of it
+ * or none. */
 static void estimate_next_gap(struct pace *pace, int64_t now_us)
 {
     int64_t spent_us = now_us - pace->since_us - pace->hold_us / 2;

@@ -70,8 +70,8 @@ bool settings_service(const char *config, char service[SETTINGS_SERVICE_MAX])
            strspn(config + folder, letters) == length - folder;
 }
 
-/* Sets `path` to the configuration number `index` among the others next to the installed one.
- * Returns false if there are no more. */
+/* Sets `path` to the .conf file with this index in the folder of the installed configuration, not
+ * counting that one. Returns false if there are no more; `path` can then be overwritten. */
 bool settings_beside(size_t index, char path[SETTINGS_PATH_MAX])
 {
     char installed[SETTINGS_PATH_MAX];
@@ -109,6 +109,8 @@ static bool example_matches(const char *text, const char *name)
     return !*text;
 }
 
+/* Returns whether the file at `path` is still the unchanged example configuration. `name` is its
+ * path as its own host sees it, which differs under --root. */
 bool settings_is_example(const char *path, const char *name)
 {
     char error[INPUT_ERROR_MAX], *text;
@@ -120,6 +122,8 @@ bool settings_is_example(const char *path, const char *name)
     return matches;
 }
 
+/* Returns whether a stranger might have created this path: others can write to its folder, and its
+ * owner is not this user, root or the folder's owner. */
 bool settings_is_planted(const char *path)
 {
     char above[PATH_MAX];
@@ -131,6 +135,8 @@ bool settings_is_planted(const char *path)
            about.st_uid != geteuid() && about.st_uid != folder.st_uid;
 }
 
+/* Returns agent.dir. Returns NULL if that is the default, ./stagger, and a stranger might have
+ * created it (settings_is_planted()). */
 const char *settings_find_agent_dir(const struct settings *settings)
 {
     const char *dir = settings_text(settings, SETTING_AGENT_DIR);
@@ -153,6 +159,9 @@ static bool config_uses_local_dir(const char *config)
     return same;
 }
 
+/* Reads the installed configuration and its fragments into `settings`. It reads nothing, and
+ * succeeds, if the file is missing or still the example, the binary is not installed, or ./stagger
+ * holds a different agent. */
 bool settings_read_installed(struct settings *settings, struct fault *fault)
 {
     char path[SETTINGS_PATH_MAX];
@@ -165,11 +174,14 @@ bool settings_read_installed(struct settings *settings, struct fault *fault)
     return settings_read_file(settings, path, fault) && settings_place_agent(settings, path, fault);
 }
 
+/* Returns whether a configuration file could not be read for lack of permission. */
 bool settings_denied(const struct settings *settings)
 {
     return settings->denied;
 }
 
+/* Returns the path of the configuration file that was read, or NULL. Sets *unnamed if it is the
+ * installed one, read because none was specified. */
 const char *settings_file(const struct settings *settings, bool *unnamed)
 {
     *unnamed = settings->unnamed;

@@ -56,8 +56,9 @@ static bool can_enter(struct rights_owner user, const char *folder)
     return disk_allows(folder, X_OK);
 }
 
-/* Makes the path start at a descriptor of its first `length` bytes, if that folder is the user's
- * own or `is_top`, and the user cannot reach it. */
+/* Opens the folder that the path's first `length` bytes name, and rewrites the path to start at
+ * that descriptor, /proc/self/fd/N, so that the user can get past closed parent folders. Does
+ * nothing if the user can enter it anyway, or it is neither the user's nor `is_top`. */
 static void try_anchor_at_folder(struct access_path *resolved, size_t length, bool is_top)
 {
     char folder[HOST_PATH_MAX], rest[HOST_PATH_MAX];

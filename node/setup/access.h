@@ -17,8 +17,8 @@ struct access_path {
     int start; /* owned; -1: none is needed */
 };
 
-/* Returns the path to open for a file of the host, and the user whose rights apply. `host` can be
- * NULL: this host. */
+/* Returns the path to open for a file of the host, and the user with whose rights to open it.
+ * `host` can be NULL: this host. Release the result with access_close_path(). */
 struct access_path access_find_path(const struct host *host, const char *path);
 
 /* Closes the descriptor at which the path starts, if it has one. */
@@ -37,8 +37,9 @@ struct rights_owner access_find_controller(const struct host *host, const char *
  * Returns -1 if that fails. */
 int access_open_file(const struct host *host, const char *path);
 
-/* Opens the folder in which `path` lies, to make or change an entry without following links; -1 with a fault. *writer is as whom to do
- * that: root, unless a user has led us to a folder that is not that user's. */
+/* Opens the folder that holds `path`, to create or change an entry without following links. Returns
+ * -1 with a fault. Sets *writer to the user to do that as: root, unless a user controls the path
+ * and it leads to someone else's folder. */
 int access_open_parent(const struct host *host, const char *path, struct rights_owner *writer,
                        struct fault *fault);
 

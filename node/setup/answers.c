@@ -88,8 +88,8 @@ static bool copy_old_settings(const struct answers *answers, bool same_node,
 
 /* --- what was found --- */
 
-/* Returns what is to stop and start the node. The agent replaces cosmovisor if it knows the binary
- * and the home. */
+/* Returns what is to stop and start the node: its container engine, supervisor or systemd unit, the
+ * agent itself, or nothing. The agent replaces cosmovisor if it knows the binary and the home. */
 static enum runtime_keeper choose_node_keeper(const struct host_node *node)
 {
     bool can_start = *node->name && *node->home;
@@ -212,7 +212,8 @@ static bool set_missing_binary_name(const struct answers *answers, struct settin
            set_if_not_empty(settings, SETTING_PROCESS_NAME, answers->node->name, fault);
 }
 
-/* Returns whether the old configuration specifies the node's chain, as far as the RPC shows. */
+/* Returns whether the old configuration's chain settings can stay: it is for the same node, and the
+ * RPC reports no different kind of chain or chain id. */
 static bool is_old_chain_valid(const struct answers *answers, bool same_node)
 {
     const struct network *network = answers->network;

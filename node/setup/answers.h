@@ -23,13 +23,17 @@ struct answers {
     const char *key; /* its name in the store */
 };
 
-/* Returns whether the old configuration is for this node. */
+/* Returns whether the old configuration, which can be NULL, is for this node: it has the same unit,
+ * container or home. One whose runtime.driver identifies no node always matches; one without a
+ * driver never does. */
 bool answers_match_node(const struct settings *before, const struct host_node *node);
 
-/* Returns the driver that is to stop and start the node. */
+/* Returns the runtime driver that is to stop and start the node: the one on the command line, else
+ * that of the old configuration for this node, else the one that fits how the node is run. */
 const struct runtime_driver *answers_choose_driver(const struct answers *answers);
 
-/* Returns the node's RPC URL, or "". Sets `named` if the operator has specified it. */
+/* Returns the node's RPC URL from the command line, the old configuration or the discovered node,
+ * or "". Sets *named in the first two cases. */
 const char *answers_choose_rpc_url(const struct answers *answers, bool *named);
 
 /* Returns new settings that merge the discovered node, the old configuration and the operator's

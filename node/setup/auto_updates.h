@@ -16,8 +16,8 @@ struct auto_updater {
 
 extern const struct auto_updater auto_updaters[];
 
-/* Returns whether needrestart restarts this unit after updates. `stem` gets the name for a rule
- * against that. */
+/* Returns whether needrestart restarts this unit after updates. Writes the unit's name without
+ * instance and suffix to `stem`, for a rule that exempts it. */
 bool auto_updates_needrestart_applies(const struct host *host, const char *unit,
                                       char stem[HOST_WORD_MAX]);
 

@@ -38,7 +38,8 @@ static bool are_settings_equal(const struct settings *one, const struct settings
     return true;
 }
 
-/* Returns `head` and the settings as a file's text (free), with or without their secrets. */
+/* Returns `head` and the settings as a file's text, with or without their secrets. The caller frees
+ * it. */
 static char *format_settings(const struct settings *settings, const char *head, bool secrets)
 {
     char *text = NULL;

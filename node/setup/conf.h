@@ -14,7 +14,9 @@ struct conf_owner {
     uid_t reader; /* a user who has what the mode gives the group, in any group; 0: none */
 };
 
-/* Returns rights that let root keep a file and this user read it: `mode` is 0640 or 0750. */
+/* Returns the owner and mode with which a file is root's and this user can read it: `mode` is 0640
+ * or 0750. If that user is root, or this process is not, the file is private to this process's
+ * user. */
 struct conf_owner conf_share_with(const struct host *host, const struct host_user *user,
                                   mode_t mode);
 
@@ -22,8 +24,8 @@ struct conf_owner conf_share_with(const struct host *host, const struct host_use
  * errno. */
 bool conf_set_rights(int fd, const struct conf_owner *owner);
 
-/* Returns the text of a file with these settings (free), or NULL with a fault if a value cannot be
- * written. */
+/* Returns the text of a configuration file with these settings, which the caller frees. Returns
+ * NULL with a fault if a value would not be read back the same. */
 char *conf_format_settings(const struct settings *settings, const char *path, struct fault *fault);
 
 /* Returns whether the settings hold something that only the agent should read: a password in a URL,

@@ -45,6 +45,8 @@ bool confine_needs_namespaces(const struct settings *settings)
     return settings_given(settings, SETTING_UPGRADE_BUILD);
 }
 
+/* Returns whether the service needs /dev: it runs the node, a hook, a signer or a notify command,
+ * which might use hardware. */
 static bool needs_devices(const struct settings *settings)
 {
     return runtime_driver(settings)->is_parent || confine_runs_commands(settings) ||

@@ -10,7 +10,8 @@
 #include "node/settings/settings.h"
 #include "node/setup/host.h"
 
-/* Returns whether the operator's commands run in a turn: they may install software. */
+/* Returns whether the settings have hooks or other commands of the operator that run during planned
+ * downtime. These might install software, so they need a weaker sandbox. */
 bool confine_runs_commands(const struct settings *settings);
 
 /* Returns whether the agent builds binaries, which it does in namespaces of its own. */

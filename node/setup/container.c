@@ -64,8 +64,8 @@ static const json_t *get_nested_value(const json_t *object, const char *one, con
     return json_object_get(json_object_get(object, one), two);
 }
 
-/* Writes the URL at which the host reaches the container's address `listens`; "" if that port is
- * not published. */
+/* Writes the URL at which the host reaches the RPC that listens on `listens` inside the container;
+ * "" if that port is not published. `about` is the output of `docker inspect`. */
 static void find_published_url(const json_t *about, const char *listens, char out[HOST_WORD_MAX])
 {
     const char *colon = strrchr(listens, ':');

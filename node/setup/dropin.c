@@ -20,7 +20,8 @@ char *dropin_read_text(const struct host *host, const char *service)
     return host_read_text(host, path);
 }
 
-/* Returns where the drop-in's confinement lines start in its text, or NULL. */
+/* Returns where the section with systemd's sandboxing lines starts in the drop-in's text, or
+ * NULL. */
 static const char *find_confinement_part(const char *text)
 {
     if (!text || strncmp(text, DROPIN_CONFINED, strlen(DROPIN_CONFINED)) == 0)
@@ -92,8 +93,9 @@ static void add_process_lines(const struct service_plan *plan, json_t *lines, js
     old_unit_allow_writing(plan->node->home, lines);
 }
 
-/* Adds the lines for an agent that does not start the node itself. The installed unit runs as
- * SERVICE_USER, who cannot use the Docker Engine. */
+/* Starts the drop-in for an agent that does not start the node itself, with the Docker Engine's
+ * group if it needs that: the installed unit's SERVICE_USER lacks it. Adds nothing if that unit
+ * needs no change. */
 static void add_driver_lines(const struct service_plan *plan, json_t *lines)
 {
     char group[65];
@@ -110,7 +112,8 @@ static void add_driver_lines(const struct service_plan *plan, json_t *lines)
 
 /* --- additions to the first part --- */
 
-/* Appends User= unless the lines already select the plan's user. The last such line counts. */
+/* Appends User= for the agent's user, unless the last User= line has that user. Without such a
+ * line, SERVICE_USER needs none either, unless the agent starts the node itself. */
 static void add_user_line(const struct service_plan *plan, json_t *lines)
 {
     const char *user = words_find_key(lines, "User=");
@@ -122,8 +125,9 @@ static void add_user_line(const struct service_plan *plan, json_t *lines)
     words_add(lines, line);
 }
 
-/* Lifts the write protection of system folders if hooks run: package scripts write to /usr and
- * /proc/sys, and load AppArmor profiles through /sys. */
+/* Adds lines that lift the write protection of system folders if hooks run: package scripts write
+ * to /usr and /proc/sys, and load AppArmor profiles through /sys. Unless the agent is root, a key
+ * that is set already stays. */
 static void allow_installs(const struct service_plan *plan, json_t *lines)
 {
     static const char *const openings[] = {"ProtectSystem=no", "ProtectKernelTunables=no"};
@@ -152,8 +156,8 @@ void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t 
     json_decref(before);
 }
 
-/* Adds the old unit's confinement, which an earlier release dropped. The drop-in's first line names
- * that unit. */
+/* Adds the sandboxing lines of the node's old unit, which an earlier release dropped. The drop-in's
+ * first line names that unit. */
 static void restore_old_confinement(const struct service_plan *plan, json_t *lines)
 {
     char name[HOST_WORD_MAX];
@@ -182,9 +186,9 @@ static void add_secrets_file_line(const char *path, json_t *lines)
 
 /* --- the second part --- */
 
-/* Adds the lines of the operator's own drop-ins. systemd reads override.conf before setup.conf, so
- * their keys win only if setup leaves them out. */
-static void add_operator_lines(const struct service_plan *plan, json_t *lines)
+/* Appends the [Service] lines of the operator's own drop-ins to `lines`, so that the caller can
+ * leave their keys out. systemd reads override.conf before setup.conf, so they win only then. */
+static void collect_operator_lines(const struct service_plan *plan, json_t *lines)
 {
     const char *const services[] = {plan->service, strchr(plan->service, '@') ? "stagger@" : NULL};
     char pattern[HOST_PATH_MAX];
@@ -201,7 +205,8 @@ static void add_operator_lines(const struct service_plan *plan, json_t *lines)
     }
 }
 
-/* Returns a new list of the confinement lines, without keys that `first` or the operator sets. */
+/* Returns the drop-in's sandboxing section as a new list, without keys that the earlier lines
+ * `first` or the operator's drop-ins set. For root it has only its heading. */
 static json_t *list_confinement_lines(const struct service_plan *plan, const json_t *first)
 {
     json_t *lines = json_array(), *others = json_copy((json_t *)first);
@@ -210,7 +215,7 @@ static json_t *list_confinement_lines(const struct service_plan *plan, const jso
                                      "one, set its key");
     words_add(lines, "# with `systemctl edit`, and run `stagger setup` again.");
     words_add(lines, SECTION);
-    add_operator_lines(plan, others);
+    collect_operator_lines(plan, others);
     if (strcmp(plan->user, "root") != 0)
         confine_add_lines(plan->settings, others, lines);
     json_decref(others);
@@ -231,8 +236,9 @@ bool dropin_is_current(const struct service_plan *plan, const char *text)
 
 /* --- the whole --- */
 
-/* Returns whether the drop-in's existing user and unit settings stay. Once the agent runs the node,
- * nothing else records what the old unit had. */
+/* Returns whether the drop-in's existing lines before the sandboxing section, `first`, stay: if the
+ * node and driver are the same, and --user is not given. They stay even then if the agent runs the
+ * node and nothing else records what the old unit had. */
 static bool keeps_first_part(const struct service_plan *plan, const json_t *first)
 {
     bool is_only_source =

@@ -10,13 +10,15 @@
 
 #define DROPIN_CONFINED "# Confinement."
 
-/* Returns the text of the service's drop-in as it is on the host (free), or NULL. */
+/* Returns the text of the service's drop-in, setup.conf, as it is on the host, or NULL. The caller
+ * frees it. */
 char *dropin_read_text(const struct host *host, const char *service);
 
-/* Returns whether a drop-in's text, which can be NULL, has the confinement section. */
+/* Returns whether a drop-in's text, which can be NULL, has the section with systemd's sandboxing
+ * lines. */
 bool dropin_is_confined(const char *text);
 
-/* Returns a new list of the drop-in's lines before its confinement section. */
+/* Returns a new list of the drop-in's lines before its sandboxing section. `text` can be NULL. */
 json_t *dropin_list_first_part(const char *text);
 
 /* Returns whether the drop-in's confinement section is exactly what `setup` would write now. */
@@ -25,7 +27,8 @@ bool dropin_is_current(const struct service_plan *plan, const char *text);
 /* Moves secret variables from the lines of a drop-in to `secrets`: an earlier release wrote every variable there. */
 void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t *secrets);
 
-/* Fills in the texts of the drop-in and of its file of secret variables. */
+/* Sets the texts of the service's drop-in, setup.conf, and of its file of secret variables; NULL
+ * for one that is not needed. It writes no file. The caller frees them. */
 void dropin_write_texts(const struct service_plan *plan, struct service_file *dropin,
                         struct service_file *variables);
 

@@ -5,11 +5,13 @@
 
 #include "node/setup/host.h"
 
-/* Returns whether everyone may see this variable. */
+/* Returns whether the variable can be in a file that every user can read: its name is on a list of
+ * harmless ones, and its value cannot be a URL with a password. */
 bool environment_is_public(const char *name, const char *value);
 
-/* Returns whether the variable is a setting of this node's binary, such as SIMD_DB_DIR. The node's user chooses the binary's name, so
- * variables that steer the loader or the agent never are. */
+/* Returns whether the variable is a setting of this node's binary, such as SIMD_DB_DIR for simd.
+ * Prefixes such as LD_ and STAGGER_ never count, since the node's user chooses the binary's
+ * name. */
 bool environment_is_of_binary(const struct host_node *node, const char *name);
 
 /* Adds a harmless variable to `lines` as Environment=, and any other one to the object `secrets`.
@@ -25,7 +27,8 @@ struct rights_owner environment_find_writer(const struct host *host, const char 
 /* Returns the name of a variable in this object that not everyone may see, or NULL. */
 const char *environment_find_secret(const json_t *variables);
 
-/* Returns the text of a file for EnvironmentFile= (free): `before`, which can be NULL, and then these variables. NULL: both are empty. */
+/* Returns the text of a file for EnvironmentFile=: `before`, which can be NULL, and then these
+ * variables. Returns NULL if there is neither. It writes no file; the caller frees the text. */
 char *environment_write_file(const char *before, const json_t *secrets);
 
 #endif

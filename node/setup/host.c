@@ -262,9 +262,9 @@ void host_nodes_clear(struct host_nodes *nodes)
         host_node_clear(&nodes->list[--nodes->count]);
 }
 
-/* Merges `node` into `known`, two findings of the same node, and takes ownership of `node`.
- * Containers come first, then what runs, then units: a stopped unit counts only if nothing else has
- * the node. Where systemd runs, a process without a unit really has none. */
+/* Merges `node` into `known`, two discoveries of the same node, and takes ownership of `node`. A
+ * container wins over a running process, and that over a stopped unit; a process's own unit is
+ * combined with it. Where systemd runs, a process without a unit really has none. */
 static void merge_nodes(const struct host *host, struct host_node *known, struct host_node *node)
 {
     bool is_its_own = strcmp(known->unit, node->unit) == 0, replaces = false;

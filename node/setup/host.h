@@ -74,7 +74,7 @@ struct host_user {
 bool host_user(const struct host *host, const char *name, struct host_user *user);
 /* Looks up the owner of a file or folder. Returns false if that is unknown. */
 bool host_owner(const struct host *host, const char *path, struct host_user *user);
-/* Returns whether no other user is in this user's own group. */
+/* Returns whether this user's primary group has no other user in it, and is not root's. */
 bool host_has_own_group(const struct host *host, const struct host_user *user);
 
 /* Looks up a group's id by its name. Returns false if there is none. */
@@ -110,8 +110,8 @@ struct host_nodes {
     char docker[FAULT_MAX];
 };
 
-/* Discovers the host's nodes. `socket` is the Docker Engine's. Free them with
- * host_nodes_clear(). */
+/* Discovers the host's nodes in containers, processes and systemd units, or if there are none, by
+ * their home folders. `socket` is the Docker Engine's. Free them with host_nodes_clear(). */
 void host_find_nodes(const struct host *host, const char *socket, struct host_nodes *nodes);
 void host_nodes_clear(struct host_nodes *nodes);
 
@@ -135,6 +135,7 @@ void host_node_sanitize(struct host_node *node);
 /* Adds the node to the list, or merges it with the same node there. Takes ownership of its
  * contents. */
 void host_nodes_add(const struct host *host, struct host_nodes *nodes, struct host_node *node);
+/* Frees the node's arguments and environment. */
 void host_node_clear(struct host_node *node);
 
 #define HOST_PODMAN "/run/podman/podman.sock" /* `systemctl enable --now podman.socket` */

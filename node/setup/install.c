@@ -25,6 +25,7 @@
 
 /* --- folders --- */
 
+/* Creates one folder with this owner and mode. An existing entry stays as it is. */
 static bool make_folder(const struct host *host, const char *path, const struct conf_owner *owner,
                         struct fault *fault)
 {
@@ -59,8 +60,9 @@ bool install_folder(const struct host *host, const char *path, const struct conf
     return true;
 }
 
-/* Gives an entry and its contents to `owner`. The previous owner can still move files, so each is
- * held by a descriptor; a third user's file stays as it is. */
+/* Gives an entry and its contents to `owner`, as far as they are `previous`'s or root's. The
+ * previous owner can still move files, so each is held by a descriptor; a third user's file, or a
+ * hard link to root's, stays as it is. */
 static bool chown_recursively(int folder, const char *name, uid_t previous,
                               const struct conf_owner *owner, int depth)
 {
@@ -180,7 +182,8 @@ bool install_become(const struct host *host, const struct host_user *user,
 
 /* --- cosmovisor's tree --- */
 
-/* Opens the node's binary with the rights of the node's user, who has named it. One without a path is where the system has its own. */
+/* Opens the node's binary with the rights of the node's user, who has chosen it. A bare name is
+ * searched for in /usr/local/bin, /usr/bin and /bin. Returns -1 if that fails. */
 static int open_binary(const struct host *host, const struct host_node *node)
 {
     static const char *const places[] = {"", "/usr/local/bin/", "/usr/bin/", "/bin/"};
@@ -205,6 +208,8 @@ static int open_binary(const struct host *host, const struct host_node *node)
     return fd;
 }
 
+/* Copies the open file `from` to the new file `path` with this owner and mode. A partial copy is
+ * removed. */
 static bool copy_binary(const struct host *host, int from, const char *path,
                         const struct conf_owner *owner, struct fault *fault)
 {
@@ -230,8 +235,8 @@ static bool copy_binary(const struct host *host, int from, const char *path,
 
 /* Creates `path` as a link to cosmovisor's folder `tree`. The link is the user's, so anyone who
  * follows it does so with that user's rights. */
-static bool link_tree(const struct host *host, const char *tree, const char *path,
-                      const struct conf_owner *owner, struct fault *fault)
+static bool link_cosmovisor_folder(const struct host *host, const char *tree, const char *path,
+                                   const struct conf_owner *owner, struct fault *fault)
 {
     char above[HOST_PATH_MAX];
     struct rights_owner writer;
@@ -267,7 +272,7 @@ bool install_cosmovisor_tree(const struct host *host, const struct host_node *no
         return true;
     if (install_find_external_tree(host, node, from)) {
         *changed = true;
-        return link_tree(host, from, path, owner, fault);
+        return link_cosmovisor_folder(host, from, path, owner, fault);
     }
     int OPENED binary = *node->name ? open_binary(host, node) : -1;
     if (binary < 0)

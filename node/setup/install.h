@@ -17,7 +17,8 @@ MUST_CHECK bool install_change_folder_owner(const struct host *host, const char 
 bool install_user_has_access(const struct host *host, const char *path,
                              const struct host_user *user, int mode);
 
-/* Gives a file or folder these rights, unless it is a link. Returns whether anything had to be changed. */
+/* Gives a file or folder this owner and mode, unless it is a symbolic or hard link. Returns true if
+ * it has set them; false if they were right already, or on an error. */
 bool install_set_rights(const struct host *host, const char *path, const struct conf_owner *owner);
 
 /* Creates a system user with useradd(8), and looks it up. */

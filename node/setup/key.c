@@ -66,6 +66,7 @@ static bool create_passphrase_file(const struct key_place *place, struct fault *
     return good;
 }
 
+/* Fails unless the key that the store has under this name is the same as `key`. */
 static bool check_stored_key_matches(const struct key_place *place, const struct secret_key *key,
                                      struct fault *fault)
 {

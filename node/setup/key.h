@@ -26,8 +26,8 @@ void key_choose_name(const struct host *host, const char *directory, char out[65
 /* Returns whether the key store has a key with the name in `place`. */
 bool key_is_in_store(const struct key_place *place);
 
-/* Reads a mnemonic or raw key from the file that `option` specifies, or from KEY_STDIN or
- * KEY_TERMINAL. */
+/* Reads a mnemonic or raw key from `from`: a file, KEY_STDIN or KEY_TERMINAL. A mnemonic is derived
+ * along `path`. `option` names the source in messages. */
 MUST_CHECK bool key_read(const char *option, const char *from, const struct hd_path *path,
                          struct secret_key *key, enum keys_text *kind, struct fault *fault);
 

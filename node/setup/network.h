@@ -14,8 +14,9 @@ struct network {
     char why[FAULT_MAX]; /* it did not answer, or was not asked */
 };
 
-/* Queries the node at `url` ("": none) for its chain. `named` means that the operator has specified
- * the URL. */
+/* Fills `network` with the chain and validator status that the node at `url` reports, or with why
+ * it does not answer. `url` can be "". One that is not loopback is queried only if `named`, that
+ * is, specified by the operator. */
 void network_query_chain(const char *url, bool named, struct network *network);
 
 /* Returns whether the URLs are equal, or are loopback URLs with the same port. */
@@ -23,9 +24,9 @@ bool network_is_same_url(const char *one, const char *other);
 
 enum network_account { ACCOUNT_FITS, ACCOUNT_UNSURE, ACCOUNT_WRONG };
 
-/* Checks that the signing account owns the validator for which this node signs. It needs no
- * passphrase. Returns ACCOUNT_UNSURE with a note in `fault` if the chain knows neither yet, or
- * cannot be asked. */
+/* Checks that the signing account, if there is one, owns the validator for which this node signs.
+ * It needs no passphrase. Returns ACCOUNT_UNSURE with a note in `fault` if the chain knows neither
+ * yet, or cannot be asked. */
 enum network_account network_check_account(const struct settings *settings, struct fault *fault);
 
 /* Guesses the kind of chain from the node's genesis or binary, for a node that does not answer. */

@@ -66,6 +66,7 @@ FILE *node_open_genesis(const struct host *host, const struct host_node *node)
     return fd < 0 ? NULL : fdopen(fd, "r");
 }
 
+/* Sets the node's chain id from the first GENESIS_LOOK bytes of its genesis.json. */
 static void read_chain_id(const struct host *host, struct host_node *node)
 {
     FILE *STREAMED file = node_open_genesis(host, node);
@@ -77,6 +78,7 @@ static void read_chain_id(const struct host *host, struct host_node *node)
 
 /* --- home --- */
 
+/* Sets `node->listens` to rpc.laddr of the config.toml at `config`, if that has it. */
 static void read_rpc_address(const struct host *host, const char *config, struct host_node *node)
 {
     char *text = host_read_text(host, config);
@@ -197,8 +199,8 @@ static bool resembles_binary_name(const char *folder, const char *name)
     return strlen(name) >= 3 && strncmp(folder + 1, name, 3) == 0;
 }
 
-/* Finds the binary's default home: ~/.sekaid, ~/.dcl, or the only home there with a similar
- * name. */
+/* Sets the node's home to its binary's default in `user_home`: ~/.sekaid, ~/.dcl, or the only home
+ * there with a similar name. Returns false if there is none; the home is overwritten even then. */
 static bool find_default_home(const struct host *host, struct host_node *node,
                               const char *user_home)
 {
@@ -223,7 +225,8 @@ static bool find_default_home(const struct host *host, struct host_node *node,
     return count == 1 && try_as_home(host, node, user_home, only);
 }
 
-/* Returns whether the binary is known to be a node even without a home. */
+/* Returns whether the binary is sekaid, dcld or cosmovisor, which counts as a node even if no home
+ * is found. */
 static bool is_known_node_binary(const struct host_node *node)
 {
     return strcmp(node->name, "sekaid") == 0 || strcmp(node->name, "dcld") == 0 || node->cosmovisor;

@@ -125,7 +125,9 @@ static bool is_path_under(const char *path, const char *folder)
     return path && strncmp(path, folder, length) == 0 && strchr("/ ", path[length]);
 }
 
-/* Returns whether the agent needs a file in this folder. The old unit has let the node reach its home in some way if `has_home`. */
+/* Returns whether the agent's configuration, or a path or command in it, is under this folder. With
+ * `has_home` the node's home does not count: the old unit has made it reachable in some other
+ * way. */
 static bool needs_folder(const struct service_plan *plan, const char *folder, bool has_home)
 {
     bool needs = is_path_under(plan->config, folder);
@@ -245,8 +247,9 @@ void old_unit_allow_writing(const char *path, json_t *lines)
     free(escaped);
 }
 
-/* Adds ReadWritePaths= for the agent's folders. Backups are made next to the data, which can be on
- * another disk. The node has had a /tmp of its own, or none. */
+/* Adds ReadWritePaths= for the agent's folders, /tmp, /var/tmp, and the real parent of the node's
+ * data, where backups are made, and which can be on another disk. The node has had a /tmp of its
+ * own, or none. */
 static void allow_agent_writing(const struct service_plan *plan, json_t *lines)
 {
     char path[HOST_PATH_MAX], whole[HOST_PATH_MAX], data[HOST_PATH_MAX];
@@ -263,8 +266,9 @@ static void allow_agent_writing(const struct service_plan *plan, json_t *lines)
     old_unit_allow_writing(inside, lines);
 }
 
-/* Appends lines that relax the copied confinement enough for the agent. Later lines widen earlier
- * ones, in allow lists and deny lists alike. */
+/* Appends lines that relax the sandboxing copied from the node's old unit, so that the agent gets
+ * its folders, sockets and system calls. Later lines widen earlier ones, in allow lists and deny
+ * lists alike. */
 static void widen_for_agent(const struct service_plan *plan, json_t *copied)
 {
     static const char *const read_only[] = {"ProtectSystem=strict", "ProtectHome=read-only",

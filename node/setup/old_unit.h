@@ -14,11 +14,13 @@ void old_unit_copy_settings(const struct service_plan *plan, const struct unit *
 void old_unit_copy_confinement(const struct service_plan *plan, const struct unit *unit,
                                json_t *lines);
 
-/* Returns whether the line names a user's file of variables, which has applied to that user so far and would now apply to root. */
+/* Returns whether the line is an EnvironmentFile= that a user other than root can change, while the
+ * agent is to run as root and the node did not. Copying it would give that user control of root's
+ * process. */
 bool old_unit_would_steer_root(const struct service_plan *plan, const char *line);
 
-/* Adds a ReadWritePaths= line for this path to `lines`, unless the path cannot be written in a
- * unit. */
+/* Adds a ReadWritePaths= line for this path to `lines`, unless it is NULL, is relative, or has
+ * characters that a unit file cannot hold. */
 void old_unit_allow_writing(const char *path, json_t *lines);
 
 /* Prints whether each line of the node's old unit is kept, replaced or lost, and the commands that

@@ -129,8 +129,9 @@ static bool is_started_by_agent(const struct host *host, const struct host_node 
     return same;
 }
 
-/* Takes the node's name and arguments from a process that has a node's databases open, whatever its
- * command line says. */
+/* Sets the node's name from /proc/PID/exe and its arguments from `words`. It is for a process that
+ * has a node's databases open, though its command line looks like no node's. Returns false if the
+ * link cannot be read. */
 static bool identify_node_by_exe(const char *folder, const json_t *words, struct host_node *node)
 {
     char program[HOST_PATH_MAX];
@@ -145,8 +146,8 @@ static bool identify_node_by_exe(const char *folder, const json_t *words, struct
     return *node->name;
 }
 
-/* Switches to the home whose databases the process has open, if those are not in the assumed one,
- * as when data/ is a link. */
+/* Changes the node's home, if the databases that its process has open are not in it, to the one in
+ * the usual places that has them. That happens when data/ is a link. */
 static void find_home_by_databases(const struct host *host, const char *folder,
                                    struct host_node *node)
 {
@@ -267,7 +268,8 @@ static void get_unit_log_path(const struct unit *unit, char log[HOST_PATH_MAX])
     snprintf(log, HOST_PATH_MAX, "%s", colon && colon[1] == '/' ? colon + 1 : "");
 }
 
-/* Returns the user who can change the unit's command through a file of variables; root: none can. */
+/* Returns the user who can change the unit's ExecStart= through an EnvironmentFile=, or root if no
+ * other can. */
 static struct rights_owner find_command_writer(const struct host *host, const struct unit *unit)
 {
     struct rights_owner writer = {.uid = 0};

@@ -190,7 +190,8 @@ static json_t *strip_shell_syntax(const json_t *words)
 static bool find_node_in_script(const struct host *host, const char *text, json_t *environment,
                                 struct host_node *node, int depth);
 
-/* Looks for the node in a command line, and in the shell commands and scripts that it runs. */
+/* Looks for the node's start command in a command line, and in the shell commands and scripts that
+ * it runs, up to DEPTH_MAX deep. Fills in `node`, and returns whether it has found one. */
 static bool find_node_in_command(const struct host *host, const json_t *words, json_t *environment,
                                  struct host_node *node, int depth)
 {
@@ -262,8 +263,8 @@ static void track_cd_command(const json_t *words, json_t *environment)
     }
 }
 
-/* Follows one command's assignments and `cd`, and nothing else. Returns whether it starts a node.
- * Takes ownership of `command`. */
+/* Applies one shell command's assignments and `cd` to `environment`, without running anything.
+ * Returns whether it starts a node, and then fills in `node`. Takes ownership of `command`. */
 static bool interpret_script_command(const struct host *host, json_t *command, json_t *environment,
                                      struct host_node *node, int depth)
 {
@@ -284,8 +285,8 @@ static bool interpret_script_command(const struct host *host, json_t *command, j
     return found;
 }
 
-/* Follows a shell script's commands until one starts a node, and fills in `node`. Returns whether
- * it has found one. */
+/* Reads a shell script's commands until one starts a node, and fills in `node`. A later start is
+ * preferred to one with --unsafe-skip-upgrades. Returns whether it has found one. */
 static bool find_node_in_script(const struct host *host, const char *text, json_t *environment,
                                 struct host_node *node, int depth)
 {

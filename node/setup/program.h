@@ -12,15 +12,17 @@
 #include "node/base/node_options.h"
 #include "node/setup/host.h"
 
-/* Finds the node that a command line starts, and fills in its name, program, args and cosmovisor.
- * Adds the variables that the command sets to `environment`. Returns false if it starts nothing
- * like a node. A match can still be a different service, until its home is found. */
+/* Returns whether the command line `words`, or a script that it runs, looks like the start of a
+ * node, and fills in the node's name, program, args and cosmovisor. The command's variables are
+ * added to `environment`; DAEMON_NAME and DAEMON_HOME there suffice for a match. Any `PROGRAM
+ * start` matches, so the caller must still find its home. */
 bool program_find_node(const struct host *host, const json_t *words, json_t *environment,
                        struct host_node *node);
 
 /* Finds a node's home from its command line, environment, open files and user, and reads its RPC
  * address and chain id there. `folder` is its working directory; `held` is NULL if it does not run
- * here. Returns false if it is not a node: no config.toml is where its home would be. */
+ * here. Returns false if no config.toml is found, unless the binary is sekaid, dcld or cosmovisor;
+ * the home can then be "". */
 bool node_find_home(const struct host *host, const char *folder, const struct node_open_files *held,
                     struct host_node *node);
 

@@ -61,8 +61,9 @@ void service_find_engine_group(const struct host *host, const struct settings *s
 
 /* --- polkit --- */
 
-/* Returns whether the user needs no new polkit rule. The installed rules read the unit from the
- * installed configuration, as a separate user. */
+/* Returns whether the user can stop and start the node's unit without a new polkit rule: root can,
+ * and so can the default service's user through the packaged rule. That reads the configuration as
+ * a separate user, so it fails if the file has secrets. */
 static bool can_already_manage_unit(const struct host *host, const char *service,
                                     const struct settings *settings, const char *user)
 {
@@ -126,9 +127,9 @@ void service_set_pkla_path(const char *service, struct service_file *file)
              at ? at + 1 : "");
 }
 
-/* Replaces the planned text of a file by the existing one if the node and driver stay the same, so
- * that the operator's edits survive. A file of ours that lacks `user` is outdated, and is not
- * kept. */
+/* Replaces the planned text of a file by the existing one if the node and driver stay the same and
+ * --user is not given, so that the operator's edits survive. A file that setup has written and that
+ * lacks `user` is outdated, and is not kept. */
 static void keep_operators_text(const struct service_plan *plan, const char *user,
                                 struct service_file *file)
 {

@@ -67,7 +67,8 @@ struct service_plan {
 /* Computes the path, mode and text of each of the service's files. Writes nothing. */
 void service_build_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES]);
 
-/* Writes the path of the file that gives this service's user the permission of a polkit before 0.106. */
+/* Sets `file->path` to this service's .pkla file, the kind of rule that polkit before 0.106
+ * reads. */
 void service_set_pkla_path(const char *service, struct service_file *file);
 
 /* Adds a variable to the drop-in's `lines` or to `secrets`, and a note for the operator if its
@@ -75,7 +76,8 @@ void service_set_pkla_path(const char *service, struct service_file *file);
 void service_add_variable(const struct service_plan *plan, const char *name, const char *value,
                           json_t *lines, json_t *secrets);
 
-/* Writes the group that may use the Engine's socket; "": root alone, or the driver has no socket. */
+/* Writes the name of the group that can use the container engine's socket, or else "docker" if that
+ * group exists. Writes "" if there is neither, or the driver uses no engine. */
 void service_find_engine_group(const struct host *host, const struct settings *settings,
                                char group[65]);
 

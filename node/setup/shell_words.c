@@ -259,6 +259,7 @@ json_t *words_list_sorted_keys(const json_t *object)
 
 /* --- variables --- */
 
+/* Returns the length of the shell variable name at the start of the text, or 0. */
 static size_t measure_variable_name(const char *text)
 {
     size_t length = 0;
@@ -300,8 +301,8 @@ static const char *read_variable_reference(const char **text, const json_t *envi
     return in_text(environment, name);
 }
 
-/* Returns a copy (free) with variables expanded. With `braces` only ${NAME} is: systemd leaves
- * "$NAME" inside a word to the shell. */
+/* Returns a copy of the word with variables expanded, which the caller frees. With `braces` only
+ * ${NAME} is: systemd leaves "$NAME" inside a word to the shell. */
 static char *expand_word_variables(const char *word, const json_t *environment, bool braces)
 {
     char *text = NULL;

@@ -30,26 +30,29 @@ size_t words_find_word(const json_t *words, const char *word);
 /* Returns the last of these lines that has the same key as `line` ("Key=..."), or NULL. */
 const char *words_find_key(const json_t *lines, const char *line);
 
-/* Returns the lines as a text (free). */
+/* Returns the lines as one text, each with a newline. The caller frees it. */
 char *words_join_lines(const json_t *lines);
 
 /* Returns whether two texts are the same but for line breaks at their ends. */
 bool words_have_same_lines(const char *one, const char *other);
 
-/* Returns whether one of these patterns of a shell, which end with NULL, matches the text. */
+/* Returns whether the text matches one of the glob patterns in this NULL-terminated list. */
 bool words_match_pattern(const char *text, const char *const patterns[]);
 
-/* Returns whether a terminal shows the text as it is, tabs aside. Other texts could end a line or hide a part of it, and are never
- * written. */
+/* Returns whether the text has no control or invisible characters other than tabs. Those could end
+ * a line or hide a part of it, so such a text is never written to a file. */
 bool words_can_show(const char *text);
 
-/* Returns whether a text has nothing but letters, digits and `more`, and cannot be taken for an option or a folder. */
+/* Returns whether the text is not empty, has only letters, digits and the characters in `more`, and
+ * does not start with '-' or '.'. */
 bool words_is_name(const char *text, const char *more);
 
-/* Returns a copy for a unit (free), in which '%' is doubled and each of `marked` has a backslash. */
+/* Returns a copy of the text for a systemd unit, with '%' doubled and a backslash before each
+ * character in `marked`. The caller frees it. */
 char *words_escape_for_unit(const char *text, const char *marked);
 
-/* Returns a copy of a unit's line (free) with "%%" as '%'. NULL: it has a specifier, or continues in the next line. */
+/* Returns a copy of a unit's line with "%%" as '%', which the caller frees. Returns NULL if it has
+ * a specifier such as %h, or continues in the next line. */
 char *words_unescape_from_unit(const char *line);
 
 /* Joins the words into a line that settings_words() splits into the same words. Returns false if it

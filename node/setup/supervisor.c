@@ -31,7 +31,8 @@ static const struct supervisor supervisors[] = {
 static const struct supervisor of_user = {NULL, NULL, "systemctl --user -M %s stop",
                                           "systemctl --user -M %s start", NULL};
 
-/* Fills in the node's stop, start and health commands from the supervisor's templates. */
+/* Fills in the node's stop, start and health commands from the supervisor's templates, for its
+ * service `name`. Clears the node's systemd unit, which only starts the supervisor. */
 static void set_supervisor_commands(const struct supervisor *supervisor, const char *name,
                                     struct host_node *node)
 {
@@ -55,8 +56,8 @@ static void set_supervisor_commands(const struct supervisor *supervisor, const c
     *node->unit = '\0'; /* what starts the supervisor */
 }
 
-/* Looks for this supervisor among the node's parent processes, and sets the node's commands for
- * it. */
+/* Looks for this supervisor among the node's parent processes, and sets the node's commands for it
+ * and the supervisor's user. Returns whether it has set the commands. */
 static bool find_supervisor_ancestor(const struct supervisor *supervisor, const char *proc,
                                      struct host_node *node)
 {

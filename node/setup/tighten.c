@@ -30,7 +30,7 @@ static bool stat_host_file(const struct host *host, const char *path, struct sta
 }
 
 /* Adds a note if a user other than root can change the configuration, or all can read its secrets.
- * One in a user's own folder is that user's business, unless a service reads it. */
+ * A file in a user's own folder gets no note, unless a systemd service reads it. */
 static void review_config(const struct review *review)
 {
     const struct service_plan *plan = &review->plan;
@@ -57,8 +57,9 @@ static void review_config(const struct review *review)
             plan->config, review->setup);
 }
 
-/* Adds a note for each readable secret and each command in a drop-in. An earlier release copied
- * variables verbatim, so a line break in one could add any line. */
+/* Adds a note for each secret variable and each Exec line in the drop-in `name`, if setup has
+ * written it. An earlier release copied variables verbatim, so a line break in one could add any
+ * line. */
 static void review_dropin(const struct review *review, const char *name)
 {
     static const char *const commands[] = {"Exec*", NULL};
@@ -89,8 +90,9 @@ static void review_dropin(const struct review *review, const char *name)
     free(text);
 }
 
-/* Adds a note if the service's confinement is missing or outdated, or if a user can change root's
- * variables. Without the unit, the drop-in alone gives the agent's user. */
+/* Adds a note if the service's sandboxing lines are missing or outdated, or if it runs as root with
+ * an EnvironmentFile= that a user can change. Without the unit, the drop-in alone gives the agent's
+ * user. */
 static void review_confinement(struct review *review)
 {
     struct service_plan *plan = &review->plan;

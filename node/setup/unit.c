@@ -188,8 +188,9 @@ static const char *get_value_for_key(const char *line, const char *key)
     return strncmp(line, key, length) == 0 && line[length] == '=' ? line + length + 1 : NULL;
 }
 
-/* Appends the line; an empty "Key=" instead removes the key's earlier lines. An empty bounding set
- * is a value. */
+/* Appends a "Key=value" line to `lines`. Without `has_value` it removes the key's earlier lines
+ * instead, as systemd does. An empty CapabilityBoundingSet= is also appended, since it means no
+ * capabilities. */
 static void apply_assignment(json_t *lines, const char *line, bool has_value)
 {
     for (size_t i = has_value ? 0 : json_array_size(lines); i-- > 0;)
@@ -301,6 +302,8 @@ static json_t *read_default_environment(const struct host *host)
     return environment;
 }
 
+/* Adds the NAME=value lines of an EnvironmentFile='s text to `environment`, without their
+ * quotes. */
 static void parse_environment_file(const char *text, json_t *environment)
 {
     char *line = malloc(strlen(text) + 1);
@@ -379,6 +382,8 @@ static bool is_opened_as_root(const char *line)
     return get_value_for_key(line, "EnvironmentFile") || strncmp(line, "Standard", 8) == 0;
 }
 
+/* Replaces the % specifiers in all the unit's lines. %h becomes `home`, but /root in the paths that
+ * systemd opens itself. */
 static void expand_unit_specifiers(struct unit *unit, const char *home)
 {
     for (size_t i = 0; i < json_array_size(unit->lines); i++) {

@@ -44,7 +44,8 @@ bool unit_matches_name(const char *text, const char *unit);
  * HOME. */
 json_t *unit_build_environment(const struct host *host, const struct unit *unit);
 
-/* Returns whether systemd gives this variable to all services, so that it identifies none. */
+/* Returns whether systemd's DefaultEnvironment gives this variable to all services, so that it says
+ * nothing about any one. */
 bool unit_is_default_variable(const struct host *host, const char *variable);
 
 /* Returns a new sorted list of all services: unit files, and enabled instances of templates. */

@@ -20,13 +20,15 @@ void day_chart_init(struct day_chart *chart)
     *chart = (struct day_chart){.width_ms = 1000};
 }
 
+/* Returns by how much the live validators exceed the floor, the least that must keep signing. */
 static int64_t margin_above_floor(const struct day_chart_block *block)
 {
     return block->live - block->floor;
 }
 
-/* Makes `block` the point's worst block if it has less margin above the floor. It always replaces a
- * block from before the first draw, which has no floor. */
+/* Makes `block` the one that the chart's point shows if its live validators are nearer to, or
+ * further below, the floor, the least that must keep signing. A block whose floor was not known yet
+ * (0) is always replaced. */
 static void keep_worse_block(struct day_chart_point *point, const struct day_chart_block *block)
 {
     if (point->worst.floor == 0 || margin_above_floor(block) < margin_above_floor(&point->worst))
@@ -48,7 +50,8 @@ static bool in_same_interval(const struct day_chart *chart, struct instant a, st
     return a.ms / chart->width_ms == b.ms / chart->width_ms;
 }
 
-/* Turns the oldest stops of the chain into ordinary points. Stops are never merged, so too many would leave no room. */
+/* Clears the mark of a chain halt from all but the latest DAY_CHART_POINTS_MAX / 2 points that have
+ * one. Such points are never merged, so too many would leave no room. */
 static void forget_oldest_stalls(struct day_chart *chart)
 {
     uint32_t stalls = 0;

@@ -41,7 +41,7 @@ struct day_chart {
     struct day_chart_block latest;
 };
 
-/* Initializes an empty history. */
+/* Initializes an empty chart. */
 void day_chart_init(struct day_chart *chart);
 
 /* Adds a block to the history, unless it is no later than the latest one. A gap before it is
@@ -54,8 +54,8 @@ void day_chart_add_block(struct day_chart *chart, const struct day_chart_block *
  * times, and at least `least_ms`. */
 bool day_chart_is_chain_stalled(const struct day_chart *chart, int64_t since_ms, int64_t least_ms);
 
-/* Returns the points as arrays: Unix seconds, live, floor, members, and after a stop of the chain
- * its length in seconds. */
+/* Returns the points as a new array of arrays: Unix seconds, live validators, the floor (the least
+ * that must keep signing), the set's size, and after a halt of the chain its length in seconds. */
 json_t *day_chart_to_json(const struct day_chart *chart);
 
 /* Loads the history from the agent's folder. What cannot be read is left out. */

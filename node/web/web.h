@@ -60,8 +60,9 @@ struct web_route {
  * there is no token. */
 MUST_CHECK bool web_settings_good(const struct settings *settings, struct fault *fault);
 
-/* Creates the listener on the loop. Returns NULL with a fault if the settings are wrong, and NULL
- * with an empty fault if web.listen is not set. */
+/* Creates the web server on the loop. Returns NULL with a fault if the settings are wrong, and NULL
+ * with an empty fault if web.listen is not set. A port that cannot be opened is no failure: it is
+ * tried again every second. */
 struct web *web_create(zloop_t *loop, const struct settings *settings, struct fault *fault);
 void web_destroy(struct web **web); /* not from within a handler */
 

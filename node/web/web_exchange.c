@@ -196,8 +196,9 @@ static void destroy_stream(struct web_stream *stream)
     free(stream);
 }
 
-/* Turns the exchange into a long-lived stream, initialized from `as`, whose client no new
- * connection can displace. Returns NULL if there are already `most` of that kind. */
+/* Turns the request into a long-lived one, an event stream or a postponed answer, initialized from
+ * `as`. Its connection is never evicted for a new one. Returns NULL if there are already `most` of
+ * that kind. */
 static struct web_stream *create_stream(struct web_exchange *exchange, const struct web_stream *as,
                                         uint32_t most)
 {
@@ -259,8 +260,8 @@ int64_t web_get_held_ms(const struct web_exchange *exchange)
 
 /* --- requests --- */
 
-/* Returns whether a header is one that programs send themselves. Proxies add countless names
- * (X-Forwarded-For, Forwarded, Via, CF-Connecting-IP, ...), so any other header counts as a
+/* Returns whether a header is one that clients such as curl send themselves. Proxies add countless
+ * names (X-Forwarded-For, Forwarded, Via, CF-Connecting-IP, ...), so any other header counts as a
  * proxy's. */
 static bool is_direct_client_header(const char *name)
 {

@@ -39,7 +39,8 @@ MUST_CHECK bool web_gate_open(struct web_gate *gate, const struct settings *sett
 
 bool web_gate_is_loopback(const struct sockaddr_storage *address);
 
-/* Returns whether a request with this Host header, which can be NULL, is allowed. */
+/* Returns whether a request with this Host header, which can be NULL, is allowed. Without a token
+ * only a numeric address or localhost is, against DNS rebinding. */
 MUST_CHECK bool web_gate_allows_host(const struct web_gate *gate, const char *host);
 
 /* Returns whether the Authorization header, which can be NULL, carries the token, or none is
@@ -95,9 +96,10 @@ struct web {
 void web_schedule_daemon(struct web *web, uint64_t ms);
 /* Returns the client that belongs to a connection, or NULL. */
 struct web_client *web_get_client(struct MHD_Connection *connection);
-/* Appends a client to the list, as the most recently active one. */
+/* Appends a client to the list of connections that can be evicted, as the most recently active
+ * one. */
 void web_client_link(struct web *web, struct web_client *client);
-/* Takes a client out of the list, so that no new connection can displace it. */
+/* Takes a client out of the list of connections that are evicted to make room for new ones. */
 void web_client_unlink(struct web *web, struct web_client *client);
 
 /* --- web_exchange.c; the first two are libmicrohttpd's callbacks, with the web as context --- */
