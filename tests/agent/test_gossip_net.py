@@ -28,8 +28,9 @@ KNOWN_S = 400  # to get to know one another; nobody has promised how soon
 class SocksProxy:
     """SOCKS5 without authentication, as RFC 1928 has it: CONNECT only. Notes whom it was asked for."""
 
-    def __init__(self, port=0):
-        self.asked = []
+    def __init__(self, port=0, first=None):
+        """It connects to nothing until it has been asked for the address `first`."""
+        self.asked, self.first = [], first
         self.listener = socket.create_server(("127.0.0.1", port))
         self.port = self.listener.getsockname()[1]
         self.thread = threading.Thread(target=self._accept, daemon=True)
@@ -63,6 +64,8 @@ class SocksProxy:
             host = self._exactly(client, size)
             port, = struct.unpack(">H", self._exactly(client, 2))
             self.asked.append((socket.inet_ntoa(host) if kind == 1 else host.decode(), port))
+            if self.first and self.first not in self.asked:
+                raise OSError("not yet")
             server = socket.create_connection(("127.0.0.1", port))
             client.sendall(b"\x05\x00\x00\x01" + bytes(6))
         except (OSError, KeyError, ValueError):
@@ -184,7 +187,7 @@ class Gossip(unittest.TestCase):
                                                     "--seed", f"0=tcp://{name}:{network.ports[0]}"])
         network.members[3] = behind
         poll(lambda: behind.show()["dialled"] >= 4, "it dials again", KNOWN_S)
-        proxy = SocksProxy(port)
+        proxy = SocksProxy(port, first=("127.0.0.1", nobody))  # once in the network, it would dial that member's real address
         self.addCleanup(proxy.close)
         self.assertIsNotNone(network.wait_level(KNOWN_S))
         self.check_spread(network, 3, "from-behind")

@@ -623,7 +623,7 @@ class Command(unittest.TestCase):
         outer.write_text(f"#!/bin/sh\nexec unshare --mount {' '.join(root)} '{inner}' \"$@\"\n", encoding="ascii")
         for script in (inner, outer):
             script.chmod(0o700)
-        with mock.patch("runtime_case.TOOL", str(outer)):
+        with mock.patch("tests.support.runtime_case.TOOL", str(outer)):
             return home.node("--process-backups=2", *flags)
 
     def test_the_node_has_a_full_disk(self):
