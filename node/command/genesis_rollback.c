@@ -73,7 +73,8 @@ static int run_genesis_rollback(struct command_call *call)
 static bool parse_version_option(void *at, const char *value, struct fault *fault)
 {
     *(const char **)at = value;
-    return update_check_chain_id(value, fault);
+    return update_check_chain_id(value, NULL) ||
+           fault_set(fault, "a version has 1 to 50 letters, digits and signs, but no \" and \\");
 }
 
 /* Parses Unix seconds or a UTC time into the uint64_t at `at`. */

@@ -353,12 +353,14 @@ static int show_status_from_nodes(struct command_call *call)
             return COMMAND_USAGE;
         *call->fault.text = '\0'; /* the object has it */
         bool told = in_bool(object, "ok");
-        if (!args->json && told)
+        if (!args->json && told) {
             on_status_received(args, object);
-        else if (remember_if_changed(args, serialize_stable_fields(object)) && args->json)
-            json_print(json_incref(object));
-        else if (!args->json)
-            print_unreachable_nodes(call->command->name, object);
+        } else if (remember_if_changed(args, serialize_stable_fields(object))) {
+            if (args->json)
+                json_print(json_incref(object));
+            else
+                print_unreachable_nodes(call->command->name, object);
+        }
         json_decref(object);
         if (fflush(stdout) != 0 || ferror(stdout))
             return COMMAND_USAGE;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define PLACE_MAX 512
+#define ADDRESS_LENGTH_MIN 40 /* of 20 bytes in bech32, with a prefix of one letter */
 
 bool merge_types_match(char example, char export)
 {
@@ -17,16 +18,18 @@ bool merge_types_match(char example, char export)
 }
 
 /* Returns whether the member's key looks like an identifier, and not like data: a letter, '_' or
- * '@', then letters, digits and '_', fewer than 64 in all. */
+ * '@', then letters, digits and '_', fewer than 64 in all, and no bech32 address. */
 static bool is_field_name(const struct text_member *member)
 {
     if (!isalpha((unsigned char)*member->name) && *member->name != '_' && *member->name != '@')
         return false;
-    /* Field names are short words, while addresses are long ones with digits. */
     for (size_t i = 1; i < member->name_size; i++)
         if (!isalnum((unsigned char)member->name[i]) && member->name[i] != '_')
             return false;
-    return member->name_size < 64;
+    bool is_address = member->name_size >= ADDRESS_LENGTH_MIN &&
+                      memchr(member->name, '1', member->name_size) &&
+                      !memchr(member->name, '_', member->name_size);
+    return member->name_size < 64 && !is_address;
 }
 
 bool merge_has_field_names(const char *example)

@@ -195,7 +195,7 @@ static bool write_with_local_validators(struct trial *trial, struct state *genes
     text_append_bytes(&swaps->validators, "]", 1);
     text_append_bytes(&swaps->powers, swaps->powers.size ? "]" : "[]", swaps->powers.size ? 1 : 2);
     snprintf(place[0], WORD_MAX, "app_state.%s.%s", format->module, format->list);
-    snprintf(place[1], WORD_MAX, "app_state.%s.%s", format->module, format->powers);
+    snprintf(place[1], WORD_MAX, "app_state.%s.%s", format->module, set ? format->powers : "");
     /* CometBFT's own list of validators is optional, so it is removed. */
     const struct edit edits[] = {{"validators", NULL},
                                  {"consensus.validators", NULL},

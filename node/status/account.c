@@ -18,7 +18,8 @@ static bool advise_funding(const struct agent *agent, uint64_t fees, const char 
         !bech32_encode(chain_prefix(agent->chain), agent->self.account, ACCOUNT_ADDRESS_SIZE,
                        account))
         return false;
-    snprintf(amount, sizeof amount, "%" PRIu64 "%.100s", facts->turn_fees - facts->balance, denom);
+    uint64_t wanted = fees > facts->turn_fees ? fees : facts->turn_fees;
+    snprintf(amount, sizeof amount, "%" PRIu64 "%.100s", wanted - facts->balance, denom);
     advice->remedy = SHELL_LINE("sekaid", "tx", "bank", "send", "WALLET", account, amount,
                                 "--chain-id", agent->self.chain_id);
     text_fit(advice->text, sizeof advice->text,
