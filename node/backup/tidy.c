@@ -131,8 +131,8 @@ static bool tidy_folder(const struct backup *backup, const char *path, uint32_t 
     for (size_t i = 0; i + count < copies.count; i++) {
         if (must_keep_backup(&copies, copies.names[i]))
             continue;
-        has_removed = true;
         good = backup_remove_copy(backup, path, copies.names[i], fault) && good;
+        has_removed |= faccessat(folder, copies.names[i], F_OK, AT_SYMLINK_NOFOLLOW) != 0;
     }
     const char *chosen =
         !has_removed && is_disk_full_at(backup, path) ? choose_copy_to_remove(&copies) : NULL;

@@ -33,6 +33,7 @@ static const struct {
     {"wal_file", "consensus.wal_file", NULL, false},
     {"double_sign_check_height", "consensus.double_sign_check_height", NULL, false},
     {"priv_validator_state_file", "priv_validator_state_file", "priv_validator.state_file", false},
+    {"priv_validator_key_file", "priv_validator_key_file", "priv_validator.key_file", false},
     {"priv_validator_laddr", "priv_validator_laddr", "priv_validator.laddr", false},
     {"halt-height", "halt-height", NULL, true},
     {"halt-time", "halt-time", NULL, true},

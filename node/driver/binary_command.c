@@ -62,7 +62,9 @@ bool binary_command_add_version_as_owner(struct runtime_beside *line, const stru
         about.st_uid != 0) {
         binary_command_add_word(line, "setpriv");
         binary_command_add_word(line, "--reuid=%u", (unsigned)about.st_uid);
-        binary_command_add_word(line, "--regid=%u", (unsigned)about.st_gid);
+        /* Root's group is never given to another user. */
+        binary_command_add_word(line, "--regid=%u",
+                                (unsigned)(about.st_gid ? about.st_gid : about.st_uid));
         binary_command_add_word(line, "--clear-groups");
     }
     return binary_command_add_version(line, tree, version, fault);

@@ -44,12 +44,14 @@ static void flag_overrides_variable_overrides_file(void **state)
     char *const whole[] = {start, flag, NULL}, *const apart[] = {start, word, path, NULL};
     (void)state;
     assert_node_option("db_dir", "");
-    write_home_file("config/config.toml",
-                    "db-dir = \"/file\"\n[priv-validator]\nstate-file = \"x/y\"\n"
-                    "[consensus]\nwal-file = 'w'\ndouble-sign-check-height = 10\n");
+    write_home_file(
+        "config/config.toml",
+        "db-dir = \"/file\"\n[priv-validator]\nstate-file = \"x/y\"\nkey-file = \"data/key\"\n"
+        "[consensus]\nwal-file = 'w'\ndouble-sign-check-height = 10\n");
     assert_node_option("db_dir", "/file");
     assert_node_option("wal_file", "w");
     assert_node_option("priv_validator_state_file", "x/y");
+    assert_node_option("priv_validator_key_file", "data/key");
     assert_int_equal(node_options_read_double_sign_check(home), 10);
     assert_int_equal(setenv("SEI_D_DB_DIR", "/variable", 1), 0);
     assert_int_equal(setenv("SEI_D_CONSENSUS_DOUBLE_SIGN_CHECK_HEIGHT", "7", 1), 0);
