@@ -37,11 +37,16 @@ if [ -z "${CMAKE_C_COMPILER_LAUNCHER-}" ] && command -v ccache >/dev/null; then
     export CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR="$PWD" CCACHE_NOHASHDIR=1
 fi
 sh tests/setup-debian.sh ${options:+"$options"}
+if [ "${1-}" = more ]; then # beside the other builds, since it links and packs on one core
+    cmake --workflow --preset package &
+    packaging=$!
+    trap wait EXIT
+fi
 for preset in $builds; do
     cmake --preset "$preset"
     cmake --build --preset "$preset" --target "$target"
 done
-[ "${1-}" != more ] || cmake --workflow --preset package
+[ -z "${packaging-}" ] || wait "$packaging"
 jobs=$(($(nproc) + 1)) # networks mostly wait
 for preset in $runs; do
     set -- --preset "$preset" -j"$jobs" --output-on-failure --no-tests=error --no-label-summary

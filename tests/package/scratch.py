@@ -38,17 +38,29 @@ def skip(why):
     sys.exit(SKIP)
 
 
+def are_packages_current(preset, architecture):
+    """Returns whether package and archive are newer than every tracked file and than their program, which is up to date.
+    Packing them again for each test would take longer than the tests."""
+    made = [path for ending in (".deb", ".tar.gz") for path in (SOURCE / "build").glob(f"stagger_*_{architecture}{ending}")]
+    tracked = subprocess.run(["git", "ls-files", "-z"], cwd=SOURCE, capture_output=True, text=True, check=False).stdout.split("\0")[:-1]
+    if len(made) != 2 or not tracked or subprocess.run(["cmake", "--build", "--preset", preset], cwd=SOURCE, capture_output=True, check=False).returncode:
+        return False
+    inputs = [SOURCE / "build" / preset / "stagger", *(SOURCE / name for name in tracked)]
+    return all(path.exists() for path in inputs) and max(path.stat().st_mtime for path in inputs) < min(path.stat().st_mtime for path in made)
+
+
 def packages(architecture="amd64"):
     """Returns copies of this tree's Debian package and archive, after rebuilding them if needed."""
     preset = {"amd64": "package", "arm64": "package-arm64"}[architecture]
     (SOURCE / "build").mkdir(exist_ok=True)
     with open(SOURCE / "build/packages.lock", "w", encoding="ascii") as lock:  # tests run in parallel
         fcntl.flock(lock, fcntl.LOCK_EX)
-        done = subprocess.run(["cmake", "--workflow", "--preset", preset], cwd=SOURCE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, check=False)
-        if done.returncode:
-            raise AssertionError(done.stdout[-3000:])
-        # The caller gets copies, since the next test packs them again while it reads them.
+        if not are_packages_current(preset, architecture):
+            done = subprocess.run(["cmake", "--workflow", "--preset", preset], cwd=SOURCE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                  text=True, check=False)
+            if done.returncode:
+                raise AssertionError(done.stdout[-3000:])
+        # The caller gets copies, since the next test can pack them again while it reads them.
         folder = tempfile.mkdtemp(prefix="stagger-packages-")
         atexit.register(shutil.rmtree, folder)
         made = [next((SOURCE / "build").glob(f"stagger_*_{architecture}{ending}")) for ending in (".deb", ".tar.gz")]
