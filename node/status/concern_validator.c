@@ -194,12 +194,25 @@ static const char *explain_turn_delay(const struct agent *agent,
     return status->sentence;
 }
 
+/* Returns whether the installed version can be why a turn is late. One that follows the chain
+ * cannot, nor one that was started only lately, after another had used up the turn's time. */
+static bool can_version_be_late(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    int64_t started_ms = agent->queries.node_started_ms;
+    bool is_young = started_ms && agent->guard.cause.exits == 0 &&
+                    zclock_mono() - started_ms < m->expected_ms / 2;
+    return m->state == COORD_OFFLINE || !(is_young || status_is_version_working(agent));
+}
+
 /* Reports a turn or maintenance that has lasted `away_ms`, which is longer than planned. */
 static void report_overdue_turn(const struct agent *agent, struct concerns *all, int64_t away_ms)
 {
     const struct coord_memory *m = &agent->core.memory;
     const struct validator_status status = status_compute(agent);
-    const struct advice undo = advise_undo(agent), log = remedy_advise_log(agent->settings);
+    const struct advice undo =
+        can_version_be_late(agent) ? advise_undo(agent) : (struct advice){.text = ""};
+    const struct advice log = remedy_advise_log(agent->settings);
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX], left[INPUT_DURATION_MAX];
     char jail[100] = "";
     int64_t since_ms = agent_clock(agent).ms - away_ms, jail_ms = status_get_time_to_jail_ms(agent);
