@@ -213,6 +213,8 @@ static bool work(struct backup_run *run, struct fault *fault)
         return put_back(run, fault);
     case BACKUP_COPY_VERSION:
         return version_copy_make(&run->backup, fault);
+    case BACKUP_COPY_VERSION_ON_TRIAL:
+        return version_copy_make_for_trial(&run->backup, fault);
     case BACKUP_TIDY:
         break;
     }
@@ -287,6 +289,7 @@ static bool take_settings(struct backup_run *run, struct fault *fault)
 {
     const struct settings *settings = run->config.settings;
     bool spares_data = run->work == BACKUP_COPY_VERSION ||
+                       run->work == BACKUP_COPY_VERSION_ON_TRIAL ||
                        (!*run->name && (run->work == BACKUP_MAKE || run->work == BACKUP_RESTORE));
     if (!(spares_data ? backup_open_home : backup_open)(&run->backup, settings, fault) ||
         !backup_count(settings, &run->count, fault))

@@ -19,6 +19,7 @@ enum backup_work {
     BACKUP_RESTORE, /* the rollback */
     BACKUP_TIDY,
     BACKUP_COPY_VERSION,
+    BACKUP_COPY_VERSION_ON_TRIAL,
 };
 
 struct backup_run_config {

@@ -17,6 +17,7 @@
 #define COPY "running"
 #define COPY_PART COPY ".part"
 #define COPY_OLD COPY ".old"
+#define TRIAL_COPY "on-trial"
 #define FILES "folder"
 
 const char *const version_left_out[] = {UPGRADE_INFO_FILE, NULL};
@@ -31,22 +32,36 @@ bool version_find_folder(const struct cosmovisor *tree, const char *version,
     return true;
 }
 
+/* Writes the path of the files in the copy `name`, and returns whether it is one of this version. */
+static bool find_copy(const struct cosmovisor *tree, const char *name, const char *version,
+                      char path[COSMOVISOR_PATH_MAX])
+{
+    struct mark mark;
+    snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/" TREE_STORE "/%s", tree->home, name);
+    bool found = marked_read(AT_FDCWD, path, &mark) && *version && strcmp(mark.label, version) == 0;
+    snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/" TREE_STORE "/%s/" FILES, tree->home, name);
+    return found;
+}
+
 bool version_copy_find(const struct cosmovisor *tree, const char *version,
                        char path[COSMOVISOR_PATH_MAX])
 {
-    struct mark mark;
-    snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/" TREE_STORE "/" COPY, tree->home);
-    bool found = marked_read(AT_FDCWD, path, &mark) && *version && strcmp(mark.label, version) == 0;
-    snprintf(path, COSMOVISOR_PATH_MAX, "%s/cosmovisor/" TREE_STORE "/" COPY "/" FILES, tree->home);
-    return found;
+    return find_copy(tree, COPY, version, path);
+}
+
+/* Returns whether a version's folder differs from the files in `copy`. */
+static bool differs_from_copy(const struct cosmovisor *tree, const char *version, const char *copy)
+{
+    char folder[COSMOVISOR_PATH_MAX];
+    return version_find_folder(tree, version, folder) &&
+           tree_fingerprint(&(struct tree_part){copy, version_left_out, NULL}) !=
+               tree_fingerprint(&(struct tree_part){folder, version_left_out, NULL});
 }
 
 bool version_is_patched(const struct cosmovisor *tree, const char *version)
 {
-    char copy[COSMOVISOR_PATH_MAX], folder[COSMOVISOR_PATH_MAX];
-    return version_copy_find(tree, version, copy) && version_find_folder(tree, version, folder) &&
-           tree_fingerprint(&(struct tree_part){copy, version_left_out, NULL}) !=
-               tree_fingerprint(&(struct tree_part){folder, version_left_out, NULL});
+    char copy[COSMOVISOR_PATH_MAX];
+    return version_copy_find(tree, version, copy) && differs_from_copy(tree, version, copy);
 }
 
 /* The lock file is written at each start of the node. */
@@ -96,7 +111,34 @@ static bool build_copy(const struct backup *backup, int store, const char *root,
             fault_set(fault, "%.250s has changed while it was copied", folder));
 }
 
-bool version_copy_make(const struct backup *backup, struct fault *fault)
+bool version_needs_trial_copy(const struct cosmovisor *tree, const char *version)
+{
+    char copy[COSMOVISOR_PATH_MAX];
+    return !version_copy_find(tree, version, copy) &&
+           (!find_copy(tree, TRIAL_COPY, version, copy) ||
+            differs_from_copy(tree, version, copy)) &&
+           version_has_run(tree, 0);
+}
+
+/* Renames the copy `from` in the open folder `store` to `to`. What was there becomes running.old. */
+static bool replace_copy(int store, const char *from, const char *to, struct fault *fault)
+{
+    return ((renameat(store, to, store, COPY_OLD) == 0 || errno == ENOENT) &&
+            renameat(store, from, store, to) == 0 && fsync(store) == 0) ||
+           disk_fault(to, fault);
+}
+
+/* Returns whether the current version has no copy but the one that was made during its trial. */
+static bool has_only_trial_copy(const struct cosmovisor *tree)
+{
+    char version[RUNTIME_TARGET_MAX], path[COSMOVISOR_PATH_MAX];
+    return cosmovisor_current(tree, version, NULL) && !version_copy_find(tree, version, path) &&
+           find_copy(tree, TRIAL_COPY, version, path);
+}
+
+/* Replaces the copy `name` with the copy from the trial if `takes_trial_copy` is set, and otherwise with a new one. */
+static bool save_copy(const struct backup *backup, const char *name, bool takes_trial_copy,
+                      struct fault *fault)
 {
     char root[COSMOVISOR_PATH_MAX];
     snprintf(root, sizeof root, "%s/cosmovisor", backup->tree.home);
@@ -106,12 +148,30 @@ bool version_copy_make(const struct backup *backup, struct fault *fault)
     if (store < 0 || !marked_remove(store, COPY_PART, NULL, &marked_duplicate, fault) ||
         !marked_remove(store, COPY_OLD, NULL, &marked_duplicate, fault))
         return false;
-    bool good = build_copy(backup, store, root, fault) &&
-                (((renameat(store, COPY, store, COPY_OLD) == 0 || errno == ENOENT) &&
-                  renameat(store, COPY_PART, store, COPY) == 0 && fsync(store) == 0) ||
-                 disk_fault(COPY, fault));
+    bool good = takes_trial_copy ? replace_copy(store, TRIAL_COPY, name, fault)
+                                 : build_copy(backup, store, root, fault) &&
+                                       replace_copy(store, COPY_PART, name, fault);
     (void)!marked_remove(store, good ? COPY_OLD : COPY_PART, NULL, &marked_duplicate, NULL);
     return good;
+}
+
+bool version_copy_make(const struct backup *backup, struct fault *fault)
+{
+    return save_copy(backup, COPY, has_only_trial_copy(&backup->tree), fault);
+}
+
+bool version_copy_make_for_trial(const struct backup *backup, struct fault *fault)
+{
+    return save_copy(backup, TRIAL_COPY, false, fault);
+}
+
+void version_copy_remove_for_trial(const struct cosmovisor *tree)
+{
+    char trial[COSMOVISOR_PATH_MAX], old[COSMOVISOR_PATH_MAX];
+    snprintf(trial, sizeof trial, "%s/cosmovisor/" TREE_STORE "/" TRIAL_COPY, tree->home);
+    snprintf(old, sizeof old, "%s/cosmovisor/" TREE_STORE "/" COPY_OLD, tree->home);
+    if (rename(trial, old) == 0) /* so that a part of it never looks like a copy */
+        version_copy_tidy(tree);
 }
 
 void version_copy_tidy(const struct cosmovisor *tree)

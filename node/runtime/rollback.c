@@ -241,19 +241,35 @@ static void refresh_version_copy(struct rollback *rollback)
                        version_has_run(&tree, PATCH_PROVEN_MS);
     if (is_outdated || !version_copy_find(&tree, version, path))
         (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION, NULL, NULL);
+    else
+        version_copy_remove_for_trial(&tree);
+}
+
+/* Starts saving a copy of the folder of the version on trial, since it can be patched before it has passed. */
+static void copy_version_on_trial(struct rollback *rollback)
+{
+    const struct backup_run_config config = describe_run(rollback, NULL);
+    struct cosmovisor tree;
+    if (!rollback->version_copy && find_tree(rollback, &tree) &&
+        version_needs_trial_copy(&tree, runtime_installed(rollback->runtime)))
+        (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION_ON_TRIAL, NULL,
+                          NULL);
 }
 
 /* Reserves disk space for a restore, saves the running version's folder, and removes a backup from
- * a full disk, every minute between turns. The last two wait while a new version is on trial, since
- * its rollback would need the backup and the saved folder. */
+ * a full disk, every minute between turns. While a new version is on trial, the backup and the
+ * previous version's copy stay, since a rollback needs them. */
 static void on_upkeep(void *owner)
 {
     struct rollback *rollback = owner;
     wake_set(rollback->upkeep, UPKEEP_MS);
-    if (rollback->is_idle)
-        renew_reserve(rollback);
-    if (!rollback->is_idle || rollback->config->facts->trial)
+    if (!rollback->is_idle)
         return;
+    renew_reserve(rollback);
+    if (rollback->config->facts->trial) {
+        copy_version_on_trial(rollback);
+        return;
+    }
     refresh_version_copy(rollback);
     make_room(rollback);
 }
