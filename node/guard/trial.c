@@ -167,6 +167,16 @@ static void begin_rollback(struct agent *agent)
     set_trial_stage(agent, TRIAL_RETURNING);
 }
 
+/* Returns whether the turn replaces a version on trial that does not sign, and only the operator's
+ * commands know the names of versions. The target can then be the previous version, which must get
+ * its own data. In a halted chain no one signs, and an older WAL would do harm. */
+static bool is_replacing_silent_version(const struct agent *agent)
+{
+    return is_target_third_version(agent) && !*runtime_previous(agent->runtime) &&
+           !agent->guard.trial.record.has_signed_last && runtime_has_backup(agent->runtime) &&
+           !has_reached_upgrade(agent) && guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+}
+
 /* Records that a version is being installed, as the start of its trial or as a rollback. Returns
  * the step to carry out: STEP_REINIT, or STEP_RESTORE for a rollback that names no version. */
 static enum coord_step_kind begin_install(struct agent *agent)
@@ -175,8 +185,8 @@ static enum coord_step_kind begin_install(struct agent *agent)
     const char *target = runtime_target(agent->runtime);
     if (record->stage == TRIAL_NONE)
         begin_change(agent);
-    if (record->stage == TRIAL_INSTALLED && record->wants_return &&
-        (!*target || is_target_previous_version(agent)))
+    bool returns = record->wants_return && (!*target || is_target_previous_version(agent));
+    if (record->stage == TRIAL_INSTALLED && (returns || is_replacing_silent_version(agent)))
         begin_rollback(agent);
     if (record->stage == TRIAL_RETURNING)
         return *target ? STEP_REINIT : STEP_RESTORE;
