@@ -315,9 +315,11 @@ static struct docker_next next_away(const struct docker_seen *seen)
 static struct docker_next next_create(const struct docker_seen *seen, struct fault *fault)
 {
     const struct docker_container *now = &seen->node, *before = &seen->previous;
-    const char *wanted = seen->image != NULL ? seen->image
-                         : before->exists    ? before->image
-                                             : now->image;
+    /* Without a target, a container that has run keeps its image: it is on trial, and has had the data. */
+    bool has_run = now->exists && strncmp(now->started_at, "0001-", 5) != 0;
+    const char *wanted = before->exists && !has_run ? before->image : now->image;
+    if (seen->image != NULL)
+        wanted = seen->image;
     if (wanted[0] == '\0')
         return node(PAIR_PULL);
     if (!now->exists)

@@ -316,6 +316,21 @@ static void installs_a_second_version_on_trial(void **unused)
         }
 }
 
+/* A restart without a target during a trial keeps the new image, and the way back. */
+static void a_plain_restart_keeps_the_version_on_trial(void **unused)
+{
+    (void)unused;
+    struct world w = begin("always", false);
+    for (uint32_t turn = 0; turn < 2; turn++, w.image = NULL) {
+        ends(&w, STEP_STOP, true);
+        ends(&w, STEP_REINIT, true);
+        ends(&w, STEP_START, true);
+        assert_string_equal(w.node.image, "two");
+    }
+    ends(&w, STEP_RESTORE, true);
+    assert_string_equal(w.node.id, OLD);
+}
+
 /* A REINIT that never got as far as a note is no reason to go back to the container of the turn before. */
 static void a_restore_without_a_reinit(void **unused)
 {
@@ -562,6 +577,7 @@ int main(void)
         cmocka_unit_test(restores_from_anywhere),
         cmocka_unit_test(restores_after_a_good_start),
         cmocka_unit_test(installs_a_second_version_on_trial),
+        cmocka_unit_test(a_plain_restart_keeps_the_version_on_trial),
         cmocka_unit_test(a_restore_without_a_reinit),
         cmocka_unit_test(a_start_is_alone),
         cmocka_unit_test(a_node_inside_its_container),
