@@ -153,5 +153,7 @@ bool upgrade_trial_needs_restart(const struct agent *agent)
     const struct upgrade_trial *trial = &agent->upgrade->at_height.trial;
     bool replaced = trial->seen != trial->began && trial->seen > 0 &&
                     zclock_mono() - trial->seen_ms >= WRITTEN_MS; /* by a file that is whole */
-    return trial->plan.height > 0 && (trial->hangs || replaced);
+    /* The restart installs the plan's version, so it would undo a patch that has a folder of its own. */
+    return trial->plan.height > 0 && (trial->hangs || replaced) &&
+           cosmovisor_is_current(&agent->upgrade->program.tree, trial->plan.name);
 }
