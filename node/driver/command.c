@@ -78,7 +78,16 @@ static void on_health_start(struct command *command, bool ok, const char *text)
     }
 }
 
-static void start(struct command *command);
+/* Hands a START back to the runtime, since the node has turned out to be down. The runtime took it
+ * for running, and so has not asked whether it can start. */
+static void ask_before_start(struct command *command)
+{
+    command->job = NULL;
+    command->doing = DOING_NOTHING;
+    command->health = RUNTIME_DOWN;
+    wake_set(command->wake, HEALTH_MS);
+    runtime_drive(command->runtime);
+}
 
 static void on_health(void *driver, bool ok, const char *text)
 {
@@ -90,7 +99,7 @@ static void on_health(void *driver, bool ok, const char *text)
     } else if (command->doing == DOING_LOOK && ok) {
         end(command, true, "command.health reports that it is already running");
     } else if (command->doing == DOING_LOOK) {
-        start(command);
+        ask_before_start(command);
     } else if (command->doing == DOING_HEALTH) {
         on_health_start(command, ok, text);
     } else if (command->doing == DOING_NOTHING) {
