@@ -371,6 +371,11 @@ class Rollback(Return, Step):
     way = "what was in its place is in"
     can_be_killed_twice = True
 
+    def prepare(self):
+        """A node that has run has left a line in its lock file, so its next start needs no room for that."""
+        super().prepare()
+        (self.host.home / "stagger.pid").write_text("pid 0\n")
+
     def finish(self):
         with self.host.start_agent() as agent:
             self.start_node(agent)
