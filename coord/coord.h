@@ -127,7 +127,7 @@ struct coord_policy {
     /* A version is good when the validator signs with it. False in the journals of older agents alone, whose steps are
      * replayed as they were: there it was good when it had started. */
     bool trial;
-    /* A turn ends only with a signature that was made after the stop. Likewise false only in older journals. */
+    /* Blocks from before the stop count neither for a version nor against it. Likewise false only in older journals. */
     bool needs_new_signature;
 };
 

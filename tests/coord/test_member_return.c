@@ -58,6 +58,26 @@ static void inactive_is_changed_at_once(void **state)
     assert_int_equal(w->reinits, 1);
 }
 
+/* The node was down and its agent saw no blocks. Those that it reads now show what the previous version has missed. */
+static void inactive_before_the_version_came(void **state)
+{
+    (void)state;
+    struct member_world *w = world_begin(&world, NULL);
+    w->node.up = false;
+    w->node.halted = w->silent[US] = true;
+    world_tell_node(w);
+    world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
+    w->node.halted = false;
+    world_until(w, COORD_SETTLING);
+    world_blocks(w, 4);
+    thrown_out(w, COORD_INACTIVE);
+    world_blocks(w, 3);
+    w->silent[US] = false;
+    world_until(w, COORD_DONE);
+    assert_int_equal(w->reinits, 1);
+    assert_int_equal(w->restores, 0);
+}
+
 /* The node came back and does not sign: the chain throws us out again before the turn is over, and the new version is no good. */
 static void inactive_while_settling(void **state)
 {
@@ -556,6 +576,7 @@ int main(void)
         cmocka_unit_test_teardown(inactive_waits_for_its_time, end),
         cmocka_unit_test_teardown(inactive_is_changed_at_once, end),
         cmocka_unit_test_teardown(inactive_while_settling, end),
+        cmocka_unit_test_teardown(inactive_before_the_version_came, end),
         cmocka_unit_test_teardown(nobody_returns_without_a_node, end),
         cmocka_unit_test_teardown(inactive_and_not_in_step, end),
         cmocka_unit_test_teardown(node_stopped_on_its_way_back, end),
