@@ -210,8 +210,10 @@ def returned_in_time(history: History, change: Change, jailed_at: float) -> bool
 
 
 def may_have_used_budget(history: History, change: Change, until: float) -> bool:
-    """The agent estimates blocks by the clock if it cannot see them, and can count a little differently."""
-    if history.chain != "cosmos" or not history.find_blocks(0, change.began_at)[-1].in_set:
+    """The agent estimates blocks by the clock if it cannot see them, and can count a little differently. KIRA's inactivation counts as
+    jail, so a validator that was not paused for the change has a budget there too."""
+    stays_in_set = history.chain == "kira" and all(block.in_set for block in history.find_blocks(change.began_at, until))
+    if not (history.chain == "cosmos" or stays_in_set) or not history.find_blocks(0, change.began_at)[-1].in_set:
         return False
     signed = sum(block.signed for block in history.find_blocks(change.began_at, until))
     budget = (FORGIVEN_BLOCKS - count_missed(history, change.began_at)) / 2
