@@ -107,11 +107,16 @@ static void remove_reserve(const char *folder, const char *path)
         (void)unlinkat(opened, path, 0);
 }
 
-/* Removes the reserve file from FOLDER/.stagger-backups. Always returns true. */
+void backup_release_room_in(const char *folder)
+{
+    remove_reserve(folder, TREE_STORE "/" RESERVE);
+}
+
+/* Releases the reserve of a place, for backup_visit_places(). Always returns true. */
 static bool release_in_store(void *owner, const char *folder)
 {
     (void)owner;
-    remove_reserve(folder, TREE_STORE "/" RESERVE);
+    backup_release_room_in(folder);
     return true;
 }
 

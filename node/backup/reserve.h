@@ -18,4 +18,7 @@ bool backup_has_reserve(const struct backup *backup);
 /* Removes the reserve files, so that a restore can use their space. */
 void backup_release_room(const struct backup *backup);
 
+/* Removes the reserve of one folder of the node's state, which the present settings might no longer name. */
+void backup_release_room_in(const char *folder);
+
 #endif

@@ -312,6 +312,8 @@ static bool build_plan(struct restore_plan *plan, struct fault *fault)
     backup_release_room(plan->backup);
     if (request->name && !plan_find_places(plan, fault))
         return false;
+    for (size_t i = 0; i < plan->place_count; i++)
+        backup_release_room_in(plan->places[i].path);
     announce_wal(plan);
     return plan_version(plan, fault) && plan_settings(plan, fault) &&
            (!request->name || plan_data(plan, fault)) && plan_check_room(plan, fault) &&

@@ -76,6 +76,8 @@ LAYOUTS = {
 LAYOUTS_OF_RETURN = {"db-dir-moves", "state-moves", "state-link-within", "no-exchange", "overlapping"}
 # With these, `backup restore` and `backup tidy` have little room too.
 LAYOUTS_WITH_LITTLE_ROOM = {"plain", "data-link", "data-mount", "overlapping"}
+# A folder that the new version has made is not stagger's to remove. If it fills the disk, the rollback is refused for want of room.
+LAYOUTS_OF_FULL_ROLLBACK = LAYOUTS.keys() - {"db-dir-moves"}
 
 
 class Failure(Exception):
@@ -387,10 +389,12 @@ class Rollback(Return, Step):
 
 class RollbackMove(Rollback):
     """All disks are full. What lies on a different one than the backup is removed and copied."""
+    layouts = LAYOUTS_OF_FULL_ROLLBACK
     backups_elsewhere, free_bytes, uses_backup_up = False, 0, True
 
 
 class RollbackDiscard(Rollback):
+    layouts = LAYOUTS_OF_FULL_ROLLBACK
     backups_elsewhere, free_bytes = True, 0
     way = "what was in its place was removed"
 
