@@ -47,9 +47,11 @@ for preset in $builds; do
     cmake --build --preset "$preset" --target "$target"
 done
 [ -z "${packaging-}" ] || wait "$packaging"
-jobs=$(($(nproc) + 1))                     # networks mostly wait
-[ "$runs" != first ] || jobs=$((jobs + 1)) # and two units wait for a minute
 for preset in $runs; do
+    case "$preset" in
+    first | unit) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute
+    *) jobs=$(($(nproc) + 1)) ;;            # networks mostly wait
+    esac
     set -- --preset "$preset" -j"$jobs" --output-on-failure --no-tests=error --no-label-summary
     case "${CI-}" in
     "" | 0 | false) ;;

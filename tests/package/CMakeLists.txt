@@ -1,13 +1,13 @@
 # What is installed: the manual, prefixes, the core as a library, the Debian package; and the comparisons with releases.
 
-foreach(name IN ITEMS manual install debian sbom notices hardened signing)
+foreach(name IN ITEMS manual install debian sbom notices signing)
     stagger_pytest(package_${name} package 900 test_${name}.py)
 endforeach()
 set_tests_properties(package_debian PROPERTIES COST 20)
 if(STAGGER_SANITIZE) # whoever links the core has to as well
     set_property(TEST package_install APPEND PROPERTY ENVIRONMENT "CFLAGS=-fsanitize=address,undefined")
 endif()
-foreach(name IN ITEMS update_in_turn update_from_release minimal_debian image reproducible)
+foreach(name IN ITEMS hardened update_in_turn update_from_release minimal_debian image reproducible)
     stagger_pytest(package_${name} long 1800 test_${name}.py)
 endforeach()
 foreach(release IN ITEMS 3651e96 f5dacce 71fa521)
