@@ -152,6 +152,11 @@ bool docker_container_read(const json_t *body, struct docker_container *out, str
            read_host(&top, out) && read_config(&top, out);
 }
 
+bool docker_container_has_run(const struct docker_container *container)
+{
+    return strncmp(container->started_at, "0001-", strlen("0001-")) != 0;
+}
+
 /* --- deciding --- */
 
 static const struct docker_next done = {.action = PAIR_DONE}, failed = {.action = PAIR_FAILED};
@@ -272,7 +277,7 @@ static const char *replaced(const struct docker_seen *seen)
         return before->id;
     if (seen->replaced[0] != '\0' && strcmp(now->replaces, seen->replaced) == 0)
         return seen->replaced; /* which is gone */
-    if (is(before, now->replaces) && strncmp(now->started_at, "0001-", 5) == 0)
+    if (is(before, now->replaces) && !docker_container_has_run(now))
         return before->id;
     return now->id;
 }
@@ -316,7 +321,7 @@ static struct docker_next next_create(const struct docker_seen *seen, struct fau
 {
     const struct docker_container *now = &seen->node, *before = &seen->previous;
     /* Without a target, a container that has run keeps its image: it is on trial, and has had the data. */
-    bool has_run = now->exists && strncmp(now->started_at, "0001-", 5) != 0;
+    bool has_run = now->exists && docker_container_has_run(now);
     const char *wanted = before->exists && !has_run ? before->image : now->image;
     if (seen->image != NULL)
         wanted = seen->image;

@@ -81,6 +81,9 @@ struct docker_container {
 MUST_CHECK bool docker_container_read(const json_t *body, struct docker_container *out,
                                       struct fault *fault);
 
+/* Returns whether the container was ever started. */
+bool docker_container_has_run(const struct docker_container *container);
+
 struct docker_seen {
     struct docker_container node, previous;
     const char *name;

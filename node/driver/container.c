@@ -65,7 +65,7 @@ static void describe_state(struct container *container, const char *name,
  * start | tee log`. */
 static bool has_exited(const struct docker_container *seen)
 {
-    bool ran = strncmp(seen->started_at, "0001-", strlen("0001-")) != 0;
+    bool ran = docker_container_has_run(seen);
     bool was_stopped =
         seen->stopped || seen->exit_code == 128 + SIGINT || seen->exit_code == 128 + SIGTERM;
     return ran && !seen->running && !was_stopped;
