@@ -85,6 +85,7 @@ add_library(stagger_proto STATIC
     query/cosmos.c
     query/dcl.c
     query/gov.c
+    query/halt.c
     query/kira.c
     query/query.c
     query/slashing.c

@@ -163,6 +163,7 @@ add_library(stagger_sim STATIC
     devnet/make.c
     devnet/node/export.c
     devnet/node/fault.c
+    devnet/node/halt.c
     devnet/node/heights.c
     devnet/node/http.c
     devnet/node/ledger.c

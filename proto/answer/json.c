@@ -261,6 +261,7 @@ uint8_t *answer_content_bytes(const json_t *json, size_t *size)
 uint8_t *answer_bytes(const char *type, const json_t *json, size_t *size)
 {
     static const ProtobufCMessageDescriptor *const types[] = {
+        &cosmos__node_config_response__descriptor,
         &cosmos__query_account_response__descriptor,
         &cosmos__query_applied_plan_response__descriptor,
         &cosmos__query_balance_response__descriptor,

@@ -155,6 +155,7 @@ struct devnet_node {              /* what a node is started with; all borrowed *
     const char *info; /* the home whose data/ gets upgrade-info.json */
     /* the application's version, as the RPC shows it; NULL: the chain's own */
     const char *software;
+    const char *halt_height; /* the value of --halt-height; NULL: not given */
 };
 int devnet_node_main(const struct devnet_node *node);
 

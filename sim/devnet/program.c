@@ -18,7 +18,7 @@ struct invocation {
     const char *version;
     const char *words[WORDS_MAX]; /* the arguments that are not options */
     char home[DEVNET_PATH_MAX];
-    const char *chain_id;
+    const char *chain_id, *halt_height;
     int64_t height, skip;
     bool overwrite;
 };
@@ -165,7 +165,8 @@ static int run_start_command(struct invocation *call)
     struct devnet_node node = {.port = devnet_home_port(call->home),
                                .home = call->home,
                                .info = call->home,
-                               .software = call->version};
+                               .software = call->version,
+                               .halt_height = call->halt_height};
     struct devnet_data data;
     struct fault fault;
     bool held;
@@ -256,7 +257,7 @@ static int run_export_command(struct invocation *call)
  * state is reset too. Returns the exit status. */
 static int run_reset_command(struct invocation *call)
 {
-    static const char *const names[] = {"data/chain.json", "data/upgrade-info.json"};
+    static const char *const names[] = {"data/chain.json", "data/upgrade-info.json", "data/halted"};
     char path[DEVNET_PATH_MAX];
     struct fault fault;
     if (!call->words[1] || strcmp(call->words[1], "unsafe-reset-all") != 0)
@@ -278,9 +279,10 @@ static bool parse_valued_option(struct invocation *call, const char *name, size_
                                 const char *value)
 {
     static const char *const names[] = {"--home", "--chain-id", "--height",
-                                        "--unsafe-skip-upgrades"};
+                                        "--unsafe-skip-upgrades", "--halt-height"};
+    const size_t count = sizeof names / sizeof *names;
     size_t which = 0;
-    while (which < 4 && (strlen(names[which]) != size || memcmp(names[which], name, size) != 0))
+    while (which < count && (strlen(names[which]) != size || memcmp(names[which], name, size) != 0))
         which++;
     if (which == 0)
         (void)snprintf(call->home, sizeof call->home, "%.3000s", value);
@@ -290,7 +292,9 @@ static bool parse_valued_option(struct invocation *call, const char *name, size_
         call->height = strtoll(value, NULL, 10);
     else if (which == 3)
         call->skip = strtoll(value, NULL, 10);
-    return which < 4;
+    else if (which == 4)
+        call->halt_height = value;
+    return which < count;
 }
 
 /* Parses the command line into `call`. The home defaults to the real binary's folder in $HOME. */

@@ -25,7 +25,8 @@ TRIES = 3  # at fetching modules
 UNLOCKED = "-ldflags=-checklinkname=0"  # bytedance/sonic of that time links to names Go has since locked
 SDK_VERSION = "-X github.com/cosmos/cosmos-sdk/version.Version"  # what /abci_info and `version` say
 FLAGS = {"sekaid": [UNLOCKED], "simd-0.45": [f"{UNLOCKED} {SDK_VERSION}=0.45.16"],
-         "simd-0.46": [f"{UNLOCKED} {SDK_VERSION}=0.46.16"], "simd-0.50": [f"-ldflags={SDK_VERSION}=0.50.9"]}
+         "simd-0.46": [f"{UNLOCKED} {SDK_VERSION}=0.46.16"], "simd-0.47": [f"{UNLOCKED} {SDK_VERSION}=0.47.13"],
+         "simd-0.50": [f"-ldflags={SDK_VERSION}=0.50.9"], "simd-0.50-late": [f"-ldflags={SDK_VERSION}=0.50.10"]}
 GO = {**os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=false -trimpath", "CGO_ENABLED": "0"}
 
 

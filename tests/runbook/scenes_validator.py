@@ -100,7 +100,7 @@ def told_to_halt(world: World) -> Acts:
     hands = world.in_its_hands()
     program, settings = world.program_of(0), world.net.home_of(0) / "config" / "app.toml"
     good = program.read_text()
-    program.write_text(good.replace("v0.4.13", "v0.4.13-stops-after-20"))
+    program.write_text(good.replace("v0.4.13", "v0.4.13-sdk-0.50.10"))
     settings.write_text("halt-height = 20\n")
     world.ready(0, hands)
 

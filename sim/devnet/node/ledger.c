@@ -149,7 +149,10 @@ static bool take(struct devnet_ledger *ledger, const struct stored_block *block,
         ledger->first = block->header.height;
         ledger->begin = ledger->end;
     }
-    apply(ledger, block);
+    if (block->header.height > ledger->refuses_after)
+        ledger->applied = false;
+    else
+        apply(ledger, block);
     note_block(ledger, block);
     ledger->head = block->header.height;
     if (ledger->taken)
@@ -207,6 +210,7 @@ struct devnet_ledger *devnet_ledger_create(const char *path, struct app *app,
                                      .begin = none,
                                      .end = none,
                                      .applied = true,
+                                     .refuses_after = INT64_MAX,
                                      .path = array_new(strlen(path), 1),
                                      .taken = taken,
                                      .context = context};

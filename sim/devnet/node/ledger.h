@@ -34,6 +34,7 @@ struct devnet_ledger { /* everybody may read the first part; it changes in ledge
     /* Whether the last block could be applied; it could not where a chain has died or halted by plan, or goes on with another
      * program only. */
     bool applied;
+    int64_t refuses_after; /* its owner sets this: later blocks are stored and not applied */
 
     char *path;
     struct store *store; /* NULL: not there yet */

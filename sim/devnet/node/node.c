@@ -102,6 +102,33 @@ static void say_halt(struct node *node, const struct app *app, bool ends)
     say(node, "%s%s", ends ? "panic: " : "", app_halted(app));
 }
 
+/* Records the last block that was executed before the halt height stopped the node. */
+static void record_halt(struct node *node)
+{
+    struct fault fault;
+    if (!node_halt_record(node->start->home, node->rpc.halt.last_block, &fault))
+        say(node, "%s", fault.text);
+}
+
+/* Ends the node after the block at its halt height, as Cosmos SDK 0.47 does. */
+static int exit_at_halt_height(struct node *node)
+{
+    record_halt(node);
+    say(node, "halting node per configuration height=%" PRId64 " time=0 after block %" PRId64,
+        node->rpc.halt.height, node->ledger->head);
+    return stop(node, 0);
+}
+
+/* Says that the block after the last one is refused, as Cosmos SDK 0.50 does. */
+static void say_refusal_at_halt_height(struct node *node, bool ends)
+{
+    record_halt(node);
+    say(node, "%s halt per configuration height %" PRId64 " time 0",
+        ends ? "Error: error during handshake: error on replay:"
+             : "CONSENSUS FAILURE!!! failed to apply block; error",
+        node->rpc.halt.height);
+}
+
 /* What a node of such a chain says, word for word. */
 static void say_failure(struct node *node, bool ends)
 {
@@ -113,6 +140,8 @@ static void say_failure(struct node *node, bool ends)
         say(node, "CONSENSUS FAILURE!!! failed to apply block; error %s", app_dead(app));
     else if (app_halted(app))
         say_halt(node, app, ends);
+    else if (node->ledger->head > node->rpc.halt.last_block)
+        say_refusal_at_halt_height(node, ends);
     else
         say(node, "block %" PRId64 " cannot be applied", node->ledger->head);
 }
@@ -201,7 +230,7 @@ static void note_data(struct node *node, int64_t height)
 static void on_block(void *context, const struct stored_block *block)
 {
     struct node *node = context;
-    if (block->applied)
+    if (block->applied && block->header.height <= node->rpc.halt.last_block)
         note_data(node, block->header.height);
     if (node->replaying)
         return;
@@ -260,7 +289,9 @@ static int on_slice(zloop_t *loop, int timer, void *context);
 static int follow(struct node *node)
 {
     struct fault fault;
-    int64_t left = last_block(node) - node->ledger->head;
+    const struct node_halt *halt = &node->rpc.halt;
+    bool exits = halt->kind == HALT_EXITS_AFTER && halt->last_block < last_block(node);
+    int64_t left = (exits ? halt->last_block : last_block(node)) - node->ledger->head;
     uint32_t slice = left > SLICE_BLOCKS ? SLICE_BLOCKS : left > 0 ? (uint32_t)left : 0;
     if (node->fault.kind == FAULT_OTHER_HASH && !node->replaying && slice > 1)
         slice = 1; /* it may be the last */
@@ -268,6 +299,8 @@ static int follow(struct node *node)
         say(node, "%s", fault.text);
         return stop(node, 1);
     }
+    if (exits && node->ledger->applied && node->ledger->head >= halt->last_block)
+        return exit_at_halt_height(node);
     bool stuck = node->ledger->head >= last_block(node);
     if (devnet_ledger_behind(node->ledger) && !stuck) {
         if (!node->slicing)
@@ -521,6 +554,8 @@ static bool begin(struct node *node, struct fault *fault)
         !open_data(node, fault) || !open_ledger(node, fault))
         return false;
     node->rpc.voted_height = node->signer.height;
+    node->rpc.halt = node_halt_read(start, node->signer.height);
+    node->ledger->refuses_after = node->rpc.halt.last_block;
     node->socket = devnet_wire_open(node->dir->socket, false, fault);
     if (!node->socket)
         return false;

@@ -16,6 +16,7 @@
 #define STAGGER_SIM_DEVNET_NODE_RPC_H
 
 #include "sim/devnet/dir.h"
+#include "sim/devnet/node/halt.h"
 #include "sim/devnet/node/http.h"
 #include "sim/devnet/node/ledger.h"
 #include "sim/devnet/node/pool.h"
@@ -27,6 +28,7 @@ struct devnet_rpc { /* what the node tells its RPC; the node keeps it up to date
     struct devnet_key key;
     struct devnet_ledger *ledger;
     struct devnet_pool *pool;
+    struct node_halt halt;
     bool catching_up;
     bool other_hash;          /* its application has come to a state that no other node has */
     int64_t round_ms;         /* Unix: when the height at work began */

@@ -201,8 +201,14 @@ json_t *rpc_abci_query(struct rpc_call *call)
     const struct rpc_arg *path = &call->args[0], *data = &call->args[1];
     struct app_result answer;
     memset(&answer, 0, sizeof answer);
-    app_query(call->rpc->ledger->app, path->given ? (const char *)path->bytes : "", data->bytes,
-              data->size, call->args[2].number, &answer);
+    const char *name = path->given ? (const char *)path->bytes : "";
+    if (strcmp(name, NODE_HALT_CONFIG_QUERY) == 0) {
+        answer.data = node_halt_encode_config(&call->rpc->halt, &answer.data_size);
+        answer.height = (int64_t)model_height(app_model(call->rpc->ledger->app)).n;
+    } else {
+        app_query(call->rpc->ledger->app, name, data->bytes, data->size, call->args[2].number,
+                  &answer);
+    }
     json_t *response =
         json_pack("{s:I,s:o,s:s,s:s,s:n,s:o,s:n,s:o,s:o}", "code", (json_int_t)answer.code, "log",
                   app_json_text(answer.log), "info", "", "index", "0", "key", "value",
