@@ -159,6 +159,9 @@ add_library(stagger_node STATIC
     command/genesis_rollback.c
     command/genesis_update.c
     command/gossip_key.c
+    command/host.c
+    command/host_agent.c
+    command/host_pause.c
     command/keys.c
     command/keys_new.c
     command/no_agent.c
@@ -195,6 +198,9 @@ add_library(stagger_node STATIC
     command/upgrade_step.c
     command/watch.c
     command/watch_agents.c
+    command/watch_list.c
+    command/watch_print.c
+    command/watch_row.c
     docker/body.c
     docker/compose.c
     docker/docker.c

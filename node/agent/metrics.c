@@ -179,15 +179,6 @@ static void write_upgrade_metrics(struct metrics *metrics, const struct agent *a
 
 /* --- the process --- */
 
-static int64_t count_open_descriptors(void)
-{
-    int64_t count = -1; /* the folder itself */
-    DIR *LISTED folder = opendir("/proc/self/fd");
-    while (disk_next(folder))
-        count++;
-    return count;
-}
-
 /* Writes Prometheus' standard metrics of memory, CPU time and open descriptors. */
 static void write_process_metrics(struct metrics *metrics)
 {
@@ -206,7 +197,7 @@ static void write_process_metrics(struct metrics *metrics)
                          "Total user and system CPU time spent in seconds.");
     metrics_write_duration(metrics, (int64_t)used.tv_sec * 1000 + used.tv_nsec / 1000000);
     metrics_write_gauge(metrics, "process_open_fds", "Number of open file descriptors.",
-                        count_open_descriptors());
+                        disk_count_open_files());
 }
 
 /* --- what the operator should know --- */

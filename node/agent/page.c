@@ -19,6 +19,8 @@
 #define STILL_MIN_MS 5000
 #define RESTING_MS 660000 /* where blocks without transactions are rare */
 #define KEEP_MS 300000    /* between two writes of the day */
+#define VERSION_MS 5000   /* between two questions for the node's version */
+#define REFUSED_MS 300000 /* the same after one that was not answered */
 #define NAMED_MAX 50      /* validators with a missing YES that are named */
 
 /* Returns a JSON string, or NULL for an empty text. A state must not contain null, and json_pack()
@@ -307,10 +309,47 @@ static void save_day_history(struct agent *agent)
     agent->page->kept_ms = zclock_mono();
 }
 
+/* --- the node's version --- */
+
+static void on_version_answered(void *owner, const struct rpc_answer *answer)
+{
+    struct agent_page *page = ((struct agent *)owner)->page;
+    struct reply_abci_info info;
+    struct fault unused;
+    if (!page)
+        return;
+    if (answer->outcome == RPC_OK && reply_abci_info(answer->result, &info, &unused))
+        snprintf(page->version, sizeof page->version, "%s", info.version);
+    else if (page->version_due_ms > 0) /* the node has not gone down in the meantime */
+        page->version_due_ms = zclock_mono() + REFUSED_MS;
+}
+
+/* Asks the node for its version now and then, and forgets that while the node is down. Only the
+ * node knows it with every driver, and after a change by hand. */
+static void poll_version(struct agent *agent)
+{
+    struct agent_page *page = agent->page;
+    if (!agent->rpc || !status_node_answers(agent)) {
+        page->version[0] = '\0';
+        page->version_due_ms = 0;
+    } else if (zclock_mono() >= page->version_due_ms) {
+        page->version_due_ms = zclock_mono() + VERSION_MS;
+        (void)rpc_call(agent->rpc, "abci_info", NULL, 0, on_version_answered, agent);
+    }
+}
+
+const char *agent_page_get_version(const struct agent *agent)
+{
+    if (agent->page && *agent->page->version)
+        return agent->page->version;
+    return agent->runtime ? runtime_version(agent->runtime) : "";
+}
+
 void agent_page_poll(struct agent *agent)
 {
     if (!agent->page)
         return;
+    poll_version(agent);
     if (web_count_streams(agent->web) > 0)
         publish_page_state(agent);
     if (zclock_mono() - agent->page->kept_ms >= KEEP_MS)

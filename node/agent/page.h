@@ -15,10 +15,14 @@ struct agent_page {
     int64_t kept_ms;            /* zclock_mono() of the day's latest write */
     json_t *network;            /* the latest summary of the network */
     char signs[PAGE_SIGNS + 1]; /* "1" signed, "0" missed, "." not in the set; the latest last */
+    char version[64];           /* as the node reports it; "": it does not */
+    int64_t version_due_ms;     /* zclock_mono() at which the node is asked for it again */
 };
 
 /* Creates the live page on the listener, and loads the day's history. */
 void agent_page_start(struct agent *agent);
+/* Returns the version that the node reports, or else the one that the driver has installed, or "". */
+const char *agent_page_get_version(const struct agent *agent);
 /* Saves the day's history, and frees the live page. */
 void agent_page_stop(struct agent *agent);
 /* Saves the current summary of the network, so that the page can still show it once the feed is

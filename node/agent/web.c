@@ -27,8 +27,8 @@ static void on_readyz(void *owner, struct web_exchange *exchange)
         web_answer_line(exchange, 503, *waits ? waits : status_compute(agent).sentence);
 }
 
-/* Answers /concerns with the agent's concerns as JSON, for `stagger watch --agent`, which shows
- * several agents at once. */
+/* Answers /concerns with the agent's concerns, version and next upgrade as JSON, for `stagger watch
+ * --agent`, which shows many agents at once. */
 static void on_concerns(void *owner, struct web_exchange *exchange)
 {
     const struct agent *agent = owner;
@@ -39,6 +39,8 @@ static void on_concerns(void *owner, struct web_exchange *exchange)
         object, json_pack("{s:o, s:o, s:s, s:s}", "time", agent_time_json(agent_now()), "moniker",
                           json_text(agent->self.moniker), "chain_id", agent->self.chain_id, "signs",
                           agent->page ? agent->page->signs : ""));
+    json_set(object, "version", json_some(agent_page_get_version(agent)));
+    json_set(object, "upgrade", concerns_summarize_upgrade(agent));
     web_answer(exchange, 200, "application/json", json_dumps(object, JSON_COMPACT));
     json_decref(object);
 }

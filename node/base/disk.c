@@ -145,3 +145,12 @@ uint64_t disk_mount_id(int folder, const char *path)
                  (about.stx_mask & STATX_MNT_ID) != 0;
     return known ? about.stx_mnt_id : 0;
 }
+
+int64_t disk_count_open_files(void)
+{
+    int64_t count = -1; /* the folder itself */
+    DIR *LISTED folder = opendir("/proc/self/fd");
+    while (disk_next(folder))
+        count++;
+    return count;
+}

@@ -36,6 +36,9 @@ DIR *disk_list(int folder);
  * with a different errno if the rest cannot be read. */
 const char *disk_next(DIR *list);
 
+/* Returns how many descriptors this process has open, or -1 if /proc cannot be read. */
+int64_t disk_count_open_files(void);
+
 /* Returns the id of the mount that holds a path, or the folder itself if the path is ""; 0 if the kernel does not tell. No hard link or
  * rename leaves a mount, even within one file system. */
 uint64_t disk_mount_id(int folder, const char *path);

@@ -1,7 +1,6 @@
 /* `stagger status`: what the running agent knows. */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "node/command/control.h"
@@ -54,11 +53,8 @@ static char *text_of(const struct watch *watch, const json_t *object)
 /* As much as the terminal holds, from the top, where what matters stands: what scrolls away is lost. */
 static void draw_page(const struct watch *watch, const json_t *object)
 {
-    struct winsize size = {0};
+    const struct winsize size = status_page_measure_terminal();
     char *text = text_of(watch, object);
-    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col < 20 || size.ws_row < 5)
-        size = (struct winsize){.ws_col = 80,
-                                .ws_row = 24}; /* what every one has that does not tell */
     if (text && !status_page_fit_terminal(stdout, text, size.ws_col - 1, size.ws_row - 2))
         fputs("... `stagger status | less` shows everything\n", stdout);
     free(text);

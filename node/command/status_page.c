@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "node/command/control.h"
 #include "node/feed/turns.h"
@@ -405,4 +406,13 @@ bool status_page_fit_terminal(FILE *out, const char *text, int columns, int rows
         text += length + (text[length] == '\n');
     }
     return *text == '\0';
+}
+
+struct winsize status_page_measure_terminal(void)
+{
+    struct winsize size = {0};
+    bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0;
+    return is_known && size.ws_col >= 20 && size.ws_row >= 5
+               ? size
+               : (struct winsize){.ws_col = 80, .ws_row = 24};
 }

@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 
 /* Prints the status with one labeled line for each subject, without wrapping. */
 void status_page(FILE *out, const json_t *status);
@@ -15,6 +16,9 @@ void status_page(FILE *out, const json_t *status);
 /* Copies the time of day, "19:15:18", from a timestamp such as "2026-11-21T19:15:18.298Z". Returns
  * `text`. */
 const char *status_page_format_clock(const char *time, char text[16]);
+
+/* Returns the size of the terminal on standard output; 80 by 24 if it reports none, or a tiny one. */
+struct winsize status_page_measure_terminal(void);
 
 /* Prints the text to fit a terminal of this size. Lines wrap between words, and are cut after a few
  * rows. Returns false if some lines did not fit. */

@@ -10,7 +10,11 @@
 #include "node/chain/session.h"
 #include "node/command/commands.h"
 #include "node/command/chain.h"
+#include "node/command/status_check.h"
+#include "node/command/status_page.h"
 #include "node/command/watch_agents.h"
+#include "node/command/watch_list.h"
+#include "node/command/watch_print.h"
 #include "node/feed/observer.h"
 #include "node/feed/turns.h"
 #include "node/web/page.h"
@@ -19,15 +23,16 @@
 #define COMMAND "watch"
 #define USUAL_LISTEN "127.0.0.1:26680"
 #define REFRESH_MS 1000
+#define PRINT_MS 50          /* between two checks whether all agents have been polled */
 #define QUERY_EVERY_TICKS 15 /* timer ticks between queries for names, votes and the chain id */
 #define RETRY_MS 3000
 
 struct watch {
     const struct settings *settings;
     struct watch_agents *agents; /* NULL: a network is watched */
-    bool text;
-    int status;  /* of --text */
-    char *shown; /* the text that is on the terminal */
+    bool text, json;             /* `json` implies `text`: there is no page */
+    int status;                  /* of --text */
+    char *shown;                 /* the text that is on the terminal */
     zloop_t *loop;
     struct wake *
         reconnect_timer; /* timer for reconnecting, which closes the chain outside of its callbacks */
@@ -51,28 +56,65 @@ struct watch {
 /* Sends the watched agents' state to the web page. */
 static void publish_agents(struct watch *watch)
 {
-    json_t *state = json_pack("{s:o}", "agents", watch_agents_to_json(watch->agents));
+    json_t *state = json_pack("{s:o}", "agents", watch_agents_list_rows(watch->agents, true));
     page_publish_state(watch->page, state, json_pack("{s:I}", "now", (json_int_t)zclock_time()));
 }
 
-/* Prints the watched agents' state if all have been polled and it has changed. Returns false when
- * the command is done: output that is not a terminal gets it only once. */
-static bool print_agents(struct watch *watch)
+static bool is_on_screen(const struct watch *watch)
 {
-    bool terminal = isatty(STDOUT_FILENO);
+    return watch->text && !watch->json && isatty(STDOUT_FILENO);
+}
+
+/* Draws the watched agents on the terminal, if that changes what it shows. */
+static void draw_agents(struct watch *watch)
+{
+    const struct winsize window = status_page_measure_terminal();
     char *text = NULL;
     size_t size;
-    FILE *out = watch_agents_are_all_polled(watch->agents) ? open_memstream(&text, &size) : NULL;
+    FILE *out = open_memstream(&text, &size);
     if (!out)
-        return true;
-    watch->status = watch_agents_print(watch->agents, out);
+        return;
+    json_t *rows = watch_agents_list_rows(watch->agents, false);
+    watch_print_screen(rows, window.ws_col - 1U, window.ws_row - 1U, out);
+    watch->status =
+        watch_agents_are_all_polled(watch->agents) ? watch_print_get_status(rows) : CHECK_UNKNOWN;
+    json_decref(rows);
     fclose(out);
     if (!watch->shown || strcmp(text, watch->shown) != 0)
-        printf("%s%s", terminal ? "\033[H\033[2J" : "", text);
+        printf("\033[H\033[2J%s", text);
     (void)fflush(stdout);
     free(watch->shown);
     watch->shown = text;
-    return terminal;
+}
+
+/* Prints the watched agents once all have been polled, and then ends the loop. */
+static int on_print_timer(zloop_t *loop, int timer, void *owner)
+{
+    struct watch *watch = owner;
+    (void)loop, (void)timer;
+    if (!watch_agents_are_all_polled(watch->agents))
+        return 0;
+    json_t *rows = watch_agents_list_rows(watch->agents, false);
+    watch->status = watch_print_get_status(rows);
+    if (watch->json)
+        json_print(json_pack("{s:O}", "agents", rows));
+    else
+        watch_print_lines(rows, stdout);
+    json_decref(rows);
+    return -1;
+}
+
+/* Starts polling the agents, with --timeout as the patience if that is given. */
+static bool start_polling_agents(struct watch *watch, struct fault *fault)
+{
+    const struct settings *settings = watch->settings;
+    bool is_given = settings_source(settings, SETTING_CHAIN_TIMEOUT) >= SETTING_FROM_ENVIRONMENT;
+    watch->status = CHECK_UNKNOWN;
+    if (watch->text && !is_on_screen(watch))
+        zloop_timer(watch->loop, PRINT_MS, 0, on_print_timer, watch);
+    return watch_agents_start_polling(
+        watch->agents, watch->loop, settings_text(settings, SETTING_CHAIN_CA_FILE),
+        is_given ? settings_ms(settings, SETTING_CHAIN_TIMEOUT) : WATCH_PATIENCE_MS, fault);
 }
 
 /* --- the page --- */
@@ -237,15 +279,16 @@ static void connect_to_chain(struct watch *watch)
 
 /* --- the event loop --- */
 
-/* Refreshes the terminal or the open pages, and now and then queries the chain. Returns -1 to end
- * the loop. */
+/* Refreshes the terminal or the open pages, and now and then queries the chain. */
 static int on_refresh_timer(zloop_t *loop, int timer, void *owner)
 {
     struct watch *watch = owner;
     (void)loop;
     (void)timer;
+    if (is_on_screen(watch))
+        draw_agents(watch);
     if (watch->text)
-        return print_agents(watch) ? 0 : -1;
+        return 0;
     if (web_count_streams(watch->web) > 0)
         publish_page_state(watch);
     if (++watch->ticks % QUERY_EVERY_TICKS == 0 && watch->feed)
@@ -286,9 +329,7 @@ static bool start_watching(struct watch *watch, struct fault *fault)
     day_chart_init(&watch->day);
     zloop_timer(watch->loop, REFRESH_MS, 0, on_refresh_timer, watch);
     if (watch->agents)
-        return watch_agents_start_polling(watch->agents, watch->loop,
-                                          settings_text(watch->settings, SETTING_CHAIN_CA_FILE),
-                                          fault);
+        return start_polling_agents(watch, fault);
     connect_to_chain(watch);
     return true;
 }
@@ -323,9 +364,10 @@ static int run_watch(struct command_call *call)
 {
     struct watch *watch = call->wishes;
     watch->settings = call->settings;
+    watch->text = watch->text || watch->json;
     if (watch->text && !watch->agents)
-        return command_fail(call, COMMAND_USAGE,
-                            "--text shows agents: name them with --agent URL...");
+        return command_fail(call, COMMAND_USAGE, "%s shows agents: name them with --agent URL...",
+                            watch->json ? "--json" : "--text");
     if (!watch->agents)
         session_learn_kind(call->settings);
     return settings_given(call->settings, SETTING_WEB_LISTEN) ||
@@ -337,13 +379,13 @@ static int run_watch(struct command_call *call)
 
 /* --- the command line --- */
 
-/* Adds the URL of an --agent option to the list at `at`, which it creates if needed. */
+/* Adds the URL or the file of an --agent option to the list at `at`, which it creates if needed. */
 static bool parse_agent_option(void *at, const char *value, struct fault *fault)
 {
     struct watch_agents **agents = at;
     if (!*agents && !(*agents = watch_agents_create()))
         return fault_set(fault, "out of memory");
-    return watch_agents_add(*agents, value, fault);
+    return watch_list_add_argument(*agents, value, fault);
 }
 
 static void free_watched_agents(void *wishes)
@@ -353,12 +395,15 @@ static void free_watched_agents(void *wishes)
 
 static const struct command_option options[] = {
     {"agent", "URL",
-     "the address of an agent's page, http://x:TOKEN@HOST:26680; can be passed several times",
+     "the address of an agent's page, http://x:TOKEN@HOST:26680, or a file with one on each line, "
+     "up to 1,000 in all; can be passed several times",
      offsetof(struct watch, agents), parse_agent_option, .many = true},
     {"text", NULL,
-     "show the agents as lines in the terminal; a pipe or file gets them once, and the exit status "
-     "of a check",
+     "show the agents as a table in the terminal; a pipe or file gets a line for each, once, and "
+     "the exit status of a check",
      .at = offsetof(struct watch, text)},
+    {"json", NULL, "print the agents once as JSON, with the exit status of a check",
+     .at = offsetof(struct watch, json)},
     {0}};
 
 static const struct command_input input = {
@@ -378,7 +423,8 @@ static const struct command command = {
     "Shows a network on a live page, from a node's blocks: who is live, whose turn it is, who is "
     "out,\nand which upgrade comes. It needs no agent and no key, and sends nothing to the chain. "
     "It prints\nthe page's address; Ctrl-C ends it.\n\nWith --agent URL... it shows several agents "
-    "of yours, on any chains, most urgent first.",
+    "of yours, on any chains: the version, the\nworst problem, and the next upgrade. The soonest "
+    "upgrade that is not ready comes first. An agent\nhas 4 seconds to answer, or --timeout.",
     run_watch, .input = &input};
 
 /* Runs `stagger watch`, after rewriting "--agent A B" as "--agent A --agent B". */

@@ -1,98 +1,293 @@
-/* Polls several agents over HTTP for their problems, and lists them, the worst first. */
+/* Polls many agents over HTTP, within the process's limit of open files. */
 #include "node/command/watch_agents.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
+#include "node/base/disk.h"
 #include "node/base/json_value.h"
-#include "node/command/commands.h"
-#include "node/command/status_check.h"
+#include "node/command/watch_row.h"
 #include "node/rpc/http.h"
+#include "proto/base/input.h"
 
-#define ASK_MS 3000
-#define ANSWER_MS 8000
-#define REPLY_MAX ((size_t)1 << 20)
-#define PATH "/concerns"
+#define ASK_MS 3000   /* between two requests to an agent */
+#define PAGE_MS 20000 /* between two reads of an earlier release's page, which is large */
+#define LATE_MS 8000  /* an answer is taken this long, even after the patience has run out */
+#define TICK_MS 25
+#define STARTS_MAX 80    /* requests that start in one tick */
+#define MAKE_WAY_MS 1000 /* W1 */
+#define REQUEST_FILES 4  /* a socket, and those of the search for a name */
+#define SPARE_FILES 32   /* for the page's clients */
+#define ANSWER_MAX ((size_t)64 << 10)
+#define PAGE_MAX ((size_t)512 << 10)
+#define PAGES_MAX 50 /* that are read at once */
+#define URL_MAX 2000
+
+enum request { REQUEST_NONE, REQUEST_CONCERNS, REQUEST_PAGE };
 
 struct watched {
-    struct rpc_url url, concerns_url;
-    json_t *last_answer; /* its latest answer; NULL: none */
-    bool is_pending, was_polled;
-    char trouble[300]; /* why the latest request failed; "": it did not */
+    struct rpc_url url, concerns_url, events_url;
+    enum request due;              /* what is asked next, or is being asked */
+    struct rpc_transfer *transfer; /* NULL: nothing is being asked */
+    int64_t asked_ms, page_ms;     /* zclock_mono() of the latest request of each kind; 0: none */
+    char *event;                   /* the page's first event, as far as it has come */
+    size_t event_size;
+    bool is_event_over;
+    bool has_only_page;              /* its /concerns was not found */
+    json_t *concerns_row, *page_row; /* from its latest answers; NULL: none */
+    bool was_polled;
+    char trouble[300]; /* why it counts as not answering; "": it does answer */
 };
 
 struct watch_agents {
     struct watched list[WATCH_AGENTS_MAX];
     uint32_t count;
-    struct rpc_http *http;
+    uint32_t next;  /* whose request starts first in the next tick */
+    uint32_t pages; /* that are being read */
+    int64_t patience_ms;
+    int64_t files_max; /* 0: there are enough for all */
+    struct rpc_http *concerns_http, *page_http;
     zloop_t *loop;
     int timer;
 };
 
-/* --- polling --- */
+/* --- answers --- */
 
-/* Keeps an agent's HTTP answer if it is a valid list of problems, and else records the error. */
-static void store_answer(struct watched *one, const struct rpc_http_answer *answer)
+static void replace_row(json_t **row, json_t *fresh)
 {
-    json_t *last_answer =
-        answer->status == 200 ? json_loadb(answer->body, answer->size, 0, NULL) : NULL;
-    bool good = json_is_array(json_object_get(last_answer, "concerns"));
-    one->trouble[0] = '\0';
+    json_decref(*row);
+    *row = fresh;
+}
+
+static void note_no_answer(struct watched *one, int64_t waited_ms)
+{
+    char waited[INPUT_DURATION_MAX];
+    input_duration_text(waited_ms, waited);
+    snprintf(one->trouble, sizeof one->trouble, "its agent does not answer within %s", waited);
+    one->was_polled = true;
+}
+
+static void note_wrong_answer(struct watched *one, const struct rpc_http_answer *answer)
+{
     if (answer->status == 0)
         snprintf(one->trouble, sizeof one->trouble, "its agent does not answer: %.200s",
                  answer->error);
     else if (answer->status == 401)
         snprintf(one->trouble, sizeof one->trouble,
                  "its agent needs its token: http://x:TOKEN@HOST:PORT");
-    else if (!good)
+    else
         snprintf(one->trouble, sizeof one->trouble,
-                 "no agent of this version answers there (HTTP %ld)", answer->status);
-    if (!good) {
-        json_decref(last_answer);
-        return;
-    }
-    json_decref(one->last_answer);
-    one->last_answer = last_answer;
+                 "no agent answers there (HTTP %ld): expected the address of its web.listen",
+                 answer->status);
 }
 
-static void on_agent_answered(void *owner, void *subject, const struct rpc_http_answer *answer)
+/* Takes an answer to /concerns. An earlier release's page is read next, for what that lacks. */
+static void on_concerns_answered(void *owner, void *subject, const struct rpc_http_answer *answer)
+{
+    struct watched *one = subject;
+    json_t *body = answer->status == 200 ? json_loadb(answer->body, answer->size, 0, NULL) : NULL;
+    json_t *row = watch_row_read_concerns(body);
+    bool is_earlier = row && !json_object_get(body, "upgrade");
+    bool is_page_old = one->page_ms == 0 || zclock_mono() - one->page_ms >= PAGE_MS;
+    (void)owner;
+    json_decref(body);
+    one->transfer = NULL;
+    one->has_only_page = answer->status == 404;
+    one->due = one->has_only_page || (is_earlier && is_page_old) ? REQUEST_PAGE : REQUEST_NONE;
+    one->was_polled = one->was_polled || one->due == REQUEST_NONE;
+    if (row) {
+        replace_row(&one->concerns_row, row);
+        one->trouble[0] = '\0';
+    } else if (!one->has_only_page) {
+        note_wrong_answer(one, answer);
+    }
+    if (row && !is_earlier)
+        replace_row(&one->page_row, NULL);
+}
+
+/* Collects the first event of a page's stream. The next tick ends the transfer, which cannot be
+ * done from here. */
+static void on_page_streamed(void *owner, void *subject, const char *bytes, size_t size)
 {
     struct watched *one = subject;
     (void)owner;
-    one->is_pending = false;
-    one->was_polled = true;
-    store_answer(one, answer);
+    one->is_event_over = one->is_event_over || one->event_size + size > PAGE_MAX;
+    if (one->is_event_over)
+        return;
+    one->event = realloc(one->event, one->event_size + size + 1);
+    assert(one->event);
+    memcpy(one->event + one->event_size, bytes, size);
+    one->event_size += size;
+    one->event[one->event_size] = '\0';
+    const char *data = strstr(one->event, "data: ");
+    one->is_event_over = data && strchr(data, '\n');
 }
 
-/* Sends a request to each agent that has none pending. */
-static int on_poll_timer(zloop_t *loop, int timer, void *owner)
+/* Takes the state from what has come of a page's stream, whose transfer is over. */
+static void finish_page(struct watch_agents *agents, struct watched *one)
+{
+    const char *data = one->event ? strstr(one->event, "data: ") : NULL;
+    json_t *state = data ? json_loads(data + strlen("data: "), JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+    json_t *row = watch_row_read_page(state);
+    json_decref(state);
+    free(one->event);
+    one->event = NULL;
+    one->event_size = 0;
+    one->is_event_over = false;
+    one->transfer = NULL;
+    one->due = REQUEST_NONE;
+    one->was_polled = true;
+    agents->pages--;
+    replace_row(&one->page_row, row);
+    if (one->has_only_page && !row) {
+        note_wrong_answer(one, &(struct rpc_http_answer){.status = 404});
+    } else if (one->has_only_page) {
+        replace_row(&one->concerns_row, json_incref(row));
+        one->trouble[0] = '\0';
+    }
+}
+
+static void on_page_ended(void *owner, void *subject, const struct rpc_http_answer *answer)
+{
+    (void)answer;
+    finish_page(owner, subject);
+}
+
+/* --- requests --- */
+
+/* Ends a page's stream that has given its state or takes too long, and notes an agent whose
+ * patience has run out. */
+static void check_progress(struct watch_agents *agents, struct watched *one, int64_t now_ms)
+{
+    bool is_late = now_ms - one->asked_ms >= agents->patience_ms;
+    if (one->due == REQUEST_CONCERNS && one->transfer && is_late && !*one->trouble)
+        note_no_answer(one, agents->patience_ms);
+    if (one->due != REQUEST_PAGE)
+        return;
+    if (one->transfer && (one->is_event_over || is_late)) {
+        rpc_http_drop(agents->page_http, one->transfer);
+        finish_page(agents, one);
+    } else if (is_late) { /* it has found no place among the pages that are read */
+        if (one->has_only_page)
+            note_no_answer(one, agents->patience_ms);
+        one->due = REQUEST_NONE;
+        one->was_polled = true;
+    }
+}
+
+static bool is_ready_to_ask(const struct watch_agents *agents, const struct watched *one)
+{
+    return !one->transfer && (one->due == REQUEST_CONCERNS ||
+                              (one->due == REQUEST_PAGE && agents->pages < PAGES_MAX));
+}
+
+static void start_request(struct watch_agents *agents, struct watched *one, int64_t now_ms)
+{
+    struct rpc_http_request request = {.url = &one->concerns_url, .method = "GET"};
+    if (one->due == REQUEST_CONCERNS) {
+        one->asked_ms = now_ms;
+        one->transfer = rpc_http_send(agents->concerns_http, &request, one);
+        return;
+    }
+    request.url = &one->events_url;
+    request.part = on_page_streamed;
+    one->page_ms = now_ms;
+    one->transfer = rpc_http_send(agents->page_http, &request, one);
+    agents->pages++;
+}
+
+/* Drops the request that has hung longest, so that another agent can be asked (W1). Returns false
+ * if none has hung for long enough. */
+static bool drop_oldest_request(struct watch_agents *agents, int64_t now_ms)
+{
+    struct watched *oldest = NULL;
+    for (struct watched *one = agents->list; one < agents->list + agents->count; one++)
+        if (one->transfer && one->due == REQUEST_CONCERNS &&
+            (!oldest || one->asked_ms < oldest->asked_ms))
+            oldest = one;
+    if (!oldest || now_ms - oldest->asked_ms < MAKE_WAY_MS)
+        return false;
+    rpc_http_drop(agents->concerns_http, oldest->transfer);
+    oldest->transfer = NULL;
+    oldest->due = REQUEST_NONE;
+    if (!*oldest->trouble)
+        note_no_answer(oldest, (now_ms - oldest->asked_ms) / 1000 * 1000);
+    return true;
+}
+
+/* Returns how many of `wanted` requests can start now without running out of open files, after
+ * making room if none could. */
+static int64_t find_room(struct watch_agents *agents, int64_t wanted, int64_t now_ms)
+{
+    wanted = wanted < STARTS_MAX ? wanted : STARTS_MAX;
+    if (agents->files_max == 0 || wanted == 0)
+        return wanted;
+    int64_t free_files = agents->files_max - SPARE_FILES - disk_count_open_files();
+    if (free_files < REQUEST_FILES)
+        while (free_files < wanted * REQUEST_FILES && drop_oldest_request(agents, now_ms))
+            free_files++;
+    return free_files / REQUEST_FILES < wanted ? free_files / REQUEST_FILES : wanted;
+}
+
+/* Checks the requests in progress, and starts those that are due, in rotation. */
+static int on_tick(zloop_t *loop, int timer, void *owner)
 {
     struct watch_agents *agents = owner;
+    int64_t now_ms = zclock_mono(), wanted = 0;
     (void)loop, (void)timer;
-    for (uint32_t i = 0; i < agents->count; i++) {
-        struct watched *one = &agents->list[i];
-        if (one->is_pending)
+    for (struct watched *one = agents->list; one < agents->list + agents->count; one++) {
+        check_progress(agents, one, now_ms);
+        if (one->due == REQUEST_NONE && now_ms - one->asked_ms >= ASK_MS)
+            one->due = REQUEST_CONCERNS;
+        wanted += is_ready_to_ask(agents, one);
+    }
+    int64_t room = find_room(agents, wanted, now_ms);
+    for (uint32_t seen = 0; seen < agents->count && room > 0; seen++) {
+        struct watched *one = &agents->list[agents->next];
+        agents->next = (agents->next + 1) % agents->count;
+        if (!is_ready_to_ask(agents, one))
             continue;
-        one->is_pending = true;
-        rpc_http_send(agents->http,
-                      &(struct rpc_http_request){.url = &one->concerns_url, .method = "GET"}, one);
+        start_request(agents, one, now_ms);
+        room--;
     }
     return 0;
 }
 
-bool watch_agents_start_polling(struct watch_agents *agents, zloop_t *loop, const char *ca_file,
-                                struct fault *fault)
+/* Raises the limit of open files as far as the agents need and the system allows. Returns the
+ * limit, or 0 if it is enough for all at once. */
+static int64_t raise_file_limit(uint32_t count)
 {
-    const struct rpc_http_config config = {.ca_file = ca_file,
-                                           .timeout_ms = ANSWER_MS,
-                                           .reply_max = REPLY_MAX,
-                                           .in_flight_max = agents->count};
+    rlim_t needed = (rlim_t)count * REQUEST_FILES + (rlim_t)PAGES_MAX + (rlim_t)2 * SPARE_FILES;
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed)
+        return 0;
+    struct rlimit raised = {needed < limit.rlim_max ? needed : limit.rlim_max, limit.rlim_max};
+    if (setrlimit(RLIMIT_NOFILE, &raised) == 0)
+        limit = raised;
+    return limit.rlim_cur >= needed ? 0 : (int64_t)limit.rlim_cur;
+}
+
+bool watch_agents_start_polling(struct watch_agents *agents, zloop_t *loop, const char *ca_file,
+                                int64_t patience_ms, struct fault *fault)
+{
+    agents->files_max = raise_file_limit(agents->count);
+    agents->patience_ms = patience_ms;
     agents->loop = loop;
-    agents->http = rpc_http_create(loop, &config, on_agent_answered, agents);
-    if (!agents->http)
-        return fault_set(fault, "out of memory, or of file descriptors");
-    agents->timer = zloop_timer(loop, ASK_MS, 0, on_poll_timer, agents);
-    (void)on_poll_timer(loop, 0, agents);
+    if (agents->files_max > 0 &&
+        agents->files_max < disk_count_open_files() + SPARE_FILES + SPARE_FILES)
+        return fault_set(fault, "too few files can be open: `ulimit -n 1024` is enough");
+    /* Connections stay open between requests only if there are files for all of them. */
+    struct rpc_http_config config = {.ca_file = ca_file,
+                                     .timeout_ms = patience_ms > LATE_MS ? patience_ms : LATE_MS,
+                                     .reply_max = ANSWER_MAX,
+                                     .in_flight_max = agents->files_max > 0 ? 1 : agents->count};
+    agents->concerns_http = rpc_http_create(loop, &config, on_concerns_answered, agents);
+    config.reply_max = PAGE_MAX;
+    config.in_flight_max = 1;
+    agents->page_http = rpc_http_create(loop, &config, on_page_ended, agents);
+    agents->timer = zloop_timer(loop, TICK_MS, 0, on_tick, agents);
     return true;
 }
 
@@ -111,124 +306,116 @@ struct watch_agents *watch_agents_create(void)
     return calloc(1, sizeof(struct watch_agents));
 }
 
+static void clear_watched(struct watched *one)
+{
+    rpc_url_destroy(&one->url);
+    rpc_url_destroy(&one->concerns_url);
+    rpc_url_destroy(&one->events_url);
+    json_decref(one->concerns_row);
+    json_decref(one->page_row);
+    free(one->event);
+}
+
 void watch_agents_destroy(struct watch_agents **slot)
 {
     struct watch_agents *agents = *slot;
     if (!agents)
         return;
-    if (agents->http) {
+    if (agents->concerns_http) {
         zloop_timer_end(agents->loop, agents->timer);
-        rpc_http_destroy(&agents->http);
+        rpc_http_destroy(&agents->concerns_http);
+        rpc_http_destroy(&agents->page_http);
     }
-    for (uint32_t i = 0; i < agents->count; i++) {
-        rpc_url_destroy(&agents->list[i].url);
-        rpc_url_destroy(&agents->list[i].concerns_url);
-        json_decref(agents->list[i].last_answer);
-    }
+    for (uint32_t i = 0; i < agents->count; i++)
+        clear_watched(&agents->list[i]);
     free(agents);
     *slot = NULL;
 }
 
-bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault *fault)
+/* Parses the agent's address with `path` after it. It gets http:// if it has no scheme. */
+static bool parse_address(const char *address, const char *path, struct rpc_url *url,
+                          struct fault *fault)
 {
-    char text[2000];
-    size_t length = strlen(url);
-    while (length > 0 && url[length - 1] == '/')
+    char text[URL_MAX];
+    size_t length = strlen(address);
+    while (length > 0 && address[length - 1] == '/')
         length--;
-    if (agents->count == WATCH_AGENTS_MAX)
-        return fault_set(fault, "more than %d agents", WATCH_AGENTS_MAX);
     if (length + 20 > sizeof text)
         return fault_set(fault, "the address is too long");
+    snprintf(text, sizeof text, "%s%.*s%s", strstr(address, "://") ? "" : "http://", (int)length,
+             address, path);
+    return rpc_url_parse(text, url, fault);
+}
+
+bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault *fault)
+{
+    if (agents->count == WATCH_AGENTS_MAX)
+        return fault_set(fault, "more than %d agents; watch the others with a second command",
+                         WATCH_AGENTS_MAX);
     struct watched *one = &agents->list[agents->count];
-    const char *scheme = strstr(url, "://") ? "" : "http://";
-    snprintf(text, sizeof text, "%s%.*s", scheme, (int)length, url);
-    if (!rpc_url_parse(text, &one->url, fault))
-        return false;
-    snprintf(text, sizeof text, "%s%.*s" PATH, scheme, (int)length, url);
-    if (!rpc_url_parse(text, &one->concerns_url, fault)) {
-        rpc_url_destroy(&one->url);
+    if (!parse_address(url, "", &one->url, fault) ||
+        !parse_address(url, "/concerns", &one->concerns_url, fault) ||
+        !parse_address(url, "/events", &one->events_url, fault)) {
+        clear_watched(one);
         return false;
     }
+    one->due = REQUEST_CONCERNS;
     agents->count++;
     return true;
 }
 
-/* --- output --- */
-
-/* Returns the first, and so the worst, problem in the agent's last answer; NULL if there is
- * none. */
-static const json_t *get_worst_concern(const struct watched *one)
+uint32_t watch_agents_count(const struct watch_agents *agents)
 {
-    return json_array_get(json_object_get(one->last_answer, "concerns"), 0);
+    return agents->count;
 }
 
-/* Returns the level of the agent's worst problem. An agent that does not answer is critical, since
- * its validator might be in trouble. */
-static enum message_level get_severity(const struct watched *one)
+/* --- rows --- */
+
+/* Adds the version and the upgrade from an earlier release's page. That is read less often than
+ * its concerns, so an upgrade that these call not ready is not. */
+static void add_page_facts(json_t *row, const json_t *page_row)
 {
-    return *one->trouble ? MESSAGE_CRITICAL
-                         : message_parse_level(in_text(get_worst_concern(one), "level"));
+    json_t *version = json_object_get(page_row, "version");
+    json_t *upgrade = json_copy(json_object_get(page_row, "upgrade"));
+    if (version)
+        json_object_set(row, "version", version);
+    if (upgrade && watch_row_is_unready(row))
+        json_set(upgrade, "ready", json_false());
+    if (upgrade)
+        json_set(row, "upgrade", upgrade);
 }
 
-/* Orders agents for qsort(): the worst first, and then by URL. */
-static int compare_by_severity(const void *a, const void *b)
+/* Replaces what an agent said last about its state by why it does not answer now (W3). */
+static void mark_not_answering(json_t *row, const char *trouble)
 {
-    const struct watched *const *x = a, *const *y = b;
-    int by = (int)get_severity(*y) - (int)get_severity(*x);
-    return by != 0 ? by : strcmp((*x)->url.text, (*y)->url.text);
+    json_t *upgrade = json_copy(json_object_get(row, "upgrade"));
+    json_set(row, "level", json_string("critical"));
+    json_set(row, "headline", json_text(trouble));
+    (void)json_object_del(row, "concerns");
+    (void)json_object_del(row, "concern_count");
+    if (!upgrade)
+        return;
+    (void)json_object_del(upgrade, "ready");
+    json_set(row, "upgrade", upgrade);
 }
 
-static void sort_by_severity(struct watch_agents *agents, struct watched *sorted[WATCH_AGENTS_MAX])
+static json_t *build_row(const struct watched *one, bool has_link)
 {
-    for (uint32_t i = 0; i < agents->count; i++)
-        sorted[i] = &agents->list[i];
-    qsort(sorted, agents->count, sizeof *sorted, compare_by_severity);
-}
-
-/* Returns the agent's state in one line: the error of the last request, or the agent's own
- * headline, or "asked" before the first answer. */
-static const char *get_headline(const struct watched *one)
-{
+    json_t *row = one->concerns_row ? json_copy(one->concerns_row)
+                                    : json_pack("{s:s, s:s}", "level", "info", "headline", "asked");
+    add_page_facts(row, one->page_row);
+    json_set(row, "url", json_text(has_link ? one->url.text : one->url.shown));
+    if (one->concerns_row || *one->trouble)
+        json_set(row, "answers", json_boolean(!*one->trouble));
     if (*one->trouble)
-        return one->trouble;
-    return one->was_polled ? in_text(one->last_answer, "headline") : "asked";
+        mark_not_answering(row, one->trouble);
+    return row;
 }
 
-json_t *watch_agents_to_json(struct watch_agents *agents)
+json_t *watch_agents_list_rows(const struct watch_agents *agents, bool has_links)
 {
-    struct watched *sorted[WATCH_AGENTS_MAX];
-    json_t *list = json_array();
-    sort_by_severity(agents, sorted);
-    for (uint32_t i = 0; i < agents->count; i++) {
-        const struct watched *one = sorted[i];
-        json_t *object = one->last_answer ? json_copy(one->last_answer) : json_object();
-        json_object_set_new(object, "url", json_text(one->url.text));
-        json_object_set_new(object, "level", json_string(message_level_name(get_severity(one))));
-        json_object_set_new(object, "headline", json_text(get_headline(one)));
-        if (*one->trouble)
-            (void)json_object_del(object, "concerns");
-        json_array_append_new(list, object);
-    }
-    return list;
-}
-
-int watch_agents_print(struct watch_agents *agents, FILE *out)
-{
-    static const char *const words[] = {"well", "warning", "error", "CRITICAL"};
-    struct watched *sorted[WATCH_AGENTS_MAX];
-    sort_by_severity(agents, sorted);
-    for (uint32_t i = 0; i < agents->count; i++) {
-        const struct watched *one = sorted[i];
-        const json_t *first = get_worst_concern(one);
-        const char *name = in_text(one->last_answer, "moniker");
-        bool bad = get_severity(one) > 0 && !*one->trouble;
-        print_line(out, "%-8s %s%s%s: %s", words[get_severity(one)], *name ? name : one->url.text,
-                   *in_text(one->last_answer, "chain_id") ? " on " : "",
-                   in_text(one->last_answer, "chain_id"),
-                   bad ? in_text(first, "text") : get_headline(one));
-        if (bad && *in_text(first, "remedy"))
-            print_line(out, "%-8s %s", "", in_text(first, "remedy"));
-    }
-    return agents->count > 0 ? (int)status_check_convert_level(get_severity(sorted[0]))
-                             : CHECK_UNKNOWN;
+    json_t *rows = json_array();
+    for (uint32_t i = 0; i < agents->count; i++)
+        json_array_append_new(rows, build_row(&agents->list[i], has_links));
+    return watch_row_sort(rows);
 }

@@ -1,8 +1,12 @@
-/* Polls /concerns of one operator's agents, on any chains, and lists them, the worst first.
+/* Polls one operator's agents, on any chains, and keeps a row for each (watch_row.h).
  *
- *     agent A --GET /concerns--> watch_agents --> watch_agents_to_json() --> the page
- *     agent B -------- ... ----/             \--> watch_agents_print() --> a terminal
- */
+ *     agent A --GET /concerns--> watch_agents --> watch_agents_list_rows() --> the page, JSON,
+ *     agent B -------- ... ----/                                               watch_print.h
+ *
+ *   W1 each agent has its own request and its own patience, so none delays another. If requests
+ *      that hang have used up the open files, the oldest make way after a second.
+ *   W2 an answer is read up to a fixed size and for a fixed time, so an endless one costs no more.
+ *   W3 an agent that does not answer is critical, and not known to be ready for its upgrade. */
 #ifndef STAGGER_NODE_COMMAND_WATCH_AGENTS_H
 #define STAGGER_NODE_COMMAND_WATCH_AGENTS_H
 
@@ -11,7 +15,8 @@
 
 #include "proto/base/fault.h"
 
-#define WATCH_AGENTS_MAX 100
+#define WATCH_AGENTS_MAX 1000
+#define WATCH_PATIENCE_MS 4000 /* so that a view with agents that hang is whole within 5 s */
 
 struct watch_agents;
 
@@ -21,17 +26,18 @@ struct watch_agents *watch_agents_create(void);
 void watch_agents_destroy(struct watch_agents **agents);
 /* Adds the agent at "http://x:TOKEN@host:26680", or just "host:26680". */
 MUST_CHECK bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault *fault);
+uint32_t watch_agents_count(const struct watch_agents *agents);
 
-/* Starts polling all agents on the loop, every few seconds. */
+/* Starts polling all agents on the loop, every few seconds. One that takes longer than
+ * `patience_ms` counts as not answering until it does. */
 MUST_CHECK bool watch_agents_start_polling(struct watch_agents *agents, zloop_t *loop,
-                                           const char *ca_file, struct fault *fault);
-/* Returns whether the first request to every agent has been answered or has failed. */
+                                           const char *ca_file, int64_t patience_ms,
+                                           struct fault *fault);
+/* Returns whether every agent has answered once, or failed to. */
 bool watch_agents_are_all_polled(const struct watch_agents *agents);
 
-/* Returns a new array with an object for each agent, as JSON.md describes. */
-json_t *watch_agents_to_json(struct watch_agents *agents);
-/* Prints a line for each agent, and returns the worst level as the exit status of `status
- * --check`. */
-int watch_agents_print(struct watch_agents *agents, FILE *out);
+/* Returns a new array with a row for each agent, in the order of watch_row_sort(). With
+ * `has_links` the addresses keep a key in their path, which a browser needs. */
+json_t *watch_agents_list_rows(const struct watch_agents *agents, bool has_links);
 
 #endif

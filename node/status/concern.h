@@ -46,6 +46,10 @@ const char *concern_find_recent(const struct agent *agent, enum message_kind kin
 /* Returns the keys headline, concerns and past, as JSON.md describes them. */
 json_t *concerns_json(const struct agent *agent, const struct concerns *all);
 
+/* Returns the next upgrade with its time and whether this node is ready for it, as /concerns has
+ * it, or JSON null if there is none. */
+json_t *concerns_summarize_upgrade(const struct agent *agent);
+
 /* --- for the files that find and remember concerns --- */
 
 /* Adds to `all` what is wrong with the node or the agent: down, stuck, lagging, a wrong key, a full

@@ -97,6 +97,36 @@ static int64_t estimate_time_left_ms(const struct agent *agent, const json_t *pl
     return blocks > 0 ? blocks * agent_block_ms(agent) : FEW_READY_MS;
 }
 
+/* Returns whether the upgrade would succeed here if it came now. That is more than having no
+ * concern, which a binary on its way or a mere proposal does not raise. */
+static bool is_node_ready(const struct agent *agent, const json_t *plan)
+{
+    const char *program = in_text(plan, "program");
+    if (strcmp(program, "fetching") == 0 || strcmp(program, "looking") == 0 ||
+        (strcmp(in_text(plan, "kind"), "proposed") == 0 && strcmp(program, "ready") != 0))
+        return false;
+    return !is_something_missing(plan) && !in_bool(plan, "asks") &&
+           !(agent->follow.halted && agent->node.fails);
+}
+
+json_t *concerns_summarize_upgrade(const struct agent *agent)
+{
+    json_t *plan = upgrade_json(agent);
+    if (!json_is_object(plan))
+        return plan;
+    int64_t in_ms = estimate_time_left_ms(agent, plan);
+    bool is_estimated = !*in_text(plan, "time") && in_ms != FEW_READY_MS;
+    json_t *time = is_estimated ? agent_time_json((struct instant){agent_now().ms + in_ms})
+                                : json_some(in_text(plan, "time"));
+    json_t *summary = json_pack("{s:s, s:o, s:O?, s:o, s:b, s:b, s:b, s:s}", "name",
+                                in_text(plan, "name"), "kind", json_some(in_text(plan, "kind")),
+                                "height", json_object_get(plan, "height"), "time", time,
+                                "estimated", is_estimated, "stands", in_bool(plan, "stands"),
+                                "ready", is_node_ready(agent, plan), "text", in_text(plan, "text"));
+    json_decref(plan);
+    return summary;
+}
+
 /* Returns the upgrade's own text about what is missing. */
 static const char *get_needs_text(const json_t *plan)
 {

@@ -24,6 +24,8 @@ stagger_pytest(test_turns run 600 test_turns.py ONLY Draws::test_recorded_networ
 stagger_pytest(test_turns_all long 900 test_turns.py TOOLS make_history feed_tool)
 stagger_pytest(test_watch_page run 600 test_watch_page.py TOOLS make_history feed_tool)
 stagger_pytest(test_watch_page_all long 900 test_watch_page.py TOOLS make_history feed_tool ENV PAGE_VALIDATORS=400)
+stagger_pytest(test_watch_agents command 300 test_watch_agents.py EXCEPT Slow)
+stagger_pytest(test_watch_agents_slow long 300 test_watch_agents.py ONLY Slow)
 
 # --- `stagger upgrade` ---
 

@@ -47,6 +47,8 @@ PASSPHRASE = ["--passphrase-file", "{folder}/passphrase"]
 ARGUMENTS = {
     "setup": ["--yes", "--root", "{folder}/image", "--config", "/etc/stagger/agent.conf", "--chain", "cosmos", "--process-home", "{home}"],
     "reboot": ["--to", "v2"],
+    "host reboot": ["--reboot-command", "true"],
+    "host pause": ["--reason", "a test"],
     "wait": ["--for", "idle"],
     "notify": ["--test"],
     "keys add": ["two", *PASSPHRASE],
@@ -72,7 +74,7 @@ ARGUMENTS = {
 }
 ARGUMENTS["update-genesis"], ARGUMENTS["rollback-genesis"] = ARGUMENTS["genesis update"], ARGUMENTS["genesis rollback"]
 STAYING = ("run", "upgrade run", "watch")  # until they are told to end
-FAMILIES = ("chain", "signing-state", "keys", "backup", "upgrade", "genesis", "tx")
+FAMILIES = ("chain", "host", "signing-state", "keys", "backup", "upgrade", "genesis", "tx")
 
 
 def list_commands():

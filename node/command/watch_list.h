@@ -1,0 +1,19 @@
+/* Reads the list of agents for `stagger watch --agent FILE`, as people and spreadsheets save it.
+ *
+ *     name;address                                     a heading
+ *     # Frankfurt                                      a comment
+ *     http://x:TOKEN@10.0.0.5:26680                    an address as on the command line
+ *     sentry-1;10.0.0.6:26680                          words without a colon next to it are notes
+ *     "10.0.0.7:26680", "10.0.0.8:26680"               several on a line
+ */
+#ifndef STAGGER_NODE_COMMAND_WATCH_LIST_H
+#define STAGGER_NODE_COMMAND_WATCH_LIST_H
+
+#include "node/command/watch_agents.h"
+
+/* Adds the agent at this address, or those that this file lists; "-" is standard input. A fault
+ * names the line, and never shows a token. */
+MUST_CHECK bool watch_list_add_argument(struct watch_agents *agents, const char *argument,
+                                        struct fault *fault);
+
+#endif

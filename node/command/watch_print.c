@@ -1,0 +1,284 @@
+/* Prints the rows of `stagger watch --agent` for people. */
+#include "node/command/watch_print.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/command/commands.h"
+#include "node/command/status_check.h"
+#include "node/command/watch_row.h"
+#include "node/status/concern.h"
+#include "proto/base/shown.h"
+
+#define CELL_BYTES 600
+#define LINE_BYTES 4096
+#define INDENT "          " /* below the column of names */
+#define GAP 2
+#define CELL_COLUMNS_MIN 5
+
+enum column { STATE, NODE, CHAIN, VERSION, UPGRADE, WHEN, READY, COLUMN_COUNT };
+
+struct cells {
+    char text[COLUMN_COUNT][CELL_BYTES];
+};
+
+/* --- the words of a row --- */
+
+static enum message_level get_level(const json_t *row)
+{
+    return message_parse_level(in_text(row, "level"));
+}
+
+static const char *name_state(const json_t *row)
+{
+    static const char *const words[] = {"well", "warning", "error", "CRITICAL"};
+    return json_object_get(row, "answers") ? words[get_level(row)] : "asked";
+}
+
+/* Returns the row's worst concern, or NULL if all goes as planned. */
+static const json_t *find_problem(const json_t *row)
+{
+    return get_level(row) > MESSAGE_INFO ? json_array_get(json_object_get(row, "concerns"), 0)
+                                         : NULL;
+}
+
+static const char *describe_state(const json_t *row)
+{
+    const json_t *problem = find_problem(row);
+    return problem ? in_text(problem, "text") : in_text(row, "headline");
+}
+
+static const char *get_text_or(const json_t *object, const char *key, const char *fallback)
+{
+    return *in_text(object, key) ? in_text(object, key) : fallback;
+}
+
+/* Returns one of three words for the row's upgrade: ready, not ready, or not known. */
+static const char *name_readiness(const json_t *row, const char *const words[3])
+{
+    const json_t *ready = json_object_get(json_object_get(row, "upgrade"), "ready");
+    if (!ready)
+        return words[2];
+    return json_is_true(ready) ? words[0] : words[1];
+}
+
+/* Writes how soon the row's upgrade is due: "in 3h", "in ~3h" for an estimate, "5m ago", "now". */
+static void describe_due_time(const json_t *row, char text[CELL_BYTES])
+{
+    const json_t *upgrade = json_object_get(row, "upgrade");
+    const char *about = in_bool(upgrade, "estimated") ? "~" : "";
+    int64_t due_ms = watch_row_get_due_ms(row), now_ms = zclock_time();
+    char span[INPUT_DURATION_MAX];
+    if (due_ms == WATCH_TIME_UNKNOWN)
+        snprintf(text, CELL_BYTES, "time unknown");
+    else if (due_ms <= 0 || (due_ms < now_ms + 1000 && due_ms > now_ms - 1000))
+        snprintf(text, CELL_BYTES, "now");
+    else if (due_ms > now_ms)
+        snprintf(text, CELL_BYTES, "in %s%s", about,
+                 concern_format_duration(due_ms - now_ms, span));
+    else
+        snprintf(text, CELL_BYTES, "%s ago", concern_format_duration(now_ms - due_ms, span));
+}
+
+/* --- lines --- */
+
+/* Writes "upgrade v2 at height 500, in ~3h (2026-11-21 19:15 UTC): ready", or that none comes. */
+static void describe_upgrade(const json_t *row, char text[LINE_BYTES])
+{
+    static const char *const words[] = {"ready", "NOT READY", "not known to be ready"};
+    const json_t *upgrade = json_object_get(row, "upgrade");
+    const char *time = in_text(upgrade, "time");
+    char height[48] = "", due[CELL_BYTES], clock[48] = "";
+    if (!upgrade) {
+        snprintf(text, LINE_BYTES, "no upgrade known");
+        return;
+    }
+    if (in_number(upgrade, "height") > 0)
+        snprintf(height, sizeof height, " at height %" PRId64, in_number(upgrade, "height"));
+    if (strlen(time) > 16)
+        snprintf(clock, sizeof clock, " (%.10s %.5s UTC)", time, time + 11);
+    describe_due_time(row, due);
+    snprintf(text, LINE_BYTES, "upgrade %s%s, %s%s: %s", get_text_or(upgrade, "name", "?"), height,
+             due, clock, name_readiness(row, words));
+}
+
+void watch_print_lines(const json_t *rows, FILE *out)
+{
+    char upgrade[LINE_BYTES];
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *url = in_text(row, "url"), *chain = in_text(row, "chain_id");
+        const char *remedy = in_text(find_problem(row), "remedy");
+        describe_upgrade(row, upgrade);
+        print_line(out, "%-8s %s%s%s: %s [%s; version %s; %s]", name_state(row),
+                   get_text_or(row, "moniker", url), *chain ? " on " : "", chain,
+                   describe_state(row), url, get_text_or(row, "version", "unknown"), upgrade);
+        if (*remedy)
+            print_line(out, "%-8s %s", "", remedy);
+    }
+}
+
+int watch_print_get_status(const json_t *rows)
+{
+    enum message_level worst = MESSAGE_INFO;
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        if (get_level(json_array_get(rows, i)) > worst)
+            worst = get_level(json_array_get(rows, i));
+    return (int)status_check_convert_level(worst);
+}
+
+/* --- the screen --- */
+
+static uint32_t measure_columns(const char *text)
+{
+    char unused[LINE_BYTES];
+    return text_columns(text, LINE_BYTES, unused, sizeof unused);
+}
+
+/* Prints harmless text in at most `columns`, with "..." if it is cut. Returns its width. */
+static uint32_t print_cut(FILE *out, const char *text, uint32_t columns)
+{
+    char shown[LINE_BYTES];
+    bool is_cut = measure_columns(text) > columns && columns > 3;
+    uint32_t width = text_columns(text, is_cut ? columns - 3 : columns, shown, sizeof shown);
+    fprintf(out, "%s%s", shown, is_cut ? "..." : "");
+    return is_cut ? width + 3 : width;
+}
+
+/* Prints an indented line below a row. */
+static void print_detail(FILE *out, const char *text, uint32_t columns)
+{
+    fputs(INDENT, out);
+    print_cut(out, text, columns - (uint32_t)strlen(INDENT));
+    fputc('\n', out);
+}
+
+static void fill_cells(const json_t *row, struct cells *cells)
+{
+    static const char *const words[] = {"yes", "NO", "?"};
+    const json_t *upgrade = json_object_get(row, "upgrade");
+    const char *host = strstr(in_text(row, "url"), "://");
+    const char *const texts[COLUMN_COUNT] = {
+        [STATE] = name_state(row),
+        [NODE] = get_text_or(row, "moniker", host ? host + strlen("://") : ""),
+        [CHAIN] = get_text_or(row, "chain_id", "-"),
+        [VERSION] = get_text_or(row, "version", "-"),
+        [UPGRADE] = get_text_or(upgrade, "name", "-"),
+        [WHEN] = "-",
+        [READY] = upgrade ? name_readiness(row, words) : "-"};
+    for (int c = 0; c < COLUMN_COUNT; c++)
+        text_fit(cells->text[c], CELL_BYTES, "%s", texts[c]);
+    if (upgrade)
+        describe_due_time(row, cells->text[WHEN]);
+}
+
+static void widen_columns(const struct cells *cells, uint32_t widths[COLUMN_COUNT])
+{
+    for (int c = 0; c < COLUMN_COUNT; c++)
+        if (measure_columns(cells->text[c]) > widths[c])
+            widths[c] = measure_columns(cells->text[c]);
+}
+
+/* Narrows the widest of the columns with names until the table fits, or all are at their least. */
+static void narrow_columns(uint32_t widths[COLUMN_COUNT], uint32_t columns)
+{
+    uint32_t total = GAP * (COLUMN_COUNT - 1);
+    for (int c = 0; c < COLUMN_COUNT; c++)
+        total += widths[c];
+    for (; total > columns; total--) {
+        int widest = NODE;
+        for (int c = NODE; c <= UPGRADE; c++)
+            widest = widths[c] >= widths[widest] ? c : widest;
+        if (widths[widest] <= CELL_COLUMNS_MIN)
+            return;
+        widths[widest]--;
+    }
+}
+
+/* Prints a line of the table. Columns for which a very narrow terminal has no room are left out. */
+static void print_cells(FILE *out, const struct cells *cells, const uint32_t widths[COLUMN_COUNT],
+                        uint32_t columns)
+{
+    uint32_t start = 0, written = 0;
+    for (int c = 0; c < COLUMN_COUNT && start + widths[c] <= columns; c++) {
+        fprintf(out, "%*s", (int)(start - written), "");
+        written = start + print_cut(out, cells->text[c], widths[c]);
+        start += widths[c] + GAP;
+    }
+    fputc('\n', out);
+}
+
+/* Returns the row's remedy if it fits a line, and else "": a part of a command must not be typed. */
+static const char *find_fitting_remedy(const json_t *row, uint32_t columns)
+{
+    const char *remedy = in_text(find_problem(row), "remedy");
+    return strlen(INDENT) + measure_columns(remedy) <= columns ? remedy : "";
+}
+
+/* Returns how many rows fit into `lines`, with the lines of their problems. */
+static size_t count_fitting_rows(const json_t *rows, uint32_t columns, uint32_t lines)
+{
+    size_t count = 0;
+    for (uint32_t used = 0; count < json_array_size(rows); count++) {
+        const json_t *row = json_array_get(rows, count);
+        used += get_level(row) > MESSAGE_INFO ? 2 : 1;
+        used += *find_fitting_remedy(row, columns) ? 1 : 0;
+        if (used > lines)
+            break;
+    }
+    return count;
+}
+
+/* Prints "TITLE: 2 not ready, 1 critical, 997 well" for the rows from `first` on. */
+static void print_tally(FILE *out, const char *title, const json_t *rows, size_t first,
+                        uint32_t columns)
+{
+    static const char *const words[] = {"not ready",      "critical", "with an error",
+                                        "with a warning", "well",     "asked"};
+    enum { UNREADY, WELL = 4, ASKED, KIND_COUNT };
+    size_t counts[KIND_COUNT] = {0};
+    char line[CELL_BYTES];
+    for (size_t i = first; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        counts[UNREADY] += watch_row_is_unready(row);
+        counts[json_object_get(row, "answers") ? WELL - (int)get_level(row) : ASKED]++;
+    }
+    int used = snprintf(line, sizeof line, "%zu %s:", json_array_size(rows) - first, title);
+    for (int kind = 0, listed = 0; kind < KIND_COUNT; kind++)
+        if (counts[kind] > 0)
+            used += snprintf(line + used, sizeof line - (size_t)used, "%s %zu %s",
+                             listed++ ? "," : "", counts[kind], words[kind]);
+    print_cut(out, line, columns);
+    fputc('\n', out);
+}
+
+void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FILE *out)
+{
+    static const struct cells headings = {
+        {"STATE   ", "NODE", "CHAIN", "VERSION", "UPGRADE", "WHEN", "READY"}};
+    const uint32_t other_lines = 3; /* two tallies and the headings */
+    size_t count = count_fitting_rows(rows, columns, lines - other_lines);
+    uint32_t widths[COLUMN_COUNT] = {0};
+    struct cells cells;
+    char problem[LINE_BYTES];
+    widen_columns(&headings, widths);
+    for (size_t i = 0; i < count; i++) {
+        fill_cells(json_array_get(rows, i), &cells);
+        widen_columns(&cells, widths);
+    }
+    narrow_columns(widths, columns);
+    print_tally(out, json_array_size(rows) == 1 ? "agent" : "agents", rows, 0, columns);
+    print_cells(out, &headings, widths, columns);
+    for (size_t i = 0; i < count; i++) {
+        const json_t *row = json_array_get(rows, i);
+        fill_cells(row, &cells);
+        print_cells(out, &cells, widths, columns);
+        if (get_level(row) > MESSAGE_INFO)
+            print_detail(out, text_shown(describe_state(row), problem, sizeof problem), columns);
+        if (*find_fitting_remedy(row, columns))
+            print_detail(out, find_fitting_remedy(row, columns), columns);
+    }
+    if (count < json_array_size(rows))
+        print_tally(out, "more, which `| less` shows", rows, count, columns);
+}

@@ -1,0 +1,245 @@
+/* Turns what an agent answers into its row of `stagger watch --agent`, and orders rows. */
+#include "node/command/watch_row.h"
+
+#include <assert.h>
+#include <czmq.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/field.h"
+#include "node/base/json_value.h"
+#include "node/feed/turns.h"
+#include "node/notify/message.h"
+#include "proto/base/input.h"
+#include "proto/base/shown.h"
+
+#define NAME_BYTES 256
+#define AHEAD_MAX_MS (INT64_C(100) * 365 * 86400 * 1000) /* no estimate reaches further */
+
+/* --- reading --- */
+
+/* Sets a key to the text, cut to `size` bytes. An empty text sets nothing. */
+static void set_text(json_t *object, const char *key, const char *text, size_t size)
+{
+    char cut[MESSAGE_TEXT_MAX];
+    assert(size <= sizeof cut);
+    if (*text)
+        json_set(object, key, json_text(text_fit(cut, size, "%s", text)));
+}
+
+static void copy_name(json_t *object, const json_t *from, const char *key)
+{
+    set_text(object, key, in_text(from, key), NAME_BYTES);
+}
+
+/* Sets the row's worst concern and their number. A remedy that is too long is left out, since a
+ * part of a command must not be typed. */
+static void set_worst_concern(json_t *row, const json_t *worst, size_t count)
+{
+    json_t *list = json_array();
+    json_set(row, "concerns", list);
+    json_set(row, "concern_count", json_number(count));
+    json_set(row, "level",
+             json_string(message_level_name(message_parse_level(in_text(worst, "level")))));
+    if (!worst)
+        return;
+    json_t *concern = json_object();
+    copy_name(concern, worst, "kind");
+    copy_name(concern, worst, "whose");
+    copy_name(concern, worst, "level");
+    copy_name(concern, worst, "since");
+    set_text(concern, "text", in_text(worst, "text"), MESSAGE_TEXT_MAX);
+    if (strlen(in_text(worst, "remedy")) < MESSAGE_TEXT_MAX)
+        set_text(concern, "remedy", in_text(worst, "remedy"), MESSAGE_TEXT_MAX);
+    json_array_append_new(list, concern);
+}
+
+/* Returns a row's upgrade, with the keys that all releases give it. */
+static json_t *copy_upgrade(const json_t *from, bool is_ready)
+{
+    json_t *upgrade = json_pack("{s:b, s:b, s:b}", "ready", is_ready, "stands",
+                                in_bool(from, "stands"), "estimated", in_bool(from, "estimated"));
+    copy_name(upgrade, from, "name");
+    copy_name(upgrade, from, "kind");
+    copy_name(upgrade, from, "time");
+    set_text(upgrade, "text", in_text(from, "text"), MESSAGE_TEXT_MAX);
+    if (in_number(from, "height") > 0)
+        json_set(upgrade, "height", json_integer(in_number(from, "height")));
+    return upgrade;
+}
+
+static void set_estimated_time(json_t *upgrade, int64_t in_ms)
+{
+    char text[TURNS_TIME_MAX];
+    if (in_ms > AHEAD_MAX_MS)
+        return;
+    json_set(upgrade, "time",
+             json_string(turns_time((struct instant){zclock_time() + in_ms}, text)));
+    json_set(upgrade, "estimated", json_true());
+}
+
+/* Returns the upgrade that an earlier release reports as not ready among its concerns, or NULL. It
+ * serves if that agent's page cannot be read. The sentences of a release do not change. */
+static json_t *find_unready_upgrade(const json_t *concerns)
+{
+    for (size_t i = 0; i < json_array_size(concerns); i++) {
+        const json_t *concern = json_array_get(concerns, i);
+        const char *text = in_text(concern, "text");
+        const char *named = strstr(text, "upgrade "), *timed = strstr(text, "comes in ");
+        char word[64];
+        int64_t in_ms;
+        if (strcmp(in_text(concern, "kind"), "unready") != 0 || !named)
+            continue;
+        json_t *upgrade = copy_upgrade(NULL, false);
+        if (sscanf(named, "upgrade %63[^ ,:]", word) == 1)
+            set_text(upgrade, "name", word, NAME_BYTES);
+        if (timed && sscanf(timed, "comes in %63[0-9a-z]", word) == 1 &&
+            input_duration(word, &in_ms))
+            set_estimated_time(upgrade, in_ms);
+        return upgrade;
+    }
+    return NULL;
+}
+
+json_t *watch_row_read_concerns(const json_t *answer)
+{
+    const json_t *concerns = json_object_get(answer, "concerns");
+    const json_t *told = json_object_get(answer, "upgrade");
+    if (!json_is_array(concerns))
+        return NULL;
+    json_t *row = json_object(), *upgrade = told ? NULL : find_unready_upgrade(concerns);
+    copy_name(row, answer, "moniker");
+    copy_name(row, answer, "chain_id");
+    copy_name(row, answer, "version");
+    copy_name(row, answer, "signs");
+    set_text(row, "headline", in_text(answer, "headline"), MESSAGE_TEXT_MAX);
+    set_worst_concern(row, json_array_get(concerns, 0), json_array_size(concerns));
+    if (json_is_object(told))
+        upgrade = copy_upgrade(told, in_bool(told, "ready"));
+    if (upgrade)
+        json_set(row, "upgrade", upgrade);
+    return row;
+}
+
+/* Returns the upgrade of an earlier release's page, with a time from the pace of its blocks if the
+ * plan has only a height. */
+static json_t *read_page_upgrade(const json_t *told, const json_t *head)
+{
+    const char *program = in_text(told, "program");
+    bool needs_none =
+        strcmp(in_text(told, "kind"), "rolling") == 0 && strcmp(program, "unknown") == 0;
+    bool has_binary = needs_none || strcmp(program, "ready") == 0;
+    json_t *upgrade =
+        copy_upgrade(told, has_binary && !*in_text(told, "needs") && !in_bool(told, "asks"));
+    int64_t height = in_number(told, "height"), latest = in_number(head, "height");
+    int64_t pace_ms = in_number(head, "pace");
+    if (!*in_text(told, "time") && latest > 0 && height > latest && pace_ms > 0 &&
+        height - latest < AHEAD_MAX_MS / pace_ms)
+        set_estimated_time(upgrade, (height - latest) * pace_ms);
+    return upgrade;
+}
+
+json_t *watch_row_read_page(const json_t *state)
+{
+    const json_t *mine = json_object_get(state, "mine"), *told = json_object_get(state, "upgrade");
+    const json_t *warnings = json_object_get(state, "warnings");
+    if (!json_is_object(mine))
+        return NULL;
+    json_t *row = json_object(), *worst = NULL;
+    set_text(row, "moniker", in_text(mine, "name"), NAME_BYTES);
+    set_text(row, "chain_id", in_text(state, "chain"), NAME_BYTES);
+    copy_name(row, json_object_get(mine, "node"), "version");
+    copy_name(row, mine, "signs");
+    set_text(row, "headline", in_text(mine, "sentence"), MESSAGE_TEXT_MAX);
+    if (json_array_size(warnings) > 0) /* they had no levels yet */
+        worst = json_pack("{s:s, s:s}", "level", "warning", "text", in_list(warnings, 0));
+    set_worst_concern(row, worst, json_array_size(warnings));
+    json_decref(worst);
+    if (json_is_object(told))
+        json_set(row, "upgrade", read_page_upgrade(told, json_object_get(state, "head")));
+    return row;
+}
+
+/* --- the order --- */
+
+bool watch_row_is_unready(const json_t *row)
+{
+    const json_t *upgrade = json_object_get(row, "upgrade");
+    return upgrade && !in_bool(upgrade, "ready");
+}
+
+int64_t watch_row_get_due_ms(const json_t *row)
+{
+    const json_t *upgrade = json_object_get(row, "upgrade");
+    const char *text = in_text(upgrade, "time");
+    struct time_stamp time;
+    if (in_bool(upgrade, "stands"))
+        return 0;
+    return field_parse_time(text, strlen(text), &time) ? time.seconds * 1000 : WATCH_TIME_UNKNOWN;
+}
+
+struct ranked_row {
+    json_t *row;
+    bool is_unready;
+    int64_t due_ms; /* only if is_unready */
+    int64_t height; /* from which that was estimated; 0: it was not */
+    enum message_level level;
+    const char *chain_id, *url;
+};
+
+static struct ranked_row rank_row(json_t *row)
+{
+    const json_t *upgrade = json_object_get(row, "upgrade");
+    struct ranked_row rank = {.row = row,
+                              .is_unready = watch_row_is_unready(row),
+                              .level = message_parse_level(in_text(row, "level")),
+                              .chain_id = in_text(row, "chain_id"),
+                              .url = in_text(row, "url")};
+    if (rank.is_unready)
+        rank.due_ms = watch_row_get_due_ms(row);
+    if (rank.due_ms > 0 && in_bool(upgrade, "estimated"))
+        rank.height = in_number(upgrade, "height");
+    return rank;
+}
+
+/* Gives the row at `last` the time of the first one that waits for the same block. Each agent
+ * estimates a slightly different time, and rows would swap places with every answer. */
+static void share_estimate(struct ranked_row *ranks, size_t last)
+{
+    struct ranked_row *rank = &ranks[last];
+    for (size_t i = 0; rank->height > 0 && i < last; i++)
+        if (ranks[i].height == rank->height && strcmp(ranks[i].chain_id, rank->chain_id) == 0) {
+            rank->due_ms = ranks[i].due_ms;
+            return;
+        }
+}
+
+static int compare_ranks(const void *a, const void *b)
+{
+    const struct ranked_row *x = a, *y = b;
+    if (x->is_unready != y->is_unready)
+        return x->is_unready ? -1 : 1;
+    if (x->due_ms != y->due_ms)
+        return x->due_ms < y->due_ms ? -1 : 1;
+    if (x->level != y->level)
+        return x->level > y->level ? -1 : 1;
+    return strcmp(x->url, y->url);
+}
+
+json_t *watch_row_sort(json_t *rows)
+{
+    size_t count = json_array_size(rows);
+    struct ranked_row *ranks = calloc(count + 1, sizeof *ranks);
+    json_t *sorted = json_array();
+    assert(ranks);
+    for (size_t i = 0; i < count; i++) {
+        ranks[i] = rank_row(json_array_get(rows, i));
+        share_estimate(ranks, i);
+    }
+    qsort(ranks, count, sizeof *ranks, compare_ranks);
+    for (size_t i = 0; i < count; i++)
+        json_array_append(sorted, ranks[i].row);
+    free(ranks);
+    json_decref(rows);
+    return sorted;
+}

@@ -1,0 +1,34 @@
+/* Turns what an agent answers into its row of `stagger watch --agent` (JSON.md), and orders rows.
+ *
+ *     an agent of              has                                   its row is read from
+ *     this version             /concerns with version and upgrade    /concerns
+ *     0.2.0 and the one before /concerns without them                /concerns, and the live page's state
+ *     the first with a page    no /concerns                          the live page's state
+ *
+ * An answer is a stranger's: a row has only known keys, texts of limited length, and no null. */
+#ifndef STAGGER_NODE_COMMAND_WATCH_ROW_H
+#define STAGGER_NODE_COMMAND_WATCH_ROW_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#define WATCH_TIME_UNKNOWN INT64_MAX
+
+/* Returns a new row from an answer to /concerns, or NULL if it is not an agent's. */
+json_t *watch_row_read_concerns(const json_t *answer);
+/* Returns a new row from the state of an earlier release's live page, or NULL if it is not an
+ * agent's. */
+json_t *watch_row_read_page(const json_t *state);
+
+/* Returns whether the row has an upgrade for which the node is not known to be ready. */
+bool watch_row_is_unready(const json_t *row);
+/* Returns when the row's upgrade is due, in Unix milliseconds: 0 if the node has halted for it,
+ * WATCH_TIME_UNKNOWN if there is no time. */
+int64_t watch_row_get_due_ms(const json_t *row);
+
+/* Returns a new array of the rows, and releases the given one. Upgrades that are not ready come
+ * first, the soonest on top; then the worst problems; then the addresses decide. */
+json_t *watch_row_sort(json_t *rows);
+
+#endif

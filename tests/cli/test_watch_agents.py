@@ -1,0 +1,185 @@
+"""Tests `stagger watch --agent` against stand-ins for agents: the list, the order, agents that misbehave, earlier releases, the
+terminal and the page. tests/bench/watch.py measures a thousand."""
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import pty
+import resource
+import select
+import signal
+import struct
+import subprocess
+import tempfile
+import termios
+import unicodedata
+import unittest
+from pathlib import Path
+
+from tests.support.agent_case import CLEAN
+from tests.support.browser import Browser, find_chromium
+from tests.support.mock_agents import ENDLESS, HANGS, TRICKLES, MockAgents, answer, concern, upgrade
+from tests.support.net import PATIENCE_S, STAGGER, claim_ports, poll
+
+PATIENT = ("--timeout", "50s")  # where all answer, the machine's speed must not matter
+CLEAR = "\033[H\033[2J"
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.mocks = MockAgents().__enter__()
+        self.addCleanup(self.mocks.__exit__)
+        folder = tempfile.TemporaryDirectory(prefix="stagger-watch-")
+        self.addCleanup(folder.cleanup)
+        self.file = Path(folder.name) / "agents"
+
+    def watch(self, *words, files=0, text=""):
+        def limit_files():
+            if files:
+                resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+        return subprocess.run([STAGGER, "watch", *map(str, words)], input=text, capture_output=True, text=True, env=CLEAN, cwd=self.file.parent,
+                              timeout=PATIENCE_S, check=False, preexec_fn=limit_files)
+
+    def rows(self, *agents, options=PATIENT, **how):
+        done = self.watch("--json", *options, "--agent", *agents, **how)
+        self.assertEqual(done.stderr, "")
+        return json.loads(done.stdout)["agents"]
+
+    def refusal(self, content):
+        self.file.write_text(content)
+        done = self.watch("--text", "--agent", self.file)
+        self.assertEqual((done.returncode, done.stdout, self.mocks.asked), (1, "", {}))
+        return done.stderr
+
+
+class Lists(Case):
+    def test_files_as_people_save_them(self):
+        a, b = self.mocks.add(answer("a")), self.mocks.add(answer("b"))
+        short, token = b.removeprefix("http://"), a.replace("//", "//x:to,k;en@")
+        for content in (f"{a}\n{b}".encode(), f"\ufeff# mine\r\n\r\n  {a}/  # note\r\n; old\r\n{short}\r\n".encode(), f"{a}\r{b}\r".encode(),
+                        f"{a}\r\n{b}\r\n".encode("utf-16"), f'Name;URL\nM\xfcller;"{a}"\n;;\nb;{short};\n'.encode("cp1252"),
+                        f"My agents\n\u201c{a}\u201d,\u00a0{b}\n".encode(), f"agents:\n  - {token}\n  - '{b}'\n".encode(), f"anna:\t{a}\t{b}\n".encode()):
+            self.file.write_bytes(content)
+            with self.subTest(content=content):
+                self.assertEqual([(row["url"], row["moniker"]) for row in self.rows("agents")], [(a, "a"), (b, "b")])
+
+    def test_addresses_files_and_standard_input_together(self):
+        a, b, c = (self.mocks.add(answer(name)) for name in "abc")
+        self.file.write_text(b)
+        self.assertEqual([row["moniker"] for row in self.rows(a, self.file, "--agent", "-", text=c)], ["a", "b", "c"])
+
+    def test_more_than_a_thousand_are_refused_before_any_is_asked(self):
+        self.assertIn("line 1001: more than 1000 agents", self.refusal(f"{self.mocks.add(answer('a'))}\n" * 1001))
+
+    def test_a_fault_names_its_line_and_no_token(self):
+        said = self.refusal(f"{self.mocks.add(answer('a'))}\n\nftp://x:SECRET@127.0.0.1:1\n")
+        self.assertIn("line 3", said)
+        self.assertNotIn("SECRET", said)
+        self.assertIn("line 2: expected an address", self.refusal("host,port\n127.0.0.1,26680\n"))
+        self.assertIn("it lists no agent", self.refusal("# none yet\n"))
+        self.assertIn("agents.txt: ", self.watch("--text", "--agent", "agents.txt").stderr)
+
+
+class Rows(Case):
+    def test_the_soonest_upgrade_that_is_not_ready_comes_first(self):
+        down, late = concern("critical", "its node is down"), concern("warning", "not ready", "unready", "stagger upgrade go")
+        urls = [self.mocks.add(told) for told in (
+            answer("well"), answer("ready", coming=upgrade("v2", 60, True)), answer("down", down),
+            answer("tomorrow", down, coming=upgrade("v3", 86400, False)), answer("no time", late, coming={**upgrade("v4", 0, False), "time": None}),
+            answer("soon", late, coming=upgrade("v2", 7230, False, 500)), answer("soon and down", down, coming=upgrade("v2", 7240, False, 500)),
+            answer("halted", down, coming={**upgrade("v1", 0, False), "time": None, "stands": True}))]
+        self.assertEqual([row["moniker"] for row in self.rows(*urls)], ["halted", "soon and down", "soon", "tomorrow", "no time", "down", "well", "ready"])
+        done = self.watch("--text", *PATIENT, "--agent", urls[0], urls[2], urls[5])
+        lines = done.stdout.splitlines()
+        self.assertEqual(done.returncode, 2, "the status is that of the worst, which is not the first")
+        self.assertRegex(lines[0], rf"^warning  soon on test-1: not ready \[{urls[5]}; version v1.5.2; upgrade v2 at height 500, in ~2h \(.* UTC\): NOT READY]$")
+        self.assertEqual(lines[1], "         stagger upgrade go")
+        self.assertEqual(lines[3], f"well     well on test-1: in the set and signing [{urls[0]}; version v1.5.2; no upgrade known]")
+
+    def test_earlier_releases(self):
+        unready = concern("warning", "our node is not ready for upgrade v7, which comes in 3h: no binary", "unready")
+        page = {"chain": "test-1", "head": {"height": 100, "pace": 6000}, "mine": {"name": "first", "sentence": "idle", "node": {"version": "v6"}},
+                "upgrade": {"name": "v7", "height": 200, "program": "absent", "stands": False}}
+        rows = self.rows(self.mocks.add(answer("no page", unready, earlier=True)), self.mocks.add(None, {**page, "warnings": ["no binary"]}),
+                         self.mocks.add(answer("ready", earlier=True), {**page, "upgrade": {**page["upgrade"], "program": "ready"}}), self.mocks.add(None))
+        self.assertEqual([(row.get("moniker"), row["level"], row.get("version"), row.get("upgrade", {}).get("name"), row.get("upgrade", {}).get("ready"))
+                          for row in rows], [("first", "warning", "v6", "v7", False), ("no page", "warning", None, "v7", False),
+                                             (None, "critical", None, None, None), ("ready", "info", "v6", "v7", True)])
+
+    def test_wrong_answers(self):
+        odd = {"concerns": [7], "moniker": ["x"], "version": "\033[2J" * 5000, "upgrade": {"time": "soon", "height": -1, "ready": "yes"}}
+        urls = [self.mocks.add(told) for told in (odd, {"hello": 1}, ENDLESS)]
+        rows = self.rows(*urls)
+        self.assertEqual([(row["url"], row["answers"]) for row in rows], list(zip(urls, (True, False, False))))
+        self.assertIn("larger than", rows[2]["headline"])
+        self.assertLess(len(rows[0]["version"]), 300)
+        self.assertNotIn("\033", self.watch("--text", *PATIENT, "--agent", *urls).stdout)
+
+
+class Screen:
+    """`stagger watch --text` on a terminal of this size."""
+
+    def __init__(self, case, columns, lines, *words):
+        self.master, slave = pty.openpty()
+        fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", lines, columns, 0, 0))
+        process = subprocess.Popen([STAGGER, "watch", "--text", *words], stdin=subprocess.DEVNULL, stdout=slave, env=CLEAN)
+        os.close(slave)
+        self.heard = b""
+        case.addCleanup(os.close, self.master)
+        case.addCleanup(process.wait)
+        case.addCleanup(process.kill)
+
+    def shows(self, part):
+        """Returns the lines of the first picture that has this text."""
+        def find_picture():
+            while select.select([self.master], [], [], 0.2)[0]:
+                self.heard += os.read(self.master, 65536)
+            return next((picture for picture in self.heard.decode(errors="replace").split(CLEAR) if part in picture), None)
+        return poll(find_picture, f"the terminal shows {part}").splitlines()
+
+
+class Terminal(Case):
+    def test_it_fits_and_does_not_wait_for_one_that_hangs(self):
+        problem = concern("warning", "a long story " * 40, remedy="stagger upgrade prepare --name " + "v" * 80)
+        urls = [self.mocks.add(HANGS), self.mocks.add(answer("\u4e16\u754c\033[31m" * 20, problem, coming=upgrade("v2-" * 20, 7230, False, 9))),
+                *(self.mocks.add(answer(f"node-{number}")) for number in range(40))]
+        screens = {columns: Screen(self, columns, 12, "--timeout", "5m", "--agent", *urls) for columns in (80, 40)}
+        lines = screens[80].shows("42 agents: 1 not ready, 1 with a warning, 40 well, 1 asked")
+        self.assertEqual(lines[1].split(), ["STATE", "NODE", "CHAIN", "VERSION", "UPGRADE", "WHEN", "READY"])
+        self.assertRegex(lines[2], r"^warning .*test-1 +v1.5.2 +v2-.* in ~2h +NO$")
+        self.assertTrue(lines[-1].startswith("35 more"), lines)
+        self.assertNotIn("stagger upgrade", "".join(lines), "a remedy is shown whole or not at all")
+        for columns, picture in ((80, lines), (40, screens[40].shows("1 not ready"))):
+            self.assertLess(len(picture), 12)
+            self.assertLess(max(sum(1 + (unicodedata.east_asian_width(c) == "W") for c in line) for line in picture), columns)
+            self.assertNotIn("\033", "".join(picture))
+
+
+class Slow(Case):
+    """These wait for the view's own limits of time."""
+
+    def test_agents_that_hang_use_up_the_open_files(self):
+        urls = [self.mocks.add(told) for told in [HANGS, TRICKLES] * 150] + [self.mocks.add(answer("last"), host="localhost")]
+        self.file.write_text("\n".join(urls))
+        rows = self.rows(self.file, options=(), files=200)
+        self.assertEqual((rows[-1]["moniker"], rows[-1]["level"]), ("last", "info"))
+        self.assertEqual({row["headline"].split(" within ")[0] for row in rows[:-1]}, {"its agent does not answer"})
+
+    def test_the_page_follows_an_agent_that_stops_answering(self):
+        if not find_chromium():
+            self.skipTest("no Chromium")
+        urls = [self.mocks.add(answer("calm")), self.mocks.add(answer("<b>anna</b>", coming=upgrade("<i>v2", 7200, True, 500)))]
+        words = [STAGGER, "watch", "--web-listen", f"127.0.0.1:{claim_ports()}", "--agent", *urls]
+        with subprocess.Popen(words, stdout=subprocess.PIPE, text=True, env=CLEAN) as process, Browser() as browser:
+            try:
+                browser.open(process.stdout.readline().strip())
+                browser.until("document.title.includes('All 2 nodes are fine')")
+                self.assertRegex(browser.evaluate("document.body.innerText"), r"Version v1.5.2. Upgrade <i>v2 at height 500, about .*: ready")
+                self.mocks.change(urls[1], HANGS)
+                browser.until("document.title.includes('1 of 2 nodes needs you')")
+                self.assertRegex(browser.evaluate("document.querySelector('#agentl li').innerText"), r"(?s)^<b>anna</b>.*not answer.*not known to be ready")
+                self.assertEqual(browser.complaints, [])
+            finally:
+                process.send_signal(signal.SIGINT)
+        self.assertEqual(process.returncode, 0)

@@ -1,0 +1,115 @@
+"""Stand-ins for the web listeners of many agents, on one port of this machine, each below a path of its own.
+
+    with MockAgents() as mocks:
+        mocks.add(answer("anna"))           # returns its address
+        mocks.add(HANGS)                    # or TRICKLES, ENDLESS
+        mocks.add(answer("old", earlier=True), page={...})      # an earlier release, with the state of its live page
+
+tests/agent/test_watch_real.py checks that answer() has the keys of a real agent's.
+"""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import resource
+import threading
+import time
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from typing import Self
+
+HANGS, TRICKLES, ENDLESS = "hangs", "trickles", "endless"
+Json = dict[str, Any]
+
+
+def format_time(in_s: float = 0) -> str:
+    return time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(time.time() + in_s))
+
+
+def concern(level: str, text: str, kind: str = "node", remedy: str = "") -> Json:
+    told: Json = {"kind": kind, "whose": "validator", "level": level, "since": format_time(), "text": text}
+    return {**told, "remedy": remedy, "remedy_words": remedy.split()} if remedy else told
+
+
+def upgrade(name: str, in_s: float, ready: bool, height: int | None = None) -> Json:
+    return {"name": name, "kind": None, "height": height, "time": format_time(in_s), "estimated": height is not None, "stands": False,
+            "ready": ready, "text": f"upgrade {name} comes"}
+
+
+def answer(moniker: str, *concerns: Json, coming: Json | None = None, earlier: bool = False) -> Json:
+    """Returns an answer to /concerns; with `earlier` as version 0.2.0 gives it."""
+    told = {"headline": concerns[0]["text"] if concerns else "in the set and signing", "concerns": list(concerns), "past": [],
+            "time": format_time(), "moniker": moniker, "chain_id": "test-1", "signs": "1" * 100}
+    return told if earlier else {**told, "version": "v1.5.2", "upgrade": coming}
+
+
+class MockAgents:
+    def __init__(self) -> None:
+        self.bodies: dict[str, bytes | str] = {}  # by path
+        self.asked: dict[str, list[float]] = {}  # when each path was asked for, by time.monotonic()
+        self.count = 0
+        self.loop = asyncio.new_event_loop()
+        self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
+        self.tasks: set[asyncio.Task[Any] | None] = set()
+
+    def __enter__(self) -> Self:
+        most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        self.server = self.loop.run_until_complete(asyncio.start_server(self.serve, "127.0.0.1", 0, backlog=4096))
+        self.port = self.server.sockets[0].getsockname()[1]
+        self.thread.start()
+        return self
+
+    def __exit__(self, *why: object) -> None:
+        asyncio.run_coroutine_threadsafe(self.close(), self.loop).result()
+        self.loop.call_soon_threadsafe(self.loop.stop)
+        self.thread.join()
+        self.loop.close()
+
+    async def close(self) -> None:
+        self.server.close()
+        tasks = [task for task in self.tasks if task]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    def add(self, told: Json | str | None, page: Json | None = None, host: str = "127.0.0.1") -> str:
+        """Adds an agent, which with `told` None has no /concerns. Returns its address."""
+        self.count += 1
+        url = f"http://{host}:{self.port}/{self.count}"
+        if told is not None:
+            self.change(url, told)
+        if page:
+            self.bodies[f"/{self.count}/events"] = f"event: whole\ndata: {json.dumps(page)}\n\n".encode()
+        return url
+
+    def change(self, url: str, told: Json | str) -> None:
+        self.bodies[f"/{url.rsplit('/', 1)[1]}/concerns"] = told if isinstance(told, str) else json.dumps(told).encode()
+
+    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self.tasks.add(asyncio.current_task())
+        with contextlib.closing(writer), contextlib.suppress(OSError, asyncio.IncompleteReadError, asyncio.CancelledError):
+            while await self.reply((await reader.readuntil(b"\r\n\r\n")).split()[1].decode(), writer):
+                pass
+            await reader.read()  # until the client gives up
+        self.tasks.discard(asyncio.current_task())
+
+    async def reply(self, path: str, writer: asyncio.StreamWriter) -> bool:
+        """Answers one request, and returns whether the connection takes another."""
+        self.asked.setdefault(path, []).append(time.monotonic())
+        body = self.bodies.get(path)
+        if body is None:
+            writer.write(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n")
+            return True
+        if isinstance(body, bytes) and path.endswith("/concerns"):
+            writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+            return True
+        if body != HANGS:
+            writer.write(b"HTTP/1.1 200 OK\r\n\r\n" + (body if isinstance(body, bytes) else b'{"concerns":['))
+        while body in (TRICKLES, ENDLESS):
+            writer.write(b"[]," * (1 if body == TRICKLES else 5000))
+            await writer.drain()
+            await asyncio.sleep(0.5 if body == TRICKLES else 0)
+        return False
