@@ -65,6 +65,8 @@ bool alone_may_begin(const struct step *s)
     const struct coord_memory *m = &s->c->memory;
     /* A halted chain will never include a pending join. */
     bool stuck = coord_has_halted(s->c) && m->flight.kind == TX_JOIN;
+    if (s->c->policy->group_withholds)
+        return false;
     return m->errand != ERRAND_NONE && !m->held && !s->c->store_broken &&
            (stuck || !turn_in_flight(s)) && !would_node_be_missed(s) && !is_needed_for_floor(s) &&
            !rules_must_return(s->c, s->view, rules_chain_now(s->c, s->event->now));
@@ -88,7 +90,7 @@ void alone_begin(struct step *s)
     step_move(s, COORD_OFFLINE);
     step_runtime_over(s);
     step_say(s, SAY_ALONE, 0, 0);
-    if (reboot)
+    if (coord_stops_node(s->c))
         step_runtime(s, STEP_STOP);
     else
         step_say(s, SAY_MAINTENANCE, 0, 0);

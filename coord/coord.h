@@ -129,6 +129,9 @@ struct coord_policy {
     bool trial;
     /* Blocks from before the stop count neither for a version nor against it. Likewise false only in older journals. */
     bool needs_new_signature;
+    /* The node is a member of a group (group.h), so the agent stops it for a maintenance too. */
+    bool in_group;
+    bool group_withholds; /* no turn begins now, not even one that needs no permit */
 };
 
 struct coord_policy coord_policy_default(void);
@@ -185,7 +188,8 @@ enum coord_event_kind {
     EVENT_STORE, /* the journal failed, and no effect of a step whose memory it lacks was carried out; or it works again:
                        a SEND among them is the shell's to carry out now, all others are asked for anew */
     EVENT_TIME,  /* the instant that coord_deadline() asked for */
-    EVENT_PERMIT, /* of the open draw (open.h), good at this instant */
+    EVENT_PERMIT,    /* of the open draw (open.h), good at this instant */
+    EVENT_WITHDRAWN, /* the group has refused the step STOP after all; that is no failure */
     EVENT_KIND_COUNT,
 };
 

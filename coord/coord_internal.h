@@ -86,6 +86,7 @@ bool change_is_useless(const struct step *s);
 void change_begin(struct step *s);
 /* The turn is cancelled after its node was taken down. */
 void change_cancel(struct step *s);
+void change_on_withdrawn(struct step *s); /* EVENT_WITHDRAWN */
 
 /* A chain that can pause nobody has a way of its own through the states. */
 bool silent_chain(const struct view *view);
@@ -158,6 +159,13 @@ enum coord_reason rules_fatal(const struct coord *c, const struct view *view,
 static inline bool coord_in_set(const struct coord *c, const struct view *view)
 {
     return view_in_set(view, c->self, height_after(c->head, 1));
+}
+
+/* Returns whether the requested work begins with the step STOP. For a maintenance on a chain with a
+ * pause, the operator stops the node, unless a group has to know when that happens. */
+static inline bool coord_stops_node(const struct coord *c)
+{
+    return c->memory.errand == ERRAND_REBOOT || c->policy->in_group;
 }
 
 /* The chain makes no blocks: nobody loses a signature while this node is away. */

@@ -334,6 +334,7 @@ static void (*const handlers[EVENT_KIND_COUNT])(struct step *) = {
     [EVENT_PEERS] = on_peers,
     [EVENT_STORE] = on_store,
     [EVENT_TIME] = on_time,
+    [EVENT_WITHDRAWN] = change_on_withdrawn,
 };
 
 static bool anything_between(uint64_t value, uint64_t count)

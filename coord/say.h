@@ -68,7 +68,9 @@
     X(SAY_STALLED, BROKEN, "the new version runs, but its node makes no progress")                 \
     X(SAY_MUTE, BROKEN, "the new version is in sync, but the validator signs nothing with it")     \
     X(SAY_REPLACED, INFO, "starting the new request at once: this node is not signing")            \
-    X(SAY_OVERDUE, BROKEN, "the change has cost half of the blocks that the chain forgives")
+    X(SAY_OVERDUE, BROKEN, "the change has cost half of the blocks that the chain forgives")       \
+    X(SAY_PERMIT_WITHHELD, INFO, "epoch $1: this validator has a permit, but its group needs it")  \
+    X(SAY_WITHDRAWN, INFO, "block $h: giving this turn back; the request waits for another one")
 
 enum coord_line {
 #define LINE(name, level, text) name,

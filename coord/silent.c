@@ -86,6 +86,8 @@ static void begin_turn_if_allowed(struct step *s)
     bool missed = coord_is_missed(s->c, s->view) && !coord_has_halted(s->c);
     if (missed && s->event->kind != EVENT_PERMIT)
         return;
+    if (s->c->policy->group_withholds)
+        return;
     enum coord_reason reason = REASON_NONE;
     if (missed)
         reason = coord_may_stop(s->c, s->view);

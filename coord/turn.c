@@ -83,7 +83,7 @@ static void count_blanks(struct step *s, enum coord_reason reason)
 
 static void try_join(struct step *s)
 {
-    if (!may_send(s))
+    if (!may_send(s) || s->c->policy->group_withholds)
         return;
     enum coord_reason reason = coord_may_join(s->c, s->view);
     if (reason != REASON_NONE) {
@@ -270,6 +270,10 @@ static void pause_by_permit(struct step *s, const struct draw *d, uint32_t rank)
                                         .number = {0, (int64_t)d->epoch.n}});
         return;
     }
+    if (c->policy->group_withholds) {
+        step_say(s, SAY_PERMIT_WITHHELD, (int64_t)d->epoch.n, 0);
+        return;
+    }
     turn_begin_pause(s, false);
     step_send(s, TX_PAUSE, height_after(d->boundary, view_charter(s->view)->epoch_blocks), 0);
 }
@@ -435,10 +439,12 @@ static void left(struct step *s)
     step_move(s, COORD_OFFLINE);
     s->c->memory.attempts = 0;
     step_runtime_over(s); /* nothing is restored while people work on it */
-    if (s->c->memory.errand == ERRAND_REBOOT)
+    enum coord_line line = SAY_MAINTENANCE;
+    if (coord_stops_node(s->c)) {
         step_runtime(s, STEP_STOP);
-    step_say(s, s->c->memory.errand == ERRAND_REBOOT ? SAY_OFFLINE : SAY_MAINTENANCE,
-             s->c->memory.expected_ms / 1000, 0);
+        line = s->c->memory.errand == ERRAND_REBOOT ? SAY_OFFLINE : SAY_STOPPED_FOR_WORK;
+    }
+    step_say(s, line, s->c->memory.expected_ms / 1000, 0);
 }
 
 /* Without a pause of ours the chain tells what keeps us out, and whether that is ours to end. It is when the chain has paused us for an

@@ -222,6 +222,8 @@ static void on_step_done(struct step *s)
     }
     if (m->step == STEP_STOP && silent_chain(s->view))
         silent_stopped(s);
+    else if (m->step == STEP_STOP && c->policy->in_group && m->errand != ERRAND_REBOOT)
+        step_runtime_over(s);
     if (m->step == STEP_NONE)
         return; /* the rest is done by hand */
     if (next == CHANGE_STEPS) {
@@ -249,6 +251,27 @@ void change_on_runtime(struct step *s)
     }
     if (m->step != STEP_NONE && step == m->step)
         (ok ? on_step_done : on_step_failed)(s);
+}
+
+/* Gives the turn back and keeps the request. The step START follows even if the node still runs,
+ * so that its hooks undo what the hook before the stop has done. */
+void change_on_withdrawn(struct step *s)
+{
+    struct coord_memory *m = &s->c->memory;
+    if (m->step != STEP_STOP)
+        return;
+    m->forced = false;
+    m->attempts = 0;
+    step_say(s, SAY_WITHDRAWN, 0, 0);
+    step_runtime(s, STEP_START);
+    if (m->state != COORD_OFFLINE)
+        return;
+    if (!silent_chain(s->view) && m->pause.n == 0) {
+        step_move(s, COORD_IDLE); /* it has not paused, so it must not unpause */
+        return;
+    }
+    turn_begin_return(s);
+    step_ask_self(s);
 }
 
 /* --- new requests of the operator during a change --- */
@@ -306,7 +329,6 @@ bool change_is_useless(const struct step *s)
 void change_begin(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
-    bool reboot = m->errand == ERRAND_REBOOT;
     assert(m->errand != ERRAND_NONE);
     if (!turn_in_flight(s))
         turn_forget_flight(s);
@@ -315,7 +337,7 @@ void change_begin(struct step *s)
     step_runtime_over(s);
     m->attempts = 0;
     step_say(s, SAY_REPLACED, 0, 0);
-    if (reboot || silent_chain(s->view))
+    if (coord_stops_node(s->c) || silent_chain(s->view))
         step_runtime(s, STEP_STOP);
     else
         step_say(s, SAY_MAINTENANCE, 0, 0);

@@ -20,7 +20,7 @@ struct wishes {
 
 static const char *const event_names[EVENT_KIND_COUNT] = {
     "start",    "block", "included", "refused", "self", "node",   "runtime",
-    "operator", "plan",  "peers",    "store",   "time", "permit",
+    "operator", "plan",  "peers",    "store",   "time", "permit", "withdrawn",
 };
 static const char *const effect_names[] = {
     "persist", "send", "runtime", "ask-self", "ask-node", "announce", "say",

@@ -239,6 +239,9 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     c->mute = there ? code_instant(code, c->mute) : INSTANT_NEVER;
     there = !code->reading || code->at < code->size;
     p->needs_new_signature = there && code_flag(code, p->needs_new_signature);
+    there = !code->reading || code->at < code->size;
+    p->in_group = there && code_flag(code, p->in_group);
+    p->group_withholds = there && code_flag(code, p->group_withholds);
 }
 
 static void code_self(struct code *code, struct coord_self *s)

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <curl/curl.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -179,6 +180,16 @@ static void learn_names(struct rpc_http *http, CURL *easy, CURLcode code)
         http->name_ms = NAME_MS;
 }
 
+/* Returns the Unix time in the reply's Date, or 0 if there is none that can be read. */
+static int64_t read_date(CURL *easy)
+{
+    struct curl_header *header;
+    if (curl_easy_header(easy, "Date", 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
+        return 0;
+    time_t date = curl_getdate(header->value, NULL);
+    return date > 0 ? date : 0;
+}
+
 static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
 {
     struct rpc_transfer *transfer;
@@ -195,7 +206,11 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
         curl_off_t after_s = 0;
         (void)curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &after_s);
         answer.retry_after_s = after_s < AFTER_MAX_S ? after_s : AFTER_MAX_S;
+        answer.date_s = read_date(easy);
     }
+    long reason = 0;
+    (void)curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &reason);
+    answer.refused = code == CURLE_COULDNT_CONNECT && reason == ECONNREFUSED;
     curl_off_t sent_us = 0; /* when the request could be */
     (void)curl_easy_getinfo(easy, CURLINFO_PRETRANSFER_TIME_T, &sent_us);
     answer.unreached = answer.status == 0 && sent_us == 0;

@@ -32,6 +32,8 @@ struct rpc_http_answer {
     const char *moved;     /* where a redirect leads; NULL: it is none */
     bool unreached;        /* status 0: not even the request was sent */
     int64_t retry_after_s; /* what the reply's Retry-After asks for, at most a day; 0: nothing */
+    int64_t date_s;        /* the reply's Date, in Unix time; 0: it has none */
+    bool refused;          /* status 0: nothing listens on the port */
 };
 
 /* The transfer is over and no longer the caller's. */

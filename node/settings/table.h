@@ -149,6 +149,21 @@ IS_TEXT(LIMITS_ALERTS, "limits", "alerts", "alerts", NULL, 1, 400, "PATTERN",
 IS_CHOICE(LIMITS_PROMETHEUS_AWAY, "limits", "prometheus_away", "prometheus-away", "wait", aways,
           "WHAT", "what to do while Prometheus is unreachable: wait, or start turns")
 
+/* [group]: coord/GROUP.md. It is the same on all hosts of the group. */
+SETTING(GROUP_MEMBERS, "group", "members", "group-members", SETTING_IS_URLS, NULL, 0,
+        SETTINGS_LIST_MAX, NULL, "URLS",
+        "RPC of your nodes that must not go down together, including this one; the same on all "
+        "of them")
+SETTING(GROUP_VALIDATORS, "group", "validators", "group-validators", SETTING_IS_URLS, NULL, 0,
+        SETTINGS_LIST_MAX, NULL, "URLS",
+        "which of these members sign; one that shows voting power counts as listed")
+IS_WHOLE(GROUP_KEEP, "group", "keep", "group-keep", "1", 1, SETTINGS_LIST_MAX,
+         "how many other members must be healthy before this node is stopped")
+IS_DURATION(GROUP_SLOT, "group", "slot", "group-slot", "3m", 10000, 86400000,
+            "length of each member's slot; it can begin to stop its node in the first third")
+IS_DURATION(GROUP_TRIAL, "group", "trial", "group-trial", "5m", 1000, 86400000,
+            "how long a member that was down has to stay in sync before it counts again")
+
 /* [gossip] */
 SETTING(GOSSIP_LISTEN, "gossip", "listen", "listen", SETTING_IS_ENDPOINT, NULL, 0, 0, NULL,
         "ENDPOINT", "where other agents reach this one: tcp://0.0.0.0:26670; default nowhere")

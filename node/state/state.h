@@ -5,6 +5,7 @@
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
  *     node      the node, and who controls it           agent/runtime.c
  *     guard     what keeps the validator safe           guard/guard.h
+ *     group     the operator's other nodes              group/group.h
  *     queries   periodic queries of the chain           agent/chain.c
  *     peers     gossip                                  agent/peers.c
  *     upgrade   the work for an upgrade plan            upgrade/upgrade.h
@@ -212,6 +213,7 @@ struct node_step {
     const char *version; /* to install, or to run after the step */
     bool plain;          /* it is known to have no command `pre-upgrade` */
     bool back;           /* it is the previous version */
+    bool obeys_group;    /* the chain has not halted for it */
 };
 
 /* The callbacks into the upper layer, set by agent.c. One that returns false with a fault could not
@@ -259,10 +261,12 @@ struct agent {
 
     struct runtime *runtime;
     struct agent_node node;
-    struct guard_state guard; /* guard/guard.h */
-    struct upgrade *upgrade;  /* upgrade/upgrade.h */
-    struct gossip *gossip;    /* NULL: off, or not yet */
+    struct guard_state guard;  /* guard/guard.h */
+    struct upgrade *upgrade;   /* upgrade/upgrade.h */
+    struct agent_group *group; /* group/group.h; NULL: the node is in none */
+    struct gossip *gossip;     /* NULL: off, or not yet */
     struct agent_peers *peers;
+    struct rollcall *rollcall; /* rollcall/rollcall.h: who is back during a halt */
 
     struct agent_desk *desk; /* agent/desk.h: the operators' pending requests */
     struct agent_host *host; /* agent/host.h: requests to reboot this host */

@@ -59,7 +59,7 @@ static const char *const tx_names[] = {"other", "join", "pause", "unpause", "act
 static const char *const step_names[] = {"none", "stop", "reinitialise", "start", "restore"};
 static const char *const event_names[EVENT_KIND_COUNT] = {
     "start",    "block", "included", "refused", "self", "node",   "runtime",
-    "operator", "plan",  "peers",    "store",   "time", "permit",
+    "operator", "plan",  "peers",    "store",   "time", "permit", "withdrawn",
 };
 
 static void tell_send(struct member_world *w, const struct coord_effect *e)
