@@ -145,6 +145,7 @@ add_library(stagger_sim STATIC
     devnet/chain/mark.c
     devnet/chain/peers.c
     devnet/chain/pool.c
+    devnet/chain/publish.c
     devnet/chain/round.c
     devnet/chain/set.c
     devnet/chain/state.c
@@ -172,6 +173,7 @@ add_library(stagger_sim STATIC
     devnet/node/rpc.c
     devnet/node/rpc_args.c
     devnet/node/rpc_block.c
+    devnet/node/rpc_consensus.c
     devnet/node/rpc_json.c
     devnet/node/rpc_state.c
     devnet/node/rpc_tx.c
@@ -180,6 +182,7 @@ add_library(stagger_sim STATIC
     devnet/port.c
     devnet/program.c
     devnet/public.c
+    devnet/round_file.c
     devnet/seen.c
     devnet/spawn.c
     devnet/supervisor.c

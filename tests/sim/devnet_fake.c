@@ -107,6 +107,7 @@ void fake_world_end(struct fake_world *w)
     remove_file(w, "chain/blocks.log");
     remove_file(w, "chain/proposal.json");
     remove_file(w, "chain/proposal.json.new");
+    remove_file(w, "chain/round");
     remove_file(w, "sock");
     remove_file(w, "log");
     char path[128];

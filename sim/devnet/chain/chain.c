@@ -206,6 +206,8 @@ static int on_timer(zloop_t *loop, int timer, void *owner);
 static int go_on(struct chain_process *p)
 {
     int64_t due = step_all(p), now = zclock_mono();
+    for (struct chain *c = p->chains; c; c = c->next)
+        chain_publish_round(c);
     if (p->timer >= 0)
         (void)zloop_timer_end(p->loop, p->timer);
     p->timer = -1;

@@ -29,6 +29,7 @@
  *     devnet/chain/chain.c   process: sockets, signals, the timer, frames of nodes
  *     devnet/chain/round.c   heights and rounds: when to propose what to whom, and when it is a block
  *     devnet/chain/peers.c   who is there
+ *     devnet/chain/publish.c the votes for the next block, for the nodes to show
  */
 #ifndef STAGGER_SIM_DEVNET_CHAIN_INTERNAL_H
 #define STAGGER_SIM_DEVNET_CHAIN_INTERNAL_H
@@ -36,6 +37,7 @@
 #include "sim/devnet/chain/pool.h"
 #include "sim/devnet/chain/state.h"
 #include "sim/devnet/dir.h"
+#include "sim/devnet/round_file.h"
 
 #define CHAIN_NEVER INT64_MAX
 
@@ -44,6 +46,7 @@
 struct chain_peer {
     struct devnet_peer peer; /* size 0: none */
     int64_t heard_ms;
+    int64_t height;    /* of the last block that it had then */
     int64_t barred;    /* it has signed so high elsewhere, and signs nothing up to there */
     bool ready, asked; /* asked: for its vote on the block that is proposed now */
 };
@@ -92,6 +95,7 @@ struct chain {
     int64_t proposed_ms, committed_ms; /* of the last block, on the monotonic clock */
     struct stored_block block;         /* proposed, in STAGE_VOTES; owns nothing */
     struct chain_votes votes;
+    struct devnet_round published;
     int64_t lines_second; /* for chain_say_some() */
     uint32_t lines;
 };
@@ -109,6 +113,11 @@ bool chain_tell(struct chain *chain, uint32_t validator, const struct devnet_fra
 /* Does all that is due; returns when it wants to be called again, on the monotonic clock. Call it also after
  * every frame. */
 int64_t chain_step(struct chain *chain);
+
+/* Returns whether more than two thirds of the power are there and would sign the next block. */
+bool chain_has_enough_nodes(const struct chain *chain, int64_t now);
+/* Writes the votes for the next block where the nodes read them, if they have changed. */
+void chain_publish_round(struct chain *chain);
 
 /* A node is there: asks it for its vote if there is something to vote on. */
 void chain_poll(struct chain *chain, uint32_t validator);

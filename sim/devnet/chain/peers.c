@@ -26,6 +26,7 @@ bool chain_peers_hello(struct chain_peers *peers, const struct devnet_peer *peer
     if (another)
         *place = (struct chain_peer){.peer = *peer};
     place->heard_ms = now_ms;
+    place->height = hello->height;
     place->ready = hello->ready;
     if (hello->signed_height > asked)
         place->barred = hello->signed_height;

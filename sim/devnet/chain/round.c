@@ -36,7 +36,7 @@ static bool votes_awaited(const struct chain *c, int64_t now)
     return false;
 }
 
-static bool enough_present(const struct chain *c, int64_t now)
+bool chain_has_enough_nodes(const struct chain *c, int64_t now)
 {
     const struct chain_set *set = &c->state.set;
     int64_t power = 0;
@@ -201,7 +201,7 @@ static int64_t step_rest(struct chain *c, int64_t now)
 
 static int64_t step_proposer(struct chain *c, int64_t now)
 {
-    if (!enough_present(c, now)) {
+    if (!chain_has_enough_nodes(c, now)) {
         c->round_due_ms = 0;
         return CHAIN_NEVER;
     }

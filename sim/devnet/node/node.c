@@ -390,7 +390,6 @@ static void vote(struct node *node, const struct devnet_propose *propose)
         say(node, "%s", fault.text);
         return;
     }
-    node->rpc.voted_height = propose->height;
     frame.vote.height = propose->height;
     frame.vote.round = propose->round;
     frame.vote.time = ballot.time;
@@ -553,7 +552,6 @@ static bool begin(struct node *node, struct fault *fault)
                             &start->key, fault) ||
         !open_data(node, fault) || !open_ledger(node, fault))
         return false;
-    node->rpc.voted_height = node->signer.height;
     node->rpc.halt = node_halt_read(start, node->signer.height);
     node->ledger->refuses_after = node->rpc.halt.last_block;
     node->socket = devnet_wire_open(node->dir->socket, false, fault);

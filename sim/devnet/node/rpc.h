@@ -32,7 +32,6 @@ struct devnet_rpc { /* what the node tells its RPC; the node keeps it up to date
     bool catching_up;
     bool other_hash;          /* its application has come to a state that no other node has */
     int64_t round_ms;         /* Unix: when the height at work began */
-    int64_t voted_height;     /* what this node has signed last; 0: nothing */
     int32_t round;            /* of the height at work, as far as it was told */
     struct block_id proposal; /* likewise; hash.none: none */
 };
