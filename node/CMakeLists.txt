@@ -122,6 +122,8 @@ add_library(stagger_node STATIC
     base/watch.c
     binary/download.c
     binary/fetch.c
+    binary/image_watch.c
+    binary/plan_image.c
     binary/plan_info.c
     binary/ready.c
     binary/resource.c
@@ -401,6 +403,10 @@ add_library(stagger_node STATIC
     web/web_exchange.c
     web/web_gate.c
     upgrade/at_height.c
+    upgrade/at_height_report.c
+    upgrade/supervised.c
+    upgrade/switch_record.c
+    upgrade/versions.c
     upgrade/attempt.c
     upgrade/attempt_genesis.c
     upgrade/services.c

@@ -177,6 +177,12 @@ static json_t *aim_instead(struct agent *agent, const struct agent_request *requ
 static json_t *aim_reboot(struct agent *agent, const struct agent_request *request)
 {
     struct fault fault;
+    if (*request->target && target_is_awaited(agent))
+        return target_request(agent, request->target, &fault)
+                   ? json_pack("{s:b, s:s}", "ok", 1, "note",
+                               "the upgrade waits for this: it is installed now, without a turn; "
+                               "`stagger upgrade status` shows how it goes")
+                   : json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
     if (target_install(agent, request->target))
         return json_pack("{s:b, s:s}", "ok", 1, "note",
                          "the node has stopped for this: the new version is installed now, and "

@@ -59,7 +59,8 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
  * version on a node that its own settings, such as halt-height, have stopped. */
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request)
 {
-    return request->question == ASK_REBOOT && *request->target && agent->node.halted;
+    return request->question == ASK_REBOOT && *request->target &&
+           (agent->node.halted || target_is_awaited(agent));
 }
 
 /* On an ordinary Cosmos SDK chain, returns a JSON refusal if waiting would not get the validator
@@ -105,6 +106,8 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
         return json_refusal(COMMAND_REFUSED, "boot",
                             "until_boot: /proc/sys/kernel/random/boot_id cannot be read, so a "
                             "reboot would not be noticed; run `stagger unpause` after it");
+    if (agent_needs_no_chain(agent, request) && target_is_awaited(agent))
+        return NULL;
     json_t *halted = begins ? upgrade_refusal(agent, "turn") : NULL;
     return halted ? halted : refuse_if_never_permitted(agent, request);
 }

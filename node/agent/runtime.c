@@ -33,6 +33,8 @@ static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const
     enum coord_step_kind carried = agent->node.carried_step;
     agent->node.step = agent->node.carried_step = STEP_NONE;
     agent->node.percent = -1;
+    agent->node.facts.is_switch = false;
+    agent->node.facts.backup = RUNTIME_BACKUP_NEW;
     guard_end_step(agent, carried, ok);
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
     guard_poll_signing_state(agent, true);
@@ -318,8 +320,14 @@ bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step, st
     assert(agent->runtime && agent->node.step == STEP_NONE);
     guard_drop_trial(agent);
     bool whole = !agent->life.suspended; /* else the data are the upgrade's own matter */
-    if (whole && step->kind == STEP_REINIT && !runtime_aim(agent->runtime, step->version, fault))
+    if (whole && step->kind == STEP_REINIT &&
+        !(step->backup == RUNTIME_BACKUP_SAME ? runtime_aim_instead
+                                              : runtime_aim)(agent->runtime, step->version, fault))
         return false;
+    agent->node.facts.is_switch = step->plan != NULL;
+    snprintf(agent->node.facts.plan, sizeof agent->node.facts.plan, "%s",
+             step->plan ? step->plan : "");
+    agent->node.facts.backup = step->backup;
     agent->node.step = agent->node.carried_step = step->kind;
     agent->node.facts.health = BACKUP_UNKNOWN;
     if (step->kind == STEP_REINIT)

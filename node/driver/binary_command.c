@@ -12,6 +12,7 @@
 #include "node/docker/pair.h"
 #include "node/home/places.h"
 #include "node/home/binary_check.h"
+#include "proto/base/stranger.h"
 
 void binary_command_add_text(struct runtime_beside *line, const char *text)
 {
@@ -68,6 +69,22 @@ bool binary_command_add_version_as_owner(struct runtime_beside *line, const stru
         binary_command_add_word(line, "--clear-groups");
     }
     return binary_command_add_version(line, tree, version, fault);
+}
+
+bool binary_command_run_program(struct runtime_beside *line, const struct settings *settings,
+                                const char *version, struct fault *fault)
+{
+    enum setting program = runtime_driver(settings)->program;
+    char target[3 * RUNTIME_TARGET_MAX];
+    snprintf(target, sizeof target, "%s", version);
+    stranger_escape_name(target, sizeof target);
+    *line = (struct runtime_beside){.needs_root = true};
+    binary_command_add_word(line, "env");
+    binary_command_add_word(line, "STAGGER_TURN_TARGET=%s", target);
+    binary_command_add_text(line, settings_text(settings, program));
+    snprintf(line->name, sizeof line->name, "the program of %s.program",
+             setting_row(program)->section);
+    return binary_command_check(line, fault);
 }
 
 static void add_bind_mount(struct runtime_beside *line, const char *folder)

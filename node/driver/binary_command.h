@@ -34,6 +34,11 @@ MUST_CHECK bool binary_command_add_version_as_owner(struct runtime_beside *line,
                                                     const struct cosmovisor *tree,
                                                     const char *version, struct fault *fault);
 
+/* Builds the command that runs a version's binary through the driver's setting `program`. */
+MUST_CHECK bool binary_command_run_program(struct runtime_beside *line,
+                                           const struct settings *settings, const char *version,
+                                           struct fault *fault);
+
 /* Writes the name of the image that an upgrade will look for: docker.upgrades, with the plan's name as the tag. */
 void binary_command_name_upgrade_image(const struct settings *settings, const char *name,
                                        char *image, size_t room);

@@ -339,12 +339,7 @@ static bool beside(void *driver, const char *version, struct runtime_beside *bes
     if (settings_bool(settings, SETTING_COMMAND_REBOOTS_HOST))
         return fault_set(fault, "command.reboots_host is yes: an upgrade cannot reboot the host; "
                                 "do it by hand (upgrade.mode = off)");
-    beside->needs_root = true;
-    binary_command_add_word(beside, "env");
-    binary_command_add_word(beside, "STAGGER_TURN_TARGET=%s", version);
-    binary_command_add_text(beside, settings_text(settings, SETTING_COMMAND_PROGRAM));
-    snprintf(beside->name, sizeof beside->name, "the program of command.program");
-    return binary_command_check(beside, fault);
+    return binary_command_run_program(beside, settings, version, fault);
 }
 
 /* --- life --- */
@@ -406,6 +401,8 @@ const struct runtime_driver runtime_command = {
                  {FOUND_NAME, SETTING_PROCESS_NAME, NULL, NULL},
                  {FOUND_LOG, SETTING_PROCESS_LOG, NULL, NULL}},
     .commands = {SETTING_COMMAND_STOP, SETTING_COMMAND_HEALTH},
+    .reinit = SETTING_COMMAND_REINIT,
+    .program = SETTING_COMMAND_PROGRAM,
     .to_start = {true, {NULL}, SETTING_COMMAND_START, NULL},
     .to_stop = {true, {NULL}, SETTING_COMMAND_STOP, NULL},
     .settings_good = settings_good,

@@ -75,6 +75,7 @@ bool container_update(struct container *container, const char *name,
                       const struct docker_container *seen, bool ignores_check,
                       char fall[RUNTIME_TEXT_MAX])
 {
+    container->has_exited = seen->exists && (has_exited(seen) || seen->restarting);
     if (!seen->exists) {
         container->health = RUNTIME_DOWN;
         container->falls = (struct exit_count){.known = false};

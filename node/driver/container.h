@@ -12,6 +12,7 @@ struct container {
     char installed[RUNTIME_TARGET_MAX];
     struct docker_container seen; /* the latest that was there */
     struct exit_count falls;
+    bool has_exited; /* by itself, and it does not run again yet */
 };
 
 /* Checks that docker.container is set to a valid container name. */

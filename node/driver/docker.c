@@ -237,8 +237,8 @@ static void on_told(void *owner, bool ok, const char *text)
 static void pull_one(struct driver *d)
 {
     char text[RUNTIME_TEXT_MAX];
-    if (d->job->upgrade) {
-        (void)snprintf(text, sizeof text, "the image %.200s is not on this host", d->wanted);
+    if (d->upgrade) {
+        (void)snprintf(text, sizeof text, "the image %.200s is not on this host", d->look.target);
         end_step(d, false, text);
         return;
     }
@@ -361,7 +361,7 @@ static void decide(struct driver *d)
 {
     struct fault fault = {""};
     d->look.seen.replaced = runtime_kept(d->runtime);
-    if (d->job->upgrade) /* a node without blocks may be called unhealthy: they tell, not this */
+    if (d->upgrade) /* a node without blocks may be called unhealthy: they tell, not this */
         d->look.seen.node.health = DOCKER_NO_CHECK;
     d->look.seen.settled = has_settled(d);
     d->next = docker_next(d->job->step, &d->look.seen, &fault);
@@ -443,7 +443,7 @@ static void step(void *driver, const struct runtime_job *job)
 {
     struct driver *d = driver;
     assert(d->job == NULL && d->call == NULL);
-    d->upgrade = job->upgrade;
+    d->upgrade = job->upgrade || job->is_switch;
     if (job->upgrade)
         image_of(d, job->target, d->wanted);
     d->job = job;
@@ -547,6 +547,11 @@ static enum runtime_health health(void *driver)
 static bool sees_node(void *driver)
 {
     return docker_inside_runs(&((struct driver *)driver)->inside);
+}
+
+static bool has_exited(void *driver)
+{
+    return ((const struct driver *)driver)->node.has_exited;
 }
 
 static int pid(void *driver)
@@ -673,6 +678,7 @@ const struct runtime_driver runtime_docker = {
     .step = step,
     .health = health,
     .sees_node = sees_node,
+    .has_exited = has_exited,
     .pid = pid,
     .installed = installed,
     .version = version,

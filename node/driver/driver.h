@@ -82,6 +82,8 @@ struct runtime_driver {
     bool names_node;
     struct runtime_setting settings[RUNTIME_FOUND_MAX]; /* ends with FOUND_NOTHING */
     enum setting commands[2]; /* its own, from the first to the last; 0: it has none */
+    /* The operator's commands that install a version, and that run its binary; 0: it has none. */
+    enum setting reinit, program;
 
     /* What starts the node, shows its log, and stops it for good. */
     struct runtime_line to_start, to_log, to_stop;
@@ -100,10 +102,12 @@ struct runtime_driver {
     void (*check)(void *driver, const char *target);
     /* Ends in runtime_ended(), also from within the call; the job is valid until then. */
     void (*step)(void *driver, const struct runtime_job *job);
-    enum runtime_health (*health)(void *driver); /* NULL: it is unknown */
-    bool (*sees_node)(void *driver);             /* NULL: what is up is the node itself */
-    int (*pid)(void *driver);                    /* may be NULL */
-    const char *(*installed)(void *driver);      /* NULL: it cannot know, as with the next */
+    enum runtime_health (*health)(void *driver);           /* NULL: it is unknown */
+    bool (*sees_node)(void *driver);                       /* NULL: what is up is the node itself */
+    bool (*has_exited)(void *driver);                      /* runtime_has_exited(); may be NULL */
+    bool (*can_switch)(void *driver, struct fault *fault); /* runtime_can_switch(); may be NULL */
+    int (*pid)(void *driver);                              /* may be NULL */
+    const char *(*installed)(void *driver); /* NULL: it cannot know, as with the next */
     const char *(*version)(void *driver);
     /* Builds the command that runs a version's binary for an upgrade. NULL: the driver cannot. */
     bool (*beside)(void *driver, const char *version, struct runtime_beside *beside,

@@ -10,7 +10,8 @@
  *              with it
  *     RESTORE  StopUnit, then systemd.reinit with STAGGER_TURN_STEP=restore, then as START
  *
- * For an upgrade the unit runs a program of cosmovisor's tree, through its link `current`, which REINIT changes first.
+ * For an upgrade the unit runs a program of cosmovisor's tree, through its link `current`, which REINIT changes first. At a height,
+ * systemd.reinit can install it without a tree.
  *
  * systemd keeps the node running between turns (Restart=). A unit that the operator stopped stays stopped: nothing is
  * started outside of a step.
@@ -44,6 +45,7 @@ struct driver {
     bool look_again; /* what is being looked at has changed meanwhile */
     enum runtime_health health;
     struct exit_count falls;
+    bool has_exited; /* by itself, and it does not run again yet */
 
     const struct runtime_job *job; /* NULL: none */
     bool asked;                    /* the job of this step was given to systemd, */
@@ -100,6 +102,7 @@ static void note_health(struct driver *d)
     bool loops = is(state->sub, "auto-restart"); /* counted when it is started again */
     bool down = is_down(state) && !was_stopped(state);
     bool fell = exit_count_update(&d->falls, state->restarts, down || loops, loops);
+    d->has_exited = loops || (down && (failed || fell || d->has_exited));
     if (d->job == NULL && is_up(state))
         state->job_result[0] = '\0'; /* of its start */
     const char *why = (failed || loops) && state->result[0] != '\0' ? state->result : state->sub;
@@ -270,16 +273,29 @@ static void on_ran(void *driver, bool ok, const char *text)
         look(d);
 }
 
+/* Points cosmovisor's `current` to the version of an upgrade; in a turn it does nothing. At a height,
+ * systemd.reinit can have its versions elsewhere. */
+static bool switch_link(const struct driver *d, struct fault *fault)
+{
+    const struct runtime_job *job = d->job;
+    struct cosmovisor tree;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!job->upgrade && !job->is_switch)
+        return true;
+    bool has_tree = cosmovisor_find(&tree, d->settings, fault);
+    if (job->is_switch && settings_given(d->settings, SETTING_SYSTEMD_REINIT) &&
+        !(has_tree && cosmovisor_binary(&tree, job->target, path, NULL)))
+        return true;
+    return has_tree && cosmovisor_switch(&tree, job->target, job->back, fault);
+}
+
 /* The unit is stopped: what is left is the command, and to tell systemd. */
 static void install(struct driver *d)
 {
-    struct cosmovisor tree;
     struct fault fault;
     if (d->running)
         return;
-    if (d->job->upgrade && !d->ran &&
-        !(cosmovisor_find(&tree, d->settings, &fault) &&
-          cosmovisor_switch(&tree, d->job->target, d->job->back, &fault)))
+    if (!d->ran && !switch_link(d, &fault))
         end_step(d, false, "%s", fault.text);
     else if (!d->ran && settings_given(d->settings, SETTING_SYSTEMD_REINIT)) {
         d->running = true;
@@ -287,6 +303,8 @@ static void install(struct driver *d)
     } else if (d->unit.state.needs_reload && !d->reloaded) {
         d->reloaded = true;
         ask(d, BUS_UNIT_RELOAD);
+    } else if (d->job->is_switch && !d->ran) {
+        end_step(d, true, "current is %s", d->job->target);
     } else {
         end_step(d, true,
                  d->ran ? "systemd.reinit is done, and %s is stopped"
@@ -422,13 +440,19 @@ static void on_wake(void *owner)
 
 /* --- upgrades --- */
 
+static bool runs_cosmovisor(const struct driver *d)
+{
+    const char *program = d->unit.state.program, *slash = strrchr(program, '/');
+    return is(slash == NULL ? program : slash + 1, "cosmovisor");
+}
+
 /* Whether the unit runs what `current` leads to. cosmovisor does so itself. */
 static bool is_in_tree(const struct driver *d, const struct cosmovisor *tree, struct fault *fault)
 {
-    const char *program = d->unit.state.program, *slash = strrchr(program, '/');
+    const char *program = d->unit.state.program;
     char path[COSMOVISOR_PATH_MAX];
     bool own = settings_given(d->settings, SETTING_SYSTEMD_REINIT) || program[0] == '\0' ||
-               is(slash == NULL ? program : slash + 1, "cosmovisor");
+               runs_cosmovisor(d);
     if (own)
         return true;
     if (!cosmovisor_binary(tree, NULL, path, fault))
@@ -438,6 +462,23 @@ static bool is_in_tree(const struct driver *d, const struct cosmovisor *tree, st
                      "%s runs %.100s, not what %.100s/cosmovisor/current points to: make that a "
                      "link to current/bin/%s, or set systemd.reinit to what installs it",
                      d->name, program, tree->home, tree->name);
+}
+
+/* Two that switch one node would stop it in the middle of each other's work. */
+static bool can_switch(void *driver, struct fault *fault)
+{
+    const struct driver *d = driver;
+    struct cosmovisor tree;
+    if (d->health == RUNTIME_UNKNOWN)
+        return fault_set(fault, "systemd has not said what the unit %s is", d->name);
+    if (runs_cosmovisor(d))
+        return fault_set(
+            fault,
+            "%s runs cosmovisor, which switches versions itself: remove "
+            "upgrade.at_height, or let the agent replace it (runtime.driver = process)",
+            d->name);
+    return is_usable(d, fault) &&
+           (!cosmovisor_find(&tree, d->settings, NULL) || is_in_tree(d, &tree, fault));
 }
 
 static const char *version(void *driver)
@@ -496,6 +537,11 @@ static bool sees_node(void *driver)
     return ((const struct driver *)driver)->unit.state.has_node;
 }
 
+static bool has_exited(void *driver)
+{
+    return ((const struct driver *)driver)->has_exited;
+}
+
 static int pid(void *driver)
 {
     return (int)((const struct driver *)driver)->unit.state.node_pid;
@@ -528,7 +574,8 @@ static bool read_settings(const struct settings *settings, char name[BUS_UNIT_NA
                          "systemd.bus: \"%.60s\" is not an address; expected one like "
                          "unix:path=/run/dbus/system_bus_socket",
                          address);
-    return runtime_run_check(settings, SETTING_SYSTEMD_REINIT, fault);
+    return runtime_run_check(settings, SETTING_SYSTEMD_REINIT, fault) &&
+           runtime_run_check(settings, SETTING_SYSTEMD_PROGRAM, fault);
 }
 
 static bool settings_good(const struct settings *settings, struct fault *fault)
@@ -578,7 +625,9 @@ const struct runtime_driver runtime_systemd = {
                  {FOUND_HOME, SETTING_PROCESS_HOME, NULL, NULL},
                  {FOUND_NAME, SETTING_PROCESS_NAME, NULL, NULL},
                  {FOUND_LOG, SETTING_PROCESS_LOG, NULL, NULL}},
-    .commands = {SETTING_SYSTEMD_REINIT, SETTING_SYSTEMD_REINIT},
+    .commands = {SETTING_SYSTEMD_REINIT, SETTING_SYSTEMD_PROGRAM},
+    .reinit = SETTING_SYSTEMD_REINIT,
+    .program = SETTING_SYSTEMD_PROGRAM,
     .to_start = {true, {"systemctl", "restart"}, SETTING_SYSTEMD_UNIT, NULL},
     .to_log = {true, {"journalctl", "-n", "50", "-u"}, SETTING_SYSTEMD_UNIT, NULL},
     .to_stop = {true, {"systemctl", "disable", "--now"}, SETTING_SYSTEMD_UNIT, NULL},
@@ -590,6 +639,8 @@ const struct runtime_driver runtime_systemd = {
     .step = step,
     .health = health,
     .sees_node = sees_node,
+    .has_exited = has_exited,
+    .can_switch = can_switch,
     .pid = pid,
     .version = version,
     .beside = beside,

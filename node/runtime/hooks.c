@@ -59,6 +59,17 @@ static void on_run_done(void *owner, bool ok, const char *text)
     runtime_tell_run(owner);
 }
 
+/* Returns the value of STAGGER_TURN_TARGET. At an upgrade's height that is the plan's name; only
+ * the command that installs gets the version that the operator has named in its place. */
+static const char *choose_target(const struct runtime *runtime, const struct runtime_job *job,
+                                 bool is_hook)
+{
+    if (!job)
+        return runtime->target;
+    bool installs = job->step == STEP_REINIT && !is_hook;
+    return job->is_switch && !installs ? runtime->config.facts->plan : job->target;
+}
+
 /* Adds the STAGGER_TURN_ variables for a hook or command, and escapes the version names that can
  * come from the chain. `job` is NULL for a health check. */
 static void build_run_environment(const struct runtime *runtime, const struct run *run,
@@ -77,8 +88,9 @@ static void build_run_environment(const struct runtime *runtime, const struct ru
     bool back = job && job->back && job->step == STEP_REINIT && !*hook;
     hook_variables_add_turn(variables, runtime->config.facts,
                             back ? runtime_step_hooks[STEP_RESTORE].name : step->name, hook,
-                            job ? job->target : runtime->target, runtime->previous);
-    if (job && job->upgrade) /* a plan with a height keeps its name, which is its folder's */
+                            choose_target(runtime, job, *hook), runtime->previous);
+    if (job && (job->upgrade ||
+                job->is_switch)) /* a plan with a height keeps its name, which is its folder's */
         hook_variables_escape(variables, "STAGGER_TURN_TARGET");
     if (runtime_traits(runtime)->keeps_tree)
         hook_variables_escape(variables, "STAGGER_TURN_PREVIOUS");

@@ -327,12 +327,13 @@ static void append_to_summary(struct rollback *rollback, const char *prefix, con
 }
 
 /* Returns whether the present step installs a different version, before which settings or data must
- * be backed up. That excludes a rollback, and steps of runtime_upgrade(). */
+ * be backed up. That excludes a rollback, steps of runtime_upgrade(), and RUNTIME_BACKUP_NONE. */
 static bool must_back_up(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
     bool keeps_settings = get_home(rollback) && !rollback->config->facts->at_height;
     return job->step == STEP_REINIT && !job->upgrade && !rollback->returns &&
+           rollback->config->facts->backup != RUNTIME_BACKUP_NONE &&
            changes_version(rollback, job->target) &&
            (keeps_settings || are_backups_wanted(rollback));
 }
@@ -475,7 +476,8 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
     rollback->returns = runtime_goes_back(rollback->runtime, job);
     rollback->data_summary[0] = '\0';
     rollback->is_idle = false;
-    if (job->step == STEP_STOP && !rollback->config->facts->trial)
+    if (job->step == STEP_STOP && !rollback->config->facts->trial &&
+        rollback->config->facts->backup != RUNTIME_BACKUP_SAME)
         rollback_forget(rollback);
     if (!has_to_stop_first(rollback)) {
         restore_then_continue(rollback);

@@ -280,7 +280,10 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
 
 void runtime_step(struct runtime *runtime, enum coord_step_kind step)
 {
-    const struct runtime_job job = {step, runtime->target, runtime->previous, false, false};
+    const struct runtime_job job = {.step = step,
+                                    .target = runtime->target,
+                                    .previous = runtime->previous,
+                                    .is_switch = runtime->config.facts->is_switch};
     if (step != STEP_NONE)
         job_begin(runtime, &job);
 }
@@ -288,7 +291,11 @@ void runtime_step(struct runtime *runtime, enum coord_step_kind step)
 void runtime_upgrade(struct runtime *runtime, enum coord_step_kind step, const char *version,
                      bool back)
 {
-    const struct runtime_job job = {step, runtime->version, runtime->previous, true, back};
+    const struct runtime_job job = {.step = step,
+                                    .target = runtime->version,
+                                    .previous = runtime->previous,
+                                    .upgrade = true,
+                                    .back = back};
     assert(step == STEP_STOP || step == STEP_REINIT || step == STEP_START);
     snprintf(runtime->version, sizeof runtime->version, "%s", version);
     job_begin(runtime, &job);
@@ -299,8 +306,8 @@ void runtime_export_hook(struct runtime *runtime, bool post, const char *version
 {
     assert(runtime->phase == PHASE_IDLE);
     snprintf(runtime->version, sizeof runtime->version, "%s", version);
-    runtime->job =
-        (struct runtime_job){STEP_NONE, runtime->version, runtime->previous, true, false};
+    runtime->job = (struct runtime_job){
+        .target = runtime->version, .previous = runtime->previous, .upgrade = true};
     runtime_run(runtime, post ? runtime_export_hooks.post : runtime_export_hooks.pre, &runtime->job,
                 done, owner);
 }
@@ -551,6 +558,16 @@ enum runtime_health runtime_health(const struct runtime *runtime)
     return runtime->driver->health ? runtime->driver->health(runtime->state) : RUNTIME_UNKNOWN;
 }
 
+bool runtime_has_exited(const struct runtime *runtime)
+{
+    return runtime->driver->has_exited && runtime->driver->has_exited(runtime->state);
+}
+
+bool runtime_can_switch(const struct runtime *runtime, struct fault *fault)
+{
+    return !runtime->driver->can_switch || runtime->driver->can_switch(runtime->state, fault);
+}
+
 bool runtime_sees_node(const struct runtime *runtime)
 {
     return runtime_health(runtime) == RUNTIME_UP &&
@@ -586,7 +603,7 @@ bool runtime_goes_back(const struct runtime *runtime, const struct runtime_job *
     bool names_previous = job->step == STEP_REINIT && *job->previous &&
                           strcmp(job->target, job->previous) == 0 &&
                           !runtime_is_installed(runtime, job->target);
-    return !job->upgrade && (job->step == STEP_RESTORE || names_previous);
+    return !job->upgrade && !job->is_switch && (job->step == STEP_RESTORE || names_previous);
 }
 
 bool runtime_has_backup(const struct runtime *runtime)

@@ -73,6 +73,13 @@
 #define RUNTIME_WORD_MAX 80
 #define RUNTIME_COMMAND_MAX 12000 /* a few paths */
 
+/* Which backup an installation gets. */
+enum runtime_backup {
+    RUNTIME_BACKUP_NEW,
+    RUNTIME_BACKUP_SAME, /* it is tried again, and keeps that of the first try */
+    RUNTIME_BACKUP_NONE, /* it replaces an upgrade's version, whose backup is the one that counts */
+};
+
 /* What hooks and commands are told; the agent keeps it up to date. */
 struct runtime_facts {
     char chain_id[64];
@@ -84,7 +91,10 @@ struct runtime_facts {
     bool trial; /* a version is on trial: a STOP does not forget the one before it */
     bool is_given_up; /* and it has failed: a further one does not get its data */
     bool at_height;   /* the steps are an upgrade's, from which nothing returns by itself */
-    enum backup_health health; /* of the node, before it was stopped */
+    enum backup_health health;     /* of the node, before it was stopped */
+    bool is_switch;                /* the step is one of the switch at a height, */
+    char plan[RUNTIME_TARGET_MAX]; /* for this upgrade; "" if it only restarts the node */
+    enum runtime_backup backup;
 };
 
 struct runtime_job;
@@ -209,6 +219,13 @@ enum runtime_health runtime_health(const struct runtime *runtime);
  * counted: the step fails then. */
 uint64_t runtime_falls(const struct runtime *runtime);
 
+/* Returns whether the node is down, or waits for its restart, because it has exited by itself. It
+ * is false if someone has stopped it, and where the driver cannot tell. */
+bool runtime_has_exited(const struct runtime *runtime);
+
+/* Checks that nothing in the way the node is run prevents a switch at a height. */
+MUST_CHECK bool runtime_can_switch(const struct runtime *runtime, struct fault *fault);
+
 /* Whether a process of the node itself was seen a moment ago. That a container runs or a unit is active is no proof of one: both
  * may hold something that only waits. False where nobody can tell. */
 bool runtime_sees_node(const struct runtime *runtime);
@@ -234,6 +251,7 @@ struct runtime_job {
     enum coord_step_kind step;
     const char *target, *previous; /* "" for none */
     bool upgrade, back;            /* runtime_upgrade(): target is a version */
+    bool is_switch;                /* at an upgrade's height */
 };
 
 /* The previous version returns, and its data with it: its successor may have changed them. */

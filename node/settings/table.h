@@ -215,6 +215,9 @@ IS_PATH(PROCESS_LOG, "process", "log", "process-log", NULL, "FILE",
 IS_CHOICE(UPGRADE_MODE, "upgrade", "mode", "upgrade-mode", "ask", upgrade_modes, "MODE",
           "take the node through upgrades that halt the chain: after `stagger upgrade go`, by "
           "itself, or not at all")
+IS_BOOL(UPGRADE_AT_HEIGHT, "upgrade", "at_height", "upgrade-at-height", "no",
+        "install the new version at the height of an upgrade; with the driver process yes unless "
+        "it is set")
 /* node/binary/resource.h */
 IS_TEXT(UPGRADE_RESOURCES, "upgrade", "resources", "upgrade-resources", NULL, 1, 800, "LIST",
         "what the resources of a plan are, such as sekai-node: program, explorer: ignored")
@@ -235,7 +238,7 @@ IS_TEXT(DOCKER_CONTAINER, "docker", "container", "docker-container", NULL, 1, 12
 IS_DURATION(DOCKER_GRACE, "docker", "grace", "docker-grace", "30s", 0, 600000,
             "how long to wait between its stop signal and SIGKILL")
 IS_TEXT(DOCKER_UPGRADES, "docker", "upgrades", "docker-upgrades", "upgrade", 1, 120, "REPOSITORY",
-        "name of the images for upgrades that halt the chain; the tag is the name of the plan")
+        "name of the images for upgrades; the tag is the name of the plan")
 IS_TEXT(DOCKER_PROGRAM, "docker", "program", "docker-program", NULL, 1, 199, "FILE",
         "the node's binary in its image, if a script starts it")
 IS_COMMAND(DOCKER_START, "docker", "start", "docker-start", NULL,
@@ -248,6 +251,9 @@ IS_TEXT(SYSTEMD_BUS, "systemd", "bus", "systemd-bus", NULL, 1, 255, "ADDRESS",
         "D-Bus address of systemd; by default the system bus")
 IS_COMMAND(SYSTEMD_REINIT, "systemd", "reinit", "systemd-reinit", NULL,
            "command to run while the unit is stopped; default none")
+IS_COMMAND(SYSTEMD_PROGRAM, "systemd", "program", "systemd-program", NULL,
+           "runs the binary that reinit would install, with the arguments that follow; tries it "
+           "before the height of an upgrade")
 
 /* [command] */
 IS_COMMAND(COMMAND_STOP, "command", "stop", "command-stop", NULL, "stops the node")
@@ -257,7 +263,7 @@ IS_COMMAND(COMMAND_RESTORE, "command", "restore", "command-restore", NULL,
            "restores the old version; default none")
 IS_COMMAND(COMMAND_PROGRAM, "command", "program", "command-program", NULL,
            "runs the node's binary next to the node, with the arguments that follow; for "
-           "upgrades that halt the chain")
+           "upgrades")
 IS_COMMAND(COMMAND_HEALTH, "command", "health", "command-health", NULL,
            "exits with status 0 if the node is running; default the RPC is asked")
 IS_BOOL(COMMAND_REBOOTS_HOST, "command", "reboots_host", "command-reboots-host", "no",

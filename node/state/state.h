@@ -213,7 +213,9 @@ struct node_step {
     const char *version; /* to install, or to run after the step */
     bool plain;          /* it is known to have no command `pre-upgrade` */
     bool back;           /* it is the previous version */
-    bool obeys_group;    /* the chain has not halted for it */
+    const char *plan;    /* the name of the upgrade at a height; NULL for any other */
+    enum runtime_backup backup;
+    bool obeys_group; /* the chain has not halted for it */
 };
 
 /* The callbacks into the upper layer, set by agent.c. One that returns false with a fault could not

@@ -11,6 +11,7 @@
 #include "node/status/status.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
+#include "node/upgrade/versions.h"
 #include "proto/base/encoding.h"
 
 #define FEW_READY_MS 21600000 /* before an upgrade: time enough to reach people */
@@ -143,9 +144,7 @@ static struct shell_line find_plan_remedy(const struct agent *agent, const json_
     if (is_untried && in_bool(plan, "asks"))
         return SHELL_LINE("stagger", "upgrade", "go");
     if ((is_untried || in_bool(plan, "lacks_binary")) && driver->starts)
-        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", in_text(plan, "name"),
-                          driver->takes_image ? "--image" : "--file",
-                          driver->takes_image ? "IMAGE" : "FILE");
+        return versions_advise(agent, in_text(plan, "name"));
     return in_bool(plan, "asks") && !is_something_missing(plan)
                ? SHELL_LINE("stagger", "upgrade", "go")
                : (struct shell_line){.count = 0};

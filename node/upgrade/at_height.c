@@ -1,14 +1,13 @@
 /* Switches the node to the next binary at an upgrade's height, where the old one cannot continue
- * (height.h decides when). It works like cosmovisor and in cosmovisor's tree, so either can
- * continue where the other has stopped. Only the driver `process` does this; with other drivers,
- * operators are told to change the binary themselves. */
+ * (height.h decides when). The driver `process` works like cosmovisor and in cosmovisor's tree, so
+ * either can continue where the other has stopped. The other drivers switch only with
+ * upgrade.at_height; otherwise operators are told to change the binary themselves. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "node/home/upgrade_info.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
-#include "node/driver/preupgrade.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/input.h"
@@ -16,9 +15,6 @@
 
 #define NEAR_BLOCKS 10
 #define RESTS_MS 5000 /* without a new block: its own settings may have stopped it */
-
-/* This plan has no version: it restarts the node with the current binary. */
-static const struct height_plan restart_only = {.height = 1};
 
 /* --- the node --- */
 
@@ -85,20 +81,16 @@ static bool is_only_validator(const struct agent *agent)
 
 /* Returns whether the node answers or keeps exiting. `ours` means that no turn is using the
  * node; otherwise its state is unknown. */
-static enum height_node classify_node(const struct agent *agent, bool ours)
+static enum height_node classify_node(struct agent *agent, bool ours)
 {
+    if (ours && agent->upgrade->at_height.is_supervised)
+        return supervised_classify_node(agent, has_recent_answer(agent));
     enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
     bool up = health == RUNTIME_UP && has_recent_answer(agent);
     if (ours &&
         (health == RUNTIME_STARTING || (health == RUNTIME_DOWN && agent_turn_cannot_start(agent))))
         return HEIGHT_NODE_ENDS;
     return ours && up ? HEIGHT_NODE_ANSWERS : HEIGHT_NODE_UNKNOWN;
-}
-
-/* Returns whether the latest switch to the new binary has failed, or that binary fails here. */
-static bool has_last_try_failed(const struct upgrade_at_height *at_height)
-{
-    return *at_height->failure.text != '\0';
 }
 
 /* Remembers the scheduled plan `next` in at_height->named. If the chain drops that plan before its
@@ -173,10 +165,11 @@ static void check_halt_settings(struct agent *agent, bool ours)
     facts->halted = (lives || ends) && halt_settings_have_stopped_node(
                                            agent->settings, at_height->shown, text, sizeof text);
     if (agent->node.halted && lives && !ends && !facts->halted)
-        facts->restart_plan = &restart_only;
+        facts->restart_plan = &height_restart_only;
     agent->node.halted = facts->halted || facts->restart_plan;
     if (!facts->restart_plan && upgrade_trial_needs_restart(agent))
         facts->restart_plan = &at_height->trial.plan;
+    facts->keeps_version = at_height->is_supervised && !upgrade_trial_is_replaced(agent);
 }
 
 /* Writes upgrade-info.json if the node's log says that its data are from after an upgrade, as
@@ -193,7 +186,7 @@ static void recover_upgrade_info_from_log(struct agent *agent)
     struct fault fault;
     plan.height = plan.height > 0 ? plan.height : 1;
     if (!end || end - at >= HEIGHT_NAME_MAX || facts->node != HEIGHT_NODE_ENDS ||
-        facts->asked.height >= plan.height)
+        facts->asked.height >= plan.height || agent->upgrade->program.kind != VERSIONS_IN_TREE)
         return;
     snprintf(plan.name, sizeof plan.name, "%.*s", (int)(end - at), at);
     stranger_disarm_text(plan.name);
@@ -209,6 +202,31 @@ static void recover_upgrade_info_from_log(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
+/* Sets at_height->plan to the upgrade that is due, on trial, has failed or comes next. */
+static void choose_plan(struct upgrade_at_height *at_height, const struct height_plan *due)
+{
+    const struct height_facts *facts = &at_height->facts;
+    if (due->height > 0)
+        at_height->plan = *due;
+    else if (at_height->trial.plan.height > 0)
+        at_height->plan = at_height->trial.plan;
+    else if (at_height_has_failed(at_height))
+        at_height->plan = at_height->machine.plan;
+    else
+        at_height->plan = facts->by_hand ? facts->asked : facts->planned;
+}
+
+/* Returns whether a decision can depend on the node's heights, or on whether it answers. */
+static bool needs_node_heights(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_facts *facts = &at_height->facts;
+    return facts->asked.height > 0 || facts->unfinished.height > 0 || agent->node.halted ||
+           at_height->trial.plan.height > 0 ||
+           (facts->planned.height > 0 && facts->head + 1 >= facts->planned.height) ||
+           (at_height->is_supervised && !agent_get_own_node(agent)->answers);
+}
+
 /* Collects the facts for height_decide(), and sets at_height->plan to the upgrade that is due or
  * comes next. On the way it can write upgrade-info.json, judges a newly installed binary, and asks
  * the node for its heights. `ours` means that no turn is using the node. */
@@ -218,59 +236,55 @@ static void gather_facts(struct agent *agent, bool ours)
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     struct height_facts *facts = &at_height->facts;
     const struct feed_own *own = agent_get_own_node(agent);
+    bool is_in_tree = agent->upgrade->program.kind == VERSIONS_IN_TREE;
+    bool says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
+                   strstr(agent->node.trouble, "\" NEEDED at height");
     if (has_recent_answer(agent) || at_height->heard_ms == 0)
         at_height->heard_ms = zclock_mono();
-    if (ours && own->ours)
+    if (ours && own->ours && is_in_tree)
         upgrade_info_advance_batch(tree, own->latest.n);
     *facts = (struct height_facts){.now = {zclock_mono()},
-                                   .asked = upgrade_info_read_pending(tree),
+                                   .asked = versions_read_pending(agent, says_so),
+                                   .says_so = says_so,
                                    .planned = get_scheduled_plan(agent),
-                                   .elsewhere = upgrade_info_is_elsewhere(tree),
+                                   .elsewhere =
+                                       !at_height->is_supervised && upgrade_info_is_elsewhere(tree),
                                    .node = classify_node(agent, ours),
                                    .head = estimate_chain_height(agent),
                                    .alone = is_only_validator(agent),
                                    .silent_ms = zclock_mono() - at_height->heard_ms,
                                    .stored = agent->upgrade->node.stored,
                                    .applied = agent->upgrade->node.applied};
-    bool current = facts->planned.height > 0 && cosmovisor_is_current(tree, facts->planned.name);
-    at_height->early = current && facts->head > 0 && facts->head + 1 < facts->planned.height;
+    bool current = facts->planned.height > 0 && versions_is_current(agent, &facts->planned);
+    at_height->early =
+        is_in_tree && current && facts->head > 0 && facts->head + 1 < facts->planned.height;
     if (current && !at_height->early)
         facts->planned.height = 0;
     facts->skipped =
         facts->asked.height > 0 && halt_settings_skip_height(agent->settings, facts->asked.height);
     facts->off = is_upgrade_info_withdrawn(agent);
-    facts->there = facts->asked.height > 0 && ready_is_binary_installed(tree, facts->asked.name);
+    facts->there = facts->asked.height > 0 && versions_is_present(agent, facts->asked.name);
     remember_early_upgrade_info(at_height);
     check_halt_settings(agent, ours);
     recover_upgrade_info_from_log(agent);
     facts->signed_to = facts->node == HEIGHT_NODE_ENDS ? place_signed_height(tree->home) : 0;
-    facts->says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
-                     strstr(agent->node.trouble, "\" NEEDED at height");
-    struct height_plan due = height_find_due_plan(facts);
     if (!height_is_switching(&at_height->machine))
         upgrade_trial_check(agent);
-    if (at_height->trial.plan.height == 0 &&
+    if (at_height->is_supervised)
+        supervised_add_facts(agent);
+    struct height_plan due = height_find_due_plan(facts);
+    if (at_height->trial.plan.height == 0 && facts->unfinished.height == 0 &&
         (facts->asked.height != at_height->machine.plan.height || facts->skipped))
         at_height->failure.text[0] = '\0';
-    if (!height_is_switching(&at_height->machine)) {
-        if (due.height > 0)
-            at_height->plan = due;
-        else if (at_height->trial.plan.height > 0)
-            at_height->plan = at_height->trial.plan;
-        else if (has_last_try_failed(at_height))
-            at_height->plan = at_height->machine.plan;
-        else
-            at_height->plan = facts->by_hand ? facts->asked : facts->planned;
-    }
-    facts->there =
-        at_height->plan.height > 0 && ready_is_binary_installed(tree, at_height->plan.name);
-    if (facts->asked.height > 0 || agent->node.halted || at_height->trial.plan.height > 0 ||
-        (facts->planned.height > 0 && facts->head + 1 >= facts->planned.height))
+    if (!height_is_switching(&at_height->machine))
+        choose_plan(at_height, &due);
+    facts->there = at_height->plan.height > 0 && versions_can_install(agent, at_height->plan.name);
+    if (needs_node_heights(agent))
         node_height_request(agent);
 }
 
-/* Advances the download and test of the binary, and checks the pre-upgrade script and the space for
- * the backup. An obstacle in the last two goes to at_height->hindrance, and is logged once. */
+/* Advances the download and test of the binary, and checks the host and the space for the
+ * backup. An obstacle in the last two goes to at_height->hindrance, and is logged once. */
 static void check_upgrade_readiness(struct agent *agent)
 {
     static char info[QUERY_INFO_MAX];
@@ -281,12 +295,12 @@ static void check_upgrade_readiness(struct agent *agent)
     struct fault now = {""};
     bool scheduled = next && strcmp(plan->name, next->name) == 0;
     snprintf(info, sizeof info, "%s", scheduled ? next->info : "");
-    if (!scheduled || at_height->facts.asked.height == plan->height)
+    if (!*info && strcmp(upgrade_info_read_plan(tree).name, plan->name) == 0)
         upgrade_info_read_info_field(tree, info, sizeof info);
     next_binary_prepare(agent, plan->height > 0 ? plan->name : "", info);
     if (plan->height > 0)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
-    if (plan->height > 0 && preupgrade_check(tree, &now))
+    if (plan->height > 0 && versions_check_host(agent, &now))
         (void)fault_set(&now, "%s", agent->upgrade->room.text);
     if (*now.text && strcmp(now.text, at_height->hindrance.text) != 0)
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 ": %.280s", plan->name,
@@ -302,10 +316,14 @@ static void start_node_step(struct agent *agent, enum coord_step_kind kind)
 {
     struct fault fault;
     const struct height_plan *plan = &agent->upgrade->at_height.machine.plan;
-    const struct node_step next = {.kind = kind,
-                                   .version = plan->name,
-                                   .plain = ready_lacks_preupgrade(agent->upgrade->program.ready)};
-    if (agent->callbacks.node(agent, &next, &fault))
+    bool is_supervised = agent->upgrade->at_height.is_supervised;
+    struct node_step next = {.kind = kind,
+                             .version = plan->name,
+                             .plan = plan->name,
+                             .plain = !is_supervised &&
+                                      ready_lacks_preupgrade(agent->upgrade->program.ready)};
+    if ((!is_supervised || supervised_begin_step(agent, &next, &fault)) &&
+        agent->callbacks.node(agent, &next, &fault))
         return;
     agent_say(agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", plan->name, fault.text);
     at_height_on_step_ended(agent, kind, false, fault.text);
@@ -335,13 +353,15 @@ static void write_upgrade_info(struct agent *agent)
                   plan->height, plan->name);
 }
 
-/* Marks the plan in upgrade-info.json as handled in cosmovisor's tree, because the node has passed
- * its height without that upgrade. */
+/* Marks the plan in upgrade-info.json as handled, because the node has passed its height without
+ * that upgrade, or someone else has installed it. */
 static void record_passed_upgrade(struct agent *agent)
 {
     const struct height_plan *asked = &agent->upgrade->at_height.facts.asked;
     struct fault fault;
-    if (upgrade_info_mark_handled(&agent->upgrade->program.tree, &fault))
+    if (agent->upgrade->program.kind != VERSIONS_IN_TREE)
+        supervised_finish_upgrade(agent, asked);
+    else if (upgrade_info_mark_handled(&agent->upgrade->program.tree, &fault))
         agent_say(agent, LEVEL_INFO, "the node is beyond height %" PRIu64 " without upgrade %.60s",
                   asked->height, asked->name);
     else
@@ -357,6 +377,9 @@ static void log_stop_reason(struct agent *agent)
     if (!*plan->name)
         agent_say(agent, LEVEL_INFO,
                   "halt-height is removed from the node's settings: starting it again");
+    else if (at_height->record.is_requested)
+        agent_say(agent, LEVEL_INFO, "upgrade %.60s: stopping the node, to install %s for it",
+                  plan->name, at_height->record.target);
     else if (plan->height == at_height->trial.plan.height)
         agent_say(agent, LEVEL_INFO, "upgrade %.60s: %s, and the node is started again", plan->name,
                   at_height->trial.hangs ? "its binary hangs" : "its binary was replaced");
@@ -396,7 +419,7 @@ static void update_node_holder(struct agent *agent)
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     enum node_holder *holder = &agent->node.holder;
     bool turns = agent->node.step != STEP_NONE; /* and nothing is known of the node */
-    bool waits = has_last_try_failed(at_height) || at_height->trial.plan.height > 0 ||
+    bool waits = at_height_has_failed(at_height) || at_height->trial.plan.height > 0 ||
                  height_find_due_plan(&at_height->facts).height > 0 ||
                  (turns && *holder == HELD_FOR_UPGRADE);
     if (!agent->life.suspended) {
@@ -418,7 +441,7 @@ static void prepare_near_height(struct agent *agent, bool ours)
     uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
     if (ours && facts->there && head < next->height && head + NEAR_BLOCKS >= next->height &&
         !halt_settings_skip_height(agent->settings, next->height))
-        runtime_ahead(agent->runtime, next->name);
+        runtime_ahead(agent->runtime, versions_get_target(agent, next->name));
 }
 
 void at_height_poll(void *owner)
@@ -462,6 +485,8 @@ void at_height_on_step_ended(struct agent *agent, enum coord_step_kind kind, boo
     char pause[INPUT_DURATION_MAX];
     enum height_effect next = height_end_step(&at_height->machine, now, ok);
     node_height_forget(agent); /* that was the old program */
+    if (ok && at_height->is_supervised)
+        supervised_end_step(agent, kind);
     if (ok && kind == STEP_REINIT && *name)
         upgrade_trial_begin(agent, &at_height->machine.plan);
     if (!ok) {
@@ -479,128 +504,16 @@ void at_height_on_step_ended(struct agent *agent, enum coord_step_kind kind, boo
     perform_effect(agent, next);
 }
 
-/* --- status --- */
-
-bool at_height_has_halted(const struct agent *agent)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct height_plan *plan = &at_height->plan;
-    if (!at_height->manages)
-        return plan->height > 0 && at_height->facts.head == plan->height;
-    /* the others do not run it yet either */
-    bool first = at_height->trial.plan.height > 0 &&
-                 at_height->facts.head <= at_height->trial.plan.height && !agent->node.halted;
-    return at_height->early || height_is_switching(&at_height->machine) ||
-           has_last_try_failed(at_height) || first ||
-           height_find_due_plan(&at_height->facts).height > 0 || at_height->machine.stands.ms > 0;
-}
-
-const char *at_height_get_failing_name(const struct agent *agent)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    return has_last_try_failed(at_height) && at_height->plan.height > 0 ? at_height->plan.name
-                                                                        : NULL;
-}
-
-enum ready_state at_height_get_readiness(const struct agent *agent, const char **text)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct ready *ready = agent->upgrade->program.ready;
-    bool hindered = *at_height->hindrance.text && ready_get_state(ready) == READY_OK;
-    if (at_height->trial.plan.height > 0 &&
-        at_height->plan.height == at_height->trial.plan.height) {
-        *text = "it is installed, and this validator has not signed with it yet";
-        return READY_OK;
-    }
-    *text = hindered ? at_height->hindrance.text : ready_get_text(ready);
-    return hindered ? READY_UNFIT : ready_get_state(ready);
-}
-
-static const char *describe_current_step(const struct upgrade_at_height *at_height)
-{
-    static const char *const steps[] = {
-        [STEP_NONE] = "it cannot continue without the new version",
-        [STEP_STOP] = "the node is being stopped",
-        [STEP_REINIT] = "its data is backed up, and the new version is installed",
-        [STEP_START] = "the new version is starting"};
-    return steps[at_height->machine.change.step];
-}
-
-bool at_height_describe(const struct agent *agent, char *text, size_t size)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct height_plan *plan = &at_height->plan;
-    const char *program;
-    char quoted[SHELL_TEXT_MAX];
-    bool stands = at_height_has_halted(agent), works = height_is_switching(&at_height->machine);
-    (void)at_height_get_readiness(agent, &program);
-    if (plan->height == 0)
-        return false;
-    if (!at_height->manages && stands)
-        snprintf(text, size,
-                 "the chain has halted at height %" PRIu64 " for upgrade %.60s, and this agent "
-                 "does not install the new version (runtime.driver = process does): "
-                 "install it and start the node, unless cosmovisor does",
-                 plan->height, plan->name);
-    else if (!at_height->manages)
-        snprintf(text, size,
-                 "upgrade %.60s comes at height %" PRIu64
-                 ", and this agent cannot install it then (runtime.driver = process can): do it by "
-                 "hand, or let cosmovisor do it",
-                 plan->name, plan->height);
-    else if (at_height->early)
-        snprintf(text, size,
-                 "the node runs the version of upgrade %.60s, which stops before height "
-                 "%" PRIu64 ": make the previous version current again (HOME/cosmovisor/current), "
-                 "and restart the node",
-                 plan->name, plan->height);
-    else if (has_last_try_failed(at_height) && plan->height == at_height->trial.plan.height &&
-             !works)
-        snprintf(
-            text, size,
-            "upgrade %.60s at height %" PRIu64
-            " does not work here: %.200s; bring a binary that works, and it is used at once: `stagger upgrade "
-            "prepare --name %s --file FILE` (the previous one cannot follow this chain any more)",
-            plan->name, plan->height, at_height->failure.text,
-            shell_quote_word(plan->name, quoted));
-    else if (has_last_try_failed(at_height))
-        snprintf(text, size,
-                 "the node has halted at height %" PRIu64 " for upgrade %.60s: the last try "
-                 "failed, and the next one follows: %.200s",
-                 plan->height, plan->name, at_height->failure.text);
-    else if (!works && plan->height == at_height->trial.plan.height)
-        snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
-                 program);
-    else if (stands && !works && ready_get_state(agent->upgrade->program.ready) == READY_ABSENT)
-        snprintf(
-            text, size,
-            "the node has halted at height %" PRIu64 " for upgrade %.60s: it cannot continue "
-            "without the new version: `stagger upgrade prepare --name %s --file FILE` brings it (%.*s)",
-            plan->height, plan->name, shell_quote_word(plan->name, quoted),
-            (int)strcspn(program, ";"), program);
-    else if (stands)
-        snprintf(text, size,
-                 "the node has halted at height %" PRIu64 " for upgrade %.60s: "
-                 "%s%s%.200s",
-                 plan->height, plan->name, describe_current_step(at_height), works ? "" : ": ",
-                 works ? "" : program);
-    else
-        snprintf(text, size, "upgrade %.60s comes at height %" PRIu64 "%s: %.250s", plan->name,
-                 plan->height,
-                 at_height->facts.by_hand
-                     ? ", as HOME/data/upgrade-info.json says and no plan of the "
-                       "chain (remove that file to keep the present program)"
-                     : "",
-                 program);
-    return true;
-}
-
 /* --- opening and closing --- */
 
 bool at_height_open(struct agent *agent, struct fault *fault)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    at_height->manages = runtime_driver(agent->settings)->keeps_tree;
+    at_height->manages = versions_are_switched(agent->settings, NULL);
+    at_height->is_supervised = at_height->manages && !runtime_driver(agent->settings)->is_parent;
+    at_height->supervised.started_ms = zclock_mono();
+    if (at_height->is_supervised)
+        at_height->record = switch_record_load(agent_dir(agent));
     if (at_height->manages) {
         at_height->asked =
             watch_create(agent->loop, UPGRADE_INFO_FILE, on_upgrade_info_changed, agent);

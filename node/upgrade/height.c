@@ -12,6 +12,7 @@
 #define TELL_MS 200      /* CometBFT looks what its peers lack, and sends it, every 100 ms each */
 
 static const struct height_plan nothing = {.height = 0};
+const struct height_plan height_restart_only = {.height = 1};
 
 /* Returns whether the node has stored block `height` and cannot execute it. */
 static bool is_stuck_at_height(const struct height_facts *facts, uint64_t height)
@@ -44,11 +45,14 @@ struct height_plan height_find_due_plan(const struct height_facts *facts)
     bool early = facts->elsewhere || facts->by_hand || facts->off;
     /* whoever has signed a later block was past it, and ends for another reason, unless its data
      * were restored */
-    bool ends = facts->node == HEIGHT_NODE_ENDS && (facts->signed_to <= height || facts->says_so) &&
+    bool ends = facts->node == HEIGHT_NODE_ENDS && !facts->might_be_past &&
+                (facts->signed_to <= height || facts->says_so) &&
                 (!early || facts->silent_ms >= SILENT_MS) &&
                 (facts->head == 0 || facts->head + 1 >= height || facts->signed_to + 1 >= height);
     int64_t least_ms = 0;
 
+    if (facts->unfinished.height > 0 && !facts->skipped)
+        return facts->unfinished;
     if (facts->off)
         least_ms = STANDS_MS;
     else if (facts->noted)
@@ -100,13 +104,14 @@ static bool delay_stop_for_peers(struct height_machine *machine, const struct he
     return first;
 }
 
-/* Begins the switch to the plan's binary, and returns the effect for its first step, which stops
- * the node. */
-static enum height_effect begin_switch(struct height_machine *machine,
-                                       const struct height_plan *plan)
+/* Begins a change of the node for this plan, and returns the effect for its step `first`. */
+static enum height_effect begin_change(struct height_machine *machine,
+                                       const struct height_plan *plan, enum coord_step_kind first,
+                                       bool only_restarts)
 {
     machine->plan = *plan;
-    machine->change.step = STEP_STOP;
+    machine->change.step = first;
+    machine->only_restarts = only_restarts;
     return HEIGHT_STEP;
 }
 
@@ -116,10 +121,15 @@ enum height_effect height_decide(struct height_machine *machine, const struct he
         return HEIGHT_NOTHING;
     struct height_plan due = height_find_due_plan(facts);
     uint64_t asked = facts->asked.height;
+    if (facts->unfinished.height > 0 && !facts->was_polled)
+        return HEIGHT_NOTHING; /* someone might have finished it by hand */
     if (due.height > 0 && facts->there)
-        return delay_stop_for_peers(machine, facts) ? HEIGHT_NOTHING : begin_switch(machine, &due);
+        return delay_stop_for_peers(machine, facts) ? HEIGHT_NOTHING
+                                                    : begin_change(machine, &due, STEP_STOP, false);
     if (facts->restart_plan)
-        return begin_switch(machine, facts->restart_plan);
+        return begin_change(machine, facts->restart_plan, STEP_STOP, facts->keeps_version);
+    if (facts->start_plan && due.height == 0)
+        return begin_change(machine, facts->start_plan, STEP_START, true);
     if (asked > 0 && due.height == 0 && facts->node == HEIGHT_NODE_ANSWERS &&
         facts->applied >= asked) {
         machine->again = instant_after(facts->now, NOTE_AGAIN_MS);
@@ -139,6 +149,8 @@ static void schedule_retry(struct height_machine *machine, struct instant now)
 enum height_effect height_end_step(struct height_machine *machine, struct instant now, bool ok)
 {
     enum change_next next = change_ended(&machine->change, ok, CHANGE_NO_WAY_BACK);
+    if (next == CHANGE_STEPS && machine->only_restarts)
+        machine->change.step = STEP_START;
     if (next == CHANGE_STEPS)
         return HEIGHT_STEP;
     machine->change = (struct change){.step = STEP_NONE};

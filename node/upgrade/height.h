@@ -6,14 +6,15 @@
  *       |
  *       v
  *     a change of the node (coord/change.h):
- *     STOP, REINIT with backup, pre-upgrade and the link `current`, START
+ *     STOP, REINIT with a backup and the next version (versions.h), START
  *
  * There is no turn: on a chain that has halted nothing is left to stagger. Nothing is remembered
- * either. What is due follows from the tree, the data and the node alone, and one step, the
- * replacement of the link `current`, separates before from after. So an agent that dies anywhere
- * checks again and continues. A step that fails ends the change, and what is due then begins
- * after a pause. The change is never rolled back: the backup from before the height belongs to
- * the old binary, and restoring it is up to the operator.
+ * here either. With the driver `process`, what is due follows from the tree, the data and the node
+ * alone, and one step, the replacement of the link `current`, separates before from after. The
+ * other drivers add a record (switch_record.h). So an agent that dies anywhere checks again and
+ * continues. A step that fails ends the change, and what is due then begins after a pause. The
+ * change is never rolled back: the backup from before the height belongs to the old binary, and
+ * restoring it is up to the operator.
  *
  * That upgrade-info.json exists does not mean that a switch is due. Operators skip heights, and
  * tools write it ahead of time. So the node must have halted at H: its store is one block ahead
@@ -32,7 +33,9 @@
  * Each node that has the block does the same, so it reaches all.
  *
  *   H1 a REINIT comes only after a STOP that succeeded, and installs only what is due.
- *   H2 there is no STOP while the new binary is missing: the old one at least answers queries. */
+ *   H2 there is no STOP while the new binary is missing: the old one at least answers queries.
+ *   H3 a switch begins only when upgrade-info.json is whole: the new binary takes its store
+ *      upgrades from that file, and might not start without it. */
 #ifndef STAGGER_NODE_UPGRADE_HEIGHT_H
 #define STAGGER_NODE_UPGRADE_HEIGHT_H
 
@@ -71,7 +74,17 @@ struct height_facts {
     /* Set if the node must be restarted with the current binary: the one on trial was replaced,
      * or the settings that halted the node were removed. */
     const struct height_plan *restart_plan;
+    bool keeps_version; /* that restart needs no REINIT */
+
+    /* The rest is only for a node that others keep running (supervised.c). */
+    struct height_plan unfinished;        /* its switch has begun, and nothing is installed yet */
+    const struct height_plan *start_plan; /* set if it is down, and the agent has to start it */
+    bool was_polled;                      /* it has just answered, or failed to */
+    bool might_be_past; /* `asked` can be an upgrade that others have installed long ago */
 };
+
+/* This plan has no version: it restarts the node with the current binary. */
+extern const struct height_plan height_restart_only;
 
 struct height_machine {
     struct change change;    /* in progress */
@@ -80,6 +93,7 @@ struct height_machine {
     struct instant again;    /* no action is taken before this time */
     struct instant stands;   /* since when it has halted without upgrade-info.json; 0: it has not */
     bool tells;              /* the halted node has had a moment to send its last block */
+    bool only_restarts;      /* the change has no REINIT */
 };
 
 enum height_effect {

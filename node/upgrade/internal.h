@@ -6,7 +6,10 @@
  *     confirmed.c    remembers which plan the operator has confirmed
  *     at_height.c    upgrades at a height, as cosmovisor does; height.h decides, and
  *                    home/upgrade_info.h reads what the node asks for
+ *     at_height_report.c  says how far such an upgrade is
+ *     supervised.c   adds what it needs with the drivers docker, systemd and command
  *     trial.c        watches the binary of such an upgrade until the validator signs with it
+ *     versions.c     knows where each driver has its versions (versions.h)
  *     rolling.c      upgrades in turns, while the chain continues
  *     halt.c         upgrades with a halt; halt_internal.h lists the files below it
  *     node_height.c  polls the node, to detect a halt and an attempt's progress
@@ -18,12 +21,15 @@
 #define STAGGER_NODE_UPGRADE_INTERNAL_H
 
 #include "node/base/watch.h"
+#include "node/binary/image_watch.h"
 #include "node/binary/resource.h"
 #include "node/backup/space_check.h"
 #include "node/runtime/services.h"
 #include "node/upgrade/halt_internal.h"
 #include "node/upgrade/height.h"
+#include "node/upgrade/switch_record.h"
 #include "node/upgrade/upgrade.h"
+#include "node/upgrade/versions.h"
 
 #define UPGRADE_TEXT_MAX 1600 /* a plan, its program, the network and whom it waits for */
 
@@ -52,7 +58,11 @@ const struct query_plan *plan_find_scheduled(const struct agent *agent, enum upg
 /* --- next_binary.c --- */
 
 struct next_binary {
-    struct cosmovisor tree;
+    struct cosmovisor tree; /* without `has_tree`, at most its home is set */
+    bool has_tree;
+    enum versions_kind kind;    /* for upgrades at a height, as are the next two */
+    bool is_run_by_command;     /* `ready` tries it through the driver's setting `program` */
+    struct image_watch *images; /* NULL unless the kind is VERSIONS_AS_IMAGES */
     struct ready *ready;    /* NULL: the driver provides the binary, and nothing is known of it */
     struct resource source; /* where the plan says that the binary is */
     char image[RUNTIME_TARGET_MAX]; /* the image that the driver docker builds from it */
@@ -85,6 +95,7 @@ struct node_height {
     char version[64];         /* of its binary; "" if not reported */
     int64_t answered_ms;      /* when it answered last */
     uint32_t falls;           /* exits since then, while a plan was due */
+    bool is_silent;           /* the latest request has failed */
 };
 
 /* Creates the timer that polls the node's heights. */
@@ -153,9 +164,9 @@ struct upgrade_trial {
     struct upgrade_trial_run run; /* since its start; well_ms: since when the node answers */
 };
 
-/* Watches an upgrade's binary again after the agent has restarted, if the signing state shows that
- * the validator has not yet signed PROOF_BLOCKS after the upgrade's height. Does nothing with a
- * remote signer. */
+/* Watches an upgrade's binary again after the agent has restarted, if the validator has not yet
+ * signed PROOF_BLOCKS after the upgrade's height. The switch's record shows that, or with the
+ * driver `process` the signing state, unless the signer is remote. */
 void upgrade_trial_resume(struct agent *agent);
 /* Begins to watch the binary that was just installed for `plan` (its "trial"). It has succeeded
  * once the validator signs PROOF_BLOCKS after the plan's height, or after its last signature if
@@ -170,11 +181,45 @@ void upgrade_trial_reset(struct agent *agent);
 void upgrade_trial_check(struct agent *agent);
 /* Returns whether the node must be restarted at once, because its binary was replaced or hangs. */
 bool upgrade_trial_needs_restart(const struct agent *agent);
+/* Returns whether the binary on trial has been replaced by one that is whole. */
+bool upgrade_trial_is_replaced(const struct agent *agent);
+
+/* --- supervised.c --- */
+
+/* What has been seen of the node since the agent last started it. */
+struct supervised_node {
+    uint64_t falls;                /* runtime_falls() at the latest look */
+    int64_t started_ms, exited_ms; /* zclock_mono(); exited_ms 0: not since its latest answer */
+    bool has_answered;
+};
+
+/* Returns whether the node answers, has exited by itself, or neither, as when its operator has
+ * stopped it. `answers` means that it has just reported its heights. */
+enum height_node supervised_classify_node(struct agent *agent, bool answers);
+/* Adds to the facts what the record says. An unfinished switch that the node no longer needs is
+ * given up. */
+void supervised_add_facts(struct agent *agent);
+/* Records that a step begins, and sets its version and backup. It must not run if this fails. */
+MUST_CHECK bool supervised_begin_step(struct agent *agent, struct node_step *step,
+                                      struct fault *fault);
+/* Records that a step has succeeded. */
+void supervised_end_step(struct agent *agent, enum coord_step_kind kind);
+/* Records that nothing is left to do for this plan. */
+void supervised_finish_upgrade(struct agent *agent, const struct height_plan *plan);
+/* Returns whether `stagger reboot --to` now names the version for the upgrade at a height: that is
+ * due or fails here, and the versions are not in cosmovisor's folders. */
+bool supervised_awaits_target(const struct agent *agent);
+/* Has `target` installed for that upgrade at once, in place of the plan's version. */
+MUST_CHECK bool supervised_request_target(struct agent *agent, const char *target,
+                                          struct fault *fault);
 
 /* --- at_height.c --- */
 
 struct upgrade_at_height {
-    bool manages; /* the driver is `process`; with others, the operator changes the binary */
+    bool manages;       /* versions_are_switched(); otherwise the operator changes the binary */
+    bool is_supervised; /* it does, and others keep the node running; the next two are for that */
+    struct switch_record record;
+    struct supervised_node supervised;
     struct height_machine machine;
     struct height_plan plan; /* that comes or is due */
     struct height_facts facts;
@@ -192,18 +237,27 @@ struct upgrade_at_height {
     struct wake *soon;      /* the next look, once the node has confirmed it */
 };
 
-/* Sets up upgrades at a height. With the driver `process` it watches upgrade-info.json, and resumes
- * watching a new binary with which the validator has not signed yet. */
+/* Sets up upgrades at a height. If the agent installs them, it watches upgrade-info.json, and
+ * resumes watching a new binary with which the validator has not signed yet. */
 MUST_CHECK bool at_height_open(struct agent *agent, struct fault *fault);
 /* Stops watching upgrade-info.json, and frees the timer. */
 void at_height_close(struct agent *agent);
 /* Starts the switch to the next binary if an upgrade at a height is due, and until then prepares
- * that binary. With a driver other than `process` it only tracks the plan and the halt. It runs
+ * that binary. If the agent does not install it, it only tracks the plan and the halt. It runs
  * each second and when the timer `soon` fires. */
 void at_height_poll(void *agent);
 /* Handles the end of a step of the switch: begins the next one, or schedules a retry. */
 void at_height_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok,
                              const char *text);
+
+/* --- at_height_report.c --- */
+
+/* Returns whether the latest switch to the new binary has failed, or that binary fails here. */
+static inline bool at_height_has_failed(const struct upgrade_at_height *at_height)
+{
+    return *at_height->failure.text != '\0';
+}
+
 /* Returns whether an upgrade at a height keeps the node from following the chain: it is due, is
  * being installed, has failed or was installed too early, or the chain has no block after that
  * height yet. */
@@ -213,6 +267,8 @@ const char *at_height_get_failing_name(const struct agent *agent);
 /* Returns whether the upgrade's binary, and what must run before it, are ready. `text` receives
  * the explanation. */
 enum ready_state at_height_get_readiness(const struct agent *agent, const char **text);
+/* Returns whether the operator has to bring a version: it is missing, unfit, or has failed. */
+bool at_height_lacks_version(const struct agent *agent);
 /* Writes the state of the upgrade at a height as one sentence for the operator. Returns false if
  * there is no such upgrade. */
 MUST_CHECK bool at_height_describe(const struct agent *agent, char *text, size_t size);

@@ -2,6 +2,7 @@
  * kinds of upgrade. */
 
 #include "node/driver/binary_command.h"
+#include "node/home/places.h"
 #include "node/upgrade/internal.h"
 
 /* Logs a change in the readiness of the upgrade's binary. */
@@ -10,6 +11,8 @@ static void on_readiness_changed(void *owner, bool well, const char *text)
     struct agent *agent = owner;
     agent_say(agent, well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %.60s: %s",
               agent->upgrade->program.name, text);
+    if (agent->upgrade->at_height.is_supervised) /* the switch might wait for this */
+        wake_set(agent->upgrade->at_height.soon, 0);
 }
 
 /* Asks the driver how to run the binary of version `name` next to the node. */
@@ -17,8 +20,39 @@ static bool on_command_needed(void *owner, const char *name, struct runtime_besi
                               struct fault *fault)
 {
     const struct agent *agent = owner;
+    if (agent->upgrade->program.is_run_by_command)
+        return binary_command_run_program(beside, agent->settings, name, fault);
     return agent->runtime ? runtime_beside(agent->runtime, name, beside, fault)
                           : fault_set(fault, "the node has not been looked at yet");
+}
+
+/* Sets up the checks of the next version for a node that others keep running, and whose version
+ * the agent switches at a height. */
+static bool open_for_supervised_node(struct agent *agent, struct fault *fault)
+{
+    const struct settings *settings = agent->settings;
+    struct next_binary *program = &agent->upgrade->program;
+    program->kind = versions_get_kind(settings);
+    program->has_tree =
+        program->kind != VERSIONS_AS_IMAGES && cosmovisor_find(&program->tree, settings, NULL);
+    program->is_run_by_command = program->kind == VERSIONS_BY_COMMAND &&
+                                 settings_given(settings, runtime_driver(settings)->program);
+    if (!program->has_tree)
+        snprintf(program->tree.home, sizeof program->tree.home, "%s", place_home(settings));
+    bool is_file = program->has_tree && !program->is_run_by_command;
+    const struct ready_config config = {.loop = agent->loop,
+                                        .settings = settings,
+                                        .tree = program->has_tree ? &program->tree : NULL,
+                                        .driver_command = is_file ? NULL : on_command_needed,
+                                        .owner = agent,
+                                        .changed = on_readiness_changed};
+    if (program->kind == VERSIONS_AS_IMAGES)
+        program->images = image_watch_create(&config, fault);
+    else if (is_file || program->is_run_by_command)
+        program->ready = ready_create(&config, fault);
+    else
+        return true;
+    return program->images || program->ready;
 }
 
 bool next_binary_open(struct agent *agent, struct fault *fault)
@@ -32,9 +66,11 @@ bool next_binary_open(struct agent *agent, struct fault *fault)
     program->name = "";
     if (timed && !resource_settings_good(settings, fault))
         return false;
+    if (!driver->is_parent && versions_are_switched(settings, NULL))
+        return open_for_supervised_node(agent, fault);
     if (!driver->keeps_tree && (!timed || !driver->starts))
         return true;
-    bool found = cosmovisor_find(&program->tree, settings, fault);
+    bool found = program->has_tree = cosmovisor_find(&program->tree, settings, fault);
     if (!found && driver->keeps_tree)
         return false;
     bool in_tree = found && driver->uses_tree;
@@ -80,9 +116,16 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
      * arguments are, and would hold the data. */
     struct next_binary *program = &agent->upgrade->program;
     const struct coord_memory *m = &agent->core.memory;
-    if (!program->ready || (m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT))
+    bool is_in_turn = m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT;
+    if (!program->images && (!program->ready || is_in_turn))
         return;
     program->name = name;
+    if (program->images) {
+        image_watch_poll(program->images, name, info, agent->follow.halted);
+        return;
+    }
+    if (program->is_run_by_command && agent->follow.halted)
+        ready_retry_download_soon(program->ready);
     const struct fetch_source source =
         info ? (struct fetch_source){.info = info, .checksum = "", .trouble = ""}
              : resource_to_fetch_source(&program->source, program->trouble);

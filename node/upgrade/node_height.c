@@ -248,7 +248,11 @@ static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
     struct node_height *node = &agent->upgrade->node;
     struct reply_abci_info info;
     struct fault ignored;
+    bool was_silent = node->is_silent;
     node->ticket = 0;
+    node->is_silent = answer->outcome == RPC_FAILED;
+    if (node->is_silent && !was_silent && agent->upgrade->at_height.is_supervised)
+        wake_set(agent->upgrade->at_height.soon, 0);
     if (answer->outcome == RPC_OK && reply_abci_info(answer->result, &info, &ignored) &&
         info.last_height > 0) {
         node->applied = (uint64_t)info.last_height;
@@ -290,6 +294,7 @@ void node_height_forget(struct agent *agent)
         rpc_cancel(agent->rpc, node->ticket);
     node->ticket = 0;
     node->answered_ms = -NODE_FRESH_MS;
+    node->is_silent = false;
 }
 
 void node_height_reserve_node(struct agent *agent)

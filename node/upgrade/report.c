@@ -150,9 +150,12 @@ static json_t *build_upgrade_json(const struct agent *agent)
                                         false, text);
     if (!at_height_describe(agent, text, sizeof text))
         return json_null();
-    return report_build_common_json(plan->name, json_number(plan->height),
-                                    at_height_get_readiness(agent, &program),
-                                    at_height_has_halted(agent), text);
+    enum ready_state state = at_height_get_readiness(agent, &program);
+    json_t *object = report_build_common_json(plan->name, json_number(plan->height), state,
+                                              at_height_has_halted(agent), text);
+    if (state == READY_NOTHING && versions_are_unseen(agent))
+        json_set(object, "needs", json_null()); /* as far as the agent can tell */
+    return object;
 }
 
 /* Returns whether the upgrade's binary is missing or unfit, or has failed its trial. */
@@ -160,9 +163,9 @@ static bool lacks_binary(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     enum ready_state state = ready_get_state(upgrade->program.ready);
-    bool has_failed = at_height_get_failing_name(agent) &&
-                      upgrade->at_height.plan.height == upgrade->at_height.trial.plan.height;
-    return has_failed || state == READY_ABSENT || state == READY_UNFIT;
+    if (upgrade->at_height.plan.height > 0)
+        return at_height_lacks_version(agent);
+    return state == READY_ABSENT || state == READY_UNFIT;
 }
 
 json_t *upgrade_json(const struct agent *agent)

@@ -10,10 +10,15 @@
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 
-/* Returns whether `plan` is an upgrade at a height with the name `target`, in any case. */
-static bool is_height_plan_named(const struct query_plan *plan, const char *target)
+/* Returns whether `plan` is an upgrade at a height, and `target` is its name in any case, or the
+ * image that the agent installs for it. */
+static bool is_height_plan_named(const struct agent *agent, const struct query_plan *plan,
+                                 const char *target)
 {
-    return plan->present && plan->height > 0 && strcasecmp(plan->name, target) == 0;
+    bool is_image = runtime_driver(agent->settings)->takes_image;
+    return plan->present && plan->height > 0 &&
+           (strcasecmp(plan->name, target) == 0 ||
+            (is_image && strcmp(versions_get_target(agent, plan->name), target) == 0));
 }
 
 /* Returns whether a failed upgrade must be finished first, and writes the command that offers
@@ -50,6 +55,8 @@ static bool is_reserved_for_halt(const struct agent *agent, const char *target)
 bool target_is_early(const struct agent *agent, const char *target, char *text, size_t size)
 {
     const struct chain_facts *facts = agent_facts(agent);
+    if (target_is_awaited(agent))
+        return false;
     if (is_blocked_by_failed_upgrade(agent, target, text, size))
         return true;
     if (is_reserved_for_halt(agent, target)) {
@@ -61,7 +68,7 @@ bool target_is_early(const struct agent *agent, const char *target, char *text, 
     }
     for (uint32_t i = 0; i < facts->ballot_count; i++) {
         const struct query_plan *plan = &facts->ballots[i].plan;
-        if (facts->ballots[i].scheduled || !is_height_plan_named(plan, target))
+        if (facts->ballots[i].scheduled || !is_height_plan_named(agent, plan, target))
             continue;
         snprintf(text, size,
                  "upgrade %.60s is being voted on, for height %" PRId64 ": once it is scheduled, "
@@ -69,7 +76,7 @@ bool target_is_early(const struct agent *agent, const char *target, char *text, 
                  plan->name, plan->height);
         return true;
     }
-    if (!facts->plan_at.known || !is_height_plan_named(&facts->next, target) ||
+    if (!facts->plan_at.known || !is_height_plan_named(agent, &facts->next, target) ||
         agent->follow.halted) /* what is missing for it is said by the upgrade */
         return false;
     snprintf(text, size,
@@ -98,6 +105,16 @@ bool target_is_obsolete(const struct agent *agent, const char *target, char *tex
     return true;
 }
 
+bool target_is_awaited(const struct agent *agent)
+{
+    return supervised_awaits_target(agent);
+}
+
+bool target_request(struct agent *agent, const char *target, struct fault *fault)
+{
+    return supervised_request_target(agent, target, fault);
+}
+
 bool target_install(struct agent *agent, const char *target)
 {
     struct height_plan plan = {.height = agent_get_own_node(agent)->latest.n};
@@ -105,6 +122,9 @@ bool target_install(struct agent *agent, const char *target)
     struct fault fault;
     if (!*target || !agent->node.halted || strcmp(target, runtime_installed(agent->runtime)) == 0)
         return false;
+    if (agent->upgrade->program.kind == VERSIONS_AS_IMAGES ||
+        (runtime_traits(agent->runtime)->is_parent && !agent->upgrade->at_height.manages))
+        return false; /* no one would act on the file */
     snprintf(plan.name, sizeof plan.name, "%s", target);
     if (!cosmovisor_find(&tree, agent->settings, &fault))
         return false;

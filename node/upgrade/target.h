@@ -15,6 +15,13 @@ MUST_CHECK bool target_is_early(const struct agent *agent, const char *target, c
 MUST_CHECK bool target_is_obsolete(const struct agent *agent, const char *target, char *text,
                                    size_t size);
 
+/* Returns whether an upgrade at a height waits for a version that `stagger reboot --to` can name.
+ * That needs no turn. */
+bool target_is_awaited(const struct agent *agent);
+
+/* Has `target` installed at once for the upgrade that waits for it. */
+MUST_CHECK bool target_request(struct agent *agent, const char *target, struct fault *fault);
+
 /* Writes an upgrade-info.json for `target` at the node's height, so that it is installed at once,
  * if halt-height or halt-time has stopped the node for an agreed release. That needs no turn and
  * has no rollback. Returns false if it does not apply, or the file cannot be written. */

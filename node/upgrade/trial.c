@@ -2,8 +2,6 @@
  * it. The chain follows its rules now, so there is no rollback: it is restarted as often as
  * needed, and a replacement is used at once. A node that migrates its stores for an hour neither
  * answers nor exits, and is left alone. */
-#include <sys/stat.h>
-
 #include "node/home/upgrade_info.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
@@ -13,17 +11,6 @@
 #define WELL_MS 60000    /* a node that answers this long counts as stable */
 #define WRITTEN_MS 1500  /* a file unchanged for this long counts as complete */
 #define IN_SYNC_BLOCKS 2 /* behind the others */
-
-/* Returns a number that changes when the current binary's file does, or 0 if there is no file. */
-static uint64_t fingerprint_binary(const struct cosmovisor *tree)
-{
-    char path[COSMOVISOR_PATH_MAX];
-    struct stat about;
-    if (!cosmovisor_binary(tree, NULL, path, NULL) || stat(path, &about) != 0)
-        return 0;
-    uint64_t time = (uint64_t)about.st_mtim.tv_sec * 1000000000 + (uint64_t)about.st_mtim.tv_nsec;
-    return (uint64_t)about.st_ino * 31 + time + (uint64_t)about.st_size;
-}
 
 void upgrade_trial_begin(struct agent *agent, const struct height_plan *plan)
 {
@@ -36,19 +23,33 @@ void upgrade_trial_begin(struct agent *agent, const struct height_plan *plan)
 void upgrade_trial_reset(struct agent *agent)
 {
     struct upgrade_trial *trial = &agent->upgrade->at_height.trial;
-    trial->began = trial->seen = fingerprint_binary(&agent->upgrade->program.tree);
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    /* A start alone installs nothing where others keep the node running. */
+    trial->began = trial->seen = at_height->is_supervised
+                                     ? at_height->record.fingerprint
+                                     : versions_fingerprint(agent, trial->plan.name);
     trial->hangs = false;
     trial->run = (struct upgrade_trial_run){.shown = 0};
 }
 
-void upgrade_trial_resume(struct agent *agent)
+/* Returns the upgrade that is installed and has not succeeded yet; its height is 0 if there is
+ * none. With a remote signer the node's own signing state shows nothing. */
+static struct height_plan find_unproven_upgrade(const struct agent *agent)
 {
-    /* With a remote signer the node's own signing state shows nothing, so the trial is not
-     * resumed. */
+    static const struct height_plan nothing = {.height = 0};
+    const struct switch_record *record = &agent->upgrade->at_height.record;
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    if (agent->upgrade->at_height.is_supervised)
+        return record->stage == SWITCH_INSTALLED || record->replaces ? record->plan : nothing;
     const struct height_plan plan = upgrade_info_read_installed(tree);
     uint64_t signed_to = place_signed_height(tree->home);
-    if (plan.height == 0 || signed_to == 0 || signed_to >= plan.height + PROOF_BLOCKS)
+    return signed_to > 0 && signed_to < plan.height + PROOF_BLOCKS ? plan : nothing;
+}
+
+void upgrade_trial_resume(struct agent *agent)
+{
+    const struct height_plan plan = find_unproven_upgrade(agent);
+    if (plan.height == 0)
         return;
     upgrade_trial_begin(agent, &plan);
     upgrade_trial_reset(agent);
@@ -93,6 +94,23 @@ static bool is_new_binary_stalled(struct agent *agent, bool in_sync)
     return trial_is_stalled(&run->trial, &known);
 }
 
+/* Returns whether the node's process exists. The operator's commands need not be able to tell. */
+static bool is_node_running(const struct agent *agent)
+{
+    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_DOWN;
+    return health == RUNTIME_UP ||
+           (health == RUNTIME_UNKNOWN && runtime_traits(agent->runtime)->runs_commands);
+}
+
+/* Returns why the node has exited: what the driver has reported, or else its output. */
+static const char *explain_exit(const struct agent *agent)
+{
+    const struct failure_line *line = &agent->guard.cause.line;
+    if (*agent->node.trouble || !agent->upgrade->at_height.is_supervised)
+        return agent->node.trouble;
+    return line->kind != FAILURE_NONE ? line->text : "it has exited";
+}
+
 /* Returns why the new binary fails here, NULL if it works or halt-height has stopped it, or "" if
  * that is not known yet. Sets trial->hangs, which causes a restart, if it has stalled and is not in
  * sync. */
@@ -106,9 +124,8 @@ static const char *diagnose_failure(struct agent *agent)
     if (agent->node.halted)
         return NULL;
     if (at_height->facts.node == HEIGHT_NODE_ENDS)
-        return agent->node.trouble;
-    if (agent->runtime && runtime_health(agent->runtime) == RUNTIME_UP &&
-        is_new_binary_stalled(agent, in_sync)) {
+        return explain_exit(agent);
+    if (is_node_running(agent) && is_new_binary_stalled(agent, in_sync)) {
         trial->hangs = !in_sync;
         return in_sync ? "it is running, but this validator signs nothing with it"
                        : "it hung, without an answer and without any work";
@@ -129,10 +146,12 @@ void upgrade_trial_check(struct agent *agent)
                       ? "is out of the set, and its node is in sync with the new version"
                       : "signs with the new version");
         at_height->failure.text[0] = '\0';
+        if (switch_record_is_about(&at_height->record, &trial->plan))
+            supervised_finish_upgrade(agent, &trial->plan);
         trial->plan.height = 0;
         return;
     }
-    uint64_t now = fingerprint_binary(&agent->upgrade->program.tree);
+    uint64_t now = versions_fingerprint(agent, trial->plan.name);
     if (now != trial->seen)
         trial->seen_ms = zclock_mono();
     trial->seen = now;
@@ -148,12 +167,17 @@ void upgrade_trial_check(struct agent *agent)
         (void)fault_set(&at_height->failure, "%.300s", failure);
 }
 
+bool upgrade_trial_is_replaced(const struct agent *agent)
+{
+    const struct upgrade_trial *trial = &agent->upgrade->at_height.trial;
+    return trial->plan.height > 0 && trial->seen != trial->began && trial->seen > 0 &&
+           zclock_mono() - trial->seen_ms >= WRITTEN_MS;
+}
+
 bool upgrade_trial_needs_restart(const struct agent *agent)
 {
     const struct upgrade_trial *trial = &agent->upgrade->at_height.trial;
-    bool replaced = trial->seen != trial->began && trial->seen > 0 &&
-                    zclock_mono() - trial->seen_ms >= WRITTEN_MS; /* by a file that is whole */
     /* The restart installs the plan's version, so it would undo a patch that has a folder of its own. */
-    return trial->plan.height > 0 && (trial->hangs || replaced) &&
-           cosmovisor_is_current(&agent->upgrade->program.tree, trial->plan.name);
+    return trial->plan.height > 0 && (trial->hangs || upgrade_trial_is_replaced(agent)) &&
+           versions_is_current(agent, &trial->plan);
 }

@@ -60,7 +60,9 @@ void upgrade_on_gossip(struct agent *agent, bool first)
 void upgrade_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
                            const char *text)
 {
-    if (step == STEP_NONE && agent->upgrade->halt.on)
+    if (step == STEP_NONE && agent->upgrade->at_height.is_supervised)
+        wake_set(agent->upgrade->at_height.soon, 0);
+    else if (step == STEP_NONE && agent->upgrade->halt.on)
         node_height_record_exit(agent);
     else if (step != STEP_NONE && agent->life.suspended)
         halt_steps_on_ended(&agent->upgrade->halt, step, ok, late);
@@ -247,6 +249,7 @@ void upgrade_destroy(struct agent *agent)
     halt_close(&agent->upgrade->halt);
     space_check_cancel(&agent->upgrade->room);
     ready_destroy(&agent->upgrade->program.ready);
+    image_watch_destroy(&agent->upgrade->program.images);
     free(agent->upgrade);
     agent->upgrade = NULL;
 }

@@ -74,6 +74,20 @@ const char *at_height_get_failing_name(const struct agent *agent)
     return NULL;
 }
 
+bool supervised_awaits_target(const struct agent *agent);
+bool supervised_awaits_target(const struct agent *agent)
+{
+    (void)agent;
+    return false;
+}
+
+bool supervised_request_target(struct agent *agent, const char *target, struct fault *fault);
+bool supervised_request_target(struct agent *agent, const char *target, struct fault *fault)
+{
+    (void)agent;
+    return fault_set(fault, "no upgrade waits for %s", target);
+}
+
 void agent_changed(struct agent *agent)
 {
     (void)agent;

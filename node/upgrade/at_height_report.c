@@ -1,0 +1,175 @@
+/* Says how far the upgrade at a height is, and what it lacks. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/upgrade/internal.h"
+
+/* Returns whether the upgrade that is reported has been installed, and has not succeeded yet. */
+static bool is_on_trial(const struct upgrade_at_height *at_height)
+{
+    return at_height->trial.plan.height > 0 &&
+           at_height->plan.height == at_height->trial.plan.height;
+}
+
+bool at_height_has_halted(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
+    if (!at_height->manages)
+        return plan->height > 0 && at_height->facts.head == plan->height;
+    /* the others do not run it yet either */
+    bool first = at_height->trial.plan.height > 0 &&
+                 at_height->facts.head <= at_height->trial.plan.height && !agent->node.halted;
+    return at_height->early || height_is_switching(&at_height->machine) ||
+           at_height_has_failed(at_height) || first ||
+           height_find_due_plan(&at_height->facts).height > 0 || at_height->machine.stands.ms > 0;
+}
+
+const char *at_height_get_failing_name(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    return at_height_has_failed(at_height) && at_height->plan.height > 0 ? at_height->plan.name
+                                                                         : NULL;
+}
+
+enum ready_state at_height_get_readiness(const struct agent *agent, const char **text)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    enum ready_state state = versions_get_readiness(agent, text);
+    if (is_on_trial(at_height)) {
+        *text = "it is installed, and this validator has not signed with it yet";
+        return READY_OK;
+    }
+    if (!*at_height->hindrance.text || (state != READY_OK && !versions_are_unseen(agent)))
+        return state;
+    *text = at_height->hindrance.text;
+    return READY_UNFIT;
+}
+
+bool at_height_lacks_version(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct next_binary *program = &agent->upgrade->program;
+    const char *text;
+    enum ready_state state = versions_get_readiness(agent, &text);
+    if (at_height_get_failing_name(agent) && is_on_trial(at_height))
+        return true;
+    if (versions_are_unseen(agent)) /* only reinit can find that out */
+        return strstr(at_height->failure.text, ".reinit: ") != NULL;
+    if (program->images && !image_watch_get(program->images)->is_container_fit)
+        return false;
+    return state == READY_ABSENT || state == READY_UNFIT;
+}
+
+/* --- the sentence --- */
+
+/* Describes an upgrade that the operator or cosmovisor has to install. */
+static void describe_reminder(const struct agent *agent, char *text, size_t size)
+{
+    const struct height_plan *plan = &agent->upgrade->at_height.plan;
+    struct fault why = {""};
+    (void)versions_are_switched(agent->settings, &why);
+    if (at_height_has_halted(agent))
+        snprintf(text, size,
+                 "the chain has halted at height %" PRIu64 " for upgrade %.60s, and this agent "
+                 "does not install the new version (%.150s): install it and start the node, unless "
+                 "cosmovisor does",
+                 plan->height, plan->name, why.text);
+    else
+        snprintf(text, size,
+                 "upgrade %.60s comes at height %" PRIu64 ", and this agent does not install it "
+                 "then (%.150s): do it by hand, or let cosmovisor do it",
+                 plan->name, plan->height, why.text);
+}
+
+static const char *describe_current_step(const struct upgrade_at_height *at_height)
+{
+    static const char *const steps[] = {
+        [STEP_NONE] = "it cannot continue without the new version",
+        [STEP_STOP] = "the node is being stopped",
+        [STEP_REINIT] = "its data is backed up, and the new version is installed",
+        [STEP_START] = "the new version is starting"};
+    return steps[at_height->machine.change.step];
+}
+
+/* Describes an upgrade whose latest try has failed, or whose version does not work. */
+static void describe_failure(const struct agent *agent, char *text, size_t size)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
+    const struct shell_line bring = versions_advise(agent, plan->name);
+    char line[SHELL_TEXT_MAX];
+    int used = 0;
+    if (is_on_trial(at_height) && !height_is_switching(&at_height->machine))
+        snprintf(text, size,
+                 "upgrade %.60s at height %" PRIu64 " does not work here: %.200s; bring a binary "
+                 "that works, and it is used at once: `%s` (the previous one cannot follow this "
+                 "chain any more)",
+                 plan->name, plan->height, at_height->failure.text, shell_write_line(&bring, line));
+    else
+        used = snprintf(text, size,
+                        "the node has halted at height %" PRIu64 " for upgrade %.60s: the last try "
+                        "failed, and the next one follows: %.200s",
+                        plan->height, plan->name, at_height->failure.text);
+    if (used > 0 && (size_t)used < size && versions_are_unseen(agent) &&
+        at_height_lacks_version(agent))
+        snprintf(text + used, size - (size_t)used,
+                 "; if your version has a different name, `%s` installs it",
+                 shell_write_line(&bring, line));
+}
+
+/* Describes a node that has halted for the upgrade. `readiness` is the text about its version. */
+static void describe_halt(const struct agent *agent, const char *readiness, char *text, size_t size)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
+    const struct shell_line bring = versions_advise(agent, plan->name);
+    bool works = height_is_switching(&at_height->machine);
+    char line[SHELL_TEXT_MAX];
+    const char *unused;
+    if (!works && versions_get_readiness(agent, &unused) == READY_ABSENT)
+        snprintf(text, size,
+                 "the node has halted at height %" PRIu64 " for upgrade %.60s: it cannot continue "
+                 "without the new version: `%s` brings it (%.*s)",
+                 plan->height, plan->name, shell_write_line(&bring, line),
+                 (int)strcspn(readiness, ";"), readiness);
+    else
+        snprintf(text, size,
+                 "the node has halted at height %" PRIu64 " for upgrade %.60s: %s%s%.200s",
+                 plan->height, plan->name, describe_current_step(at_height), works ? "" : ": ",
+                 works ? "" : readiness);
+}
+
+bool at_height_describe(const struct agent *agent, char *text, size_t size)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
+    const char *readiness;
+    (void)at_height_get_readiness(agent, &readiness);
+    if (plan->height == 0)
+        return false;
+    if (!at_height->manages)
+        describe_reminder(agent, text, size);
+    else if (at_height->early)
+        snprintf(text, size,
+                 "the node runs the version of upgrade %.60s, which stops before height "
+                 "%" PRIu64 ": make the previous version current again (HOME/cosmovisor/current), "
+                 "and restart the node",
+                 plan->name, plan->height);
+    else if (at_height_has_failed(at_height))
+        describe_failure(agent, text, size);
+    else if (is_on_trial(at_height) && !height_is_switching(&at_height->machine))
+        snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
+                 readiness);
+    else if (at_height_has_halted(agent))
+        describe_halt(agent, readiness, text, size);
+    else
+        snprintf(text, size, "upgrade %.60s comes at height %" PRIu64 "%s: %.400s", plan->name,
+                 plan->height,
+                 at_height->facts.by_hand
+                     ? ", as HOME/data/upgrade-info.json says and no plan of the "
+                       "chain (remove that file to keep the present program)"
+                     : "",
+                 readiness);
+    return true;
+}

@@ -1,0 +1,234 @@
+/* Answers where the version of an upgrade at a height is, for each kind of host (versions.h). */
+#include "node/upgrade/versions.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/driver/preupgrade.h"
+#include "node/home/places.h"
+#include "node/upgrade/internal.h"
+
+#define FINGERPRINT_DIGITS 15 /* of an image's id */
+
+/* --- from the settings alone --- */
+
+enum versions_kind versions_get_kind(const struct settings *settings)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    if (driver->takes_image)
+        return VERSIONS_AS_IMAGES;
+    bool has_reinit = driver->reinit && settings_given(settings, driver->reinit);
+    return has_reinit || driver->runs_commands ? VERSIONS_BY_COMMAND : VERSIONS_IN_TREE;
+}
+
+bool versions_check_settings(const struct settings *settings, struct fault *fault)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    struct cosmovisor tree;
+    if (driver->keeps_tree)
+        return true;
+    if (!driver->starts)
+        return fault_set(fault, "runtime.driver is none");
+    if (settings_chain(settings)->plans_have_time)
+        return fault_set(fault, "the plans of this chain have no height");
+    if (!place_home(settings))
+        return fault_set(fault, "process.home is not set, where the node asks for an upgrade");
+    if (driver->runs_commands && !settings_given(settings, driver->reinit))
+        return fault_set(fault, "command.reinit is not set");
+    if (driver->runs_commands && settings_bool(settings, SETTING_COMMAND_REBOOTS_HOST))
+        return fault_set(fault, "command.reinit reboots the host");
+    if (versions_get_kind(settings) == VERSIONS_IN_TREE && !cosmovisor_find(&tree, settings, NULL))
+        return fault_set(fault, "systemd.reinit is not set, and process.home and process.name lead "
+                                "to no folders of cosmovisor");
+    return true;
+}
+
+bool versions_are_switched(const struct settings *settings, struct fault *fault)
+{
+    bool is_wanted = settings_is_default(settings, SETTING_UPGRADE_AT_HEIGHT)
+                         ? runtime_driver(settings)->keeps_tree
+                         : settings_bool(settings, SETTING_UPGRADE_AT_HEIGHT);
+    return versions_check_settings(settings, fault) &&
+           (is_wanted || fault_set(fault, "it does with upgrade.at_height = yes"));
+}
+
+/* --- what is installed --- */
+
+static enum versions_kind get_kind(const struct agent *agent)
+{
+    return agent->upgrade->program.kind;
+}
+
+struct height_plan versions_read_pending(const struct agent *agent, bool is_needed)
+{
+    const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    const struct switch_record *record = &agent->upgrade->at_height.record;
+    if (get_kind(agent) == VERSIONS_IN_TREE)
+        return upgrade_info_read_pending(tree);
+    const struct height_plan plan = upgrade_info_read_plan(tree);
+    bool is_repeated = is_needed && record->stage == SWITCH_DONE;
+    return versions_is_current(agent, &plan) && !is_repeated ? (struct height_plan){.height = 0}
+                                                             : plan;
+}
+
+bool versions_is_current(const struct agent *agent, const struct height_plan *plan)
+{
+    const struct switch_record *record = &agent->upgrade->at_height.record;
+    if (get_kind(agent) == VERSIONS_IN_TREE)
+        return cosmovisor_is_current(&agent->upgrade->program.tree, plan->name);
+    return switch_record_is_about(record, plan) &&
+           (record->stage >= SWITCH_INSTALLED || record->replaces);
+}
+
+/* --- the next version --- */
+
+/* Returns what is known of the image of upgrade `name`, or NULL if nothing is. */
+static const struct upgrade_image *find_image(const struct agent *agent, const char *name)
+{
+    const struct upgrade_image *image = image_watch_get(agent->upgrade->program.images);
+    return image->state != READY_NOTHING && strcmp(image->upgrade, name) == 0 ? image : NULL;
+}
+
+bool versions_is_present(const struct agent *agent, const char *name)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    if (get_kind(agent) == VERSIONS_AS_IMAGES) {
+        const struct upgrade_image *image = find_image(agent, name);
+        return image && *image->id;
+    }
+    if (program->is_run_by_command)
+        return ready_get_state(program->ready) == READY_OK;
+    return program->ready && ready_is_binary_installed(&program->tree, name);
+}
+
+/* Returns whether nothing speaks against running reinit. A binary that cosmovisor's folders lack
+ * does not: they can be left over, and the command may look elsewhere. */
+static bool can_run_reinit(const struct agent *agent)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    enum ready_state state = ready_get_state(program->ready);
+    if (!program->is_run_by_command)
+        return state != READY_FETCHING;
+    if (state == READY_NOTHING) /* no binary is tried during a turn */
+        return !agent_node_is_wanted(agent);
+    return state == READY_OK || state == READY_UNTRIED;
+}
+
+bool versions_can_install(const struct agent *agent, const char *name)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    bool is_chosen = *at_height->record.target && strcmp(at_height->record.plan.name, name) == 0 &&
+                     switch_record_is_unfinished(&at_height->record);
+    if (at_height->is_supervised && !versions_check_host(agent, NULL))
+        return false;
+    if (get_kind(agent) == VERSIONS_AS_IMAGES) {
+        const struct upgrade_image *image = find_image(agent, name);
+        return image && image->is_container_fit && (*image->id || is_chosen);
+    }
+    if (get_kind(agent) == VERSIONS_BY_COMMAND)
+        return is_chosen || can_run_reinit(agent);
+    return versions_is_present(agent, name);
+}
+
+const char *versions_get_target(const struct agent *agent, const char *name)
+{
+    const struct upgrade_image *image =
+        get_kind(agent) == VERSIONS_AS_IMAGES ? find_image(agent, name) : NULL;
+    return image ? image->name : name;
+}
+
+/* Returns a number that changes when the file of a version in cosmovisor's tree does, or 0 if there
+ * is no file. NULL is the current version. */
+static uint64_t fingerprint_binary(const struct cosmovisor *tree, const char *name)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    struct stat about;
+    if (!cosmovisor_binary(tree, name, path, NULL) || stat(path, &about) != 0)
+        return 0;
+    uint64_t time = (uint64_t)about.st_mtim.tv_sec * 1000000000 + (uint64_t)about.st_mtim.tv_nsec;
+    return (uint64_t)about.st_ino * 31 + time + (uint64_t)about.st_size;
+}
+
+uint64_t versions_fingerprint(const struct agent *agent, const char *name)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    if (get_kind(agent) != VERSIONS_AS_IMAGES)
+        return program->has_tree
+                   ? fingerprint_binary(&program->tree,
+                                        agent->upgrade->at_height.is_supervised ? name : NULL)
+                   : 0;
+    const struct upgrade_image *image = find_image(agent, name);
+    const char *colon = image ? strchr(image->id, ':') : NULL;
+    char digits[FINGERPRINT_DIGITS + 1];
+    snprintf(digits, sizeof digits, "%.*s", FINGERPRINT_DIGITS, colon ? colon + 1 : "");
+    return strtoull(digits, NULL, 16);
+}
+
+/* --- readiness --- */
+
+/* Checks that the agent will be able to read the upgrade-info.json that the node writes. That file
+ * is closed to other users, as is the signing state, which shows beforehand whose it will be. */
+static bool check_home_is_readable(const struct cosmovisor *tree, struct fault *fault)
+{
+    char data[COSMOVISOR_PATH_MAX], state[PLACE_MAX];
+    snprintf(data, sizeof data, "%s/data", tree->home);
+    place_signed(tree->home, state);
+    if ((!disk_allows(data, R_OK | X_OK) && errno == EACCES) ||
+        (!disk_allows(state, R_OK) && errno == EACCES))
+        return fault_set(fault,
+                         "the agent's user cannot read the node's files in %.200s: run it as their "
+                         "owner (sudo stagger setup --user NAME)",
+                         data);
+    return !upgrade_info_is_elsewhere(tree) ||
+           fault_set(fault,
+                     "%.200s has neither config/ nor data/application.db: set process.home to the "
+                     "node's home as this host sees it",
+                     tree->home);
+}
+
+bool versions_check_host(const struct agent *agent, struct fault *fault)
+{
+    const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    if (!agent->upgrade->at_height.is_supervised)
+        return preupgrade_check(tree, fault);
+    return check_home_is_readable(tree, fault) &&
+           (!agent->runtime || runtime_can_switch(agent->runtime, fault));
+}
+
+bool versions_are_unseen(const struct agent *agent)
+{
+    return get_kind(agent) == VERSIONS_BY_COMMAND && !agent->upgrade->program.ready;
+}
+
+enum ready_state versions_get_readiness(const struct agent *agent, const char **text)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    if (get_kind(agent) == VERSIONS_AS_IMAGES) {
+        const struct upgrade_image *image = image_watch_get(program->images);
+        bool is_known = image->state != READY_NOTHING;
+        *text = is_known ? image->text : "the Docker Engine is being asked for its image";
+        return is_known ? image->state : READY_TESTING;
+    }
+    if (!versions_are_unseen(agent))
+        *text = ready_get_text(program->ready);
+    else if (runtime_driver(agent->settings)->runs_commands)
+        *text = "command.reinit gets that name then; make sure that it finds this version, or set "
+                "command.program so that the agent checks it";
+    else
+        *text = "systemd.reinit gets that name then; make sure that it finds this version, or set "
+                "systemd.program so that the agent checks it";
+    return ready_get_state(program->ready);
+}
+
+struct shell_line versions_advise(const struct agent *agent, const char *name)
+{
+    if (runtime_driver(agent->settings)->takes_image)
+        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--image", "IMAGE");
+    if (get_kind(agent) == VERSIONS_IN_TREE || agent->upgrade->program.has_tree)
+        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--file", "FILE");
+    return agent->follow.halted ? SHELL_LINE("stagger", "reboot", "--to", "VERSION")
+                                : (struct shell_line){.count = 0};
+}
