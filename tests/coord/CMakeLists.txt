@@ -52,6 +52,10 @@ stagger_fast_executable(open_search "open_search.c;cheap_digest.c" stagger_coord
 add_dependencies(first open_search)
 stagger_command(test_open_search unit 120 open_search 3000)
 
+# --- groups ---
+
+stagger_test(test_group SOURCES test_group.c LIBS stagger_coord)
+
 # --- fuzz targets ---
 
 stagger_fuzz(fuzz_coord SOURCES fuzz_coord.c fuzz_checks.c LIBS stagger_coord)

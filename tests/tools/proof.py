@@ -10,6 +10,7 @@ import collections
 import re
 import subprocess
 import sys
+import textwrap
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
@@ -97,6 +98,14 @@ In 1,000,000 small networks with late stops, liars, agents that have just starte
 [the promise](../coord/OPEN.md#5-the-promise) held in every block: `open_search 1000000`. It notices all {open} broken variants.
 `tests/reference/open_draw.py` implements the page a second time and compares random draws.
 """
+GROUP = """
+## Groups
+
+`group_search` plays the histories of five kinds of group with three nodes, and checks [the promise](../coord/GROUP.md#2-the-promise): `keep`,
+`one-version`, `progress`, and `at-once` for a node that is not healthy. It notices all of these broken variants:
+
+{names}.
+"""
 HOST = """
 ## The agent's host
 
@@ -131,6 +140,12 @@ def list_host_rows():
             for name, function in re.findall(r'"([a-z-]+)": Invariant\((\w+)', judge)]
 
 
+def list_group_variants():
+    """Returns the names of the variants that the search of groups catches, in lines."""
+    names = re.findall(r"^([A-Z_]+)  .*\n    by group$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
+    return textwrap.fill(", ".join(names), 150)
+
+
 def page():
     found, variants = caught("simulator", r"seed \d+ +([a-z,-]+)")
     small, small_variants = caught("search", "([a-z-]+; blind: [a-z-]+)")
@@ -146,6 +161,7 @@ def page():
         text += row(f"`{name}`", f"`{functions.get(name, '?')}()`", ", ".join(found[name]), MODELS.get(name, ""),
                     f"`{places[name]}()`" if name in places else "", ", ".join(small[name]))
     text += OPEN.format(open=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by open\n"))
+    text += GROUP.format(names=list_group_variants())
     text += HOST.format(host=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by host\n"))
     text += "".join(list_host_rows())
     text += RUNS.format(runs=sum(count for count, _ in runs.values()))
