@@ -10,6 +10,7 @@ add_library(stagger_coord STATIC
     command.c
     digest.c
     draw.c
+    follower.c
     group.c
     lots.c
     member.c

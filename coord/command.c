@@ -62,13 +62,13 @@ static enum coord_reason pause_by_force(struct step *s, int64_t expected_ms)
         return take_errand(s, ERRAND_MAINTENANCE, expected_ms); /* it is out, or has just been */
     if (!coord_between_turns(c->memory.state) || turn_in_flight(s))
         return REASON_BUSY;
-    if (c->head.n == 0)
+    if (c->head.n == 0 && !c->policy->is_follower)
         return REASON_RECOVERING;
     enum coord_reason reason = rules_fatal(c, s->view, rules_chain_now(c, s->event->now));
     if (reason != REASON_NONE)
         return reason;
     take_errand(s, ERRAND_MAINTENANCE, expected_ms);
-    if (silent_chain(s->view)) {
+    if (silent_turns(c, s->view)) {
         c->memory.forced = true;
         step_say(s, SAY_FORCED, 0, 0);
         silent_begin(s);
@@ -113,7 +113,7 @@ static enum coord_reason end_errand(struct step *s)
     if (c->memory.step != STEP_NONE && !stops)
         return REASON_BUSY;
     if (coord_between_turns(state) && known && !coord_in_set(c, s->view) &&
-        !silent_chain(s->view)) {
+        !silent_turns(c, s->view)) {
         if (c->memory.errand == ERRAND_MAINTENANCE)
             call_off(&c->memory);
         turn_begin_return(s); /* paused by hand, and now unpaused by hand through us */

@@ -129,6 +129,8 @@ struct coord_policy {
     bool trial;
     /* Blocks from before the stop count neither for a version nor against it. Likewise false only in older journals. */
     bool needs_new_signature;
+    /* The node is not a validator, and `self` is in no set. On every chain it is stopped by EVENT_PERMIT, and sends nothing. */
+    bool is_follower;
     /* The node is a member of a group (group.h), so the agent stops it for a maintenance too. */
     bool in_group;
     bool group_withholds; /* no turn begins now, not even one that needs no permit */
@@ -395,7 +397,7 @@ enum coord_reason coord_may_join(const struct coord *core, const struct view *vi
 enum coord_reason coord_may_pause(const struct coord *core, const struct view *view,
                                   const struct draw *draw, uint32_t rank);
 
-/* Where nobody can be paused: would the member stop its node by a permit? */
+/* Where nobody can be paused, and for a follower: would the member stop its node by a permit? */
 enum coord_reason coord_may_stop(const struct coord *core, const struct view *view);
 /* And does it need one? Not when it has signed nothing for a while; who cannot know that takes it for missed. */
 bool coord_is_missed(const struct coord *core, const struct view *view);

@@ -1,5 +1,5 @@
 /* What the files of the member share: member.c (events), turn.c (states), change.c (a version on trial), alone.c (without a turn, without blocks),
- * silent.c (chains without pauses), command.c, wake.c, rules.c (refusals), say.c. */
+ * silent.c (chains without pauses), follower.c (nodes that are not validators), command.c, wake.c, rules.c (refusals), say.c. */
 #ifndef STAGGER_COORD_COORD_INTERNAL_H
 #define STAGGER_COORD_COORD_INTERNAL_H
 
@@ -90,10 +90,15 @@ void change_on_withdrawn(struct step *s); /* EVENT_WITHDRAWN */
 
 /* A chain that can pause nobody has a way of its own through the states. */
 bool silent_chain(const struct view *view);
-void silent_watch(struct step *s); /* since when it signs nothing */
+bool silent_turns(const struct coord *c, const struct view *view); /* or a follower's */
+void silent_watch(struct step *s);                                 /* since when it signs nothing */
 void silent_advance(struct step *s);
 void silent_begin(struct step *s);   /* the node is to be stopped */
 void silent_stopped(struct step *s); /* it is */
+
+/* Where the turn of a node that is not a validator differs from those (follower.c). */
+void follower_begin_if_permitted(struct step *s);
+void follower_end_turn(struct step *s);
 
 /* The view has no blocks at all: they cannot be read. */
 bool alone_is_blind(const struct view *view);

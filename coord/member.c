@@ -73,7 +73,7 @@ static void check_send(const struct step *s, enum tx_kind tx, struct height time
     const struct coord *c = s->c;
     const struct coord_memory *m = &c->memory;
     const struct charter *charter = view_charter(s->view);
-    assert(!silent_chain(s->view));
+    assert(!silent_turns(c, s->view));
     assert(m->flight.kind == TX_OTHER || m->flight.refused);
     assert(tx == TX_JOIN || c->head.n > m->membership.n || !view_pulse(s->view, c->head));
     assert(tx != TX_JOIN || rules_joins(c, s->view) < charter->joins_max);
@@ -182,7 +182,7 @@ static void keep_freeze(struct step *s)
 {
     const struct draw *d = coord_latest_draw(s->c, s->view);
     bool was = s->c->memory.frozen;
-    if (!d || !rules_update_freeze(s->c, s->view, d))
+    if (!d || s->c->policy->is_follower || !rules_update_freeze(s->c, s->view, d))
         return;
     s->dirty = true;
     if (was != s->c->memory.frozen)
@@ -373,11 +373,12 @@ void coord_step(struct coord *core, const struct coord_event *event, struct coor
     effects->count = 1;
     if (handlers[event->kind])
         handlers[event->kind](&s);
-    if (core->recovering && core->own.known && core->node.known && core->head.n > 0)
+    bool knows_self = core->own.known || core->policy->is_follower;
+    if (core->recovering && knows_self && core->node.known && core->head.n > 0)
         core->recovering = false;
     silent_watch(&s);
     change_look(&s);
-    if (silent_chain(s.view))
+    if (silent_turns(core, s.view))
         silent_advance(&s);
     else if (event->kind != EVENT_INCLUDED)
         turn_advance(&s);

@@ -323,9 +323,30 @@ enum coord_reason coord_may_pause(const struct coord *c, const struct view *view
     return REASON_NONE;
 }
 
+/* Returns what prevents a follower's turn. Hours and alerts protect only a node that works. */
+static enum coord_reason find_follower_obstacle(const struct coord *c, const struct view *view)
+{
+    if (c->memory.held)
+        return REASON_HOLD;
+    if (c->store_broken)
+        return REASON_STORE;
+    if (!c->node.known)
+        return REASON_RECOVERING;
+    if (node_reason(c) != REASON_NONE || coord_has_halted(c))
+        return REASON_NONE;
+    if (c->policy->hours_from_min == COORD_HOURS_NONE)
+        return REASON_ALERT;
+    bool has_hours = c->policy->hours_from_min != c->policy->hours_to_min;
+    if (has_hours && !view_pulse(view, c->head))
+        return REASON_RECOVERING; /* the chain's time is not known */
+    return outside_hours(c->policy, c->head_time) ? REASON_HOURS : REASON_NONE;
+}
+
 /* The operator's own limits count members, as everywhere. */
 enum coord_reason coord_may_stop(const struct coord *c, const struct view *view)
 {
+    if (c->policy->is_follower)
+        return find_follower_obstacle(c, view);
     const struct view_pulse *pulse = view_pulse(view, c->head);
     enum coord_reason reason = standing_reason(c, view);
     if (reason != REASON_NONE || !pulse)
@@ -361,6 +382,8 @@ enum coord_reason rules_fatal(const struct coord *c, const struct view *view,
                               struct instant chain_now)
 {
     const struct view_pulse *pulse = view_pulse(view, c->head);
+    if (c->policy->is_follower)
+        return REASON_NONE;
     if (!pulse || !coord_in_set(c, view))
         return REASON_NOT_MEMBER;
     if (!others_make_blocks(c, view, pulse))

@@ -19,6 +19,12 @@ bool silent_chain(const struct view *view)
     return view_chain(view) == CHAIN_OPEN;
 }
 
+/* Returns whether a turn stops the node without any transaction. */
+bool silent_turns(const struct coord *c, const struct view *view)
+{
+    return silent_chain(view) || c->policy->is_follower;
+}
+
 static bool view_has_latest_block(const struct step *s)
 {
     return view_pulse(s->view, s->c->head) != NULL;
@@ -116,7 +122,10 @@ static void act_between_turns(struct step *s)
             step_move(s, COORD_IDLE);
         if (m->state == COORD_IDLE)
             step_move(s, COORD_WAITING);
-        begin_turn_if_allowed(s);
+        if (c->policy->is_follower)
+            follower_begin_if_permitted(s);
+        else
+            begin_turn_if_allowed(s);
         return;
     }
     if (m->state == COORD_WAITING) {
@@ -249,6 +258,9 @@ void silent_advance(struct step *s)
         turn_forget_flight(s);
     do {
         before = s->c->memory.state;
-        (states[before] ? states[before] : leave_state_of_other_chain)(s);
+        if (before == COORD_SETTLING && s->c->policy->is_follower)
+            follower_end_turn(s);
+        else
+            (states[before] ? states[before] : leave_state_of_other_chain)(s);
     } while (s->c->memory.state != before);
 }

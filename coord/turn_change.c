@@ -18,8 +18,8 @@ static bool is_out_indefinitely(const struct step *s)
     const struct coord *c = s->c;
     bool out = view_pulse(s->view, c->head) && !coord_in_set(c, s->view);
     bool by_hand = coord_between_turns(c->memory.state) && c->own.status == COORD_IS_PAUSED;
-    return out && (silent_chain(s->view) || (c->own.known && (c->own.status == COORD_JAILED ||
-                                                              c->own.by_trustees || by_hand)));
+    return out && (silent_turns(c, s->view) || (c->own.known && (c->own.status == COORD_JAILED ||
+                                                                 c->own.by_trustees || by_hand)));
 }
 
 /* Returns whether the latest block has a signature that the new version must have made. A block
@@ -123,7 +123,7 @@ void change_look(struct step *s)
         end_trial(s);
     } else if (c->node.known && c->node.stalled && !c->node.final) {
         bool mute = in_step || (c->node.reachable && !c->node.key_matches);
-        step_say(s, mute ? SAY_MUTE : SAY_STALLED, 0, 0);
+        step_say(s, mute && !c->policy->is_follower ? SAY_MUTE : SAY_STALLED, 0, 0);
         fail_and_roll_back(s);
     } else if (m->state != COORD_OFFLINE) {
         turn_keep_up(s); /* not every driver restarts it */
@@ -198,7 +198,7 @@ static void on_step_failed(struct step *s)
     } else if (next == CHANGE_LEAVES) {
         m->attempts = 0;
         step_runtime_over(s);
-    } else if (m->step == STEP_STOP && silent_chain(s->view)) {
+    } else if (m->step == STEP_STOP && silent_turns(c, s->view)) {
         step_runtime_over(s); /* the permit might have expired */
     } else { /* the step is retried at the deadline; the node might be running anyway */
         c->again = instant_after(s->event->now, c->policy->retry_ms);
@@ -220,7 +220,7 @@ static void on_step_done(struct step *s)
         m->trial = c->policy->trial;
         m->failed = false;
     }
-    if (m->step == STEP_STOP && silent_chain(s->view))
+    if (m->step == STEP_STOP && silent_turns(c, s->view))
         silent_stopped(s);
     else if (m->step == STEP_STOP && c->policy->in_group && m->errand != ERRAND_REBOOT)
         step_runtime_over(s);
@@ -266,7 +266,7 @@ void change_on_withdrawn(struct step *s)
     step_runtime(s, STEP_START);
     if (m->state != COORD_OFFLINE)
         return;
-    if (!silent_chain(s->view) && m->pause.n == 0) {
+    if (!silent_turns(s->c, s->view) && m->pause.n == 0) {
         step_move(s, COORD_IDLE); /* it has not paused, so it must not unpause */
         return;
     }
@@ -336,8 +336,8 @@ void change_begin(struct step *s)
         step_move(s, COORD_OFFLINE);
     step_runtime_over(s);
     m->attempts = 0;
-    step_say(s, SAY_REPLACED, 0, 0);
-    if (coord_stops_node(s->c) || silent_chain(s->view))
+    step_say(s, s->c->policy->is_follower ? SAY_REPLACED_BEHIND : SAY_REPLACED, 0, 0);
+    if (coord_stops_node(s->c) || silent_turns(s->c, s->view))
         step_runtime(s, STEP_STOP);
     else
         step_say(s, SAY_MAINTENANCE, 0, 0);

@@ -129,7 +129,7 @@ struct coord_deadline coord_deadline(const struct coord *c, const struct view *v
         /* a block that we do not see makes the chain look still, and the next boundary may be hours away */
         d.block = height_after(c->head, 1);
     bool away = c->memory.state >= COORD_PAUSED && c->memory.state <= COORD_SYNCING;
-    if (silent_chain(view)) /* nothing that the lapse of time alone would bring about */
+    if (silent_turns(c, view)) /* nothing that the lapse of time alone would bring about */
         more = c->again;
     else if (away && rules_unvoted(c))
         more = forced_return_at(c, view);

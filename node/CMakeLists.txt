@@ -60,6 +60,7 @@ add_library(stagger_node STATIC
     agent/peers.c
     agent/refusal.c
     agent/request.c
+    agent/role.c
     agent/runtime.c
     agent/send.c
     agent/settings_check.c
@@ -365,12 +366,14 @@ add_library(stagger_node STATIC
     state/permit.c
     state/queries.c
     state/reason.c
+    state/role.c
     state/self.c
     status/account.c
     status/advice.c
     status/blocker.c
     status/concern.c
     status/concern_down.c
+    status/concern_follower.c
     status/concern_list.c
     status/concern_memory.c
     status/concern_network.c
@@ -378,6 +381,7 @@ add_library(stagger_node STATIC
     status/concern_upgrade.c
     status/concern_validator.c
     status/estimate.c
+    status/follower.c
     status/jail.c
     status/status.c
     "${example_table}"

@@ -9,6 +9,7 @@
 #include "node/agent/host.h"
 #include "node/agent/internal.h"
 #include "node/agent/peers.h"
+#include "node/agent/role.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/chain/session.h"
@@ -79,7 +80,8 @@ static void announce(struct agent *agent)
 /* Another validator stands in the set in our place, and our node signs for it: it has changed its key. */
 static bool has_new_key(const struct agent *agent)
 {
-    if (!settings_watches_only(agent->settings) || !agent_is_ready(agent) || agent_in_set(agent))
+    if (!settings_watches_only(agent->settings) || agent_is_follower(agent) ||
+        !agent_is_ready(agent) || agent_in_set(agent))
         return false;
     const struct view *view = agent_view(agent);
     const struct feed_own *own = feed_own(agent->feed);
@@ -110,10 +112,12 @@ static void on_beat(void *owner)
     }
     agent_sync_beat(agent);
     guard_poll(agent);
+    agent_role_poll(agent);
     restart_for_signing(agent);
     agent_chain_beat(agent);
     agent_blocks_beat(agent);
     agent_blind_poll(agent);
+    agent_offer_permit_to_follower(agent);
     upgrade_poll(agent);
     status_track_node_downtime(agent);
     if (agent->turn.started)
@@ -141,7 +145,7 @@ static bool refuse_account(const struct settings *settings, struct fault *fault)
 static bool open_account(struct agent *agent, struct fault *fault)
 {
     uint8_t key[ACCOUNT_PUBLIC_SIZE];
-    if (settings_watches_only(agent->settings))
+    if (!settings_need_account(agent->settings))
         return true; /* nothing is ever signed; start.c sees who we are */
     agent->self.signer = signer_from_settings(agent->settings, fault);
     if (!agent->self.signer)
@@ -175,6 +179,7 @@ static bool open_network(struct agent *agent, struct fault *fault)
 static void set_policy(struct agent *agent, const struct coord_policy *policy)
 {
     agent->turn.policy = *policy;
+    agent->turn.policy.is_follower = agent_is_follower(agent);
     if (alerts_block(agent->alerts))
         agent->turn.policy.hours_from_min = agent->turn.policy.hours_to_min = COORD_HOURS_NONE;
     if (!agent->turn.started || !agent->follow.ready)
@@ -216,8 +221,8 @@ static bool open_all(struct agent *agent, struct fault *fault)
         !take_limits(agent, agent->settings, fault) ||
         !(folder_make_for_agent(dir, fault) || fault_within(fault, "agent.dir")) ||
         !open_account(agent, fault) || !agent_file_read(agent, fault) ||
-        !open_network(agent, fault) || !agent_control_start(agent, fault) ||
-        !agent_web_start(agent, fault))
+        !agent_role_open(agent, fault) || !open_network(agent, fault) ||
+        !agent_control_start(agent, fault) || !agent_web_start(agent, fault))
         return false;
     agent_notifications_start(agent);
     agent_host_start(agent);

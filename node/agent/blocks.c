@@ -112,7 +112,8 @@ static void look_permit(struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool waits = agent->turn.started && m->state == COORD_WAITING;
-    if (!agent->follow.boundaries || !waits || permit_decide(agent, m->expected_ms).why.code)
+    if (!agent->follow.boundaries || agent_is_follower(agent) || !waits ||
+        permit_decide(agent, m->expected_ms).why.code)
         return;
     agent_show_head(agent);
     agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});
@@ -149,6 +150,7 @@ static bool start_feed(struct agent *agent, const struct charter *charter, struc
                        struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
+    bool can_lack_record = settings_watches_only(agent->settings) || agent_is_follower(agent);
     struct feed_config config = {
         .loop = agent->loop,
         .rpc = agent->rpc,
@@ -157,7 +159,7 @@ static bool start_feed(struct agent *agent, const struct charter *charter, struc
         .charter = *charter,
         .records = facts->records,
         .record_count = facts->record_count,
-        .enrolled = settings_watches_only(agent->settings) ? agent->self.validator : NULL,
+        .enrolled = can_lack_record ? agent->self.validator : NULL,
         .follow = true,
         .kept = kept,
         .kept_results_due = kept && journal_results_due(agent->journal),

@@ -85,6 +85,8 @@ static void look_at_self(struct agent *agent)
 
 void agent_ask_self(struct agent *agent)
 {
+    if (agent_is_follower(agent))
+        return; /* the chain has no record of it */
     if (!agent->queries.self_wanted)
         agent->queries.self_wanted_ms = zclock_mono();
     agent->queries.self_wanted = true;
@@ -173,6 +175,7 @@ void agent_tell_plan(struct agent *agent)
     struct coord_event event = {.kind = EVENT_PLAN,
                                 .plan = chain_plan(agent->chain, agent->self.account)};
     const struct coord_plan *known = &agent->core.plan;
+    event.plan.voted_yes |= agent_is_follower(agent); /* no vote is expected of it */
     if (known->pending != event.plan.pending || known->voted_yes != event.plan.voted_yes ||
         known->upgrade_time.ms != event.plan.upgrade_time.ms)
         agent_event(agent, &event);
@@ -242,7 +245,8 @@ void agent_chain_beat(struct agent *agent)
         return;
     look_closed(agent);
     tell_falls(agent);
-    self_beat(agent, now_ms);
+    if (!agent_is_follower(agent))
+        self_beat(agent, now_ms);
     /* a node that stands shows nothing new while the others go on */
     if (agent->queries.node_asked_ms > 0 ? now_ms - agent->queries.node_asked_ms >= NODE_ANSWER_MS
                                          : agent->core.node.known)

@@ -5,6 +5,7 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
+#include "node/agent/role.h"
 #include "node/base/json_value.h"
 
 void agent_forget(struct agent *agent)
@@ -18,6 +19,7 @@ void agent_forget(struct agent *agent)
 void agent_forget_files(struct agent *agent)
 {
     struct fault fault;
+    agent_role_remember_validator(agent);
     if (!agent_journal_leave(agent, agent->self.chain_id, &fault) ||
         !agent_file_remove(agent, &fault))
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);

@@ -87,7 +87,7 @@ static bool must_wait_for_trial(const struct agent *agent)
     bool young = m->attempts > 0 || well_ms == 0 || zclock_mono() - well_ms < TRIAL_YOUNG_MS;
     bool returns = m->state >= COORD_OFFLINE && m->state <= COORD_SETTLING;
     return agent->turn.started && m->trial && young &&
-           (returns || (agent_is_ready(agent) && agent_in_set(agent)));
+           (returns || agent_is_follower(agent) || (agent_is_ready(agent) && agent_in_set(agent)));
 }
 
 /* Returns whether the pause was requested for a reboot by `who`. The pause's reason shows that, and
@@ -274,9 +274,9 @@ static void abandon_reboot(struct agent *agent, const char *why)
         host->pause_ms = DAY_MS;
     input_duration_text(host->pause_ms, pause);
     report_reboot_trouble(
-        agent,
-        "this host did not reboot: %.250s; the validator returns to the set, and the reboot is tried again in %s",
-        why, pause);
+        agent, "this host did not reboot: %.250s; %s, and the reboot is tried again in %s", why,
+        agent_is_follower(agent) ? "the node starts again" : "the validator returns to the set",
+        pause);
     host->again_ms = zclock_mono() + host->pause_ms;
     host->ordered_ms = 0;
     host->failed = 1;
@@ -334,8 +334,8 @@ static void run_reboot_command(struct agent *agent, const char *path)
     host->errand = words ? agent_start_child(agent, config, "commands.log", &fault) : NULL;
     free(words);
     if (host->errand)
-        agent_say(agent, LEVEL_UNUSUAL, "out of the set: rebooting this host now, as %s requests",
-                  path);
+        agent_say(agent, LEVEL_UNUSUAL, "%s: rebooting this host now, as %s requests",
+                  agent_is_follower(agent) ? "its turn has come" : "out of the set", path);
     else
         abandon_reboot(agent, fault.text);
 }

@@ -9,7 +9,7 @@
  *     chain.c      periodic queries of the chain; node_state.c derives the node's state from them
  *
  * Others have a header of their own: desk.h (operators), peers.h (gossip), host.h (reboots of
- * this host), page.h. */
+ * this host), page.h, role.h (validator or not). */
 #ifndef STAGGER_NODE_AGENT_INTERNAL_H
 #define STAGGER_NODE_AGENT_INTERNAL_H
 
@@ -75,6 +75,9 @@ void agent_forget_files(struct agent *agent);
 void agent_step(struct agent *agent, struct coord_event *event); /* after agent_event() */
 /* Passes the latest block to the core, if it has not seen it. */
 void agent_show_head(struct agent *agent);
+/* Starts the turn that a node that is not a validator waits for, if it may stop now. No block
+ * announces its permit, so call it each second. */
+void agent_offer_permit_to_follower(struct agent *agent);
 /* Tells the core that its deadline has come. */
 void agent_time(void *agent);
 /* Starts the core. `self` is this validator's index in the view. */

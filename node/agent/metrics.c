@@ -110,6 +110,10 @@ static void write_turn_metrics(struct metrics *metrics, const struct agent *agen
     metrics_write_gauge(metrics, "stagger_held", "1: turns are on hold.", m->held);
     metrics_write_gauge(metrics, "stagger_frozen", "1: too many are overdue, and no turn starts.",
                         m->frozen);
+    write_seconds_gauge(metrics, "stagger_expected_seconds",
+                        "How long the work of a turn should take.", m->expected_ms);
+    if (agent_is_follower(agent))
+        return; /* alerts would take it for a validator that is out of the set */
     metrics_write_gauge(metrics, "stagger_signing", "1: the latest commits have its signature.",
                         status.set == SET_SIGNING);
     metrics_write_gauge(metrics, "stagger_in_set", "1: this validator is in the set.",
@@ -117,8 +121,6 @@ static void write_turn_metrics(struct metrics *metrics, const struct agent *agen
     write_seconds_gauge(metrics, "stagger_away_seconds",
                         "How long this validator has been out of the set; 0: it is in it.",
                         measure_time_out_of_set(agent));
-    write_seconds_gauge(metrics, "stagger_expected_seconds",
-                        "How long the work of a turn should take.", m->expected_ms);
     if (agent->core.own.known)
         metrics_write_gauge(metrics, "stagger_funded", "1: the account can pay for a turn.",
                             agent->core.own.funded);
@@ -233,6 +235,10 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
     metrics_write_gauge(metrics, "stagger_ready",
                         "1: the agent follows the chain, and its core runs.",
                         agent_is_following(agent));
+    if (agent->self.known)
+        metrics_write_gauge(metrics, "stagger_is_validator",
+                            "1: the node is a validator; 0: a sentry, an RPC node or a spare.",
+                            !agent_is_follower(agent));
     write_concern_metrics(metrics, agent);
     if (agent_is_ready(agent) && agent->feed)
         write_network_metrics(metrics, agent);

@@ -7,6 +7,7 @@
 /* The chain counts as stopped only after this long if no operator has asked for work since its last
  * block. If all who wait for a turn began, a stumble would become a halt. */
 #define UNATTENDED_HALT_MS 600000
+#define PROOF_BLOCKS 3
 
 /* Returns whether the chain makes no blocks, or the node has missed an upgrade and so signs
  * nothing. In a halt for an upgrade it is false: the upgrade decides. The agent must have followed
@@ -87,6 +88,8 @@ static bool matches_validator_key(const struct agent *agent, const uint8_t addre
     static const uint8_t untold[ADDRESS_SIZE];
     enum coord_state state = agent->core.memory.state;
     bool away = state >= COORD_PAUSED && state <= COORD_SETTLING;
+    if (agent_is_follower(agent))
+        return true;
     return agent_is_own_validator(agent, address) &&
            (away || memcmp(address, untold, ADDRESS_SIZE) != 0);
 }
@@ -101,6 +104,19 @@ static struct coord_node infer_state_without_answer(const struct agent *agent)
     bool runs =
         agent->follow.blind && (health == RUNTIME_UP || (health == RUNTIME_UNKNOWN && !away));
     return (struct coord_node){.known = true, .reachable = runs, .catching_up = runs};
+}
+
+/* Returns how many of the blocks that the node has taken since its start count as new. A follower
+ * has no signature to show: its new version has to execute a block and get the next one accepted,
+ * and on an idle chain it need not wait for any. */
+static uint32_t count_new_blocks(const struct agent *agent, uint32_t taken)
+{
+    if (!agent_is_follower(agent))
+        return taken;
+    if (guard_judge_chain(agent) == VERDICT_CHAIN_IDLES)
+        return taken > 0 ? taken : 1;
+    bool is_returning = !coord_between_turns(agent->core.memory.state);
+    return is_returning && guard_has_previous_version(agent) && taken < PROOF_BLOCKS ? 0 : taken;
 }
 
 struct coord_node agent_derive_node_state(struct agent *agent)
@@ -120,6 +136,6 @@ struct coord_node agent_derive_node_state(struct agent *agent)
         .catching_up = answer.catching_up,
         .key_matches = matches_validator_key(agent, answer.address),
         .lag = height_before(answer.head, answer.latest.n).n,
-        .new_blocks = (uint32_t)height_before(answer.latest, since->n).n,
+        .new_blocks = count_new_blocks(agent, (uint32_t)height_before(answer.latest, since->n).n),
     };
 }

@@ -9,6 +9,7 @@
 #include "node/upgrade/target.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
+#include "node/state/role.h"
 
 static struct coord_event event_of(enum coord_command command, int64_t expected_ms)
 {
@@ -44,7 +45,7 @@ static void keep_boot(struct agent *agent, bool until_boot)
 static const char *note_of(const struct agent *agent, char text[FAULT_MAX])
 {
     bool reboot = agent->core.memory.errand == ERRAND_REBOOT;
-    uint32_t blocks = reboot ? guard_read_double_sign_check(agent) : 0;
+    uint32_t blocks = reboot && !agent_is_follower(agent) ? guard_read_double_sign_check(agent) : 0;
     const char *target = reboot && agent->runtime ? runtime_target(agent->runtime) : "";
     if (agent->core.store_broken)
         return coord_reason_sentence(REASON_STORE);
@@ -63,7 +64,7 @@ static const char *note_of(const struct agent *agent, char text[FAULT_MAX])
 /* What a pause by force puts at risk; NULL: nothing beyond what a permit would. */
 static json_t *risks_json(const struct agent *agent)
 {
-    if (settings_watches_only(agent->settings)) {
+    if (settings_watches_only(agent->settings) || agent_is_follower(agent)) {
         const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
         return permit.why.code ? json_pack("[s]", permit.why.sentence) : NULL;
     }
@@ -112,7 +113,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     const struct validator_status stand = status_compute(agent);
     json_t *object = obeyed ? json_pack("{s:b, s:s*}", "ok", 1, "note", note_of(agent, note))
                             : json_refusal(COMMAND_REFUSED, coord_reason_code(refusal), "%s",
-                                           coord_reason_sentence(refusal));
+                                           role_describe_reason(agent, refusal));
     json_object_update_new(object, status_build_json(agent, &stand));
     json_object_update_new(
         object,

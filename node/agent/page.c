@@ -62,10 +62,12 @@ static json_t *make_own_validator_json(const struct agent *agent,
 {
     const struct status_estimate estimate = status_estimate_wait(agent, status);
     return json_pack(
-        "{s:o*, s:o*, s:s, s:o*, s:o*, s:o*, s:b, s:o*, s:o*, s:s, s:o}", "name",
+        "{s:o*, s:o*, s:o*, s:s, s:o*, s:o*, s:o*, s:b, s:o*, s:o*, s:s, s:o}", "follower",
+        agent_is_follower(agent) ? json_true() : NULL, "name",
         make_text_or_null(agent->self.moniker), "number",
-        agent_is_ready(agent) ? json_integer(agent->core.self) : NULL, "sentence", status->sentence,
-        "why", status->why.code ? json_text(status->why.sentence) : NULL, "when",
+        agent_is_ready(agent) && !agent_is_follower(agent) ? json_integer(agent->core.self) : NULL,
+        "sentence", status->sentence, "why",
+        status->why.code ? json_text(status->why.sentence) : NULL, "when",
         make_estimate_json(&estimate), "place",
         status->place > 0 ? json_integer(status->place) : NULL, "permit", status->permit, "target",
         make_text_or_null(status->target), "reason", make_text_or_null(agent->turn.reason), "signs",

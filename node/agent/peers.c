@@ -454,7 +454,8 @@ static bool open_gossip(struct agent *agent, struct fault *fault)
 bool agent_peers_start(struct agent *agent, struct fault *fault)
 {
     assert(agent->self.known);
-    if (agent->gossip || settings_bool(agent->settings, SETTING_GOSSIP_OFF) || !agent->self.signer)
+    if (agent->gossip || settings_bool(agent->settings, SETTING_GOSSIP_OFF) ||
+        !agent->self.signer || agent_is_follower(agent))
         return true;
     if (!agent->peers)
         agent->peers = calloc(1, sizeof *agent->peers);

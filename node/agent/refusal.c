@@ -51,7 +51,8 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
     int64_t ms = request->expected_ms != EXPECTED_UNSAID
                      ? request->expected_ms
                      : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
-    bool starts = request->question == ASK_REBOOT && agent_is_ready(agent);
+    bool starts =
+        request->question == ASK_REBOOT && agent_is_ready(agent) && !agent_is_follower(agent);
     return starts ? ms + guard_read_double_sign_check(agent) * agent_block_ms(agent) : ms;
 }
 
@@ -82,6 +83,16 @@ static json_t *refuse_if_never_permitted(const struct agent *agent,
                : NULL;
 }
 
+/* Returns a JSON refusal if the request would stop a follower whose node has become a validator. */
+static json_t *refuse_if_follower_signs(const struct agent *agent,
+                                        const struct agent_request *request)
+{
+    const struct agent_reason why = permit_decide(agent, 0).why;
+    bool signs = why.code && strcmp(why.code, PERMIT_IS_VALIDATOR) == 0;
+    return signs && !request->force ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence)
+                                    : NULL;
+}
+
 /* Applies the checks that all commands share: the target version, a running upgrade and the agent's
  * readiness. Returns the JSON refusal, or NULL. */
 static json_t *find_general_refusal(const struct agent *agent, const struct agent_request *request)
@@ -109,6 +120,8 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
     if (agent_needs_no_chain(agent, request) && target_is_awaited(agent))
         return NULL;
     json_t *halted = begins ? upgrade_refusal(agent, "turn") : NULL;
+    if (!halted && begins && agent_is_follower(agent))
+        return refuse_if_follower_signs(agent, request);
     return halted ? halted : refuse_if_never_permitted(agent, request);
 }
 

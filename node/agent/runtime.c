@@ -91,8 +91,10 @@ static void on_ended(void *owner, enum coord_step_kind step, bool ok, const char
 {
     struct agent *agent = owner;
     bool commands = runtime_traits(agent->runtime)->runs_commands;
+    /* No permit lapses for a follower, so its operator can take any time to stop it. */
+    bool is_by_hand = agent_is_follower(agent) && !runtime_traits(agent->runtime)->starts;
     bool doubted = ok && step == STEP_STOP && agent->node.holder != HELD_BY_UPGRADE && !commands &&
-                   agent_get_own_node(agent)->answers;
+                   !is_by_hand && agent_get_own_node(agent)->answers;
     if (!doubted) {
         ended(agent, agent->node.step, ok, text);
         return;
@@ -234,7 +236,8 @@ void agent_runtime_follow(struct agent *agent)
 static bool is_signing(const struct agent *agent)
 {
     struct height pause = agent->core.memory.pause;
-    return pause.n > 0 && view_head(agent_view(agent)).n < height_after(pause, 2).n;
+    return pause.n > 0 && !agent_is_follower(agent) &&
+           view_head(agent_view(agent)).n < height_after(pause, 2).n;
 }
 
 static void step_now(struct agent *agent)

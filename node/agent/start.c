@@ -5,6 +5,7 @@
 
 #include "node/agent/internal.h"
 #include "node/agent/peers.h"
+#include "node/agent/role.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "proto/base/encoding.h"
@@ -13,8 +14,8 @@
 #define CONNECT_RETRY_MS 1000
 #define OUTSIDE_RETRY_MS 5000
 #define CONNECT_TOPICS                                                                             \
-    (CHAIN_STATUS | CHAIN_RECORDS | CHAIN_SET | CHAIN_PROPERTIES | CHAIN_ACCOUNT | CHAIN_FEES |    \
-     CHAIN_PLAN | CHAIN_VOTES)
+    (CHAIN_STATUS | CHAIN_RECORDS | CHAIN_SET | CHAIN_PROPERTIES | CHAIN_FEES | CHAIN_PLAN |       \
+     CHAIN_VOTES)
 
 /* --- what is opened once the validator is known --- */
 
@@ -57,7 +58,8 @@ static bool open_journal_and_runtime(struct agent *agent, struct fault *fault)
     bool is_blank = agent->runtime && !agent->journal;
     struct runtime_facts *facts = &agent->node.facts;
     snprintf(facts->chain_id, sizeof facts->chain_id, "%s", agent->self.chain_id);
-    hex_encode(agent->self.validator, ADDRESS_SIZE, facts->validator);
+    if (!agent_is_follower(agent))
+        hex_encode(agent->self.validator, ADDRESS_SIZE, facts->validator);
     if (!agent->journal && !open_journal(agent, fault))
         return false;
     if (!agent->runtime && agent->found.kind == JOURNAL_KEPT) {
@@ -100,7 +102,7 @@ void agent_retry_following(void *owner)
 /* Checks that the chain id and the validator's consensus key are those that the agent remembers, if
  * it remembers any. */
 static bool check_same_identity(struct agent *agent, const struct chain_facts *facts,
-                                const struct query_record *record, struct fault *fault)
+                                const uint8_t consensus[ADDRESS_SIZE], struct fault *fault)
 {
     if (!agent->self.known)
         return true;
@@ -110,7 +112,7 @@ static bool check_same_identity(struct agent *agent, const struct chain_facts *f
             "its node is on chain %s, and this agent's chain was %s so far: `stagger forget` if "
             "that is right, else correct chain.node",
             facts->status.chain_id, agent->self.chain_id);
-    return memcmp(agent->self.validator, record->consensus, ADDRESS_SIZE) == 0 ||
+    return memcmp(agent->self.validator, consensus, ADDRESS_SIZE) == 0 ||
            fault_set(fault,
                      "the account's validator has a different consensus key from the one that this "
                      "agent remembers: `stagger forget` lets it start from scratch");
@@ -184,14 +186,30 @@ static bool identify_validator(struct agent *agent, struct fault *fault)
             account[0] = '\0';
         return fault_set(fault,
                          "account %s has no validator on chain %s: set account.key (or key_file, "
-                         "signer) to the key of the validator's account, or claim a seat first",
+                         "signer) to the key of the validator's account, or claim a seat first; "
+                         "for a node that is not a validator, set chain.validator = no",
                          account, facts->status.chain_id);
     }
-    if (!check_same_identity(agent, facts, record, fault))
+    if (!check_same_identity(agent, facts, record->consensus, fault))
         return false;
     snprintf(agent->self.chain_id, sizeof agent->self.chain_id, "%s", facts->status.chain_id);
     snprintf(agent->self.moniker, sizeof agent->self.moniker, "%s", record->moniker);
     memcpy(agent->self.validator, record->consensus, ADDRESS_SIZE);
+    return true;
+}
+
+/* Stores the chain id of a node that is not a validator. */
+static bool identify_follower(struct agent *agent, struct fault *fault)
+{
+    const struct chain_facts *facts = chain_facts(agent->chain);
+    if (!check_same_identity(agent, facts, agent->self.validator, fault))
+        return false;
+    if (!agent->self.known)
+        agent_say(agent, LEVEL_INFO, "the agent runs this node as one that is not a validator");
+    if (!agent->self.signer)
+        memset(agent->self.account, 0, sizeof agent->self.account);
+    agent->self.is_follower = true;
+    snprintf(agent->self.chain_id, sizeof agent->self.chain_id, "%s", facts->status.chain_id);
     return true;
 }
 
@@ -202,19 +220,27 @@ static bool start_following_chain(struct agent *agent, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     uint64_t least = facts->properties_at.known ? facts->properties.min_validators : 1;
-    return identify_validator(agent, fault) &&
+    bool is_identified = agent_role_starts_as_follower(agent) ? identify_follower(agent, fault)
+                                                              : identify_validator(agent, fault);
+    return is_identified &&
            settings_charter(agent->settings, agent->self.chain_id, least > 0 ? least : 1,
                             &agent->charter, fault) &&
            save_identity_and_open(agent, fault) && agent_blocks_start(agent, fault);
 }
 
-/* Reports why the validator is not in the set, such as jail or too little stake, and schedules the
- * next try to connect. */
+/* Tries the start again at once if the chain has said for the first time whether the node's key
+ * belongs to a validator outside of the set. Otherwise reports why the start cannot continue. */
 static void on_outside_state_fetched(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
     if (agent->life.suspended)
         return;
+    if (!trouble && memcmp(agent->role.searched, agent->self.account, ADDRESS_SIZE) != 0) {
+        memcpy(agent->role.searched, agent->self.account, ADDRESS_SIZE);
+        agent->role.searched_ms = zclock_mono();
+        agent_connect(agent);
+        return;
+    }
     const struct advice outside = advise_outside_set(agent);
     agent_wait_for(agent, "%s", trouble ? trouble->text : outside.text);
     agent_blind_start_if_node_down(agent);
@@ -249,7 +275,8 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
 static void on_endpoints_compared(void *owner)
 {
     struct agent *agent = owner;
-    chain_ask(agent->chain, CONNECT_TOPICS, agent->self.account, on_chain_facts_fetched, agent);
+    uint32_t topics = agent->self.signer ? CONNECT_TOPICS | CHAIN_ACCOUNT : CONNECT_TOPICS;
+    chain_ask(agent->chain, topics, agent->self.account, on_chain_facts_fetched, agent);
 }
 
 /* Starts one try to connect. The endpoints are compared again, since those that were down might be

@@ -83,7 +83,8 @@ static json_t *down_json(const struct agent *agent)
     for (uint32_t v = 0; v < view_count(agent_view(agent)); v++) {
         const struct feed_validator seen = seen_of(agent, v);
         enum turns_absence why = turns_absence(agent_view(agent), &seen, v);
-        bool counts = why != TURNS_PRESENT && (why != TURNS_STRANGER || v == agent->core.self);
+        bool counts = why != TURNS_PRESENT && (why != TURNS_STRANGER || v == agent->core.self) &&
+                      !(v == agent->core.self && agent_is_follower(agent));
         if (counts && count++ < LISTED_MAX)
             json_array_append_new(list, absent_json(agent, &seen, v, why));
     }
@@ -207,12 +208,12 @@ static void write_missing_proof(const struct agent *agent, char *text, size_t si
     int64_t began_ms =
         evidence->period.ms > evidence->counting.ms ? evidence->period.ms : evidence->counting.ms;
     int64_t left_ms = VERDICT_PERIOD_MS - (evidence->period.ms ? zclock_mono() - began_ms : 0);
-    bool signs = !agent_is_ready(agent) || agent_in_set(agent);
+    bool signs = !agent_is_follower(agent) && (!agent_is_ready(agent) || agent_in_set(agent));
     char left[INPUT_DURATION_MAX];
     concern_format_duration(left_ms > 0 ? left_ms : 0, left);
     if (evidence->period.ms == 0)
         snprintf(text, size, "its node has to follow a chain that makes blocks, for %s", left);
-    else if (left_ms > 0)
+    else if (left_ms > 0 || agent_is_follower(agent))
         snprintf(text, size, "its node has to stay in sync%s for %s more", signs ? " and sign" : "",
                  left);
     else
@@ -310,8 +311,9 @@ static json_t *warnings_json(const struct concerns *all, const struct agent_reas
 static json_t *account_json(const struct agent *agent)
 {
     char text[BECH32_TEXT_MAX];
-    return agent->chain && bech32_encode(chain_account_prefix(agent->chain), agent->self.account,
-                                         ACCOUNT_ADDRESS_SIZE, text)
+    return agent->chain && !agent_is_follower(agent) &&
+                   bech32_encode(chain_account_prefix(agent->chain), agent->self.account,
+                                 ACCOUNT_ADDRESS_SIZE, text)
                ? json_string(text)
                : NULL;
 }
@@ -344,8 +346,9 @@ json_t *agent_status(const struct agent *agent)
         "{s:b, s:o, s:s, s:o, s:o, s:o, s:o?, s:o?}", "ok", 1, "time", agent_time_json(agent_now()),
         "stage", stages[agent->follow.stage], "waiting_for", json_some(agent->log.waiting_for),
         "chain_id", json_some(self->chain_id), "moniker", json_some(self->moniker), "address",
-        self->known ? json_hex(self->validator, ADDRESS_SIZE) : NULL, "account",
-        account_json(agent));
+        self->known && !self->is_follower ? json_hex(self->validator, ADDRESS_SIZE) : NULL,
+        "account", account_json(agent));
+    json_set(object, "validator", self->known ? json_boolean(!self->is_follower) : json_null());
     if (agent->turn.started)
         json_object_update_new(object, turn_json(agent));
     json_object_update_new(object, status_build_json(agent, &stand));

@@ -5,6 +5,7 @@
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
+#include "node/status/follower.h"
 
 #define STILL_MS 10000 /* a wrong no costs nothing */
 
@@ -75,6 +76,8 @@ json_t *agent_turns(const struct agent *agent)
                                              agent->self.chain_id, "order", line_json(agent, d)));
     if (agent->follow.boundaries)
         json_object_update_new(object, agent_open_draw_turns_json(agent));
+    if (agent_is_follower(agent))
+        json_set(object, "sentence", json_string("this node is not a validator, and in no queue"));
     return object;
 }
 
@@ -190,10 +193,31 @@ static const char *judge_turn(const struct agent *agent, json_t *reasons)
                : NULL;
 }
 
+/* Decides `ok-to-stop` for a node that is not a validator. */
+static const char *judge_follower_stop(const struct agent *agent,
+                                       const struct validator_status *stand, json_t *reasons)
+{
+    if (agent_is_away(agent))
+        return stand->sentence;
+    if (agent->follow.halted || agent->node.holder != HELD_BY_TURN)
+        agent_add_reason(reasons, reason_format("upgrade", true, "an upgrade needs this node"));
+    else if (!coord_between_turns(agent->core.memory.state))
+        agent_add_reason(
+            reasons, reason_format(coord_reason_code(REASON_BUSY), true, "%s", stand->sentence));
+    else
+        agent_add_reason(reasons, follower_explain_wait(agent));
+    return json_array_size(reasons) > 0
+               ? NULL
+               : "not a validator, so it can stop now; this stops the node and reboots the host: "
+                 "`stagger pause --until-boot --reason TEXT --wait && reboot`";
+}
+
 static const char *judge_stop(const struct agent *agent, const struct validator_status *stand,
                               json_t *reasons)
 {
     bool watches = settings_watches_only(agent->settings);
+    if (agent_is_follower(agent) && agent->turn.started)
+        return judge_follower_stop(agent, stand, reasons);
     if (!agent_is_ready(agent) &&
         !(agent->turn.started && agent->core.memory.state == COORD_OFFLINE)) {
         agent_add_reason(reasons,

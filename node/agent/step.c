@@ -5,6 +5,8 @@
 #include "node/agent/internal.h"
 #include "node/agent/peers.h"
 #include "node/guard/guard.h"
+#include "node/state/permit.h"
+#include "node/state/role.h"
 #include "coord/say.h"
 
 /* --- effects --- */
@@ -22,6 +24,8 @@ static void say(struct agent *agent, const struct coord_say *what)
                      verdict == VERDICT_OVER_BUDGET))
         agent_say(agent, what->level, "the new version has failed its trial: %s",
                   agent->node.failure);
+    else if (what->line == SAY_REFUSED && agent_is_follower(agent))
+        agent_say(agent, what->level, "not now: %s", role_describe_reason(agent, what->reason));
     else
         agent_say(agent, what->level, "%s", coord_sentence(what, text, sizeof text));
 }
@@ -150,6 +154,19 @@ void agent_step(struct agent *agent, struct coord_event *event)
     agent_changed(agent);
 }
 
+void agent_offer_permit_to_follower(struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    if (!agent_is_follower(agent) || !agent->turn.started || m->state != COORD_WAITING ||
+        agent->life.restarts)
+        return;
+    agent_show_head(agent);
+    if (!agent->turn.policy.group_withholds &&
+        coord_may_stop(&agent->core, agent_view(agent)) == REASON_NONE &&
+        !permit_decide(agent, m->expected_ms).why.code)
+        agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});
+}
+
 void agent_time(void *owner)
 {
     agent_event(owner, &(struct coord_event){.kind = EVENT_TIME});
@@ -197,6 +214,7 @@ static bool journal_is_old(const struct agent *agent, uint32_t self)
 
 void agent_core_begin(struct agent *agent, uint32_t self)
 {
+    agent->turn.policy.is_follower = agent_is_follower(agent);
     coord_init(&agent->core, &agent->turn.policy, self);
     if (!agent->follow.blind)
         journal_append_core(agent->journal, &agent->core);

@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "node/base/json_value.h"
+#include "node/status/follower.h"
 
 #define MOVED_MS 60000
 
@@ -41,6 +42,8 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
     const struct coord_memory *m = &agent->core.memory;
     enum coord_reason why = agent->core.told;
     bool by_hand = m->errand == ERRAND_MAINTENANCE;
+    if (agent_is_away(agent) && agent_is_follower(agent) && (by_hand || !waiter->commanded))
+        return reached("out", status_compute(agent).sentence);
     if (agent_is_away(agent) && by_hand)
         return reached(
             "out", !settings_watches_only(agent->settings)
@@ -59,6 +62,8 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
 static json_t *judge_back(const struct agent *agent)
 {
     bool between = coord_between_turns(agent->core.memory.state);
+    if (agent_is_follower(agent))
+        return between && follower_is_in_sync(agent) ? reached("back", "in sync") : NULL;
     if (!agent_is_ready(agent))
         return NULL;
     return between && agent_in_set(agent) ? reached("back", "in the set") : barred(agent);
@@ -82,6 +87,8 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
             "the work failed, and the node is back in its previous state; `stagger explain` shows why");
     if (rebooted && !waiter->installed)
         return failed("called-off", "the restart was cancelled");
+    if (rebooted && agent_is_follower(agent))
+        return reached("done", "restarted, and in sync again");
     json_t *stuck = agent_is_ready(agent) && !agent_in_set(agent) ? barred(agent) : NULL;
     return stuck ? stuck
                  : reached("done",
@@ -90,10 +97,10 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
 
 static json_t *judge(const struct agent *agent, const struct agent_waiter *waiter)
 {
-    if (waiter->goal == GOAL_BACK && agent->follow.blind &&
+    if (waiter->goal == GOAL_BACK && agent->follow.blind && !agent_is_follower(agent) &&
         agent->core.memory.state == COORD_SETTLING)
         return reached("back", "in the set again, as the chain reports; blocks cannot be read");
-    if (!agent->turn.started || agent->core.recovering)
+    if (!agent->turn.started || (agent->core.recovering && !agent_is_follower(agent)))
         return NULL; /* what the chain will say of us is not known yet */
     switch (waiter->goal) {
     case GOAL_OUT:

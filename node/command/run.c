@@ -198,7 +198,7 @@ static bool is_set_up(const struct settings *settings, struct fault *fault)
     bool unnamed;
     enum setting way;
     return settings_file(settings, &unnamed) || settings_watches_only(settings) ||
-           account_way(settings, &way, fault) ||
+           settings_role(settings) == ROLE_FOLLOWER || account_way(settings, &way, fault) ||
            fault_set(
                fault,
                "no configuration was found: `stagger setup` finds the node on this host and writes "

@@ -62,6 +62,12 @@ static bool is_turn_requested(const json_t *status_json)
     return *errand && strcmp(errand, "none") != 0;
 }
 
+/* Returns whether the status is that of a node that is not a validator. */
+static bool is_follower(const json_t *status_json)
+{
+    return json_is_false(json_object_get(status_json, "validator"));
+}
+
 /* --- current and past problems --- */
 
 /* Prints one problem with its level and start time, and the command that fixes it if it is the
@@ -126,7 +132,12 @@ static void print_validator_state(FILE *out, const json_t *status_json)
     const char *errand = in_text(status_json, "errand"), *state = in_text(status_json, "state");
     bool wanted = is_turn_requested(status_json);
     const json_t *why = json_object_get(status_json, "why");
-    if (*in_text(status_json, "address"))
+    if (is_follower(status_json))
+        print_labeled_line(out, "role", "%s on %s is not a validator",
+                           *in_text(status_json, "moniker") ? in_text(status_json, "moniker")
+                                                            : "this node",
+                           in_text(status_json, "chain_id"));
+    else if (*in_text(status_json, "address"))
         print_labeled_line(out, "validator", "%s (%.8s) on %s", in_text(status_json, "moniker"),
                            in_text(status_json, "address"), in_text(status_json, "chain_id"));
     print_concerns(out, status_json);
@@ -251,6 +262,8 @@ static void print_upgrade(FILE *out, const json_t *status_json)
         due = strcmp(time, in_text(status_json, "head_time")) > 0 ? ", at " : ", due since ";
     if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))
         print_labeled_line(out, "upgrade", "%s", in_text(upgrade, "text"));
+    else if (!json_is_object(upgrade) && json_is_object(plan) && is_follower(status_json))
+        print_labeled_line(out, "upgrade", "pending%s%s", due, time);
     else if (!json_is_object(upgrade) && json_is_object(plan))
         print_labeled_line(out, "upgrade", "pending%s%s; %s", due, time,
                            in_bool(plan, "voted_yes")
@@ -276,12 +289,16 @@ static void print_chain(FILE *out, const json_t *status_json)
         in_number(status_json, "head"),
         status_page_format_clock(in_text(status_json, "head_time"), clock), pace,
         in_number(status_json, "live"), in_number(status_json, "members"), still ? "were" : "are",
-        in_bool(status_json, "in_set") ? "" : "; this validator is not in the set");
+        in_bool(status_json, "in_set") || is_follower(status_json)
+            ? ""
+            : "; this validator is not in the set");
     if (!still || in_number(status_json, "down_count") > 0)
         print_validator_list(out, "down", json_object_get(status_json, "down"),
                              in_number(status_json, "down_count"), format_down_validator);
     const json_t *open = json_object_get(status_json, "open_draw");
     char text[TURNS_OPEN_MAX];
+    if (is_follower(status_json))
+        return;
     if (json_is_object(open))
         print_labeled_line(out, "draw", "%s", turns_open_line(open, text));
     else
@@ -372,7 +389,8 @@ void status_page(FILE *out, const json_t *status)
     print_chain(out, status);
     print_runtime(out, json_object_get(status, "runtime"), json_object_get(status, "node"));
     print_trial(out, json_object_get(status, "trial"));
-    print_gossip(out, json_object_get(status, "gossip"));
+    if (!is_follower(status))
+        print_gossip(out, json_object_get(status, "gossip"));
 }
 
 /* --- fitting the text to a terminal --- */

@@ -13,7 +13,7 @@ static int64_t count_tolerated_misses(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     uint64_t allowed = facts->properties.max_mischance + facts->properties.mischance_confidence;
-    if (settings_watches_only(agent->settings))
+    if (settings_watches_only(agent->settings) || agent_is_follower(agent))
         return agent_misses_left(agent);
     return facts->properties_at.known && allowed > 0 ? (int64_t)allowed : INT64_MAX;
 }
@@ -72,7 +72,8 @@ bool guard_has_trial_fixed_node(const struct agent *agent)
     const struct trial_record *record = &agent->guard.trial.record;
     enum backup_health health = classify_node_health(agent, count_signatures(agent));
     return record->stage == TRIAL_INSTALLED && record->health == BACKUP_STUCK &&
-           record->has_signed_last && (health == BACKUP_SIGNING || health == BACKUP_IN_SYNC);
+           (record->has_signed_last || agent_is_follower(agent)) &&
+           (health == BACKUP_SIGNING || health == BACKUP_IN_SYNC);
 }
 
 void guard_begin_budget(struct agent *agent)

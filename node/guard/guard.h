@@ -39,6 +39,9 @@ uint64_t guard_chain_height(const struct agent *agent);
 /* Returns whether the chain is known to continue while the node stays at its height. */
 bool guard_is_left_behind(const struct agent *agent);
 
+/* Returns whether the node is more than a few blocks behind the chain, even if its height rises. */
+bool guard_is_far_behind(const struct agent *agent);
+
 /* Returns whether the node's height has risen within the time of a few blocks. */
 bool guard_is_node_rising(const struct agent *agent);
 

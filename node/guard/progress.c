@@ -13,6 +13,7 @@
 #include "proto/base/input.h"
 
 #define AHEAD_BLOCKS 3
+#define FAR_BLOCKS 10
 #define PEERS_MAX 512
 #define LATE_BLOCKS 3 /* after so long without a block, the others are asked */
 #define LATE_MS 2000
@@ -147,6 +148,19 @@ static void on_endpoints_compared(void *owner)
     record_others_height(agent);
 }
 
+/* Returns whether a follower takes blocks that are long past, although it does not say that it is
+ * catching up. A validator would miss blocks then; here only others can tell whether it is behind or
+ * the host's clock is wrong. */
+static bool takes_old_blocks(const struct agent *agent)
+{
+    if (!agent_is_follower(agent) || !agent_is_ready(agent) || agent->guard.progress.catches_up)
+        return false;
+    const struct view *view = agent_view(agent);
+    return guard_is_node_rising(agent) &&
+           instant_since(agent_now(), view_pulse(view, view_head(view))->time) >
+               FAR_BLOCKS * agent_pace_ms(agent);
+}
+
 /* Asks the node's peers and the nodes of chain.others for their heights. That is not needed while
  * the feed gets blocks, because it follows the other nodes by itself. */
 static void request_other_heights(struct agent *agent)
@@ -157,7 +171,7 @@ static void request_other_heights(struct agent *agent)
     progress->asked_ms = zclock_mono();
     if (is_fed && feed_head(agent->feed).n > progress->height)
         record_reported_height(&progress->others, feed_head(agent->feed).n);
-    if (is_fed)
+    if (is_fed && !takes_old_blocks(agent))
         return;
     if (progress->answers && progress->peers_ticket == 0)
         progress->peers_ticket =
@@ -212,7 +226,8 @@ void guard_poll_progress(struct agent *agent)
     const char *home = place_home(agent->settings);
     bool is_on_trial = guard_is_on_trial(agent);
     record_own_height(agent);
-    if (progress->answers && is_recent(progress->height_ms, compute_late_threshold_ms(agent)))
+    if (progress->answers && is_recent(progress->height_ms, compute_late_threshold_ms(agent)) &&
+        !takes_old_blocks(agent))
         return;
     if (home && !is_recent(progress->config_ms, CONFIG_MS)) {
         progress->idle_ms = read_empty_block_interval_ms(home);
@@ -251,6 +266,11 @@ bool guard_is_left_behind(const struct agent *agent)
     const struct guard_progress *progress = &agent->guard.progress;
     return progress->answers && !is_recent(progress->height_ms, compute_late_threshold_ms(agent)) &&
            is_anyone_ahead(agent);
+}
+
+bool guard_is_far_behind(const struct agent *agent)
+{
+    return guard_chain_height(agent) > agent->guard.progress.height + FAR_BLOCKS;
 }
 
 uint64_t guard_chain_height(const struct agent *agent)

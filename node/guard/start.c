@@ -81,7 +81,7 @@ uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms)
 {
     uint32_t blocks = guard_read_double_sign_check(agent);
     *ms = 0;
-    if (blocks == 0)
+    if (blocks == 0 || agent_is_follower(agent))
         return 0;
     const struct signature last = find_last_signature(agent);
     uint64_t start = height_after(last.block, blocks).n,

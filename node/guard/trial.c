@@ -172,9 +172,11 @@ static void begin_rollback(struct agent *agent)
  * its own data. In a halted chain no one signs, and an older WAL would do harm. */
 static bool is_replacing_silent_version(const struct agent *agent)
 {
-    return is_target_third_version(agent) && !*runtime_previous(agent->runtime) &&
-           !agent->guard.trial.record.has_signed_last && runtime_has_backup(agent->runtime) &&
-           !has_reached_upgrade(agent) && guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+    bool works = agent_is_follower(agent) ? agent->guard.trial.evidence.period.ms != 0
+                                          : agent->guard.trial.record.has_signed_last;
+    return is_target_third_version(agent) && !*runtime_previous(agent->runtime) && !works &&
+           runtime_has_backup(agent->runtime) && !has_reached_upgrade(agent) &&
+           guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
 }
 
 /* Records that a version is being installed, as the start of its trial or as a rollback. Returns
@@ -306,21 +308,22 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
     bool answers = node->reachable && progress->answers;
     bool is_paused = !settings_watches_only(agent->settings) && agent->core.memory.pause.n > 0 &&
                      agent->core.memory.entered.n == 0;
+    bool is_follower = agent_is_follower(agent);
+    bool is_behind = guard_is_left_behind(agent) || (is_follower && guard_is_far_behind(agent));
     return (struct verdict_sight){
         .now = {zclock_mono()},
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
         .chain = guard_judge_chain(agent),
         .unseen = trial->unseen,
         .answers = answers,
-        .is_in_sync =
-            answers && !node->catching_up && node->lag <= LAG_MAX && !guard_is_left_behind(agent),
+        .is_in_sync = answers && !node->catching_up && node->lag <= LAG_MAX && !is_behind,
         .height = progress->height,
         .works = !trial->evidence.has_opened &&
                  node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
                                          place_home(agent->settings)),
         .has_wrong_hash = agent->guard.cause.line.kind == FAILURE_WRONG_HASH,
         .has_wrong_key = answers && !node->key_matches && !node->catching_up,
-        .is_in_set = !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),
+        .is_in_set = !is_follower && !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),
         .others_sign = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON),
         .has_backup = runtime_has_backup(agent->runtime)};
 }
@@ -344,7 +347,9 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
                  trial->record.account.missed + trial->unseen, trial->record.account.budget,
                  *cause->text ? ": " : "", cause->text);
     else
-        text_fit(text, room, "it was running, but the validator signed nothing with it%s%s",
+        text_fit(text, room, "it was running, but %s with it%s%s",
+                 agent_is_follower(agent) ? "the node took no blocks"
+                                          : "the validator signed nothing",
                  *cause->text ? ": " : "", cause->text);
 }
 

@@ -242,6 +242,8 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     there = !code->reading || code->at < code->size;
     p->in_group = there && code_flag(code, p->in_group);
     p->group_withholds = there && code_flag(code, p->group_withholds);
+    there = !code->reading || code->at < code->size;
+    p->is_follower = there && code_flag(code, p->is_follower);
 }
 
 static void code_self(struct code *code, struct coord_self *s)

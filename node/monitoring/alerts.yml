@@ -26,6 +26,14 @@ groups:
           summary: The validator of {{ $labels.instance }} is out of the set, and no turn is under way
           description: "`stagger status` says why, and what brings it back."
 
+      - alert: StaggerNodeUnwell
+        expr: stagger_concern{kind="node"} >= 2 and on(instance) stagger_is_validator == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The node of {{ $labels.instance }} is down or behind, or should be a validator
+          description: "`stagger status` says which, and what to do."
+
       - alert: StaggerTurnTooLong
         expr: stagger_away_seconds > 2 * stagger_expected_seconds + 60
         labels: {severity: critical}

@@ -14,6 +14,7 @@
 
 static const char *const orders[] = {"long-first", "plain", NULL};
 
+static const char *const roles[] = {"auto", "yes", "no", NULL};
 static const char *const levels[] = {"debug", "info", "unusual", "broken", NULL};
 #define RUNTIME_NAME(name) #name,
 static const char *const runtimes[] = {SETTINGS_RUNTIMES(RUNTIME_NAME) NULL};
@@ -312,6 +313,27 @@ const struct chain_driver *settings_chain(const struct settings *settings)
 bool settings_watches_only(const struct settings *settings)
 {
     return settings_chain(settings)->watches_only;
+}
+
+enum settings_role settings_role(const struct settings *settings)
+{
+    return (enum settings_role)settings_choice(settings, SETTING_CHAIN_VALIDATOR);
+}
+
+bool settings_name_account(const struct settings *settings)
+{
+    return settings_given(settings, SETTING_ACCOUNT_KEY) ||
+           settings_given(settings, SETTING_ACCOUNT_KEY_FILE) ||
+           settings_given(settings, SETTING_ACCOUNT_SIGNER);
+}
+
+bool settings_need_account(const struct settings *settings)
+{
+    enum settings_role role = settings_role(settings);
+    if (settings_watches_only(settings) || role == ROLE_FOLLOWER)
+        return false;
+    const char *driver = runtimes[settings_choice(settings, SETTING_RUNTIME_DRIVER)];
+    return role == ROLE_VALIDATOR || settings_name_account(settings) || strcmp(driver, "none") == 0;
 }
 
 /* --- the charter --- */

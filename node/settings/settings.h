@@ -223,6 +223,14 @@ uint32_t settings_urls(const struct settings *settings, const char *urls[SETTING
 const struct chain_driver *settings_chain(const struct settings *settings);
 bool settings_watches_only(const struct settings *settings); /* no transactions, no account */
 
+enum settings_role { ROLE_AUTO, ROLE_VALIDATOR, ROLE_FOLLOWER }; /* chain.validator */
+enum settings_role settings_role(const struct settings *settings);
+/* Returns whether a key, a key file or a signer is set. */
+bool settings_name_account(const struct settings *settings);
+/* Returns whether the agent has to open an account. Without one it runs a node that is not a validator. With neither an account nor a
+ * driver, the account was probably forgotten, unless chain.validator says otherwise. */
+bool settings_need_account(const struct settings *settings);
+
 /* The charter that the settings ask for, sealed: charter_default() with what is given in [charter].
  * min_validators is the chain's unless the settings give another. A fault when charter_check() refuses. */
 MUST_CHECK bool settings_charter(const struct settings *settings, const char *chain_id,

@@ -45,6 +45,9 @@ IS_DURATION(CHAIN_TIMEOUT, "chain", "timeout", "timeout", "10s", 100, 300000,
             "how long to wait for an answer of a node")
 IS_WHOLE(CHAIN_IN_FLIGHT, "chain", "in_flight", "in-flight", "16", 1, 64,
          "how many requests to send at the same time")
+/* enum settings_role */
+IS_CHOICE(CHAIN_VALIDATOR, "chain", "validator", "validator", "auto", roles, "WHETHER",
+          "whether the node is a validator; no for a sentry, an RPC node or a spare")
 
 /* [account] */
 IS_TEXT(ACCOUNT_KEY, "account", "key", "key", NULL, 1, 32, "NAME", "name of the key that signs")

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "node/state/role.h"
 #include "proto/base/input.h"
 
 #define MUTE_MS 10000
@@ -72,8 +73,23 @@ static struct agent_permit find_permit_in_draw(const struct agent *agent)
 
 /* --- the permit --- */
 
+/* Decides for a node that is not a validator. The chain does not need it, unless it has come to
+ * sign after all. */
+static struct agent_permit decide_for_follower(const struct agent *agent)
+{
+    if (role_is_node_in_set(agent) && agent->guard.progress.answers && !agent->core.node.halted)
+        return (struct agent_permit){
+            .why = reason_format(PERMIT_IS_VALIDATOR, true,
+                                 "this node signs for a validator, and must not stop without a "
+                                 "turn: %s",
+                                 role_advise_promotion(agent))};
+    return (struct agent_permit){.fits = true};
+}
+
 struct agent_permit permit_decide(const struct agent *agent, int64_t expected_ms)
 {
+    if (agent_is_follower(agent))
+        return decide_for_follower(agent);
     struct agent_permit permit = {.why =
                                       reason_format("agent", false, "reading the chain's blocks")};
     if (!agent->follow.boundaries || !agent_is_ready(agent))
@@ -99,7 +115,9 @@ int64_t permit_recheck_before_stop(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool upgrade = agent->node.holder == HELD_BY_UPGRADE; /* nobody goes on without it */
-    bool free = !agent->follow.boundaries || upgrade || m->forced || !is_node_needed(agent);
+    bool needs_permit =
+        agent_is_follower(agent) || (agent->follow.boundaries && is_node_needed(agent));
+    bool free = !needs_permit || upgrade || m->forced;
     return free || !permit_decide(agent, m->expected_ms).why.code ? 0 : LOOK_MS;
 }
 
@@ -152,7 +170,7 @@ int64_t permit_limit_duration_ms(const struct agent *agent, int64_t expected_ms)
 {
     /* A quarter leaves room for the blocks that are missed until the turn comes. */
     int64_t left_ms = agent_tolerated_downtime_ms(agent);
-    if (!settings_watches_only(agent->settings))
+    if (!settings_watches_only(agent->settings) || agent_is_follower(agent))
         return expected_ms;
     if (expected_ms > left_ms / 2 && left_ms / 4 >= RESTART_MS)
         expected_ms = left_ms / 4;

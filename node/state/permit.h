@@ -1,10 +1,14 @@
 /* Decides whether the node may stop on a chain without a pause. That depends on the open draw
- * (coord/open.h), and on how many missed blocks the chain tolerates. */
+ * (coord/open.h), and on how many missed blocks the chain tolerates. A node that is not a
+ * validator asks here on every chain, before each stop that is neither forced nor an upgrade's. */
 #ifndef STAGGER_NODE_STATE_PERMIT_H
 #define STAGGER_NODE_STATE_PERMIT_H
 
 #include "node/state/reason.h"
 #include "node/state/state.h"
+
+/* The code of the refusal for a follower whose node has become a validator. */
+#define PERMIT_IS_VALIDATOR "validator"
 
 struct agent_permit {
     struct agent_reason why; /* why it must not stop; code NULL if it may now */
@@ -14,7 +18,7 @@ struct agent_permit {
 
 /* Decides whether the node may stop now on an ordinary Cosmos SDK chain, for work that takes
  * `expected_ms`. With runtime.signs_on it always may. It never may before the agent is ready, nor
- * on other chains. */
+ * on other chains. It also decides for a node that is not a validator, on every chain. */
 struct agent_permit permit_decide(const struct agent *agent, int64_t expected_ms);
 /* Checks the permit again just before the node is stopped, which can be some time after it was
  * given. Returns 0 if the node may stop, or else the milliseconds until the next check. */

@@ -43,7 +43,8 @@ bool agent_in_set(const struct agent *agent)
 bool agent_is_away(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    bool stops = settings_watches_only(agent->settings) && m->step == STEP_STOP && agent->runtime &&
+    bool has_no_pause = settings_watches_only(agent->settings) || agent_is_follower(agent);
+    bool stops = has_no_pause && m->step == STEP_STOP && agent->runtime &&
                  runtime_traits(agent->runtime)->starts;
     return m->state == COORD_OFFLINE && !stops;
 }
@@ -51,7 +52,7 @@ bool agent_is_away(const struct agent *agent)
 bool agent_is_own_validator(const struct agent *agent, const uint8_t address[ADDRESS_SIZE])
 {
     static const uint8_t untold[ADDRESS_SIZE];
-    return memcmp(address, agent->self.validator, ADDRESS_SIZE) == 0 ||
+    return agent_is_follower(agent) || memcmp(address, agent->self.validator, ADDRESS_SIZE) == 0 ||
            memcmp(address, untold, ADDRESS_SIZE) == 0;
 }
 
@@ -98,6 +99,8 @@ bool agent_node_is_free(const struct agent *agent)
 int64_t agent_misses_left(const struct agent *agent)
 {
     const struct chain_patience *patience = &agent_facts(agent)->patience;
+    if (agent_is_follower(agent))
+        return INT64_MAX;
     if (!patience->known)
         return -1;
     if (patience->limit.window == 0)

@@ -35,8 +35,18 @@ static bool read_fields(struct agent *agent, const json_t *value, struct fault *
         (field_has(&top, "configured") &&
          !field_text(&top, "configured", agent->self.configured, sizeof agent->self.configured)))
         return false;
+    agent->self.is_follower = in_bool(value, "follower");
+    agent->self.has_seen_namesake = in_bool(value, "namesake");
+    snprintf(agent->self.journal_name, sizeof agent->self.journal_name, "%s",
+             in_text(value, "journal"));
+    if (agent_is_follower(agent) || settings_role(agent->settings) == ROLE_FOLLOWER)
+        return true;
     if (settings_watches_only(agent->settings))
         memcpy(agent->self.account, account, sizeof account);
+    else if (!settings_need_account(agent->settings))
+        return fault_set(fault,
+                         NAME " belongs to a validator, and [account] names no key: set "
+                              "account.key, or chain.validator = no if the node is none now");
     if (memcmp(account, agent->self.account, sizeof account) != 0)
         return fault_set(fault, NAME
                          " belongs to a different account: set account.key to the one with which "
@@ -88,6 +98,12 @@ bool agent_file_write(struct agent *agent, struct fault *fault)
         "account", json_hex(self->account, ACCOUNT_ADDRESS_SIZE), "validator",
         json_hex(self->validator, ADDRESS_SIZE), "before", *self->before ? self->before : NULL,
         "configured", *self->configured ? self->configured : NULL);
+    if (self->is_follower)
+        json_set(value, "follower", json_true());
+    if (self->has_seen_namesake)
+        json_set(value, "namesake", json_true());
+    if (*self->journal_name)
+        json_set(value, "journal", json_text(self->journal_name));
     return json_save(dir, NAME, value, fault) || fault_within(fault, dir);
 }
 
@@ -107,7 +123,8 @@ const char *agent_owner(const struct agent *agent, const char *chain_id,
 {
     char validator[HEX_TEXT(ADDRESS_SIZE)];
     hex_encode(agent->self.validator, ADDRESS_SIZE, validator);
-    snprintf(owner, JOURNAL_OWNER_MAX, "%s %s", chain_id, validator);
+    snprintf(owner, JOURNAL_OWNER_MAX, "%s %s", chain_id,
+             *agent->self.journal_name ? agent->self.journal_name : validator);
     return owner;
 }
 

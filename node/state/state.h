@@ -1,6 +1,7 @@
 /* The agent's state: one struct that holds the state of each of its parts, and nothing else.
  *
  *     self      this validator's identity               state/self.c
+ *     role      whether the node should validate        agent/role.c
  *     follow    blocks into the view and the journal    agent/blocks.c, agent/blind.c
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
  *     node      the node, and who controls it           agent/runtime.c
@@ -52,6 +53,29 @@ struct agent_self {
     uint8_t validator[ADDRESS_SIZE];
     char moniker[80];
     struct signer *signer;
+    bool is_follower;       /* the node is not a validator (role.h); `validator` is all zero */
+    bool has_seen_namesake; /* a validator with a follower's moniker has signed elsewhere */
+    /* `validator` in hex as it was before the role first changed; "": it has not. */
+    char journal_name[2 * ADDRESS_SIZE + 1];
+};
+
+/* Why a follower's node should probably be a validator. */
+enum role_doubt {
+    DOUBT_NONE,
+    DOUBT_SETTING,
+    DOUBT_HAS_SIGNED,
+    DOUBT_REMOTE_SIGNER,
+    DOUBT_NAMESAKE
+};
+
+/* What is watched of a follower. Times are from zclock_mono(). */
+struct agent_role {
+    enum role_doubt doubt;
+    int64_t checked_ms;
+    uint8_t searched[ADDRESS_SIZE]; /* the key for which the staking module was asked last */
+    int64_t searched_ms;
+    uint64_t ticket;
+    int64_t turn_ms; /* since when its turn has lasted; 0: there is none */
 };
 
 /* --- blocks --- */
@@ -246,6 +270,7 @@ struct agent {
     struct agent_life life;
     struct agent_log log;
     struct agent_self self;
+    struct agent_role role;
 
     struct rpc *rpc; /* endpoint 0 is this validator's node */
     struct chain *chain;
@@ -282,6 +307,12 @@ struct agent {
 static inline const char *agent_dir(const struct agent *agent)
 {
     return settings_text(agent->settings, SETTING_AGENT_DIR);
+}
+
+/* Returns whether the node is known not to be a validator (role.h). */
+static inline bool agent_is_follower(const struct agent *agent)
+{
+    return agent->self.is_follower;
 }
 
 /* --- log.c: the log, the clock, and syncing the journal --- */
@@ -347,7 +378,7 @@ bool agent_in_set(const struct agent *agent);
  * stopping the node. */
 bool agent_is_away(const struct agent *agent);
 /* Returns whether a node that reports this consensus address signs for this validator. An all-zero
- * address, from a node that reports no status, counts too. */
+ * address, from a node that reports no status, counts too. A follower's node can have any. */
 bool agent_is_own_validator(const struct agent *agent, const uint8_t address[ADDRESS_SIZE]);
 /* Returns whether the node should be running, which it should unless a turn has taken it down. */
 bool agent_node_is_wanted(const struct agent *agent);
@@ -395,7 +426,8 @@ bool agent_may_idle(const struct agent *agent);
  *     {"version":1,"chain_id":"localnet-1","account":"<40 hex digits>","validator":"<40 hex digits>"}
  *
  * After an upgrade to a new chain id it also has "before", the old id, and "configured", the id
- * in the settings, which can be older still. */
+ * in the settings, which can be older still. "follower", "namesake" and "journal" are there only
+ * if the members of struct agent_self for a follower are set. */
 MUST_CHECK bool agent_file_read(struct agent *agent, struct fault *fault); /* fills self.known */
 /* Writes the validator's identity to agent.json. */
 MUST_CHECK bool agent_file_write(struct agent *agent, struct fault *fault);

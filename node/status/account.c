@@ -57,8 +57,9 @@ struct shell_line advice_build_vote_command(const struct query_plan *plan)
 
 bool advise_vote(const struct agent *agent, struct advice *advice)
 {
-    const struct chain_ballot *ballot =
-        agent->chain ? chain_unvoted(agent->chain, agent->self.account) : NULL;
+    const struct chain_ballot *ballot = agent->chain && !agent_is_follower(agent)
+                                            ? chain_unvoted(agent->chain, agent->self.account)
+                                            : NULL;
     char time[TURNS_TIME_MAX], *text = advice->text;
     size_t size = sizeof advice->text;
     if (!ballot)

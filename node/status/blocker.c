@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/feed/turns.h"
+#include "node/status/follower.h"
 #include "node/status/status.h"
 #include "node/notify/alerts.h"
 #include "node/upgrade/upgrade.h"
@@ -260,6 +261,8 @@ static struct agent_reason explain_step_delay(const struct agent *agent)
     char again[AGAIN_MAX];
     if (step == STEP_NONE)
         return nothing;
+    if (step == STEP_STOP && node->lapsed_ms > 0 && agent_is_follower(agent))
+        return permit_decide(agent, agent->core.memory.expected_ms).why;
     if (agent->core.again.ms != INSTANT_NEVER.ms)
         return reason_format("step", true, "%s the node has failed%s%.200s%s", steps[step],
                              *node->failure ? ": " : "", node->failure,
@@ -302,7 +305,7 @@ static struct agent_reason explain_return_delay(const struct agent *agent,
     if (!node->known || !node->reachable)
         return reason_format("node", true, "this node does not answer yet%s",
                              format_retry_time(agent->core.again, again));
-    if (!agent->core.own.known)
+    if (!agent->core.own.known && !agent_is_follower(agent))
         return reason_format("self", false,
                              "no node has reported its status yet; asking again every second");
     if (agent->core.memory.state != COORD_SYNCING)
@@ -355,6 +358,8 @@ struct agent_reason status_find_blocker(const struct agent *agent,
         return explain_return_delay(agent, status);
     if (state == COORD_OFFLINE)
         return explain_step_delay(agent);
+    if (agent_is_follower(agent))
+        return status->wanted || agent->core.memory.held ? follower_explain_wait(agent) : nothing;
     if (!agent_is_ready(agent))
         return explain_core_refusal(agent, REASON_CATCHING_UP);
     bool resting = (state == COORD_IDLE || state == COORD_DONE) && !status->wanted;

@@ -99,6 +99,9 @@ static bool is_node_down(const struct agent *agent)
     bool awaited = !agent->turn.started || (agent_is_ready(agent) && agent_in_set(agent));
     if (status_node_answers(agent) || agent->node.gone_ms == 0)
         return false;
+    if (agent_is_follower(agent)) /* no signature shows that it works without its RPC */
+        return measure_unanswered_ms(agent) >=
+               (coord_between_turns(agent->core.memory.state) ? GONE_MS : retries_ms);
     if (missed == 0 && (can_runtime_see_node(agent) || status_signs_without_rpc(agent)))
         return is_unanswered_for_long(agent);
     return missed >= GONE_MS ||
@@ -137,9 +140,10 @@ static struct advice advise_on_hanging_node(const struct agent *agent)
                         log = remedy_advise_log(agent->settings);
     struct advice advice = {.remedy = shell_has_command(&mend.remedy) ? mend.remedy : log.remedy};
     text_fit(advice.text, sizeof advice.text,
-             "its node is running, but neither answers nor signs: if it hangs, %s; it may still be "
+             "its node is running, but %s: if it hangs, %s; it may still be "
              "loading its data: %s",
-             mend.text, log.text);
+             agent_is_follower(agent) ? "does not answer" : "neither answers nor signs", mend.text,
+             log.text);
     return advice;
 }
 

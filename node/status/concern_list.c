@@ -82,7 +82,9 @@ void concerns_describe_status(const struct agent *agent, char *text, size_t size
                                        [SET_SIGNING] = "in the set and signing"};
     const struct validator_status status = status_compute(agent);
     bool said = status.set == SET_UNKNOWN || strstr(status.sentence, "the set");
-    if (status.still && !said) /* who signed the last block signs none now */
+    if (agent_is_follower(agent))
+        snprintf(text, size, "%s", status.sentence);
+    else if (status.still && !said) /* who signed the last block signs none now */
         snprintf(text, size, "the chain makes no new blocks");
     else
         snprintf(text, size, "%s%s%s", said ? "" : sets[status.set], said ? "" : "; ",

@@ -206,7 +206,7 @@ void concerns_check_network(const struct agent *agent, struct concerns *all)
     if (agent->turn.started)
         check_block_production(agent, all);
     concern_mark_known(all, MESSAGE_NETWORK, ready && !concern_has_error(all, MESSAGE_HALTED));
-    if (draw)
+    if (draw && !agent_is_follower(agent)) /* which can do nothing about it */
         check_validator_count(agent, draw, all);
     if (agent->turn.started && agent->gossip)
         check_gossip(agent, all);

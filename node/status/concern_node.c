@@ -45,6 +45,21 @@ static void report_wrong_key(const struct agent *agent, const struct feed_own *o
             url, theirs, ours, never);
 }
 
+/* Reports that the validator's node has a key that the chain does not know. There is no remedy to
+ * type: `stagger forget` would hide a lost key. */
+static void report_unknown_key(const struct agent *agent, struct concerns *all)
+{
+    concern_add(
+        all, MESSAGE_NODE, MESSAGE_CRITICAL, "key", 0,
+        "its node signs with a different key, for no validator: a node whose "
+        "priv_validator_key.json is missing invents one. Check that file and chain.node, "
+        "and `stagger reboot` once the key is back, if no other node signs with it; %sif "
+        "this node is no longer the validator, set chain.validator = no and restart the agent",
+        settings_watches_only(agent->settings)
+            ? "if the validator has a new key, run `stagger forget`; "
+            : "");
+}
+
 /* Reports that the others have continued after upgrade `name` without this node, if upgrade.mode is
  * off or the node is `down` (its log does not help then). Otherwise the agent itself requests a
  * turn or a confirmation. */
@@ -66,18 +81,20 @@ static void report_missed_upgrade(const struct agent *agent, const char *name, b
 }
 
 /* Reports that the node is at block `own` and does not catch up with `head`. It is critical if
- * it also signs nothing (`silent`). */
+ * it also signs nothing (`silent`), or if a follower takes no blocks at all. */
 static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
                             struct concerns *all)
 {
     const struct advice log = remedy_advise_log(agent->settings);
-    const struct advice mend = silent ? advise_undo_or_restart(agent) : (struct advice){.text = ""};
+    bool hangs = silent || (agent_is_follower(agent) && guard_is_node_stalled(agent));
+    const char *state = hangs ? "hangs at" : "shows";
+    const struct advice mend = hangs ? advise_undo_or_restart(agent) : (struct advice){.text = ""};
     struct concern *concern = concern_add(
-        all, MESSAGE_NODE, silent ? MESSAGE_CRITICAL : MESSAGE_WARNING, "down", 0,
+        all, MESSAGE_NODE, hangs ? MESSAGE_CRITICAL : MESSAGE_WARNING, "down", 0,
         "its node %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching "
         "up: %s%scheck its peers and its disk; %s",
-        silent ? "hangs and signs nothing, at" : "shows", own, head - own, mend.text,
-        silent ? "; if that does not help, " : "", log.text);
+        silent ? "hangs and signs nothing, at" : state, own, head - own, mend.text,
+        hangs ? "; if that does not help, " : "", log.text);
     concern_set_remedy(agent, concern, mend.remedy);
     concern_set_remedy(agent, concern, log.remedy);
 }
@@ -118,8 +135,11 @@ static void check_node_blocks(const struct agent *agent, struct concerns *all)
     const struct feed_own *own = feed_own(agent->feed);
     if (!own->answers || !own->ours)
         return;
-    if (!agent_is_own_validator(agent, own->address))
+    bool is_other_key = !agent_is_own_validator(agent, own->address);
+    if (is_other_key && chain_record_at(agent_facts(agent), own->address))
         report_wrong_key(agent, own, all);
+    else if (is_other_key)
+        report_unknown_key(agent, all);
     if (own->conflict)
         concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "fork", 0,
                     "its node is on a fork, or its data is damaged: %s has a different block "

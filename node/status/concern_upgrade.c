@@ -52,6 +52,8 @@ static void check_upgrade_votes(const struct agent *agent, struct concerns *all)
     if (!agent->chain || !agent->turn.started)
         return;
     concern_mark_known(all, MESSAGE_VOTE, facts->plan_at.known);
+    if (agent_is_follower(agent))
+        return;
     if (advise_vote(agent, &vote)) {
         const struct query_plan *plan = &chain_unvoted(agent->chain, agent->self.account)->plan;
         concern_set_remedy(agent, add_vote_concern(all, plan->name, plan, vote.text), vote.remedy);

@@ -687,11 +687,10 @@ static void check_minor_concerns(const struct agent *agent, struct concerns *all
         concern_set_remedy(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
 }
 
-/* --- the entry point --- */
-
 void concerns_check_validator(const struct agent *agent, struct concerns *all)
 {
-    check_set_membership(agent, all);
+    if (!agent_is_follower(agent))
+        check_set_membership(agent, all);
     check_signatures(agent, all);
     check_turn_failure(agent, all);
     check_jail_distance(agent, all);

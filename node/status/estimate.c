@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "node/status/follower.h"
 #include "node/status/status.h"
 #include "proto/base/input.h"
 #include "node/state/permit.h"
@@ -265,6 +266,8 @@ struct status_estimate status_estimate_wait(const struct agent *agent,
     enum coord_state state = agent->core.memory.state;
     bool between = coord_between_turns(state);
     bool leaving = state == COORD_PAUSING || state == COORD_PAUSED || state == COORD_LEFT;
+    if (agent_is_follower(agent))
+        return follower_estimate_return(agent);
     if (!agent_is_ready(agent) || (between && !status->wanted))
         return (struct status_estimate){.what = NULL};
     const char *what = between || leaving ? "turn" : "return";

@@ -86,7 +86,7 @@ bool status_is_outside_at_start(const struct agent *agent)
     const struct chain_facts *facts = agent_facts(agent);
     bool told = facts->set_at.known && facts->status_at.known &&
                 (agent->self.known || status_has_node_reported_key(agent));
-    return settings_watches_only(agent->settings) && told &&
+    return settings_watches_only(agent->settings) && told && !agent_is_follower(agent) &&
            agent->follow.stage == AGENT_CONNECTING && !chain_record_of(facts, agent->self.account);
 }
 

@@ -3,6 +3,7 @@
 
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
+#include "node/status/follower.h"
 #include "node/status/status.h"
 #include "node/state/permit.h"
 
@@ -78,6 +79,8 @@ static const char *describe_state(const struct agent *agent, const struct valida
     if (!agent->turn.started)
         return agent->follow.stage == AGENT_READING ? "starting: reading blocks"
                                                     : "starting: asking the chain";
+    if (agent_is_follower(agent))
+        return follower_describe_state(agent, status);
     if (state == COORD_PAUSED)
         return out ? "paused; out of the set"
                    : "paused; the validator leaves the set two blocks after the pause";

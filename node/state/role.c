@@ -1,0 +1,55 @@
+/* Answers the questions about the node's role that several parts have (role.h). */
+#include "node/state/role.h"
+
+#include <string.h>
+
+const struct reply_status *role_get_node_status(const struct agent *agent)
+{
+    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
+    const struct chain_witness *own = all && all->count > 0 ? &all->witnesses[0] : NULL;
+    return own && own->answered && own->verdict != CHAIN_FOREIGN ? &own->status : NULL;
+}
+
+const uint8_t *role_get_node_address(const struct agent *agent)
+{
+    static const uint8_t untold[ADDRESS_SIZE];
+    const struct feed_own *own = agent_get_own_node(agent);
+    const struct reply_status *status = role_get_node_status(agent);
+    const uint8_t *address = status ? status->address : untold;
+    if (own->ours && !agent->follow.blind)
+        address = own->address;
+    return memcmp(address, untold, ADDRESS_SIZE) != 0 ? address : NULL;
+}
+
+bool role_is_node_in_set(const struct agent *agent)
+{
+    const uint8_t *address = role_get_node_address(agent);
+    const struct reply_status *status = role_get_node_status(agent);
+    if (!agent_is_follower(agent) || !address)
+        return false;
+    if (!agent_is_ready(agent))
+        return status && status->voting_power > 0;
+    const struct view *view = agent_view(agent);
+    uint32_t validator = view_find(view, address);
+    return validator != VALIDATOR_NONE &&
+           view_in_set(view, validator, height_after(view_head(view), 1));
+}
+
+const char *role_advise_promotion(const struct agent *agent)
+{
+    if (!settings_watches_only(agent->settings))
+        return "the agent needs that validator's account: run `stagger setup --validator yes "
+               "--import FILE` with its key, and restart the agent";
+    return settings_role(agent->settings) == ROLE_FOLLOWER
+               ? "set chain.validator = auto, and restart the agent"
+               : "the agent adapts to that in a moment";
+}
+
+const char *role_describe_reason(const struct agent *agent, enum coord_reason reason)
+{
+    if (agent_is_follower(agent) && reason == REASON_NOT_PAUSED)
+        return "this node is not in maintenance: there is nothing to unpause";
+    if (agent_is_follower(agent) && reason == REASON_AT_WORK)
+        return "this node is stopped for work by hand; `stagger unpause` ends that";
+    return coord_reason_sentence(reason);
+}

@@ -1,0 +1,77 @@
+/* Puts the state of a node that is not a validator into words. */
+#include "node/status/follower.h"
+
+#include "node/guard/guard.h"
+#include "node/notify/alerts.h"
+#include "node/state/permit.h"
+#include "node/state/role.h"
+
+bool follower_is_in_sync(const struct agent *agent)
+{
+    return status_node_answers(agent) && !agent->guard.progress.catches_up &&
+           !guard_is_far_behind(agent);
+}
+
+static const char *describe_offline_state(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    if (m->step == STEP_STOP && agent->node.lapsed_ms)
+        return "the node keeps running until it can be stopped";
+    if (!runtime_driver(agent->settings)->starts)
+        return "you can stop the node now; `stagger unpause` ends the maintenance";
+    if (m->step == STEP_STOP)
+        return "the node is being stopped";
+    if (m->errand != ERRAND_MAINTENANCE)
+        return "the node is being worked on";
+    return *agent->turn.until_boot
+               ? "the node is stopped until this host has rebooted, or `stagger unpause`"
+               : "the node is stopped for work by hand; `stagger unpause` starts it";
+}
+
+const char *follower_describe_state(const struct agent *agent,
+                                    const struct validator_status *status)
+{
+    enum coord_state state = agent->core.memory.state;
+    if (state == COORD_OFFLINE)
+        return describe_offline_state(agent);
+    if (!coord_between_turns(state))
+        return "waiting for the node to catch up with the chain";
+    if (status->wanted)
+        return "waiting for its turn to stop the node";
+    if (!status_node_answers(agent))
+        return "its node does not answer";
+    if (!follower_is_in_sync(agent))
+        return "its node is behind the chain";
+    if (status->still)
+        return "the chain makes no new blocks";
+    return role_is_node_in_set(agent) ? "in sync" : "in sync; not a validator";
+}
+
+struct agent_reason follower_explain_wait(const struct agent *agent)
+{
+    enum coord_reason against = coord_may_stop(&agent->core, agent_view(agent));
+    if (against == REASON_NONE)
+        return permit_decide(agent, permit_get_requested_ms(agent)).why;
+    struct agent_reason why =
+        reason_format(coord_reason_code(against), against != REASON_RECOVERING, "%s",
+                      coord_reason_sentence(against));
+    if (against == REASON_ALERT)
+        (void)!alerts_explain_block(agent->alerts, why.sentence, sizeof why.sentence);
+    if (against == REASON_HOLD)
+        why.remedy = SHELL_LINE("stagger", "unhold");
+    return why;
+}
+
+struct status_estimate follower_estimate_return(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    char expected[INPUT_DURATION_MAX];
+    if (m->state != COORD_OFFLINE || agent->role.turn_ms == 0)
+        return (struct status_estimate){.what = NULL};
+    int64_t left_ms = m->expected_ms - (zclock_mono() - agent->role.turn_ms);
+    struct status_estimate estimate = {.known = left_ms >= 0, .what = "return", .in_ms = left_ms};
+    input_duration_text(m->expected_ms, expected);
+    snprintf(estimate.from, sizeof estimate.from, "the work is planned to take %s%s", expected,
+             estimate.known ? "" : ", which is over");
+    return estimate;
+}
