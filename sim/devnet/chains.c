@@ -71,7 +71,7 @@ bool devnet_chain_add(const struct devnet_dir *dir, const json_t *genesis, uint8
     return devnet_write_json(devnet_chain_file(&other, "genesis.json", path), 0600, whole, fault);
 }
 
-/* Gives each validator of a later chain (`view`) the account key and node id that it has in the
+/* Gives each node of a later chain (`view`) the account key and node id that it has in the
  * devnet, because only the devnet's settings hold those. Fails for a validator that is not the
  * devnet's. */
 static bool copy_validator_keys(const struct devnet_dir *dir, struct devnet_dir *view,
@@ -96,6 +96,10 @@ static bool copy_validator_keys(const struct devnet_dir *dir, struct devnet_dir 
                ACCOUNT_PUBLIC_SIZE);
         memcpy(view->node_ids[v], dir->node_ids[node], DEVNET_NODE_ID_TEXT);
     }
+    if (devnet_count_nodes(view) > DEVNET_NODES_MAX)
+        return fault_set(fault, "genesis.json: it has too many validators");
+    memcpy(view->node_ids + view->genesis.count, dir->node_ids + dir->genesis.count,
+           dir->sentry_count * sizeof *dir->node_ids);
     return true;
 }
 
@@ -108,7 +112,7 @@ static bool is_chain_held_by_any_node(const struct devnet_dir *dir, const uint8_
     struct devnet_data data;
     struct fault ignored;
     bool held = false;
-    for (uint32_t i = 0; i < dir->genesis.count && !held; i++)
+    for (uint32_t i = 0; i < devnet_count_nodes(dir) && !held; i++)
         held = devnet_data_read(devnet_node_file(dir, i, "", home), &data, &ignored) &&
                data.begun && memcmp(data.chain, name, HASH_SIZE) == 0;
     return held;

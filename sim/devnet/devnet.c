@@ -17,7 +17,7 @@ static int process_main(const struct devnet_options *options, const struct devne
     struct fault fault;
     bool held;
     uint32_t process = options->process;
-    if (process != DEVNET_CHAIN && process >= dir->genesis.count)
+    if (process != DEVNET_CHAIN && process >= devnet_count_nodes(dir))
         return fault_set(&fault, "there is no node %u", process), devnet_fail(&fault);
     if (!devnet_lock_take(dir, process, &held, &fault))
         return devnet_fail(&fault);

@@ -33,7 +33,7 @@ const char *devnet_node_file(const struct devnet_dir *dir, uint32_t node, const 
 
 uint16_t devnet_node_port(const struct devnet_dir *dir, uint32_t node)
 {
-    assert(node < dir->genesis.count && dir->base_port + node <= UINT16_MAX);
+    assert(node < devnet_count_nodes(dir) && dir->base_port + node <= UINT16_MAX);
     return (uint16_t)(dir->base_port + node);
 }
 
@@ -66,14 +66,26 @@ static bool node_take(struct devnet_dir *dir, uint32_t node, json_t *json)
            snprintf(dir->node_ids[node], DEVNET_NODE_ID_TEXT, "%s", id) == 40;
 }
 
+/* Reads the node id and the consensus key of a sentry from its entry in settings.json. */
+static bool read_sentry(struct devnet_dir *dir, uint32_t node, json_t *json)
+{
+    const char *key, *id;
+    size_t key_size;
+    return json_unpack(json, "{s:s%,s:s}", "consensus_key", &key, &key_size, "node_id", &id) == 0 &&
+           hex_decode(key, key_size, dir->sentries[node - dir->genesis.count].consensus_key,
+                      ED25519_KEY_SIZE) &&
+           snprintf(dir->node_ids[node], DEVNET_NODE_ID_TEXT, "%s", id) == 40;
+}
+
 static bool nodes_take(struct devnet_dir *dir, json_t *nodes)
 {
-    uint32_t count = dir->genesis.count;
-    dir->node_ids = array_new(count, sizeof *dir->node_ids);
-    if (count > DEVNET_NODES_MAX || json_array_size(nodes) != count)
+    size_t count = json_array_size(nodes);
+    if (count > DEVNET_NODES_MAX || count < dir->genesis.count)
         return false;
+    dir->node_ids = array_new(count, sizeof *dir->node_ids);
+    dir->sentry_count = (uint32_t)count - dir->genesis.count;
     for (uint32_t i = 0; i < count; i++)
-        if (!node_take(dir, i, json_array_get(nodes, i)))
+        if (!(i < dir->genesis.count ? node_take : read_sentry)(dir, i, json_array_get(nodes, i)))
             return false;
     return true;
 }
@@ -104,7 +116,7 @@ static const char *settings_take(struct devnet_dir *dir, json_t *json, json_erro
     } values[] = {
         {"version (1 expected)", version == 1},
         {"chain", dir->driver && dir->driver->kind == dir->genesis.kind},
-        {"base_port", port >= 0 && port + dir->genesis.count - 1 <= UINT16_MAX},
+        {"base_port", port >= 0 && port + (json_int_t)json_array_size(nodes) - 1 <= UINT16_MAX},
         {"block_time", time_take(block, &dir->block_time_ms)},
         {"empty_blocks", time_take(empty, &dir->empty_blocks_ms)},
         {"timeout_propose", time_take(propose, &dir->timeout_propose_ms)},

@@ -43,6 +43,11 @@
 #define DEVNET_TEXT_MAX 16
 #define DEVNET_PORT_TAKEN 98 /* EADDRINUSE; programs rely on it */
 
+/* A node that is not a validator. Sentries are numbered after the validators' nodes. */
+struct devnet_sentry {
+    uint8_t consensus_key[ED25519_KEY_SIZE];
+};
+
 struct devnet_dir {
     char *path;                        /* absolute */
     const struct chain_driver *driver; /* the chain that it is */
@@ -57,10 +62,18 @@ struct devnet_dir {
     uint64_t seed; /* of the keys, when `seeded` */
     char socket[DEVNET_SOCKET_MAX];
     char (*node_ids)[DEVNET_NODE_ID_TEXT]; /* of each node */
+    uint32_t sentry_count;
+    struct devnet_sentry sentries[DEVNET_NODES_MAX];
     /* Whose genesis this is, see devnet_chain_open(); zeros: the devnet's own. */
     uint8_t chain[HASH_SIZE];
     uint8_t parent[HASH_SIZE]; /* of a chain that parted from another, see devnet_chain_skip() */
 };
+
+/* Returns the number of the validators' nodes and the sentries together. */
+static inline uint32_t devnet_count_nodes(const struct devnet_dir *dir)
+{
+    return dir->genesis.count + dir->sentry_count;
+}
 
 /* Opens a devnet's directory that is whole. False with a line about what is missing or wrong. */
 MUST_CHECK bool devnet_dir_open(const char *path, struct devnet_dir *dir, struct fault *fault);
@@ -148,7 +161,7 @@ int devnet_chain_main(const struct devnet_dir *dir);
 
 struct devnet_node {              /* what a node is started with; all borrowed */
     const struct devnet_dir *dir; /* as its chain sees it */
-    uint32_t number;              /* whose validator it is, in that chain's genesis */
+    uint32_t number; /* whose key it has: a validator of that chain's genesis, or a sentry */
     struct devnet_key key;
     uint16_t port;
     const char *home; /* holds data/, see devnet/home.h */

@@ -123,7 +123,7 @@ static int status_print(const struct devnet_dir *dir)
     printf(supervisor > 0 ? "supervisor %ld, " : "no supervisor, ", (long)supervisor);
     printf(chain > 0 ? "chain process %ld\n\n" : "no chain process\n\n", (long)chain);
     printf("%-6s %-6s %-9s %-9s %s\n", "node", "port", "process", "height", "set");
-    for (uint32_t i = 0; i < dir->genesis.count; i++)
+    for (uint32_t i = 0; i < devnet_count_nodes(dir); i++)
         node_print(dir, i);
     return supervisor > 0 ? 0 : 3;
 }
@@ -132,13 +132,17 @@ int devnet_hand(const struct devnet_options *options, const struct devnet_dir *d
 {
     struct fault fault;
     bool good = true;
+    bool is_for_validator = options->action == DEVNET_CLAIM || options->action == DEVNET_JAIL ||
+                            options->action == DEVNET_UNJAIL;
     if (options->action == DEVNET_STATUS)
         return status_print(dir);
     if (options->action == DEVNET_STOP)
         good = end_whole(dir, &fault);
-    else if (options->process != DEVNET_CHAIN && options->process >= dir->genesis.count)
+    else if (options->process != DEVNET_CHAIN && options->process >= devnet_count_nodes(dir))
         good = fault_set(&fault, "there is no node %u; the nodes are 0 to %u", options->process,
-                         dir->genesis.count - 1);
+                         devnet_count_nodes(dir) - 1);
+    else if (is_for_validator && options->process >= dir->genesis.count)
+        good = fault_set(&fault, "node %u is not a validator", options->process);
     else if (options->action == DEVNET_CLAIM)
         good = devnet_claim(dir, options->process, &fault);
     else if (options->action == DEVNET_JAIL || options->action == DEVNET_UNJAIL)

@@ -166,7 +166,7 @@ static bool copy_genesis_if_missing(const struct devnet_dir *dir, const char *ho
 bool devnet_homes_make(const struct devnet_dir *dir, struct fault *fault)
 {
     char home[DEVNET_PATH_MAX], moniker[32];
-    for (uint32_t i = 0; i < dir->genesis.count; i++) {
+    for (uint32_t i = 0; i < devnet_count_nodes(dir); i++) {
         uint16_t port = devnet_node_port(dir, i);
         (void)devnet_node_file(dir, i, "", home);
         (void)snprintf(moniker, sizeof moniker, "node-%u", i);

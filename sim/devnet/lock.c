@@ -209,7 +209,7 @@ static uint32_t end_all(const struct devnet_dir *dir, uint32_t first, uint32_t l
 
 uint32_t devnet_processes_end(const struct devnet_dir *dir, bool nodes)
 {
-    assert(dir->genesis.count <= DEVNET_NODES_MAX);
-    uint32_t found = nodes ? end_all(dir, 0, dir->genesis.count) : 0;
+    assert(devnet_count_nodes(dir) <= DEVNET_NODES_MAX);
+    uint32_t found = nodes ? end_all(dir, 0, devnet_count_nodes(dir)) : 0;
     return found + end_all(dir, DEVNET_CHAIN, DEVNET_CHAIN + 1);
 }

@@ -35,6 +35,12 @@ static json_t *nodes_json(const struct devnet_dir *dir)
         (void)json_array_append_new(
             nodes, json_pack("{s:s,s:s}", "account_key", key, "node_id", dir->node_ids[i]));
     }
+    for (uint32_t i = 0; nodes && i < dir->sentry_count; i++) {
+        char key[HEX_TEXT(ED25519_KEY_SIZE)];
+        hex_encode(dir->sentries[i].consensus_key, ED25519_KEY_SIZE, key);
+        (void)json_array_append_new(nodes, json_pack("{s:s,s:s}", "consensus_key", key, "node_id",
+                                                     dir->node_ids[dir->genesis.count + i]));
+    }
     return nodes;
 }
 
@@ -136,6 +142,7 @@ static void dir_fill(struct devnet_dir *dir, const struct devnet_options *option
 {
     const uint64_t *number = options->number;
     uint32_t count = dir->genesis.count = (uint32_t)number[OPTION_VALIDATORS];
+    dir->sentry_count = (uint32_t)number[OPTION_SENTRIES];
     dir->driver = chain_drivers[number[OPTION_CHAIN]];
     dir->genesis.kind = dir->driver->kind;
     dir->genesis.trustees = dir->genesis.kind == CHAIN_KIRA ? 0
@@ -153,13 +160,18 @@ static void dir_fill(struct devnet_dir *dir, const struct devnet_options *option
 static bool seats_make(struct devnet_dir *dir, struct devnet_seat *seats, struct fault *fault)
 {
     char home[DEVNET_PATH_MAX];
-    for (uint32_t i = 0; i < dir->genesis.count; i++) {
+    for (uint32_t i = 0; i < devnet_count_nodes(dir); i++) {
+        bool is_validator = i < dir->genesis.count;
         if (!devnet_seat_make(&seats[i], i, dir->seeded, dir->seed, fault) ||
             !devnet_home_folders(devnet_node_file(dir, i, "", home), fault) ||
-            !devnet_seat_write(&seats[i], home, true, fault))
+            !devnet_seat_write(&seats[i], home, is_validator, fault))
             return false;
-        memcpy(dir->genesis.validators[i].account_key, seats[i].account_public,
-               ACCOUNT_PUBLIC_SIZE);
+        if (is_validator)
+            memcpy(dir->genesis.validators[i].account_key, seats[i].account_public,
+                   ACCOUNT_PUBLIC_SIZE);
+        else
+            memcpy(dir->sentries[i - dir->genesis.count].consensus_key,
+                   seats[i].consensus.public_key, ED25519_KEY_SIZE);
         devnet_node_id(&seats[i], dir->node_ids[i]);
     }
     return true;
@@ -168,11 +180,12 @@ static bool seats_make(struct devnet_dir *dir, struct devnet_seat *seats, struct
 bool devnet_make(const char *path, const struct devnet_options *options, uint16_t base_port,
                  struct fault *fault)
 {
-    uint32_t count = (uint32_t)options->number[OPTION_VALIDATORS];
+    uint32_t count =
+        (uint32_t)(options->number[OPTION_VALIDATORS] + options->number[OPTION_SENTRIES]);
     struct devnet_seat *seats = array_new(count, sizeof *seats);
     struct devnet_dir dir = {.path = strdup(path), .base_port = base_port};
     dir_fill(&dir, options);
-    dir.genesis.validators = array_new(count, sizeof *dir.genesis.validators);
+    dir.genesis.validators = array_new(dir.genesis.count, sizeof *dir.genesis.validators);
     dir.node_ids = array_new(count, sizeof *dir.node_ids);
     bool good = folders_make(&dir, fault) && socket_choose(&dir, fault) &&
                 seats_make(&dir, seats, fault) && genesis_write(&dir, options, seats, fault) &&
@@ -195,6 +208,7 @@ static struct devnet_options options_of(const struct devnet_dir *dir)
                   [OPTION_SIGNED_BLOCKS_WINDOW] = genesis->signed_blocks_window > 0,
                   [OPTION_SEED] = dir->seeded},
         .number = {[OPTION_VALIDATORS] = genesis->count,
+                   [OPTION_SENTRIES] = dir->sentry_count,
                    [OPTION_MIN_VALIDATORS] = dir->min_validators,
                    [OPTION_POOR_SEND] = genesis->properties.poor_send_max,
                    [OPTION_PROPOSAL_TIME] = (uint64_t)genesis->proposal_end_s * 1000,
@@ -270,11 +284,11 @@ bool devnet_settings_merge(struct devnet_dir *dir, const struct devnet_options *
     if (dir->empty_blocks_ms < dir->block_time_ms)
         return fault_set(fault,
                          "--empty-blocks: shorter than the block time; choose at least that");
-    if (dir->base_port + dir->genesis.count - 1 > UINT16_MAX)
+    if (dir->base_port + devnet_count_nodes(dir) - 1 > UINT16_MAX)
         return fault_set(fault,
                          "--base-port: %u and the %u nodes' ports above it pass 65535; choose a "
                          "lower one",
-                         dir->base_port, dir->genesis.count);
+                         dir->base_port, devnet_count_nodes(dir));
     return socket_choose(dir, fault) && devnet_settings_write(dir, fault);
 }
 
@@ -301,7 +315,7 @@ static void hand_put(const struct devnet_dir *dir, uint32_t node, FILE *out)
 static bool agent_write(const struct devnet_dir *dir, uint32_t node, struct fault *fault)
 {
     char path[DEVNET_PATH_MAX], key[DEVNET_PATH_MAX], name[32];
-    uint32_t count = dir->genesis.count, others = count - 1 < OTHERS ? count - 1 : OTHERS;
+    uint32_t count = devnet_count_nodes(dir), others = count - 1 < OTHERS ? count - 1 : OTHERS;
     bool dcl = dir->genesis.kind == CHAIN_DCL;
     char *text = NULL;
     size_t size = 0;
@@ -316,7 +330,7 @@ static bool agent_write(const struct devnet_dir *dir, uint32_t node, struct faul
         fprintf(out, "%shttp://127.0.0.1:%u", i == 1 ? "others = " : ", ",
                 devnet_node_port(dir, (node + i) % count));
     fputs(others ? "\n" : "", out);
-    if (dir->genesis.kind == CHAIN_OPEN)
+    if (dir->genesis.kind == CHAIN_OPEN || node >= dir->genesis.count)
         hand_put(dir, node, out);
     else
         fprintf(out, "[account]\nkey_file = %s\n", devnet_node_file(dir, node, "account.key", key));
@@ -328,7 +342,7 @@ static bool agent_write(const struct devnet_dir *dir, uint32_t node, struct faul
 
 bool devnet_agents_write(const struct devnet_dir *dir, struct fault *fault)
 {
-    for (uint32_t i = 0; i < dir->genesis.count; i++)
+    for (uint32_t i = 0; i < devnet_count_nodes(dir); i++)
         if (!agent_write(dir, i, fault))
             return false;
     return true;

@@ -19,6 +19,8 @@ static const struct flag_row rows[OPTION_COUNT] = {
                       "which chain it is; default kira"},
     [OPTION_VALIDATORS] = {"validators", "N", VALUE_WHOLE, 1, DEVNET_NODES_MAX, "7",
                            "validators, each with a node; default 7"},
+    [OPTION_SENTRIES] = {"sentries", "N", VALUE_WHOLE, 0, DEVNET_NODES_MAX - 1, "0",
+                         "further nodes that are not validators, numbered after those; default 0"},
     [OPTION_CHAIN_ID] = {"chain-id", "ID", VALUE_NAME, 1, 50, NULL,
                          "default CHAIN-devnet-1, such as kira-devnet-1"},
     [OPTION_MIN_VALIDATORS] =
@@ -182,6 +184,11 @@ static bool sums_check(struct devnet_options *options, struct fault *fault)
 {
     uint64_t *number = options->number;
     enum chain_kind kind = chain_drivers[number[OPTION_CHAIN]]->kind;
+    uint64_t nodes = number[OPTION_VALIDATORS] + number[OPTION_SENTRIES];
+    if (nodes > DEVNET_NODES_MAX)
+        return fault_set(
+            fault, "--sentries: with the validators that is %" PRIu64 " nodes; at most %d can run",
+            nodes, DEVNET_NODES_MAX);
     if (options->given[OPTION_SEATS] && number[OPTION_SEATS] > number[OPTION_VALIDATORS])
         return fault_set(fault,
                          "--seats: %" PRIu64 " is above the %" PRIu64 " validators; choose a lower "
@@ -193,12 +200,11 @@ static bool sums_check(struct devnet_options *options, struct fault *fault)
         number[OPTION_EMPTY_BLOCKS] = kind == CHAIN_DCL && number[OPTION_BLOCK_TIME] < 600000
                                           ? 600000
                                           : number[OPTION_BLOCK_TIME];
-    if (options->given[OPTION_BASE_PORT] &&
-        number[OPTION_BASE_PORT] + number[OPTION_VALIDATORS] - 1 > 65535)
+    if (options->given[OPTION_BASE_PORT] && number[OPTION_BASE_PORT] + nodes - 1 > 65535)
         return fault_set(fault,
                          "--base-port: %s and the %" PRIu64
                          " nodes' ports above it pass 65535; choose a lower one",
-                         options->text[OPTION_BASE_PORT], number[OPTION_VALIDATORS]);
+                         options->text[OPTION_BASE_PORT], nodes);
     return true;
 }
 

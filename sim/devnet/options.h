@@ -26,6 +26,7 @@ enum devnet_action {
 enum devnet_option {
     OPTION_CHAIN, /* enum chain_kind */
     OPTION_VALIDATORS,
+    OPTION_SENTRIES,
     OPTION_CHAIN_ID,
     OPTION_MIN_VALIDATORS,
     OPTION_SEATS,

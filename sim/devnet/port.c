@@ -91,11 +91,11 @@ bool devnet_port_check(const struct devnet_dir *dir, uint32_t node, struct fault
 bool devnet_ports_check(const struct devnet_dir *dir, struct fault *fault)
 {
     char folder[DEVNET_RUNTIME_MAX];
-    for (uint32_t i = 0; i < dir->genesis.count; i++)
+    for (uint32_t i = 0; i < devnet_count_nodes(dir); i++)
         if (devnet_lock_holder(dir, i) == 0 && !devnet_port_check(dir, i, fault))
             return false;
     if (devnet_runtime_folder(folder, fault))
-        for (uint32_t i = 0; i < dir->genesis.count; i += BLOCK)
+        for (uint32_t i = 0; i < devnet_count_nodes(dir); i += BLOCK)
             (void)block_mark(folder, dir->base_port + i);
     return true;
 }

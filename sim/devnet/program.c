@@ -47,13 +47,16 @@ static int print_error(const char *format, const char *what)
 
 /* --- start --- */
 
-/* Returns the index of the genesis validator that has this consensus key, or VALIDATOR_NONE. */
-static uint32_t find_validator_by_key(const struct devnet_dir *dir, const struct devnet_key *key)
+/* Returns the number of the validator or sentry that has this consensus key, or VALIDATOR_NONE. */
+static uint32_t find_node_by_key(const struct devnet_dir *dir, const struct devnet_key *key)
 {
     for (uint32_t i = 0; i < dir->genesis.count; i++)
         if (memcmp(dir->genesis.validators[i].consensus_key, key->public_key, ED25519_KEY_SIZE) ==
             0)
             return i;
+    for (uint32_t i = 0; i < dir->sentry_count; i++)
+        if (memcmp(dir->sentries[i].consensus_key, key->public_key, ED25519_KEY_SIZE) == 0)
+            return dir->genesis.count + i;
     return VALIDATOR_NONE;
 }
 
@@ -126,7 +129,7 @@ static bool load_validator_key(const struct devnet_dir *dir, struct devnet_node 
     if (!devnet_key_read(devnet_home_file(node->home, "config/priv_validator_key.json", path),
                          &node->key, fault))
         return false;
-    return node->number == find_validator_by_key(dir, &node->key) ||
+    return node->number == find_node_by_key(dir, &node->key) ||
            fault_set(fault, "%s: not the key that genesis.json names; restore the file", path);
 }
 
@@ -146,7 +149,7 @@ int devnet_node_start(const struct devnet_dir *dir, const struct devnet_node *fr
         !devnet_chain_open(dir, data.chain, &view, &fault))
         return devnet_fail(&fault);
     node.dir = &view;
-    node.number = find_validator_by_key(&view, &node.key);
+    node.number = find_node_by_key(&view, &node.key);
     int status = 1;
     if (node.number == VALIDATOR_NONE)
         (void)print_error("stagger devnet: %s: no validator in the genesis has its key\n",
@@ -178,7 +181,7 @@ static int run_start_command(struct invocation *call)
     if (!devnet_key_read(devnet_home_file(call->home, "config/priv_validator_key.json", path),
                          &node.key, &fault))
         return devnet_fail(&fault);
-    node.number = find_validator_by_key(&call->dir, &node.key);
+    node.number = find_node_by_key(&call->dir, &node.key);
     if (node.number != VALIDATOR_NONE && !devnet_lock_take(&call->dir, node.number, &held, &fault))
         return devnet_fail(&fault);
     if (call->skip > 0 && (!devnet_home_chain(&call->dir, call->home, &data, &fault) ||
@@ -243,7 +246,7 @@ static int run_export_command(struct invocation *call)
         !devnet_exists(devnet_home_file(call->home, "config/priv_validator_key.json", path));
     if (!copied && !devnet_key_read(path, &key, &fault))
         return devnet_fail(&fault);
-    uint32_t number = copied ? VALIDATOR_NONE : find_validator_by_key(&call->dir, &key);
+    uint32_t number = copied ? VALIDATOR_NONE : find_node_by_key(&call->dir, &key);
     if (number != VALIDATOR_NONE && devnet_lock_holder(&call->dir, number) != 0)
         return print_error("Error: %s: resource temporarily unavailable\n", call->home);
     if (call->height)

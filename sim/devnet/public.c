@@ -30,13 +30,26 @@ static json_t *validator_json(const struct devnet_dir *dir, uint32_t node)
                      (json_int_t)devnet_lock_holder(dir, node));
 }
 
+/* Returns the list of the sentries, or NULL if there are none. */
+static json_t *build_sentries_json(const struct devnet_dir *dir)
+{
+    json_t *sentries = dir->sentry_count > 0 ? json_array() : NULL;
+    for (uint32_t node = dir->genesis.count; node < devnet_count_nodes(dir); node++)
+        (void)json_array_append_new(
+            sentries, json_pack("{s:i,s:o,s:I}", "node", (int)node, "rpc",
+                                json_sprintf("http://127.0.0.1:%u", devnet_node_port(dir, node)),
+                                "node_pid", (json_int_t)devnet_lock_holder(dir, node)));
+    return sentries;
+}
+
 static json_t *public_json(const struct devnet_dir *dir)
 {
     json_t *validators = json_array();
     for (uint32_t i = 0; validators && i < dir->genesis.count; i++)
         (void)json_array_append_new(validators, validator_json(dir, i));
-    return json_pack("{s:s,s:s,s:o,s:I,s:I}", "chain", dir->driver->name, "chain_id",
-                     dir->genesis.chain_id, "validators", validators, "chain_pid",
+    return json_pack("{s:s,s:s,s:o,s:o*,s:I,s:I}", "chain", dir->driver->name, "chain_id",
+                     dir->genesis.chain_id, "validators", validators, "sentries",
+                     build_sentries_json(dir), "chain_pid",
                      (json_int_t)devnet_lock_holder(dir, DEVNET_CHAIN), "supervisor_pid",
                      (json_int_t)devnet_lock_holder(dir, DEVNET_SUPERVISOR));
 }
@@ -123,6 +136,9 @@ void devnet_summary_print(const struct devnet_dir *dir, bool detached, bool exte
         devnet_account_text(&dir->genesis, i, account);
         printf("  node %-3u http://127.0.0.1:%u  %s\n", i, devnet_node_port(dir, i), account);
     }
+    if (dir->sentry_count > 0)
+        printf("  nodes %u to %u, from http://127.0.0.1:%u, are not validators\n", count,
+               devnet_count_nodes(dir) - 1, devnet_node_port(dir, count));
     printf("\nTry\n  curl -s http://127.0.0.1:%u/status\n", devnet_node_port(dir, 0));
     command_print(dir, "stagger chain status --config", "agents/0.conf", "");
     if (dir->genesis.kind == CHAIN_OPEN) {

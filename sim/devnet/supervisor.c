@@ -78,7 +78,8 @@ static bool make(const char *path, const struct devnet_options *options, struct 
         return fault_set(fault,
                          "--empty-blocks: shorter than the block time; choose at least that");
     if (!options->given[OPTION_BASE_PORT] &&
-        !devnet_port_choose((uint32_t)number[OPTION_VALIDATORS], &base, fault))
+        !devnet_port_choose((uint32_t)(number[OPTION_VALIDATORS] + number[OPTION_SENTRIES]), &base,
+                            fault))
         return false;
     return devnet_make(path, options, base, fault);
 }
@@ -184,7 +185,7 @@ static void asked(struct supervisor *supervisor, int value)
 {
     uint32_t process = value == -1 ? DEVNET_CHAIN : (uint32_t)value;
     reap(supervisor); /* its forerunner may have ended a moment ago */
-    if (supervisor->up && (value == -1 || process < supervisor->dir.genesis.count) &&
+    if (supervisor->up && (value == -1 || process < devnet_count_nodes(&supervisor->dir)) &&
         supervisor->pids[process] == 0)
         spawn(supervisor, process);
 }
@@ -261,7 +262,7 @@ static bool start(struct supervisor *supervisor)
     spawn(supervisor, DEVNET_CHAIN);
     if (!await(supervisor, DEVNET_CHAIN))
         return false;
-    uint32_t count = supervisor->external ? 0 : supervisor->dir.genesis.count;
+    uint32_t count = supervisor->external ? 0 : devnet_count_nodes(&supervisor->dir);
     for (uint32_t i = 0; i < count && !supervisor->failed; i++)
         spawn(supervisor, i);
     for (uint32_t i = 0; i < count; i++)
@@ -276,7 +277,7 @@ static bool start(struct supervisor *supervisor)
 static void live_print(struct supervisor *supervisor)
 {
     struct devnet_state state;
-    uint32_t live = 0, asked_of = 0, count = supervisor->dir.genesis.count;
+    uint32_t live = 0, asked_of = 0, count = devnet_count_nodes(&supervisor->dir);
     bool known = false;
     for (uint32_t i = 0; i < count; i++) {
         bool runs = supervisor->pids[i] != 0 || supervisor->watch.pids[i] != 0;

@@ -24,7 +24,7 @@ bool devnet_watch_open(const struct devnet_dir *dir, struct devnet_watch *watch,
 {
     *watch = (struct devnet_watch){.descriptor = inotify_init1(IN_CLOEXEC | IN_NONBLOCK)};
     bool good = watch->descriptor >= 0;
-    for (uint32_t i = 0; good && i < dir->genesis.count; i++)
+    for (uint32_t i = 0; good && i < devnet_count_nodes(dir); i++)
         good = watch_lock(watch->descriptor, dir, i);
     if (!good)
         return fault_set(fault, "%s: its nodes cannot be watched: %s", dir->path, strerror(errno));
@@ -45,7 +45,7 @@ bool devnet_watch_look(const struct devnet_dir *dir, struct devnet_watch *watch)
     bool heard = false, changed = false;
     while (read(watch->descriptor, events, sizeof events) > 0)
         heard = true;
-    for (uint32_t i = 0; i < dir->genesis.count; i++) {
+    for (uint32_t i = 0; i < devnet_count_nodes(dir); i++) {
         pid_t pid = devnet_lock_holder(dir, i);
         changed = changed || pid != watch->pids[i];
         watch->pids[i] = pid;

@@ -166,7 +166,7 @@ class Devnet:
     def wait_up(self):
         poll(self.is_up, "stagger devnet writes devnet.json")
         self.public = json.loads((self.dir / "devnet.json").read_text())
-        self.urls = [v["rpc"] for v in self.public["validators"]]
+        self.urls = [v["rpc"] for v in self.public["validators"] + self.public.get("sentries", [])]
 
     def words(self):
         return self.said.read_text(errors="replace")[-2000:]
@@ -225,7 +225,8 @@ class Devnet:
         return int(pid) if stat[19] == start and stat[0] not in "ZX" else 0
 
     def pids(self):
-        who = {process: self.pid(process) for process in ["supervisor", "chain", *range(self.count)]}
+        sentries = len((self.public or {}).get("sentries", []))
+        who = {process: self.pid(process) for process in ["supervisor", "chain", *range(self.count + sentries)]}
         return {process: pid for process, pid in who.items() if pid}
 
     def kill_all(self):

@@ -98,7 +98,7 @@ static struct chain *chain_open(struct chain_process *p, const uint8_t name[HASH
         return NULL;
     }
     c->pool = array_new(1, sizeof *c->pool);
-    c->peers.count = c->dir->genesis.count;
+    c->peers.count = devnet_count_nodes(c->dir);
     c->peers.list = array_new(c->peers.count, sizeof *c->peers.list);
     c->committed_ms = c->proposed_ms = zclock_mono() - c->dir->block_time_ms;
     chain_say("%s: %" PRId64 " blocks, the next is %" PRId64 ", round %" PRId32,

@@ -30,8 +30,10 @@ static json_t *json_node(const struct devnet_rpc *rpc, uint32_t node)
                      "p2p", "8", "block", "11", "app", "0", "id", dir->node_ids[node],
                      "listen_addr", "tcp://127.0.0.1:0", "network", dir->genesis.chain_id,
                      "version", NODE_VERSION, "channels", NODE_CHANNELS, "moniker",
-                     app_json_text(dir->genesis.validators[node].moniker), "other", "tx_index",
-                     "on", "rpc_address", url);
+                     node < dir->genesis.count
+                         ? app_json_text(dir->genesis.validators[node].moniker)
+                         : json_sprintf("sentry-%u", node),
+                     "other", "tx_index", "on", "rpc_address", url);
 }
 
 static json_t *json_sync(const struct devnet_rpc *rpc)
@@ -76,7 +78,7 @@ json_t *rpc_net_info(struct rpc_call *call)
 {
     const struct devnet_rpc *rpc = call->rpc;
     json_t *peers = json_array();
-    for (uint32_t node = 0; node < rpc->dir->genesis.count && peers; node++)
+    for (uint32_t node = 0; node < devnet_count_nodes(rpc->dir) && peers; node++)
         if (node != rpc->node && devnet_lock_holder(rpc->dir, node) != 0)
             json_array_append_new(peers, json_peer(rpc, node));
     return json_pack("{s:b,s:[s],s:o,s:o}", "listening", 1, "listeners", "Listener(@)", "n_peers",
@@ -239,7 +241,7 @@ json_t *rpc_dump_consensus_state(struct rpc_call *call)
     const struct devnet_rpc *rpc = call->rpc;
     int64_t height = (int64_t)model_height(app_model(rpc->ledger->app)).n + 1;
     json_t *peers = json_array();
-    for (uint32_t node = 0; node < rpc->dir->genesis.count && peers; node++) {
+    for (uint32_t node = 0; node < devnet_count_nodes(rpc->dir) && peers; node++) {
         pid_t process = node == rpc->node ? 0 : devnet_lock_holder(rpc->dir, node);
         if (process != 0)
             json_array_append_new(peers, json_peer_state(rpc->dir, node, process));
