@@ -30,10 +30,10 @@ struct group_terms group_make_terms(uint32_t count, uint32_t keep, int64_t slot_
                                 .proof_ms = PROOF_MS};
 }
 
-void group_init(struct group *group, const struct group_terms *terms, struct instant now)
+void group_init(struct group_watch *group, const struct group_terms *terms, struct instant now)
 {
     assert(terms->count > 0 && terms->count <= GROUP_MEMBERS_MAX && terms->stop_ms > 0);
-    *group = (struct group){.terms = *terms, .self = GROUP_NOBODY, .twin = GROUP_NOBODY};
+    *group = (struct group_watch){.terms = *terms, .self = GROUP_NOBODY, .twin = GROUP_NOBODY};
     for (uint32_t i = 0; i <= GROUP_MEMBERS_MAX; i++)
         group->members[i].since = group->members[i].doubted = now;
 }
@@ -47,7 +47,7 @@ static bool has_answered(const struct group_member *member)
 
 /* Returns whether more than half of the other members that answer, and at least two, have reached
  * this height. */
-static bool has_majority_reached(const struct group *group, struct height height)
+static bool has_majority_reached(const struct group_watch *group, struct height height)
 {
     uint32_t answering = 0, reached = 0;
     for (uint32_t i = 0; i < group->terms.count; i++) {
@@ -61,7 +61,7 @@ static bool has_majority_reached(const struct group *group, struct height height
 }
 
 /* One member's word is not enough: all others would be behind, and free to go at once. */
-void group_see_chain(struct group *group, struct height known, struct instant now)
+void group_see_chain(struct group_watch *group, struct height known, struct instant now)
 {
     const struct group_member *own = &group->members[GROUP_OWN];
     struct height top =
@@ -77,7 +77,8 @@ void group_see_chain(struct group *group, struct height known, struct instant no
 }
 
 /* On a chain that makes few blocks, a node that is cut off would stay within LAG_BLOCKS for long. */
-static enum group_health judge_health(const struct group *group, const struct group_look *look)
+static enum group_health judge_health(const struct group_watch *group,
+                                      const struct group_look *look)
 {
     bool idles = instant_since(look->asked, group->top_since) >= group->terms.proof_ms;
     bool lags = height_after(look->height, idles ? IDLE_LAG_BLOCKS : LAG_BLOCKS).n < group->top.n;
@@ -85,13 +86,13 @@ static enum group_health judge_health(const struct group *group, const struct gr
 }
 
 /* Returns whether all looks from `since` to the member's latest one span a trial. */
-static bool spans_trial(const struct group *group, const struct group_member *member,
+static bool spans_trial(const struct group_watch *group, const struct group_member *member,
                         struct instant since)
 {
     return instant_since(member->look.asked, since) >= group->terms.trial_ms;
 }
 
-void group_see_member(struct group *group, uint32_t index, const struct group_look *look)
+void group_see_member(struct group_watch *group, uint32_t index, const struct group_look *look)
 {
     assert(index < group->terms.count || index == GROUP_OWN);
     struct group_member *member = &group->members[index];
@@ -113,13 +114,13 @@ void group_see_member(struct group *group, uint32_t index, const struct group_lo
 
 /* --- what follows for one member --- */
 
-static bool is_recent(const struct group *group, const struct group_member *member,
+static bool is_recent(const struct group_watch *group, const struct group_member *member,
                       struct instant now)
 {
     return instant_since(now, member->look.asked) <= group->terms.gap_ms;
 }
 
-bool group_is_steady(const struct group *group, uint32_t index, struct instant now)
+bool group_is_steady(const struct group_watch *group, uint32_t index, struct instant now)
 {
     const struct group_member *member = &group->members[index];
     return member->health == GROUP_IN_SYNC && is_recent(group, member, now) &&
@@ -127,7 +128,7 @@ bool group_is_steady(const struct group *group, uint32_t index, struct instant n
 }
 
 /* Returns whether the member is not in sync, and had not been steady for `lost_ms` at that time. */
-static bool is_lost(const struct group *group, uint32_t index, struct instant at)
+static bool is_lost(const struct group_watch *group, uint32_t index, struct instant at)
 {
     const struct group_member *member = &group->members[index];
     return member->health != GROUP_IN_SYNC &&
@@ -136,7 +137,7 @@ static bool is_lost(const struct group *group, uint32_t index, struct instant at
 
 /* Returns whether the request need not wait for this member. One that was lost after the operator
  * asked might have been lost to the very version that he asked for. */
-static bool is_excused(const struct group *group, const struct group_request *request,
+static bool is_excused(const struct group_watch *group, const struct group_request *request,
                        uint32_t index)
 {
     return index == group->self ||
@@ -145,7 +146,7 @@ static bool is_excused(const struct group *group, const struct group_request *re
 
 /* Returns whether the member's clock is certain to be within `skew_ms` of the agent's. Its Date was
  * written at some moment between the request and the answer, and rounded down. */
-static bool does_clock_agree(const struct group *group, const struct group_request *request,
+static bool does_clock_agree(const struct group_watch *group, const struct group_request *request,
                              const struct group_look *look)
 {
     int64_t date_ms = instant_since(look->date, request->clock);
@@ -154,7 +155,8 @@ static bool does_clock_agree(const struct group *group, const struct group_reque
     return least_ms >= -group->terms.skew_ms && most_ms <= group->terms.skew_ms;
 }
 
-static bool is_proven_unhealthy(const struct group *group, const struct group_request *request)
+static bool is_proven_unhealthy(const struct group_watch *group,
+                                const struct group_request *request)
 {
     const struct group_member *own = &group->members[GROUP_OWN];
     if (own->health == GROUP_UNSEEN || own->health == GROUP_IN_SYNC ||
@@ -198,7 +200,8 @@ struct census {
     bool is_sentry;      /* this node */
 };
 
-static struct census take_census(const struct group *group, const struct group_request *request)
+static struct census take_census(const struct group_watch *group,
+                                 const struct group_request *request)
 {
     struct census census = {.is_sentry = !request->is_validator &&
                                          !group->members[group->self].is_validator};
@@ -230,7 +233,7 @@ static bool name_obstacle(struct group_answer *answer, enum group_reason reason,
 }
 
 /* The agent's own node is among those that are compared: the others see its clock, not the agent's. */
-static bool find_odd_clock(const struct group *group, const struct group_request *request,
+static bool find_odd_clock(const struct group_watch *group, const struct group_request *request,
                            struct group_answer *answer)
 {
     for (uint32_t i = 0; i < group->terms.count; i++) {
@@ -241,8 +244,9 @@ static bool find_odd_clock(const struct group *group, const struct group_request
     return false;
 }
 
-static bool name_member_on_trial(const struct group *group, const struct group_request *request,
-                                 uint32_t member, struct group_answer *answer)
+static bool name_member_on_trial(const struct group_watch *group,
+                                 const struct group_request *request, uint32_t member,
+                                 struct group_answer *answer)
 {
     int64_t left_ms =
         group->terms.trial_ms - instant_since(request->now, group->members[member].since);
@@ -250,7 +254,7 @@ static bool name_member_on_trial(const struct group *group, const struct group_r
     return name_obstacle(answer, GROUP_WAIT_TRIAL, member);
 }
 
-static bool find_too_few(const struct group *group, const struct group_request *request,
+static bool find_too_few(const struct group_watch *group, const struct group_request *request,
                          const struct census *census, struct group_answer *answer)
 {
     uint32_t hopeful = census->candidates & census->in_sync;
@@ -262,8 +266,9 @@ static bool find_too_few(const struct group *group, const struct group_request *
 }
 
 /* Members go one after another, however many are left. */
-static bool find_member_in_turn(const struct group *group, const struct group_request *request,
-                                const struct census *census, struct group_answer *answer)
+static bool find_member_in_turn(const struct group_watch *group,
+                                const struct group_request *request, const struct census *census,
+                                struct group_answer *answer)
 {
     uint32_t busy = census->awaited & ~census->steady;
     uint32_t down = find_first(busy & ~census->in_sync);
@@ -280,7 +285,7 @@ static bool find_member_in_turn(const struct group *group, const struct group_re
 
 /* Returns the member whose list of peers shows that this lost validator does not use this node, or
  * GROUP_NOBODY. A restart of its sentries might be what it needs. */
-static uint32_t find_witness_of_cut(const struct group *group, uint32_t index)
+static uint32_t find_witness_of_cut(const struct group_watch *group, uint32_t index)
 {
     const struct group_member *validator = &group->members[index];
     const struct group_member *self = &group->members[group->self];
@@ -292,7 +297,7 @@ static uint32_t find_witness_of_cut(const struct group *group, uint32_t index)
 
 /* Finds a validator that would be left with too few sentries. `oldest` is lowered to the time of
  * each list of peers that the answer rests on. */
-static bool find_missing_link(const struct group *group, const struct census *census,
+static bool find_missing_link(const struct group_watch *group, const struct census *census,
                               struct instant *oldest, struct group_answer *answer)
 {
     uint32_t helpers = census->candidates & census->steady;
@@ -316,20 +321,20 @@ static bool find_missing_link(const struct group *group, const struct census *ce
 
 /* --- the moment --- */
 
-static int64_t measure_rotation_ms(const struct group *group)
+static int64_t measure_rotation_ms(const struct group_watch *group)
 {
     return group->terms.count * group->terms.slot_ms;
 }
 
 /* Returns how long ago this node's latest slot began. */
-static int64_t measure_slot_age_ms(const struct group *group, struct instant clock)
+static int64_t measure_slot_age_ms(const struct group_watch *group, struct instant clock)
 {
     int64_t rotation_ms = measure_rotation_ms(group);
     return (clock.ms % rotation_ms + rotation_ms - group->self * group->terms.slot_ms) %
            rotation_ms;
 }
 
-int64_t group_measure_wait_ms(const struct group *group, struct instant clock)
+int64_t group_measure_wait_ms(const struct group_watch *group, struct instant clock)
 {
     assert(group->self != GROUP_NOBODY);
     int64_t age_ms = measure_slot_age_ms(group, clock);
@@ -338,7 +343,7 @@ int64_t group_measure_wait_ms(const struct group *group, struct instant clock)
 
 /* Returns whether the group's only validator can use a permit of the chain outside of its slot. No
  * one counts on it; and all others have let a slot pass, so none of them is waiting. */
-static bool has_right_of_way(const struct group *group, const struct group_request *request,
+static bool has_right_of_way(const struct group_watch *group, const struct group_request *request,
                              const struct census *census)
 {
     struct instant quiet = request->since;
@@ -353,7 +358,7 @@ static bool has_right_of_way(const struct group *group, const struct group_reque
 }
 
 /* `oldest` is the time of the oldest list of peers that counts. */
-static enum group_reason judge_moment(const struct group *group,
+static enum group_reason judge_moment(const struct group_watch *group,
                                       const struct group_request *request,
                                       const struct census *census, struct instant oldest)
 {
@@ -374,7 +379,7 @@ static enum group_reason judge_moment(const struct group *group,
 /* --- the decisions --- */
 
 /* Returns the answer for a node that is in the list, and neither unhealthy nor in a halt. */
-static struct group_answer decide_for_member(const struct group *group,
+static struct group_answer decide_for_member(const struct group_watch *group,
                                              const struct group_request *request,
                                              struct group_answer answer)
 {
@@ -395,7 +400,8 @@ static struct group_answer decide_for_member(const struct group *group,
     return answer;
 }
 
-struct group_answer group_decide(const struct group *group, const struct group_request *request)
+struct group_answer group_decide(const struct group_watch *group,
+                                 const struct group_request *request)
 {
     struct group_answer answer = {.member = GROUP_NOBODY, .validator = GROUP_NOBODY};
     if (request->is_for_halt)
@@ -412,7 +418,7 @@ struct group_answer group_decide(const struct group *group, const struct group_r
 }
 
 /* Each of two nodes goes down first and looks then, so at least one of them sees the other. */
-uint32_t group_find_rival(const struct group *group, const struct group_request *request)
+uint32_t group_find_rival(const struct group_watch *group, const struct group_request *request)
 {
     for (uint32_t i = 0; request->installs && i < group->terms.count; i++) {
         const struct group_member *member = &group->members[i];

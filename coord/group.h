@@ -8,7 +8,7 @@
  *                    group_find_rival()    did another one go down in the same moment?
  *
  * Instants are those of the agent's monotonic clock, which is above 0. Only `date` and `clock` are
- * Unix time. A struct group is a plain value, and none of it has to survive the agent. */
+ * Unix time. A struct group_watch is a plain value, and none of it has to survive the agent. */
 #ifndef STAGGER_COORD_GROUP_H
 #define STAGGER_COORD_GROUP_H
 
@@ -66,7 +66,7 @@ struct group_member {
     struct instant doubted;       /* since when it is not steady; INSTANT_NEVER: it was lately */
 };
 
-struct group {
+struct group_watch {
     struct group_terms terms;
     uint32_t self; /* the caller sets this node's place in the sorted list, once it is known */
     uint32_t twin; /* and a member that is the same node as another one */
@@ -76,14 +76,14 @@ struct group {
 };
 
 /* Begins to watch a group, of which nothing is known. */
-void group_init(struct group *group, const struct group_terms *terms, struct instant now);
+void group_init(struct group_watch *group, const struct group_terms *terms, struct instant now);
 
 /* Fixes the height by which the next looks are judged. `known` is the best that the agent knows
  * without the members. */
-void group_see_chain(struct group *group, struct height known, struct instant now);
+void group_see_chain(struct group_watch *group, struct height known, struct instant now);
 
 /* Takes in a look at a member, or at GROUP_OWN. */
-void group_see_member(struct group *group, uint32_t member, const struct group_look *look);
+void group_see_member(struct group_watch *group, uint32_t member, const struct group_look *look);
 
 /* What is asked of this node. */
 struct group_request {
@@ -129,17 +129,18 @@ struct group_answer {
 };
 
 /* Returns whether this node can be stopped now, or the first reason against it. */
-struct group_answer group_decide(const struct group *group, const struct group_request *request);
+struct group_answer group_decide(const struct group_watch *group,
+                                 const struct group_request *request);
 
 /* Returns a member that might be installing the same version, so that this node, which has stopped,
  * has to start again as it was. Returns GROUP_NOBODY if it can go on. */
-uint32_t group_find_rival(const struct group *group, const struct group_request *request);
+uint32_t group_find_rival(const struct group_watch *group, const struct group_request *request);
 
 /* Returns whether the member has stayed in sync for a trial. */
-bool group_is_steady(const struct group *group, uint32_t member, struct instant now);
+bool group_is_steady(const struct group_watch *group, uint32_t member, struct instant now);
 
 /* Returns the time until this node's next window opens by `clock`, or 0 while it is open. */
-int64_t group_measure_wait_ms(const struct group *group, struct instant clock);
+int64_t group_measure_wait_ms(const struct group_watch *group, struct instant clock);
 
 static inline bool group_allows(enum group_reason reason)
 {

@@ -276,6 +276,10 @@ add_library(stagger_node STATIC
     gossip/resolve.c
     gossip/transport_zmq.c
     gossip/tunnel.c
+    group/gate.c
+    group/list.c
+    group/report.c
+    group/watch.c
     guard/budget.c
     guard/cause.c
     guard/guard.c

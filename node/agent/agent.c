@@ -13,6 +13,7 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/chain/session.h"
+#include "node/group/group.h"
 #include "node/keys/account_open.h"
 #include "node/runtime/services.h"
 #include "node/settings/limits.h"
@@ -180,6 +181,8 @@ static void set_policy(struct agent *agent, const struct coord_policy *policy)
 {
     agent->turn.policy = *policy;
     agent->turn.policy.is_follower = agent_is_follower(agent);
+    agent->turn.policy.in_group = agent->group != NULL;
+    agent->turn.policy.group_withholds = group_withholds_turn(agent);
     if (alerts_block(agent->alerts))
         agent->turn.policy.hours_from_min = agent->turn.policy.hours_to_min = COORD_HOURS_NONE;
     if (!agent->turn.started || !agent->follow.ready)
@@ -195,6 +198,23 @@ static void on_alerts(void *owner)
     struct fault fault;
     if (limits_policy(agent->settings, &policy, &fault))
         set_policy(agent, &policy);
+}
+
+/* Tells the core when its group begins or ceases to allow a turn. A window is short, so a permit
+ * that the agent has is offered at once. */
+static void on_group_looked(struct agent *agent)
+{
+    bool withholds = group_withholds_turn(agent);
+    if (withholds == agent->turn.policy.group_withholds)
+        return;
+    agent->turn.policy.group_withholds = withholds;
+    if (agent->turn.started && agent->follow.ready)
+        journal_append_core(agent->journal, &agent->core);
+    if (withholds)
+        return;
+    agent_event(agent, &(struct coord_event){.kind = EVENT_TIME});
+    agent_offer_permit(agent);
+    agent_offer_permit_to_follower(agent);
 }
 
 static bool take_limits(struct agent *agent, const struct settings *settings, struct fault *fault)
@@ -218,7 +238,7 @@ static bool open_all(struct agent *agent, struct fault *fault)
     if (!wake_open(&agent->life.beat, agent->loop, on_beat, agent, fault) ||
         !wake_open(&agent->turn.wake, agent->loop, agent_time, agent, fault) ||
         !wake_open(&agent->follow.again, agent->loop, agent_retry_following, agent, fault) ||
-        !take_limits(agent, agent->settings, fault) ||
+        !group_open(agent, on_group_looked, fault) || !take_limits(agent, agent->settings, fault) ||
         !(folder_make_for_agent(dir, fault) || fault_within(fault, "agent.dir")) ||
         !open_account(agent, fault) || !agent_file_read(agent, fault) ||
         !agent_role_open(agent, fault) || !open_network(agent, fault) ||
@@ -290,6 +310,7 @@ void agent_destroy(struct agent **a)
     agent_blocks_stop(agent);
     upgrade_destroy(agent);
     alerts_destroy(&agent->alerts);
+    group_close(agent);
     agent_host_end(agent);
     view_destroy(&agent->follow.blind);
     runtime_destroy(&agent->runtime, !agent->life.restarts);

@@ -107,8 +107,7 @@ static void compare_clocks(struct agent *agent, struct height height)
         agent_say(agent, LEVEL_INFO, "this host's clock agrees with the chain's again");
 }
 
-/* The core is told of a permit that it waits for. */
-static void look_permit(struct agent *agent)
+void agent_offer_permit(struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool waits = agent->turn.started && m->state == COORD_WAITING;
@@ -132,7 +131,7 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
     agent_peers_tell(agent);
     if (height.n >= coord_deadline(&agent->core, agent_view(agent)).block.n)
         agent_show_head(agent);
-    look_permit(agent);
+    agent_offer_permit(agent);
     agent_changed(agent);
 }
 

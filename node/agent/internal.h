@@ -39,6 +39,8 @@ MUST_CHECK bool agent_blocks_start(struct agent *agent, struct fault *fault);
 void agent_blocks_stop(struct agent *agent);
 void agent_blocks_again(struct agent *agent); /* reads them again from the beginning */
 void agent_blocks_beat(struct agent *agent);  /* each second */
+/* Tells the core of a permit of the open draw, if it waits for one. */
+void agent_offer_permit(struct agent *agent);
 
 /* --- blind.c --- */
 

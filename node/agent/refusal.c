@@ -6,6 +6,7 @@
 #include "node/agent/internal.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
+#include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
@@ -53,6 +54,7 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
                      : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
     bool starts =
         request->question == ASK_REBOOT && agent_is_ready(agent) && !agent_is_follower(agent);
+    ms += group_get_paused_wait_ms(agent);
     return starts ? ms + guard_read_double_sign_check(agent) * agent_block_ms(agent) : ms;
 }
 
@@ -91,6 +93,32 @@ static json_t *refuse_if_follower_signs(const struct agent *agent,
     bool signs = why.code && strcmp(why.code, PERMIT_IS_VALIDATOR) == 0;
     return signs && !request->force ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence)
                                     : NULL;
+}
+
+/* Returns whether the request would roll a version back at once, within its turn. */
+static bool undoes_turn(const struct agent *agent, const struct agent_request *request)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    if (!m->trial || m->state <= COORD_OFFLINE || m->state == COORD_DONE || !agent->runtime)
+        return false;
+    if (request->question == ASK_CANCEL)
+        return m->errand == ERRAND_NONE && m->later_ms == 0;
+    return request->question == ASK_REBOOT && *request->target &&
+           strcmp(request->target, runtime_previous(agent->runtime)) == 0;
+}
+
+/* Returns a JSON refusal if the node's group does not allow the request, and it cannot wait. */
+static json_t *refuse_for_group(const struct agent *agent, const struct agent_request *request)
+{
+    struct agent_reason why = {.code = NULL};
+    if (undoes_turn(agent, request))
+        why = group_explain_refusal(agent, GROUP_DEMAND_UNDO);
+    else if (request->question == ASK_REBOOT)
+        why = group_explain_refusal(agent, GROUP_DEMAND_RESTART);
+    else if (request->question == ASK_PAUSE)
+        why =
+            group_explain_refusal(agent, request->force ? GROUP_DEMAND_FORCE : GROUP_DEMAND_PAUSE);
+    return why.code ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence) : NULL;
 }
 
 /* Applies the checks that all commands share: the target version, a running upgrade and the agent's
@@ -176,6 +204,8 @@ static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
 {
     json_t *refusal = find_general_refusal(agent, request);
+    if (!refusal)
+        refusal = refuse_for_group(agent, request);
     if (refusal || request->question != ASK_REBOOT)
         return refusal;
     bool is_busy = !agent_needs_no_chain(agent, request) &&

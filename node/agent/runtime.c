@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/group/group.h"
 #include "node/runtime/services.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
@@ -31,6 +32,7 @@ static bool is_for_disk(struct agent *agent, const char *text)
 static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const char *text)
 {
     enum coord_step_kind carried = agent->node.carried_step;
+    bool withdrawn = step == STEP_STOP && group_end_stop(agent);
     agent->node.step = agent->node.carried_step = STEP_NONE;
     agent->node.percent = -1;
     agent->node.facts.is_switch = false;
@@ -40,7 +42,7 @@ static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const
     guard_poll_signing_state(agent, true);
     agent_say(agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
     bool late = !ok && is_for_disk(agent, text);
-    if (!ok && !late)
+    if (!ok && !late && !withdrawn)
         text_fit(agent->node.failure, sizeof agent->node.failure, "%s", text);
     if (ok && step == STEP_RESTORE)
         memcpy(agent->node.failure, agent->node.cause, sizeof agent->node.failure);
@@ -61,7 +63,21 @@ static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const
         agent_runtime_follow(agent);
         return;
     }
-    agent_event(agent, &(struct coord_event){.kind = EVENT_RUNTIME, .runtime = {step, ok}});
+    enum coord_event_kind kind = withdrawn ? EVENT_WITHDRAWN : EVENT_RUNTIME;
+    agent_event(agent, &(struct coord_event){.kind = kind, .runtime = {step, ok}});
+}
+
+/* Ends the step, but only once the node's group has had the time to see a stop. */
+static void end_when_seen(struct agent *agent, bool ok, const char *text)
+{
+    int64_t down_ms = ok && agent->node.step == STEP_STOP ? group_note_stopped(agent) : 0;
+    if (down_ms == 0) {
+        ended(agent, agent->node.step, ok, text);
+        return;
+    }
+    if (text != agent->node.text)
+        text_fit(agent->node.text, sizeof agent->node.text, "%s", text);
+    wake_set(agent->node.wake, down_ms);
 }
 
 /* A unit may have left its node behind, and another one may be started beside it. Whoever still answers after a while was not
@@ -83,7 +99,7 @@ static void look_silent(struct agent *agent)
     }
     speaks = speaks && own->seen_ms > agent->node.stopped_ms + SILENT_MS / 2;
     agent->node.stopped_ms = 0;
-    ended(agent, STEP_STOP, !speaks, speaks ? spoken[none] : agent->node.text);
+    end_when_seen(agent, !speaks, speaks ? spoken[none] : agent->node.text);
 }
 
 /* What commands of the operator's do to a node is for them to know. */
@@ -96,7 +112,7 @@ static void on_ended(void *owner, enum coord_step_kind step, bool ok, const char
     bool doubted = ok && step == STEP_STOP && agent->node.holder != HELD_BY_UPGRADE && !commands &&
                    !is_by_hand && agent_get_own_node(agent)->answers;
     if (!doubted) {
-        ended(agent, agent->node.step, ok, text);
+        end_when_seen(agent, ok, text);
         return;
     }
     text_fit(agent->node.text, sizeof agent->node.text, "%s", text);
@@ -148,6 +164,10 @@ static bool on_keep(void *owner, const char *kept)
 static int64_t on_stop(void *owner)
 {
     struct agent *agent = owner;
+    int64_t again_ms = group_check_stop(agent);
+    agent->node.lapsed_ms = 0;
+    if (again_ms != 0)
+        return again_ms > 0 ? again_ms : SILENT_LOOK_MS;
     return agent->node.lapsed_ms = permit_recheck_before_stop(agent);
 }
 
@@ -252,6 +272,8 @@ static void on_wake(void *owner)
     struct agent *agent = owner;
     if (agent->node.stopped_ms > 0)
         look_silent(agent);
+    else if (group_keeps_node_down(agent))
+        ended(agent, STEP_STOP, true, agent->node.text);
     else
         step_now(agent);
 }
@@ -295,8 +317,10 @@ void agent_runtime_step(struct agent *agent, enum coord_step_kind step)
     agent->node.carried_step = guard_begin_step(agent, step);
     agent->node.facts.attempt = agent->core.memory.attempts + 1;
     agent->node.held = step == STEP_STOP && is_signing(agent);
-    if (step == STEP_STOP)
+    if (step == STEP_STOP) {
         agent->node.falls = runtime_falls(agent->runtime);
+        group_begin_stop(agent, false);
+    }
     if (step == STEP_STOP && agent->core.memory.attempts == 0)
         agent->node.failure[0] = '\0'; /* of a turn before */
     if (step == STEP_RESTORE && agent->core.memory.attempts == 0)
@@ -337,6 +361,8 @@ bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step, st
         guard_forget_failure_cause(agent);
     agent->node.facts.plain = step->plain;
     agent->node.facts.at_height = true;
+    if (step->kind == STEP_STOP)
+        group_begin_stop(agent, !step->obeys_group);
     if (whole)
         runtime_step(agent->runtime, step->kind);
     else

@@ -6,6 +6,7 @@
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
+#include "node/group/group.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
 #include "node/upgrade/upgrade.h"
@@ -360,6 +361,7 @@ json_t *agent_status(const struct agent *agent)
                                      runtime_json(agent, stand.target), "node", node_json(agent),
                                      "gossip", gossip_json(agent), "journal", journal_json(agent)));
     json_set(object, "trial", trial_json(agent));
+    json_set(object, "group", group_build_json(agent));
     set_concerns(agent, &stand.why, object);
     return object;
 }

@@ -5,6 +5,7 @@
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
+#include "node/group/group.h"
 #include "node/status/follower.h"
 
 #define STILL_MS 10000 /* a wrong no costs nothing */
@@ -236,6 +237,9 @@ json_t *agent_ok_to_stop(const struct agent *agent)
     const struct validator_status stand = status_compute(agent);
     json_t *reasons = json_array();
     const char *yes = judge_stop(agent, &stand, reasons);
+    agent_add_reason(reasons, group_explain_no_stop(agent));
+    if (json_array_size(reasons) > 0)
+        yes = NULL;
     const json_t *first = json_object_get(json_array_get(reasons, 0), "sentence");
     json_t *object = status_build_json(agent, &stand);
     json_object_update_new(object, json_pack("{s:b, s:b, s:o, s:s, s:o?}", "ok", 1, "ok_to_stop",

@@ -97,6 +97,8 @@ static void set_pace(struct agent *agent)
     enum coord_state state = agent->core.memory.state;
     bool haste = state == COORD_OFFLINE ? agent->node.early_blocks > 0
                                         : state >= COORD_JOINING && state <= COORD_SETTLING;
+    if (state == COORD_WAITING && agent->turn.policy.group_withholds)
+        haste = false; /* that can last for hours */
     if (agent->turn.hasty == haste)
         return;
     agent->turn.hasty = haste;

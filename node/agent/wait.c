@@ -46,7 +46,7 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
         return reached("out", status_compute(agent).sentence);
     if (agent_is_away(agent) && by_hand)
         return reached(
-            "out", !settings_watches_only(agent->settings)
+            "out", !settings_watches_only(agent->settings) && !agent->group
                        ? "you can stop the node now; run `stagger unpause` when it is running again"
                    : m->step == STEP_NONE
                        ? "the node is stopped; `stagger unpause` starts it"

@@ -355,6 +355,25 @@ static void format_validator_name(const json_t *v, char *text, size_t size)
     snprintf(text, size, "%s", get_validator_name(v, address));
 }
 
+/* Prints how many members of the node's group are healthy, and a line for each that is not. */
+static void print_group(FILE *out, const json_t *group)
+{
+    const json_t *members = json_object_get(group, "members"), *member;
+    size_t index;
+    if (!json_is_object(group))
+        return;
+    print_labeled_line(out, "group", "%" PRId64 " of %zu members are healthy; it keeps %" PRId64,
+                       in_number(group, "healthy"), json_array_size(members),
+                       in_number(group, "keep"));
+    json_array_foreach(members, index, member)
+    {
+        if (strcmp(in_text(member, "state"), "healthy") != 0)
+            print_labeled_line(out, "", "%s%s %s", in_text(member, "url"),
+                               in_bool(member, "me") ? ", this node," : "",
+                               in_text(member, "text"));
+    }
+}
+
 /* Prints the state of the connections to other agents, and the validators whose messages or shared
  * settings conflict. */
 static void print_gossip(FILE *out, const json_t *g)
@@ -389,6 +408,7 @@ void status_page(FILE *out, const json_t *status)
     print_chain(out, status);
     print_runtime(out, json_object_get(status, "runtime"), json_object_get(status, "node"));
     print_trial(out, json_object_get(status, "trial"));
+    print_group(out, json_object_get(status, "group"));
     if (!is_follower(status))
         print_gossip(out, json_object_get(status, "gossip"));
 }

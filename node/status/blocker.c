@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/feed/turns.h"
+#include "node/group/group.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
 #include "node/notify/alerts.h"
@@ -341,8 +342,8 @@ static struct agent_reason explain_wait_between_turns(const struct agent *agent,
 
 /* --- the entry point --- */
 
-struct agent_reason status_find_blocker(const struct agent *agent,
-                                        const struct validator_status *status)
+static struct agent_reason find_blocker_besides_group(const struct agent *agent,
+                                                      const struct validator_status *status)
 {
     enum coord_state state = agent->core.memory.state;
     struct advice down;
@@ -371,4 +372,18 @@ struct agent_reason status_find_blocker(const struct agent *agent,
     if (resting || state == COORD_IDLE || state == COORD_DONE || state == COORD_JOINING)
         return explain_wait_between_turns(agent, status);
     return nothing;
+}
+
+/* A member that is in the way comes first, and the slot only after a hold or the like. Blocks do not
+ * bring a slot nearer, so they give no estimate. */
+struct agent_reason status_find_blocker(const struct agent *agent,
+                                        const struct validator_status *status)
+{
+    const struct agent_reason other = find_blocker_besides_group(agent, status);
+    struct agent_reason group = group_explain_wait(agent);
+    bool is_other_worse = other.code && other.lasts && !status->still;
+    if (!group.code || agent->core.memory.held || (!group.lasts && is_other_worse))
+        return other;
+    group.lasts = true;
+    return group;
 }

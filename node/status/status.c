@@ -3,6 +3,7 @@
 
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
+#include "node/group/group.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
 #include "node/state/permit.h"
@@ -42,13 +43,14 @@ static const char *describe_offline_state(const struct agent *agent,
                                           const struct validator_status *status)
 {
     bool by_hand = agent->core.memory.errand == ERRAND_MAINTENANCE;
-    if (settings_watches_only(agent->settings) && agent->core.memory.step == STEP_STOP) {
+    bool agent_stops = settings_watches_only(agent->settings) || agent->group;
+    if (agent_stops && agent->core.memory.step == STEP_STOP) {
         if (agent->node.lapsed_ms)
             return "a hook took too long: the node keeps running until the next turn";
         return agent_is_away(agent) ? "its turn: stop the node now"
                                     : "its turn: the node is being stopped";
     }
-    if (settings_watches_only(agent->settings) && by_hand)
+    if (agent_stops && by_hand)
         return "the node is stopped for work by hand; `stagger unpause` starts it";
     if (status->set == SET_SIGNING || status->set == SET_SILENT)
         return by_hand ? "you can stop the node now; `stagger unpause` ends the maintenance"
@@ -79,6 +81,8 @@ static const char *describe_state(const struct agent *agent, const struct valida
     if (!agent->turn.started)
         return agent->follow.stage == AGENT_READING ? "starting: reading blocks"
                                                     : "starting: asking the chain";
+    if (group_delays_stop(agent))
+        return "its turn has begun; the node keeps running until its group allows the stop";
     if (agent_is_follower(agent))
         return follower_describe_state(agent, status);
     if (state == COORD_PAUSED)

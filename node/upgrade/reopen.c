@@ -13,6 +13,7 @@
 
 #include "coord/reopen.h"
 #include "node/home/mempool.h"
+#include "node/group/group.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
 
@@ -108,7 +109,8 @@ static bool is_own_restart_due(const struct agent *agent, struct height proof)
  * mempool. */
 static void start_restart_step(struct halt *halt)
 {
-    const struct node_step next = {.kind = halt->reopen.change.step, .version = ""};
+    const struct node_step next = {
+        .kind = halt->reopen.change.step, .version = "", .obeys_group = true};
     struct fault fault;
     halt->agent->node.holder = HELD_BY_UPGRADE;
     if (!halt->agent->callbacks.node(halt->agent, &next, &fault))
@@ -146,7 +148,8 @@ void reopen_restart_if_due(struct halt *halt)
     struct halt_reopen *reopen = &halt->reopen;
     if (agent->send.opens.n == 0 || reopen->change.step != STEP_NONE ||
         !agent_is_following(agent) || !agent_node_is_free(agent) ||
-        !is_own_restart_due(agent, agent->send.opens) || !can_open_mempool(halt))
+        !is_own_restart_due(agent, agent->send.opens) || !group_allows_restart(agent) ||
+        !can_open_mempool(halt))
         return;
     agent_say(agent, LEVEL_INFO,
               "block %" PRIu64 " has made the new chain final: restarting the node once more, so "

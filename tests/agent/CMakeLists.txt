@@ -38,3 +38,8 @@ stagger_pytest(test_upgrade_missed devnet 300 test_upgrade_script.py ONLY Missed
 stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrates)
 stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py)
 stagger_pytest(test_upgrade_single_validator long 900 test_upgrade_single_validator.py)
+
+# --- groups ---
+
+stagger_pytest(test_group_settings command 120 test_group.py ONLY Settings)
+stagger_pytest(test_group_turns long 2400 test_group.py EXCEPT Settings)

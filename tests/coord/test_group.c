@@ -15,7 +15,7 @@
 #define ROTATION_S (3 * SLOT_S)
 
 struct scene {
-    struct group group;
+    struct group_watch group;
     struct instant now;
     uint64_t height;
     bool has_halted;

@@ -92,7 +92,7 @@ struct host {
     int64_t node_clock_ms, agent_clock_ms;
     int installed_at, unhealthy_since;
     /* the agent */
-    struct group group;
+    struct group_watch group;
     int sleeps_until, asked_at;
     enum phase phase;
     int until; /* the phase ends */
@@ -238,7 +238,7 @@ static struct group_look look_at(const struct world *world, uint32_t node)
 
 static void look_around(struct world *world, uint32_t node, const struct group_look looks[NODES])
 {
-    struct group *group = &world->hosts[node].group;
+    struct group_watch *group = &world->hosts[node].group;
     uint32_t links = 0;
     group_see_chain(group, height_at((uint64_t)world->tick - 1), looks[0].asked);
     group_see_member(group, GROUP_OWN, &looks[node]);

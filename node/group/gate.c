@@ -1,0 +1,246 @@
+/* Asks the group's rule before a turn, after the hook before the stop, and after the stop. */
+#include <string.h>
+
+#include "node/group/internal.h"
+#include "node/guard/guard.h"
+
+#define LOOK_AGAIN_MS 20
+#define SLOT_AGAIN_MS 1000
+
+/* --- the request --- */
+
+/* Returns whether the turn names a version other than the one to which a trial would return. */
+static bool installs_version(const struct agent *agent)
+{
+    if (!agent->runtime || agent->core.memory.errand != ERRAND_REBOOT ||
+        agent->node.holder == HELD_BY_UPGRADE)
+        return false;
+    const char *target = runtime_target(agent->runtime);
+    return *target && !(guard_is_on_trial(agent) && agent->guard.trial.record.wants_return);
+}
+
+static bool has_halted_for_upgrade(const struct agent *agent)
+{
+    return agent->follow.halted || agent->node.halted;
+}
+
+/* Returns whether the validator is in the set of a chain that moves, and signs nothing. */
+static bool is_validator_mute(const struct agent *agent)
+{
+    return agent_is_ready(agent) && agent_in_set(agent) &&
+           guard_judge_chain(agent) == VERDICT_CHAIN_MOVES &&
+           !coord_is_missed(&agent->core, agent_view(agent));
+}
+
+/* A request from before an upgrade's halt is no part of it: on all nodes at once, a pause would
+ * take the whole group down just when the upgrade needs it. */
+static struct group_request describe_request(const struct agent *agent)
+{
+    const struct agent_group *group = agent->group;
+    struct instant now = group_now();
+    struct instant wanted = group->wanted.ms != 0 ? group->wanted : group->restart_wanted;
+    struct instant since = wanted.ms != 0 ? wanted : now;
+    bool is_timed_by_chain = agent->follow.boundaries || wanted.ms != group->wanted.ms;
+    bool is_validator = agent->self.known && !agent_is_follower(agent);
+    bool shares_signer = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
+    bool signs_alone = is_validator && !shares_signer;
+    bool is_asked_in_halt = has_halted_for_upgrade(agent) &&
+                            (wanted.ms == 0 || agent->turn.asked_ms > agent->follow.block_seen_ms);
+    return (struct group_request){
+        .now = now,
+        .clock = agent_now(),
+        .since = since,
+        .repeated = {agent->turn.asked_ms > since.ms ? agent->turn.asked_ms : since.ms},
+        .looked_after = group->stop.hooks_ended,
+        .installs = installs_version(agent),
+        .is_validator = is_validator,
+        .shares_signer = shares_signer,
+        .needs_permit = signs_alone && is_timed_by_chain,
+        .is_mute = signs_alone && is_validator_mute(agent),
+        .is_for_halt = group->stop.overrules || is_asked_in_halt};
+}
+
+struct group_answer group_ask_rule(const struct agent *agent)
+{
+    const struct group_request request = describe_request(agent);
+    return group_decide(&agent->group->rule, &request);
+}
+
+/* --- before the turn --- */
+
+/* A validator that pauses for its turn joins the chain's queue in its window. From then on the slot
+ * is no reason to leave a permit unused, or the two might never meet: it waits for that when paused. */
+bool group_is_waited_for(const struct agent *agent, enum group_reason reason)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool is_queued = m->state == COORD_JOINING || m->state == COORD_WAITING;
+    if (agent->group->stop.waits)
+        return !group_allows(reason);
+    if (agent->group->wanted.ms == 0 || !coord_between_turns(m->state))
+        return false;
+    if (is_queued && group_get_paused_wait_ms(agent) > 0)
+        return !group_is_ready(reason);
+    return !group_allows(reason);
+}
+
+/* Logs what the turn waits for, when that changes. */
+static void log_obstacle(struct agent *agent, const struct group_answer *answer)
+{
+    struct group_answer *told = &agent->group->told;
+    if (answer->reason == GROUP_WAIT_LOOK ||
+        (answer->reason == told->reason && answer->member == told->member))
+        return;
+    *told = *answer;
+    agent->group->told_at = group_now();
+    if (!group_allows(answer->reason))
+        agent_say(agent, LEVEL_INFO, "%s", group_describe_answer(agent, answer).sentence);
+    else if (answer->reason == GROUP_GO_UNHEALTHY)
+        agent_say(agent, LEVEL_INFO, "this node is not healthy, so it need not wait for its group");
+}
+
+bool group_withholds_turn(struct agent *agent)
+{
+    struct agent_group *group = agent->group;
+    const struct coord_memory *m = &agent->core.memory;
+    if (!group)
+        return false;
+    if (!agent->turn.started || m->errand == ERRAND_NONE) {
+        group->wanted.ms = 0;
+        group->told.reason = GROUP_GO;
+        return true;
+    }
+    if (group->wanted.ms == 0)
+        group->wanted = group_now();
+    if (!coord_between_turns(m->state) || m->step != STEP_NONE)
+        return true;
+    const struct group_answer answer = group_ask_rule(agent);
+    bool waits = group_is_waited_for(agent, answer.reason);
+    if (waits || group_allows(answer.reason))
+        log_obstacle(agent, &answer);
+    return waits || (answer.reason == GROUP_GO && has_halted_for_upgrade(agent));
+}
+
+bool group_allows_restart(struct agent *agent)
+{
+    if (agent->group && agent->group->restart_wanted.ms == 0)
+        agent->group->restart_wanted = group_now();
+    return !agent->group || group_allows(group_ask_rule(agent).reason);
+}
+
+int64_t group_get_paused_wait_ms(const struct agent *agent)
+{
+    if (!agent->group || settings_watches_only(agent->settings) || agent_is_follower(agent))
+        return 0;
+    return agent->group->rule.terms.count * agent->group->rule.terms.slot_ms;
+}
+
+/* --- the stop --- */
+
+void group_begin_stop(struct agent *agent, bool overrules)
+{
+    struct agent_group *group = agent->group;
+    if (!group)
+        return;
+    bool is_inherited = !group->has_ended_stop && agent->found.kind == JOURNAL_KEPT &&
+                        agent->found.memory.step == STEP_STOP;
+    group->stop =
+        (struct group_stop){.is_open = true,
+                            .overrules = overrules,
+                            .is_repeated = is_inherited || agent->core.memory.attempts > 0,
+                            .passed_as = overrules ? GROUP_GO_UPGRADE : GROUP_GO};
+}
+
+/* Returns whether the core has cancelled the turn, or given it up. */
+static bool is_stop_called_off(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return agent->node.holder != HELD_BY_UPGRADE &&
+           (m->errand == ERRAND_NONE || m->state != COORD_OFFLINE);
+}
+
+/* Returns what group_check_stop() does. A turn waits here only for its slot. With its hook done,
+ * and perhaps out of the set, it must not wait for another member: that can take any time. */
+static int64_t judge_stop(const struct agent *agent, const struct group_answer *answer)
+{
+    const struct agent_group *group = agent->group;
+    if (is_stop_called_off(agent))
+        return GROUP_STOP_WITHDRAWN;
+    if (answer->reason == GROUP_GO_UNHEALTHY || answer->reason == GROUP_GO_UPGRADE)
+        return 0;
+    if (group->rule.members[GROUP_OWN].look.asked.ms < group->stop.hooks_ended.ms)
+        return LOOK_AGAIN_MS; /* the node might be down already */
+    if (!group_is_ready(answer->reason) || has_halted_for_upgrade(agent))
+        return GROUP_STOP_WITHDRAWN;
+    if (answer->reason == GROUP_WAIT_SLOT)
+        return answer->wait_ms < SLOT_AGAIN_MS ? answer->wait_ms : SLOT_AGAIN_MS;
+    return answer->reason == GROUP_WAIT_LOOK ? LOOK_AGAIN_MS : 0;
+}
+
+int64_t group_check_stop(struct agent *agent)
+{
+    struct agent_group *group = agent->group;
+    if (!group || group->stop.overrules)
+        return 0;
+    struct group_stop *stop = &group->stop;
+    if (stop->hooks_ended.ms == 0) {
+        stop->hooks_ended = group_now();
+        group_look_now(group);
+    }
+    const struct group_answer answer = group_ask_rule(agent);
+    int64_t again_ms = judge_stop(agent, &answer);
+    stop->is_withdrawn = again_ms == GROUP_STOP_WITHDRAWN;
+    stop->waits = again_ms > 0;
+    stop->passed_as = answer.reason;
+    if (!stop->waits || answer.reason == GROUP_WAIT_SLOT)
+        log_obstacle(agent, &answer);
+    return again_ms;
+}
+
+bool group_delays_stop(const struct agent *agent)
+{
+    return agent->group && agent->group->stop.waits;
+}
+
+/* Returns whether the node was stopped without a turn in its group. A stop that is repeated finds
+ * the node down, which shows nothing of its health. */
+static bool is_stop_exempt(const struct group_stop *stop)
+{
+    return stop->passed_as == GROUP_GO_UPGRADE ||
+           (stop->passed_as == GROUP_GO_UNHEALTHY && !stop->is_repeated);
+}
+
+int64_t group_note_stopped(struct agent *agent)
+{
+    struct agent_group *group = agent->group;
+    if (!group || !group->stop.is_open || is_stop_exempt(&group->stop))
+        return 0;
+    group->stop.has_stopped = true;
+    return group->rule.terms.gap_ms;
+}
+
+bool group_keeps_node_down(const struct agent *agent)
+{
+    return agent->group && agent->group->stop.has_stopped;
+}
+
+bool group_end_stop(struct agent *agent)
+{
+    struct agent_group *group = agent->group;
+    if (!group)
+        return false;
+    const struct group_request request = describe_request(agent);
+    uint32_t rival =
+        group->stop.has_stopped ? group_find_rival(&group->rule, &request) : GROUP_NOBODY;
+    bool is_withdrawn = group->stop.is_withdrawn || rival != GROUP_NOBODY;
+    if (rival != GROUP_NOBODY)
+        agent_say(agent, LEVEL_UNUSUAL,
+                  "the group's member %.200s might be taking the same version: this node starts "
+                  "again as it was, and waits for another turn",
+                  group->list.urls[rival].shown);
+    if (!is_withdrawn)
+        group->restart_wanted.ms = 0;
+    group->stop = (struct group_stop){.is_open = false};
+    group->has_ended_stop = true;
+    group->looked(agent);
+    return is_withdrawn;
+}

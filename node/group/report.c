@@ -1,0 +1,251 @@
+/* Puts the group's answers into sentences, and its members into JSON. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/feed/turns.h"
+#include "node/group/internal.h"
+#include "proto/base/input.h"
+#include "proto/base/shown.h"
+
+#define STATE_MAX (GROUP_WHY_MAX + 40)
+#define WAITS "this node waits for the group's member %.120s"
+
+static const char *const codes[GROUP_REASON_COUNT] = {
+    [GROUP_WAIT_LOOK] = "group-look",       [GROUP_WAIT_SLOT] = "group-slot",
+    [GROUP_WAIT_TRIAL] = "group-trial",     [GROUP_WAIT_TURN] = "group-turn",
+    [GROUP_WAIT_SUSPECT] = "group-version", [GROUP_WAIT_KEEP] = "group-keep",
+    [GROUP_WAIT_LINK] = "group-link",       [GROUP_WAIT_PEERS] = "group-peers",
+    [GROUP_WAIT_CLOCK] = "group-clock",     [GROUP_TOO_SMALL] = "group-too-small",
+    [GROUP_NOT_LISTED] = "group-unlisted",  [GROUP_LISTED_TWICE] = "group-twice",
+};
+
+static const struct agent_reason nothing = {.code = NULL};
+
+/* --- sentences --- */
+
+static const char *get_member_name(const struct agent_group *group, uint32_t member)
+{
+    return member == GROUP_NOBODY ? "" : group->list.urls[member].shown;
+}
+
+/* Says what is wrong with a member that is not in sync. Watchers are shown each new sentence, so it
+ * has no number that changes with each block. */
+static const char *describe_ailment(const struct agent_group *group, uint32_t index,
+                                    char text[STATE_MAX])
+{
+    const struct group_member *member = &group->rule.members[index];
+    if (member->health == GROUP_UNSEEN)
+        return "has not answered yet";
+    if (member->health == GROUP_BEHIND)
+        return member->look.claim == GROUP_BEHIND ? "is catching up" : "is behind the chain";
+    return text_fit(text, STATE_MAX, "is down (%s)", group->facts[index].why);
+}
+
+static struct agent_reason describe_clock(const struct agent_group *group, uint32_t index)
+{
+    const char *code = codes[GROUP_WAIT_CLOCK], *name = get_member_name(group, index);
+    char skew[INPUT_DURATION_MAX];
+    input_duration_text(group->rule.terms.skew_ms / 1000 * 1000, skew);
+    if (group->rule.members[index].look.date.ms == 0)
+        return reason_format(code, true,
+                             WAITS ", whose clock is not known: its answers have no Date header; "
+                                   "let the proxy in front of it pass that on",
+                             name);
+    return reason_format(code, true,
+                         WAITS ", whose clock differs from this agent's: they must agree within "
+                               "%s; check `timedatectl` on both hosts",
+                         name, skew);
+}
+
+static struct agent_reason describe_unlisted(const struct agent_group *group)
+{
+    const char *code = codes[GROUP_NOT_LISTED];
+    char ailment[STATE_MAX];
+    if (!*group->facts[GROUP_OWN].status.node_id)
+        return reason_format(code, true, "this node's place in its group is not known: it %s",
+                             describe_ailment(group, GROUP_OWN, ailment));
+    return reason_format(code, true,
+                         "no address in group.members leads to this node: list it there, and let "
+                         "its RPC listen on that address (laddr in config.toml)");
+}
+
+/* Describes an obstacle that is a member which is down or behind. */
+static struct agent_reason describe_absence(const struct agent *agent,
+                                            const struct group_answer *answer)
+{
+    const struct agent_group *group = agent->group;
+    const char *code = codes[answer->reason], *name = get_member_name(group, answer->member);
+    char text[STATE_MAX];
+    const char *ailment = describe_ailment(group, answer->member, text);
+    if (answer->reason == GROUP_WAIT_TURN)
+        return reason_format(code, true, WAITS ", which %s: members go one after another", name,
+                             ailment);
+    if (answer->reason == GROUP_WAIT_SUSPECT)
+        return reason_format(code, true,
+                             WAITS ", which %s: it might have taken the same version; if that is "
+                                   "not the cause, request the version again",
+                             name, ailment);
+    return reason_format(code, true,
+                         WAITS ", which %s: without this node, %" PRIu32 " would be left that "
+                               "count, and group.keep is %" PRIu32,
+                         name, ailment, answer->helpers, group->rule.terms.keep);
+}
+
+struct agent_reason group_describe_answer(const struct agent *agent,
+                                          const struct group_answer *answer)
+{
+    const struct agent_group *group = agent->group;
+    const char *code = codes[answer->reason], *name = get_member_name(group, answer->member);
+    char until[TURNS_TIME_MAX];
+    turns_time(instant_after(agent_now(), answer->wait_ms + 500), until);
+    switch (answer->reason) {
+    case GROUP_WAIT_LOOK:
+        return reason_format(code, false, "checking the group's members once more");
+    case GROUP_WAIT_SLOT:
+        return reason_format(code, false, "this node waits for its slot in the group, at %s",
+                             until);
+    case GROUP_WAIT_TRIAL:
+        return reason_format(code, true,
+                             WAITS ", which has to stay in sync until %s: it was down, or this "
+                                   "agent has not watched it for group.trial yet",
+                             name, until);
+    case GROUP_WAIT_TURN:
+    case GROUP_WAIT_SUSPECT:
+    case GROUP_WAIT_KEEP:
+        return describe_absence(agent, answer);
+    case GROUP_WAIT_LINK:
+        return reason_format(code, true,
+                             WAITS ", to which the validator %.120s is not connected: check the "
+                                   "validator's persistent_peers",
+                             name, get_member_name(group, answer->validator));
+    case GROUP_WAIT_PEERS:
+        return reason_format(code, true,
+                             WAITS ", a validator that does not tell to which sentries it is "
+                                   "connected: this host has to reach its /net_info",
+                             name);
+    case GROUP_WAIT_CLOCK:
+        return describe_clock(group, answer->member);
+    case GROUP_TOO_SMALL:
+        return reason_format(code, true,
+                             "this node can never be stopped: group.keep is %" PRIu32 ", and fewer "
+                             "members can take its place; lower that, or add to group.members",
+                             group->rule.terms.keep);
+    case GROUP_NOT_LISTED:
+        return describe_unlisted(group);
+    case GROUP_LISTED_TWICE:
+        return reason_format(code, true,
+                             "%.120s has the node id of another address in group.members: list "
+                             "each node once, and give each its own node_key.json",
+                             name);
+    default:
+        return nothing;
+    }
+}
+
+/* --- who asks --- */
+
+struct agent_reason group_explain_no_stop(const struct agent *agent)
+{
+    if (!agent->group)
+        return nothing;
+    const struct group_answer answer = group_ask_rule(agent);
+    return group_describe_answer(agent, &answer);
+}
+
+struct agent_reason group_explain_wait(const struct agent *agent)
+{
+    if (!agent->group)
+        return nothing;
+    const struct group_answer answer = group_ask_rule(agent);
+    return group_is_waited_for(agent, answer.reason) ? group_describe_answer(agent, &answer)
+                                                     : nothing;
+}
+
+/* Members are down, and connections are missing, in every turn of the group. That is trouble only
+ * once it has lasted for longer than a turn takes. */
+struct agent_reason group_explain_trouble(const struct agent *agent)
+{
+    const struct agent_group *group = agent->group;
+    if (!group)
+        return nothing;
+    const struct group_answer answer = group_ask_rule(agent);
+    bool lasts = answer.reason == group->told.reason &&
+                 instant_since(group_now(), group->told_at) >= group->rule.terms.lost_ms;
+    return lasts && answer.reason >= GROUP_WAIT_SUSPECT ? group_explain_wait(agent) : nothing;
+}
+
+/* Nobody counts on a node within its turn, so a rollback then needs no slot. */
+struct agent_reason group_explain_refusal(const struct agent *agent, enum group_demand demand)
+{
+    if (!agent->group)
+        return nothing;
+    const struct group_answer answer = group_ask_rule(agent);
+    const struct agent_reason why = group_describe_answer(agent, &answer);
+    bool is_pause = demand == GROUP_DEMAND_PAUSE || demand == GROUP_DEMAND_FORCE;
+    if (is_pause && !runtime_driver(agent->settings)->starts)
+        return reason_format("no-runtime", true,
+                             "runtime.driver is none, and in a group the agent has to stop the "
+                             "node itself: set a driver");
+    if (answer.reason == GROUP_TOO_SMALL)
+        return why;
+    if (demand == GROUP_DEMAND_FORCE && !group_is_ready(answer.reason))
+        return reason_format(why.code, true, "--force does not overrule the group: %s",
+                             why.sentence);
+    if (demand == GROUP_DEMAND_UNDO && !group_allows(answer.reason) &&
+        answer.helpers < agent->group->rule.terms.keep)
+        return reason_format(why.code, true, "that would stop this node, which is in sync: %s",
+                             why.sentence);
+    return nothing;
+}
+
+/* --- JSON --- */
+
+static const char *name_member_state(const struct group_watch *rule, uint32_t index)
+{
+    static const char *const names[] = {[GROUP_UNSEEN] = "unknown",
+                                        [GROUP_CLOSED] = "down",
+                                        [GROUP_SILENT] = "down",
+                                        [GROUP_BEHIND] = "behind",
+                                        [GROUP_IN_SYNC] = "trial"};
+    return group_is_steady(rule, index, group_now()) ? "healthy"
+                                                     : names[rule->members[index].health];
+}
+
+static json_t *build_member_json(const struct agent_group *group, uint32_t index)
+{
+    const struct group_member *member = &group->rule.members[index];
+    bool answers = member->health >= GROUP_BEHIND;
+    char ailment[STATE_MAX];
+    const char *text = "is in sync, but has not been seen so for group.trial yet";
+    if (group_is_steady(&group->rule, index, group_now()))
+        text = "";
+    else if (member->health != GROUP_IN_SYNC)
+        text = describe_ailment(group, index, ailment);
+    return json_pack("{s:o, s:b, s:b, s:s, s:o?, s:o}", "url",
+                     json_text(get_member_name(group, index)), "me", index == group->rule.self,
+                     "validator", member->is_validator, "state",
+                     name_member_state(&group->rule, index), "head",
+                     answers ? json_number(member->look.height.n) : NULL, "text", json_some(text));
+}
+
+json_t *group_build_json(const struct agent *agent)
+{
+    const struct agent_group *group = agent->group;
+    if (!group)
+        return json_null();
+    const struct group_terms *terms = &group->rule.terms;
+    const struct group_answer answer = group_ask_rule(agent);
+    bool waits = group_is_waited_for(agent, answer.reason);
+    json_t *members = json_array();
+    uint32_t healthy = 0;
+    for (uint32_t i = 0; i < terms->count; i++) {
+        json_array_append_new(members, build_member_json(group, i));
+        healthy += group_is_steady(&group->rule, i, group_now());
+    }
+    return json_pack(
+        "{s:i, s:i, s:I, s:I, s:o, s:o, s:s?, s:o}", "keep", terms->keep, "healthy", healthy,
+        "slot_ms", (json_int_t)terms->slot_ms, "trial_ms", (json_int_t)terms->trial_ms, "members",
+        members, "waits_for", json_some(waits ? get_member_name(group, answer.member) : ""), "code",
+        codes[answer.reason], "text", json_some(group_describe_answer(agent, &answer).sentence));
+}
