@@ -32,6 +32,7 @@
 #include "node/web/web.h"
 #include "node/upgrade/attempt.h"
 #include "node/upgrade/upgrade.h"
+#include "node/upgrade/versions.h"
 #include "node/base/rights.h"
 #include "node/home/owner.h"
 
@@ -384,6 +385,19 @@ static void check_unit(struct check *check)
         refuse(check, SETTING_SYSTEMD_UNIT, "systemd has no unit %.200s", unit);
 }
 
+/* Notes what keeps the agent from doing what upgrade.at_height asks for. */
+static void check_height_switch(struct check *check)
+{
+    struct fault why;
+    char line[FAULT_MAX + 80];
+    if (!settings_bool(check->settings, SETTING_UPGRADE_AT_HEIGHT) ||
+        versions_check_settings(check->settings, &why))
+        return;
+    snprintf(line, sizeof line, "upgrade.at_height: the agent installs nothing at a height, as %s",
+             why.text);
+    note(check, line);
+}
+
 static void check_runtime(struct check *check)
 {
     const struct settings *settings = check->settings;
@@ -393,7 +407,7 @@ static void check_runtime(struct check *check)
     bool download = false;
     check_programs(check, SETTING_COMMAND_STOP, SETTING_COMMAND_HEALTH);
     check_programs(check, SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_START);
-    check_programs(check, SETTING_SYSTEMD_REINIT, SETTING_SYSTEMD_REINIT);
+    check_programs(check, SETTING_SYSTEMD_REINIT, SETTING_SYSTEMD_PROGRAM);
     if (given(check, SETTING_AGENT_REBOOT_REQUIRED))
         check_programs(check, SETTING_AGENT_REBOOT_COMMAND, SETTING_AGENT_REBOOT_COMMAND);
     if (check_needed(check, driver) && driver->keeps_tree)
@@ -485,6 +499,7 @@ uint32_t settings_check(const struct settings *settings,
         check_endpoints(&check);
     expect(&check, web_settings_good(settings, &check.fault));
     check_runtime(&check);
+    check_height_switch(&check);
     check_messages(&check);
     return check.faults;
 }

@@ -12,6 +12,7 @@
 #include "node/settings/limits.h"
 #include "node/setup/instances.h"
 #include "node/setup/auto_updates.h"
+#include "node/upgrade/versions.h"
 #include "proto/base/shown.h"
 
 /* --- choosing the node --- */
@@ -256,6 +257,44 @@ static void note_uncoordinated_restarts(struct setup *setup)
             setup->node->unit, stem);
 }
 
+/* Checks that the agent could switch this node's version at a height. */
+static bool check_node_can_switch(const struct setup *setup, struct fault *fault)
+{
+    bool uses_link = versions_get_kind(setup->after) == VERSIONS_IN_TREE;
+    if (uses_link && !strstr(setup->node->program, "/cosmovisor/"))
+        return fault_set(fault, "systemd.reinit is not set");
+    return versions_check_settings(setup->after, fault);
+}
+
+/* Sets upgrade.at_height in the new settings of a node that can use it, unless cosmovisor runs that
+ * node or an agent is configured for it already. Adds a note that says who installs upgrades. */
+static bool propose_height_switch(struct setup *setup, struct fault *fault)
+{
+    const struct runtime_driver *driver = runtime_driver(setup->after);
+    struct fault obstacle;
+    if (!setup->node || setup->node->cosmovisor || !driver->starts || driver->keeps_tree ||
+        settings_chain(setup->after)->plans_have_time ||
+        !settings_is_default(setup->after, SETTING_UPGRADE_AT_HEIGHT))
+        return true;
+    if (!check_node_can_switch(setup, &obstacle)) {
+        if (!setup->same_node)
+            setup_add_line(setup->notes,
+                           "at the height of an upgrade you install the new version yourself, "
+                           "since %s; with that and upgrade.at_height = yes, the agent does",
+                           obstacle.text);
+        return true;
+    }
+    if (setup->same_node) { /* a person or a different tool does it on this host */
+        setup_add_line(setup->notes, "the agent can install new versions at the height of an "
+                                     "upgrade: `stagger setup --upgrade-at-height yes` lets it");
+        return true;
+    }
+    setup_add_line(setup->notes, "the agent installs new versions at the height of an upgrade; if "
+                                 "something else does that here: `stagger setup "
+                                 "--upgrade-at-height no`");
+    return settings_read_flag(setup->after, SETTING_UPGRADE_AT_HEIGHT, "yes", fault);
+}
+
 /* Builds the new settings and their text, lists how they differ from the old ones, and adds the
  * notes about them. */
 static bool build_new_config(struct setup *setup, struct fault *fault)
@@ -272,7 +311,8 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
                                     .key = key};
     struct coord_policy unused;
     setup->after = answers_build_settings(&answers, fault);
-    setup->text = setup->after && limits_policy(setup->after, &unused, fault)
+    setup->text = setup->after && limits_policy(setup->after, &unused, fault) &&
+                          propose_height_switch(setup, fault)
                       ? conf_format_settings(setup->after, setup->config, fault)
                       : NULL;
     if (!setup->text)

@@ -114,8 +114,8 @@ static bool choose_user_without_service(struct setup *setup, const char *node_us
     return true;
 }
 
-/* An agent that starts the node runs as the node's user. One that builds new data for an upgrade
- * runs as the data's owner. */
+/* An agent that starts the node runs as the node's user. One that builds new data for an upgrade,
+ * or backs them up at its height, runs as the data's owner. */
 bool setup_choose_user(struct setup *setup, struct fault *fault)
 {
     const char *node_user = setup->node && *setup->node->user ? setup->node->user : "root";
@@ -130,7 +130,9 @@ bool setup_choose_user(struct setup *setup, struct fault *fault)
         return select_user(setup, "root", fault);
     if (setup->service) {
         *user = '\0';
-        if (driver->starts && !driver->is_parent && settings_chain(setup->after)->plans_have_time)
+        bool upgrades = settings_chain(setup->after)->plans_have_time ||
+                        settings_bool(setup->after, SETTING_UPGRADE_AT_HEIGHT);
+        if (driver->starts && !driver->is_parent && upgrades)
             get_folder_owner(setup, settings_text(setup->after, SETTING_PROCESS_HOME), user);
         if (driver->runs_commands && setup->node && *setup->node->stop)
             snprintf(

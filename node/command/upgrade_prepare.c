@@ -18,6 +18,7 @@
 #include "node/genesis/scratch.h"
 #include "node/base/disk.h"
 #include "node/binary/fetch.h"
+#include "node/binary/plan_image.h"
 #include "node/binary/ready.h"
 #include "node/binary/resource.h"
 #include "node/home/upgrade_info.h"
@@ -251,6 +252,19 @@ static int pull_and_tag_image(struct command_call *call, const char *folder)
     return COMMAND_DONE;
 }
 
+/* Pulls the image of a plan with a height. It gets no tag, which would outlive that plan and
+ * overrule the next one of its name. Returns the exit status. */
+static int pull_plan_image(struct command_call *call, const char *folder)
+{
+    const struct arguments *args = call->wishes;
+    const char *const pull[] = {args->docker, "--host",   args->host, "pull",
+                                "--quiet",    args->from, NULL};
+    if (!program_run(pull, folder, PULL_MS, &call->fault))
+        return COMMAND_FAILED;
+    printf("%s is in place\n", args->from);
+    return COMMAND_DONE;
+}
+
 /* Runs `docker build` on FOLDER/sources with the arguments of upgrade.build, in which a final "."
  * means that folder too. The Engine runs the build's steps in containers. */
 static bool run_docker_build(const struct arguments *args, const char *folder, struct fault *fault)
@@ -297,6 +311,24 @@ static void choose_image_sources(struct arguments *args, const struct settings *
         args->sources.source = resource_to_fetch_source(&args->resource, "");
 }
 
+/* Sets args->resource to the image or the sources that the plan specifies. */
+static bool find_plan_image(struct arguments *args, const struct settings *settings,
+                            const char *name, struct fault *fault)
+{
+    char quoted[SHELL_TEXT_MAX], image[RUNTIME_TARGET_MAX];
+    if (settings_chain(settings)->plans_have_time)
+        return resource_find_binary(&args->plan, settings, &args->resource, fault);
+    if (!plan_image_find(args->info ? args->info : args->plan.info, plan_info_get_platform(),
+                         image))
+        return fault_set(
+            fault,
+            "no image is known for this upgrade: `stagger upgrade prepare --name %.90s "
+            "--image IMAGE` uses yours",
+            shell_quote_word(name, quoted));
+    snprintf(args->resource.url, sizeof args->resource.url, "%s", image);
+    return true;
+}
+
 /* Pulls or builds the upgrade's container image, and tags it. Returns the exit status. */
 static int prepare_image(struct command_call *call)
 {
@@ -307,8 +339,7 @@ static int prepare_image(struct command_call *call)
     const char *name = find_upgrade_name(call, NULL, &status);
     if (!name)
         return status;
-    if (!args->image && !args->url &&
-        !resource_find_binary(&args->plan, settings, &args->resource, &call->fault))
+    if (!args->image && !args->url && !find_plan_image(args, settings, name, &call->fault))
         return COMMAND_FAILED;
     choose_image_sources(args, settings);
     const char *source = args->sources.source.url, *words = args->sources.build;
@@ -328,6 +359,8 @@ static int prepare_image(struct command_call *call)
     snprintf(args->host, sizeof args->host, "unix://%.4000s",
              settings_text(settings, SETTING_DOCKER_SOCKET));
     binary_command_name_upgrade_image(settings, name, args->tag, sizeof args->tag);
+    if (!source && !args->image && !settings_chain(settings)->plans_have_time)
+        return command_scratch(call, pull_plan_image, COMMAND_FAILED);
     return command_scratch(call, source ? build_image_from_source : pull_and_tag_image,
                            COMMAND_FAILED);
 }

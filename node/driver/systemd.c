@@ -469,8 +469,9 @@ static bool can_switch(void *driver, struct fault *fault)
 {
     const struct driver *d = driver;
     struct cosmovisor tree;
-    if (d->health == RUNTIME_UNKNOWN)
-        return fault_set(fault, "systemd has not said what the unit %s is", d->name);
+    if (d->health == RUNTIME_UNKNOWN) /* without a bus no step succeeds, and each says why */
+        return d->lost_since_ms == 0 ||
+               fault_set(fault, "systemd cannot be asked about %s", d->name);
     if (runs_cosmovisor(d))
         return fault_set(
             fault,

@@ -124,7 +124,7 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
         image_watch_poll(program->images, name, info, agent->follow.halted);
         return;
     }
-    if (program->is_run_by_command && agent->follow.halted)
+    if (program->is_run_by_command)
         ready_retry_download_soon(program->ready);
     const struct fetch_source source =
         info ? (struct fetch_source){.info = info, .checksum = "", .trouble = ""}

@@ -196,7 +196,8 @@ void supervised_end_step(struct agent *agent, enum coord_step_kind kind)
 bool supervised_awaits_target(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    bool is_starting = at_height->machine.change.step == STEP_START;
+    bool is_starting =
+        at_height->machine.change.step == STEP_START && *at_height->machine.plan.name;
     if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
         !*at_height->plan.name || agent_is_in_maintenance(agent))
         return false;
