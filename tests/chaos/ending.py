@@ -34,6 +34,8 @@ def fill_in(host: Host, remedy: str) -> str:
         if name:
             host.history.targets[name[1]] = version.name
         return re.sub(r"--file [A-Z]+\b", f"--file {host.download(version)}", remedy)
+    if re.search(r"--image IMAGE\b", remedy):
+        return remedy.replace("--image IMAGE", f"--image {host.stage_image(host.create_version({'behaviour': 'good'}, for_upgrade=True))}")
     if re.search(r"--to (NAME|VERSION|IMAGE)\b", remedy):
         return re.sub(r"--to \w+", f"--to {host.stage(host.create_version({'behaviour': 'good'}))}", remedy)
     return remedy

@@ -27,6 +27,7 @@ class Event(Enum):
     CHAIN_HALTED = auto()
     CHAIN_CONTINUED = auto()
     UPGRADE_PLANNED = auto()
+    UPGRADE_PREPARED = auto()  # its version is where the agent needs it, and the operator does no more
     UPGRADE_HEIGHT_REACHED = auto()
     JAILED_ON_PURPOSE = auto()
     NODE_STOPPED_BY_HAND = auto()
@@ -144,6 +145,7 @@ class History:
     driver: str = ""
     chain: str = ""
     knows_home: bool = True  # the configuration has process.home
+    switches_at_height: bool = True  # otherwise the operator does
     makes_backups: bool = True
     has_other_rpcs: bool = False
     has_little_room: bool = False

@@ -23,10 +23,11 @@ from .history import (
     is_whole,
 )
 from .machine.clock import EPOCH_S
-from .network import BLOCK_S, JAIL_WINDOW
+from .network import BLOCK_S, JAIL_WINDOW, UPGRADE_NAME
 
 FORGIVEN_BLOCKS = JAIL_WINDOW // 2
 NOTICED_BLOCKS = 20  # within which the agent has to notice that something is wrong
+SWITCH_S = 200  # after an upgrade's height or the last kill, by which the agent has started the new version
 WORK_BY_HAND = (Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.NODE_STOPPED_BY_HAND)
 
 
@@ -133,9 +134,21 @@ def is_return_covered(history: History, run: Run, left: Run, successor: Run) -> 
     return history.makes_backups and successor.by == Actor.STAGGER and not (by_hand or backup_given_up or restored_by_hand)
 
 
+def has_returned_over_height(history: History, run: Run) -> bool:
+    """Returns whether this start is of a version from before the upgrade, after one from after it, and no person has caused that."""
+    upgraded = next((other for other in list_earlier_runs(history, run) if other.version.software == UPGRADE_NAME), None)
+    if not upgraded or run.version.software == UPGRADE_NAME or not history.count_events(0, upgraded.at, Event.UPGRADE_HEIGHT_REACHED):
+        return False
+    asked = any(command.target == run.version.name or not command.is_a("reboot")
+                for command in history.find_commands(upgraded.at, run.at, "reboot", "backup restore"))
+    return history.switches_at_height and not asked and not history.count_events(upgraded.at, run.at, Event.BINARY_CHANGED_BY_HAND)
+
+
 def check_whole(history: History) -> Violations:
     for run in list_own_starts(history):
         earlier = list_earlier_runs(history, run)
+        if has_returned_over_height(history, run):
+            yield Violation(run.at, "returned to a version from before the upgrade's height", run.version.name)
         mark = run.marks["application.db"]
         abandoned = history.find_commands(earlier[-1].at, run.at, "backup abandon")
         if not is_whole(run.marks) and is_whole(earlier[-1].marks) and history.knows_home and not abandoned:
@@ -368,7 +381,23 @@ def check_no_more_rights(history: History) -> Violations:
 
 # --- beyond the design's table ---
 
+def has_missed_upgrade(history: History) -> bool:
+    """Returns whether the node has signed up to the height of a prepared upgrade, and its version was not started before the operator came
+    back. It does not apply if he has worked on the node or stopped the agent, or if there was no room for the backup."""
+    times = {event: at for at, event in history.events}
+    if not {Event.UPGRADE_PREPARED, Event.UPGRADE_HEIGHT_REACHED, Event.ENDING_BEGAN} <= set(times):
+        return False
+    reached, ending = times[Event.UPGRADE_HEIGHT_REACHED], times[Event.ENDING_BEGAN]
+    hindered = history.has_little_room or history.count_events(0, ending, *WORK_BY_HAND, Event.DISK_FULL) or \
+        history.find_commands(0, ending, "pause") or \
+        history.count_events(ending - SWITCH_S, ending, Event.UPGRADE_HEIGHT_REACHED, Event.AGENT_KILLED, Event.AGENT_KEPT_DOWN, Event.HOST_BOOTED)
+    was_signing = all(block.signed for block in history.find_blocks(0, reached)[-2:])
+    return was_signing and not hindered and not any(run.version.software == UPGRADE_NAME and run.at < ending for run in history.runs)
+
+
 def check_recovers(history: History) -> Violations:
+    if has_missed_upgrade(history):
+        yield Violation(history.ended_at, "a prepared upgrade was not installed at its height")
     if not history.recovered:
         yield Violation(history.ended_at, "the validator does not sign again", history.statuses[-1].answer["headline"])
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .ending import follow_advice
-from .history import FOREVER, Actor, Event
+from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
 from .host.driver_process import TREE
 from .host.host import Host, wait_until
@@ -181,13 +181,25 @@ async def halt_chain(host: Host, seconds: float) -> None:
     await host.network.halt(seconds)
 
 
+async def prepare_upgrade(host: Host, version: Version) -> bool:
+    """Returns whether the version is where the agent needs it. The operator's script finds it by the plan's name."""
+    if host.history.driver == "docker":
+        option = f"--image {host.stage_image(version)}"
+    elif host.driver.agent_runs_node:
+        option = f"--file {host.download(version)}"
+    else:
+        return host.stage(version) == UPGRADE_NAME
+    return (await host.type(f"stagger upgrade prepare --name {UPGRADE_NAME} {option}")).status == 0
+
+
 async def upgrade_chain(host: Host, version: Drawn, blocks: int, prepared: bool) -> None:
-    """With other drivers than `process`, the operator changes the binary himself at the height."""
+    """UPGRADE.md, "The new version". If the agent does not switch at a height, the operator changes the binary himself then."""
     if host.network.upgrade_height or not await asyncio.shield(host.processes.start_task(host.network.plan_upgrade(blocks))) or not prepared:
         return
     new = host.create_version(version, for_upgrade=True)
-    if host.driver.agent_runs_node:
-        await host.type(f"stagger upgrade prepare --name {UPGRADE_NAME} --file {host.download(new)}")
+    if host.history.switches_at_height:
+        if await prepare_upgrade(host, new):
+            host.recorder.note(Event.UPGRADE_PREPARED)
         return
     target = host.stage(new)
     await wait_until(lambda: host.network.is_upgraded, 3600, every_s=6)

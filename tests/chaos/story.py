@@ -1,6 +1,7 @@
 """Draws a story from a seed: a host, and steps that happen to it. All dimensions are drawn independently of each other."""
 import json
 import random
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
@@ -35,6 +36,11 @@ KILL_SHARE = 0.2
 KILL_COUNTDOWNS = (*range(1, 45), *range(45, 120, 3))
 KILLS_HOST_SHARE = 0.25
 STEP_COUNTS = (1, 2, 2, 3, 3, 4, 4, 5, 6, 7)
+# What falls into the switch at an upgrade's height, with its weight.
+SWITCH_ACCIDENTS = {"kill the agent": 6, "crash the host": 3, "kill the node": 2, "restart the agent": 2, "type": 4, "type what status shows": 2}
+SWITCH_WAITS = (0, 0, 0, 0, 1, 2, 3, 6)  # the old node takes a second to stop, and the rest of the switch takes no time
+SWITCH_KILL_SHARE = 0.7
+SWITCH_COUNTDOWNS = range(1, 60)
 
 
 @dataclass(frozen=True)
@@ -80,12 +86,39 @@ def draw_step(chance: random.Random, chain: str, is_first: bool) -> dict[str, An
     return step
 
 
-def draw_story(seed: int) -> Story:
+def draw_general_story(seed: int) -> Story:
     """Each dimension has a generator of its own, so that a new dimension leaves the others as they were for each seed."""
     host = {name: pick(random.Random(f"{seed} {name}"), values) for name, values in HOST_DIMENSIONS.items()}
     count = random.Random(f"{seed} steps").choice(STEP_COUNTS)
     steps = [draw_step(random.Random(f"{seed} step {number}"), host["chain"], number == 0) for number in range(count)]
     return Story({name: value for name, value in host.items() if value != next(iter(HOST_DIMENSIONS[name]))}, steps)
+
+
+def draw_switch_story(seed: int) -> Story:
+    """Draws an upgrade at a height for a node that others keep running, and kills that fall into its switch."""
+    chance = random.Random(f"{seed} switch")
+    host = {name: value for name, value in draw_general_story(seed).host.items() if name != "configuration"}
+    host |= {"chain": chance.choice(("dcl", "cosmos")), "driver": ("systemd", "docker", "command")[seed % 3]}
+    version = draw_version(chance) if chance.random() < 0.5 else {"behaviour": "good"}
+    steps = [{"do": "upgrade the chain", "after": "time", "wait": 0, "blocks": 15, "prepared": chance.random() < 0.85, "version": version}]
+    for number in range(chance.choice((1, 2, 2, 3))):
+        name, after = pick(chance, SWITCH_ACCIDENTS), "stop" if number == 0 else chance.choice(("time", "stop", "start"))
+        step = {"do": name, "after": after, "wait": chance.choice(SWITCH_WAITS)}
+        step |= {argument: chance.choice(values) for argument, values in STEPS[name].choices.items()}
+        if chance.random() < SWITCH_KILL_SHARE:
+            step["kill"] = {"changes": chance.choice(SWITCH_COUNTDOWNS), "whole_host": chance.random() < KILLS_HOST_SHARE}
+        steps.append(step)
+    return Story(host, steps)
+
+
+# Seeds whose stories concentrate on one subject. All others get a general story.
+SUBJECTS: dict[range, Callable[[int], Story]] = {
+    range(2101, 2201): draw_switch_story,
+}
+
+
+def draw_story(seed: int) -> Story:
+    return next((draw for seeds, draw in SUBJECTS.items() if seed in seeds), draw_general_story)(seed)
 
 
 def list_calm_stories() -> list[Story]:

@@ -86,6 +86,7 @@ class Container:
 class DockerDriver(Driver):
     async def install(self, first: Version) -> str:
         self.images: list[str] = []
+        self.tags: dict[str, str] = {}  # further names of images
         self.containers: list[Container] = []
         self.created = 0
         self.listeners: list[asyncio.StreamWriter] = []
@@ -103,7 +104,8 @@ class DockerDriver(Driver):
         return f"node:{version.name}"
 
     def find_image(self, reference: str) -> str:
-        return next((name for name in self.images if reference == f"node:{name}" or reference.endswith(make_id(name))), "")
+        found = next((name for name in self.images if reference == f"node:{name}" or reference.endswith(make_id(name))), "")
+        return self.tags.get(reference, found)
 
     def find_container(self, reference: str) -> Container | None:
         return next((container for container in self.containers if reference in (container.name, container.id)), None)
@@ -137,6 +139,8 @@ class DockerDriver(Driver):
                 container.service.start(Actor.SUPERVISOR)
 
     async def run_docker(self, puppet: Puppet) -> int:
+        if words := next((puppet.arguments[at:] for at, word in enumerate(puppet.arguments[:3]) if word in ("tag", "run")), None):
+            return self.use_image(puppet, words)
         verb, container = puppet.arguments[0], self.find_container(puppet.arguments[-1])
         if verb == "rename" and (renamed := self.find_container(puppet.arguments[1])) and not container:
             renamed.name = puppet.arguments[2]
@@ -150,6 +154,18 @@ class DockerDriver(Driver):
             container.service.start(read_actor(puppet.environment))
         if verb == "logs":
             puppet.say("\n".join(container.log[-50:]))
+        return 0
+
+    def use_image(self, puppet: Puppet, words: list[str]) -> int:
+        """Plays `docker tag IMAGE TAG` and `docker run ... IMAGE version`."""
+        image = self.find_image(words[-2])
+        if not image:
+            puppet.say(f"Error response from daemon: No such image: {words[-2]}")
+            return 125 if words[0] == "run" else 1
+        if words[0] == "tag":
+            self.tags[words[-1]] = image
+        else:
+            puppet.say(self.recorder.history.versions[image].software)
         return 0
 
     # --- the Engine's API ---

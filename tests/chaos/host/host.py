@@ -37,7 +37,7 @@ from .disks import (
     write_place,
 )
 from .driver_command import CommandDriver
-from .driver_docker import DockerDriver
+from .driver_docker import DockerDriver, make_id
 from .driver_process import ProcessDriver
 from .driver_systemd import SystemdDriver
 from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
@@ -156,6 +156,7 @@ class Host:
         history = self.history
         history.driver, history.chain = self.drawn["driver"], self.network.chain.kind
         history.knows_home = bool(re.search(r"(?m)^home *=", CONFIG.read_text()))
+        history.switches_at_height = self.driver.agent_runs_node or (history.knows_home and "\nat_height = yes" in CONFIG.read_text())
         history.makes_backups = history.knows_home and self.drawn["backups"] != "off"
         history.has_other_rpcs = self.drawn["others"] == "yes"
         history.has_little_room = self.drawn["room"] in ROOM_SHARES
@@ -207,6 +208,11 @@ class Host:
             target = self.driver.stage(version)
         self.history.targets[target] = version.name
         return target
+
+    def stage_image(self, version: Version) -> str:
+        """Returns the id of a version's image."""
+        self.stage(version)
+        return f"sha256:{make_id(version.name)}"
 
     def download(self, version: Version) -> Path:
         """Returns the binary of a version as a file in the operator's home."""
