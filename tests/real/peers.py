@@ -35,7 +35,7 @@ HANDLER = "v0.4.14"
 CHANGED = {"sekaid-next": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", "\tapp.UpgradeKeeper = upgradekeeper.NewKeeper(",
                            f'\tapp.UpgradeKeeper.SetUpgradeHandler("{HANDLER}", func(sdk.Context, upgradetypes.Plan) {{}})\n')}
 # Programs of our own around the packages of a module: {name: (the module, the folder in it)}
-OWN = {"simd-faulty": ("simd-0.50", "faulty")}
+OWN = {"simd-faulty": ("simd-0.50", "faulty"), "simd-next": ("simd-0.50", "next")}
 
 
 class NoGo(Exception):

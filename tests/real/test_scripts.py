@@ -12,6 +12,7 @@ SCRIPTS = {
     "real_reboot_docker": "tests.real.reboot_docker",
     "real_upgrade": "tests.real.upgrade",
     "real_height": "tests.real.height",
+    "real_height_drivers": "tests.real.height_drivers",
     "real_supervisors": "tests.real.supervisors",
     "real_takeover": "tests.real.takeover",
     "real_dcl": "tests.real.dcl",
