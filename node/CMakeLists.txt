@@ -119,11 +119,14 @@ add_library(stagger_node STATIC
     base/stderr.c
     base/table.c
     base/thread.c
+    base/version_env.c
     base/wake.c
     base/watch.c
     binary/download.c
     binary/fetch.c
     binary/image_watch.c
+    binary/install.c
+    binary/layout.c
     binary/plan_image.c
     binary/plan_info.c
     binary/ready.c

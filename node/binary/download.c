@@ -23,8 +23,10 @@
 #include "proto/base/trust.h"
 #include "proto/base/encoding.h"
 #include "node/base/named.h"
+#include "proto/base/input.h"
 
 #define TEXT_MAX ((size_t)1 << 20)
+#define CERTIFICATES_MAX ((size_t)16 << 20)
 #define PROGRESS_S 10
 #define MB 1000000
 
@@ -112,16 +114,17 @@ static char *extract_url_path(const char *address)
     return path;
 }
 
-/* Downloads source->list, a file in the format of sha256sum, and sets source->checksum from its
- * line for the source's file name. The list must come over https, unless its own URL has a strong
+/* The list has the format of sha256sum. It must come over https, unless its own URL has a strong
  * checksum. */
-static bool fetch_listed_checksum(const struct fetch *fetch, struct plan_info_source *source,
-                                  struct fault *fault)
+bool download_listed_checksum(const struct fetch *fetch, struct plan_info_source *source,
+                              struct fault *fault)
 {
     enum name_match name_match = MATCH_NONE;
     struct fetch plain = *fetch;
     struct plan_info_source from;
     char *rest = NULL;
+    if (!*source->list)
+        return true;
     plain.must_have_checksum = false;
     char *text = plan_info_parse_address(source->list, &from, fault)
                      ? download_text(&plain, &from, fault)
@@ -176,6 +179,44 @@ static bool explain_transfer_failure(const struct transfer *transfer, const char
                           : fault_set(fault, "%.200s", words);
 }
 
+bool download_read_certificates(const struct fetch *fetch, char **text, struct fault *fault)
+{
+    const char *system = trust_file(NULL);
+    char error[INPUT_ERROR_MAX], *own, *usual = NULL;
+    size_t own_size, usual_size = 0;
+    *text = NULL;
+    if (!fetch->ca_file)
+        return true;
+    if (!input_file(named_find_readable(fetch->ca_file), CERTIFICATES_MAX, false, &own, &own_size,
+                    error))
+        return fault_set(fault, "chain.ca_file: %.150s: %.150s", fetch->ca_file, error);
+    bool has_usual =
+        system && input_file(system, CERTIFICATES_MAX, true, &usual, &usual_size, error);
+    size_t size = own_size + (has_usual ? usual_size : 0) + 2;
+    *text = malloc(size);
+    if (*text)
+        snprintf(*text, size, "%s\n%s", own, has_usual ? usual : "");
+    free(own);
+    if (has_usual)
+        free(usual);
+    return *text || fault_set(fault, "memory is short");
+}
+
+/* Tells libcurl whose certificates to trust. */
+static bool set_certificates(CURL *easy, const struct fetch *fetch, struct fault *fault)
+{
+    char *text;
+    if (!download_read_certificates(fetch, &text, fault))
+        return false;
+    if (text)
+        curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB,
+                         (&(struct curl_blob){text, strlen(text), CURL_BLOB_COPY}));
+    else if (trust_file(NULL))
+        curl_easy_setopt(easy, CURLOPT_CAINFO, trust_file(NULL));
+    free(text);
+    return true;
+}
+
 /* Downloads `url` into the transfer's file. Plain http is accepted only with `allows_http`. */
 static bool download_url(struct transfer *transfer, const char *url, bool allows_http,
                          struct fault *fault)
@@ -191,7 +232,6 @@ static bool download_url(struct transfer *transfer, const char *url, bool allows
         {CURLOPT_LOW_SPEED_LIMIT, 1024}, /* without as many bytes a second it is given up */
     };
     const char *protocols = allows_http ? "http,https" : "https";
-    const char *trusted = trust_file(named_find_readable(transfer->fetch->ca_file));
     char words[CURL_ERROR_SIZE] = "";
     CURL *easy = curl_easy_init();
     if (!easy)
@@ -205,8 +245,10 @@ static bool download_url(struct transfer *transfer, const char *url, bool allows
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_bytes_received);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, words);
-    if (trusted)
-        curl_easy_setopt(easy, CURLOPT_CAINFO, trusted);
+    if (!set_certificates(easy, transfer->fetch, fault)) {
+        curl_easy_cleanup(easy);
+        return false;
+    }
     CURLcode code = curl_easy_perform(easy);
     curl_easy_cleanup(easy);
     return code == CURLE_OK ||
@@ -256,7 +298,7 @@ bool download_file(const struct fetch *fetch, const struct plan_info_source *fro
         .fetch = fetch, .fd = fd, .max_bytes = max_bytes, .reported_at = time(NULL)};
     struct plan_info_source source = *from;
     bool local = !strstr(source.url, "://");
-    if (*source.list && !fetch_listed_checksum(fetch, &source, fault))
+    if (!download_listed_checksum(fetch, &source, fault))
         return false;
     bool good = (local || check_source_trusted(fetch, &source, fault)) &&
                 begin_checksum(&transfer, source.kind, fault) &&

@@ -1,8 +1,4 @@
 /* Obtains an upgrade's binary in a draft folder, and moves it into cosmovisor's tree (fetch.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* renameat2 */
-#endif
-
 #include "node/binary/fetch.h"
 
 #include <ctype.h>
@@ -18,16 +14,12 @@
 
 #include "node/binary/internal.h"
 #include "node/home/binary_check.h"
-#include "node/backup/tree.h"
 #include "node/base/lock.h"
 #include "node/base/marked.h"
 #include "node/base/disk.h"
 #include "proto/base/encoding.h"
 
 #define DRAFT ".fetched.stagger" /* in HOME/cosmovisor, while it is being built */
-#define FILE_NAME ".download"
-#define BUILD "build"
-#define NOTE ".plan"
 #define FROM_OPERATOR "by the operator"
 #define KEY_MAX 700
 
@@ -42,9 +34,9 @@ struct install {
 /* --- finding the source --- */
 
 /* Downloads the JSON object that `source` points to, and replaces `source` by the binary that it
- * lists. */
+ * lists. Sets *lists_none if it is such a list, and has no binary for this host. */
 static bool follow_info_url(const struct fetch *fetch, struct plan_info_source *source,
-                            struct fault *fault)
+                            bool *lists_none, struct fault *fault)
 {
     const struct url_shown where = plan_info_redact_url(source->url);
     char *text = download_text(fetch, source, fault);
@@ -52,14 +44,17 @@ static bool follow_info_url(const struct fetch *fetch, struct plan_info_source *
         return false;
     bool good =
         plan_info_find_binary(text, plan_info_get_platform(), source, fault) == PLAN_INFO_BINARY;
+    json_t *list = good ? NULL : json_loads(text, 0, NULL);
+    *lists_none = json_is_object(json_object_get(list, "binaries"));
+    json_decref(list);
     free(text);
     return good || fault_within(fault, where.text);
 }
 
 /* Determines the binary's address and checksum from the given URL or path, or else from the
- * plan's info. */
+ * plan's info, and from the lists to which these point. */
 static bool resolve_source(const struct fetch *fetch, struct plan_info_source *source,
-                           struct fault *fault)
+                           bool *lists_none, struct fault *fault)
 {
     const char *url = fetch->source.url;
     bool good = true;
@@ -72,11 +67,13 @@ static bool resolve_source(const struct fetch *fetch, struct plan_info_source *s
         enum plan_info_kind kind =
             plan_info_find_binary(fetch->source.info, plan_info_get_platform(), source, fault);
         good = kind == PLAN_INFO_INDIRECT
-                   ? follow_info_url(fetch, source, fault)
+                   ? follow_info_url(fetch, source, lists_none, fault)
                    : kind == PLAN_INFO_BINARY || fault_within(fault, "the plan's info");
     }
-    return good && (!*fetch->source.checksum ||
-                    plan_info_set_checksum(fetch->source.checksum, source, fault));
+    return good &&
+           (!*fetch->source.checksum ||
+            plan_info_set_checksum(fetch->source.checksum, source, fault)) &&
+           download_listed_checksum(fetch, source, fault);
 }
 
 /* --- the note that says for which plan a binary was downloaded --- */
@@ -103,16 +100,34 @@ static const char *format_source_key(const struct fetch_source *from, char key[K
     return key;
 }
 
-/* Reads bin/.plan of version `name` into `known`: the checksum or address by which a plan specified
+/* Writes what identifies the binary that a list specifies: its checksum, or else its address without
+ * the query, which can be a token that changes. */
+static const char *format_listed_key(const struct plan_info_source *source, char key[KEY_MAX])
+{
+    snprintf(key, KEY_MAX, "%s:%.600s", source->kind,
+             *source->checksum ? source->checksum : plan_info_redact_url(source->url).text);
+    return key;
+}
+
+/* Writes the path of a version's bin/.plan. Returns false if it has no binary. */
+static bool find_plan_note(const struct cosmovisor *tree, const char *name,
+                           char path[COSMOVISOR_PATH_MAX])
+{
+    if (!cosmovisor_binary(tree, name, path, NULL))
+        return false;
+    char *file = strrchr(path, '/');
+    snprintf(file, COSMOVISOR_PATH_MAX - (size_t)(file - path), "%s", strchr(INSTALL_NOTE, '/'));
+    return true;
+}
+
+/* Reads the first line of bin/.plan of version `name` into `known`: the checksum or address by which a plan specified
  * that binary (format_source_key()). Returns false if the operator supplied the binary, or
  * installed it by hand so that there is no note. */
 static bool read_plan_note(const struct cosmovisor *tree, const char *name, char known[KEY_MAX])
 {
     char path[COSMOVISOR_PATH_MAX];
-    if (!cosmovisor_binary(tree, name, path, NULL))
+    if (!find_plan_note(tree, name, path))
         return false;
-    char *file = strrchr(path, '/') + 1;
-    snprintf(file, sizeof path - (size_t)(file - path), NOTE);
     disk_read_first_line(path, known, KEY_MAX);
     return disk_allows(path, F_OK) && strcmp(known, FROM_OPERATOR) != 0;
 }
@@ -143,103 +158,141 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
     return read_plan_note(tree, name, known) && !cosmovisor_is_current(tree, name);
 }
 
-/* Writes bin/.plan in the temporary folder: the checksum or address by which the plan specifies the
- * binary, or that the operator supplied it. */
-static bool write_plan_note(const struct install *install, struct fault *fault)
+/* Writes bin/.plan in the draft: the checksum or address by which the plan specifies the binary, or
+ * that the operator supplied it. A second line has what it was in the end, `listed`. */
+static bool write_plan_note(const struct install *install, const char *listed, struct fault *fault)
 {
-    char key[KEY_MAX];
+    char key[KEY_MAX], text[2 * KEY_MAX + 2];
     (void)format_source_key(&install->fetch->source, key);
-    int OPENED fd = openat(install->draft, "bin/" NOTE,
-                           O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
-    return (fd >= 0 &&
-            dprintf(fd, "%s\n",
-                    install->fetch->replace_existing ? FROM_OPERATOR : hash_key_if_secret(key)) >
-                0 &&
-            fsync(fd) == 0) ||
-           disk_fault(NOTE, fault);
+    if (install->fetch->replace_existing)
+        snprintf(text, sizeof text, FROM_OPERATOR "\n");
+    else
+        snprintf(text, sizeof text, "%s\n%s\n", hash_key_if_secret(key), listed);
+    return install_write_note(install->draft, INSTALL_NOTE, text, fault);
+}
+
+/* --- a list that changes --- */
+
+/* Reads the second line of bin/.plan. Returns false if it has none, as with earlier releases. */
+static bool read_listed_key(const struct fetch *fetch, char key[KEY_MAX])
+{
+    char path[COSMOVISOR_PATH_MAX], text[2 * KEY_MAX + 2];
+    bool is_read =
+        find_plan_note(fetch->tree, fetch->name, path) && disk_text(path, text, sizeof text);
+    const char *end = is_read ? strchr(text, '\n') : NULL, *line = end ? end + 1 : "";
+    snprintf(key, KEY_MAX, "%.*s", (int)strcspn(line, "\n"), line);
+    return *key != '\0';
+}
+
+bool fetch_has_changeable_list(const struct fetch *fetch)
+{
+    const struct fetch_source *from = &fetch->source;
+    struct plan_info_source source = {.url = ""};
+    char key[KEY_MAX];
+    if (*from->checksum || from->version || !fetch_is_from_plan(fetch->tree, fetch->name) ||
+        fetch_is_binary_outdated(fetch) || !read_listed_key(fetch, key))
+        return false;
+    if (from->url)
+        return plan_info_parse_address(from->url, &source, NULL) && *source.list;
+    enum plan_info_kind kind =
+        plan_info_find_binary(from->info, plan_info_get_platform(), &source, NULL);
+    return kind == PLAN_INFO_INDIRECT || (kind == PLAN_INFO_BINARY && *source.list);
+}
+
+/* The note is read after the list, which can take a while: the binary might run by then, or be the
+ * operator's. */
+enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *fault)
+{
+    struct plan_info_source source;
+    char known[KEY_MAX], listed[KEY_MAX], path[COSMOVISOR_PATH_MAX];
+    bool lists_none = false;
+    if (!fetch_has_changeable_list(fetch))
+        return FETCH_LISTED;
+    if (!resolve_source(fetch, &source, &lists_none, fault) && !lists_none)
+        return FETCH_LIST_UNREAD;
+    if (!fetch_has_changeable_list(fetch) || !read_listed_key(fetch, known) ||
+        (!lists_none && strcmp(known, format_listed_key(&source, listed)) == 0))
+        return FETCH_LISTED;
+    if (cosmovisor_binary(fetch->tree, fetch->name, path, fault) && unlink(path) == 0)
+        return FETCH_WITHDRAWN;
+    (void)disk_fault("the binary is withdrawn, and cannot be removed", fault);
+    return FETCH_LIST_UNREAD;
 }
 
 /* --- building and installing the draft --- */
 
-/* Removes the draft, the temporary folder of a download, or only its entry `within`. Its name marks
- * it as stagger's. */
-static bool remove_draft(int tree, const char *within, struct fault *fault)
+/* Removes the draft, the temporary folder of a download. Its name marks it as stagger's. */
+static bool remove_draft(int tree, struct fault *fault)
 {
-    return marked_remove(tree, DRAFT, within, &(struct mark_owner){.data = ""}, fault);
-}
-
-/* Renames the temporary folder to the version's folder, cosmovisor/upgrades/NAME. If that exists,
- * as for its upgrade-info.json, only its bin/ is added or exchanged. */
-static bool install_draft(const struct install *install, struct fault *fault)
-{
-    const char *folder = install->folder;
-    char bin[COSMOVISOR_FOLDER_MAX + 8], note[COSMOVISOR_FOLDER_MAX + 16];
-    snprintf(bin, sizeof bin, "%s/bin", folder);
-    snprintf(note, sizeof note, "%s/" NOTE, bin);
-    if (mkdirat(install->tree, "upgrades", 0755) != 0 && errno != EEXIST)
-        return disk_fault("upgrades", fault);
-    if (!install->replace)
-        (void)unlinkat(install->tree, note, 0); /* of a binary that is missing */
-    bool there = install->replace && faccessat(install->tree, bin, F_OK, 0) == 0;
-    if (renameat(install->tree, DRAFT, install->tree, folder) != 0 &&
-        ((errno != ENOTEMPTY && errno != EEXIST) ||
-         renameat2(install->draft, "bin", install->tree, bin, there ? RENAME_EXCHANGE : 0) != 0))
-        return disk_fault(bin, fault);
-    int OPENED upgrades = openat(install->tree, "upgrades", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return (upgrades >= 0 && fsync(upgrades) == 0) || disk_fault("upgrades", fault);
+    return marked_remove(tree, DRAFT, NULL, &(struct mark_owner){.data = ""}, fault);
 }
 
 /* Checks that the binary in the temporary folder is a script, or an ELF file for this machine. */
 static bool check_draft_binary(const struct cosmovisor *tree, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
-    snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/bin/%s", tree->home, tree->name);
+    snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/" DRAFT_VERSION "/bin/%s", tree->home,
+             tree->name);
     return binary_check_format(path, fault);
 }
 
-/* Builds the binary from sources into the draft's bin/. */
+/* Builds the version from sources in the draft. */
 static bool build_into_draft(const struct install *install, struct fault *fault)
 {
+    static const char *const folders[] = {DRAFT_BUILD, DRAFT_VERSION, DRAFT_VERSION "/bin"};
     const struct fetch *fetch = install->fetch;
-    char folder[COSMOVISOR_PATH_MAX], from[COSMOVISOR_PATH_MAX], to[80];
+    char folder[COSMOVISOR_PATH_MAX];
     if (!fetch->build)
         return fault_set(fault, "%.200s: sources are not built here (upgrade.build)",
                          plan_info_redact_url(fetch->source.url).text);
-    snprintf(folder, sizeof folder, "%s/cosmovisor/" DRAFT "/" BUILD, fetch->tree->home);
-    snprintf(to, sizeof to, "bin/%s", fetch->tree->name);
-    if (mkdirat(install->draft, BUILD, 0755) != 0 || mkdirat(install->draft, "bin", 0755) != 0)
-        return disk_fault(folder, fault);
-    return sources_build(fetch, folder, from, fault) &&
-           ((renameat(AT_FDCWD, from, install->draft, to) == 0 &&
-             fchmodat(install->draft, to, 0755, 0) == 0) ||
-            disk_fault(from, fault)) &&
-           remove_draft(install->tree, BUILD, fault) && check_draft_binary(fetch->tree, fault);
+    snprintf(folder, sizeof folder, "%s/cosmovisor/" DRAFT "/" DRAFT_BUILD, fetch->tree->home);
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
+        if (mkdirat(install->draft, folders[i], 0755) != 0)
+            return disk_fault(folder, fault);
+    int OPENED bin = disk_folder_at(install->draft, DRAFT_VERSION "/bin", fault);
+    return bin >= 0 && sources_build(fetch, folder, bin, fault) &&
+           check_draft_binary(fetch->tree, fault) && write_plan_note(install, "", fault);
 }
 
-/* Downloads, verifies and unpacks the binary into the draft's bin/. */
+/* Downloads, verifies and unpacks the version in the draft. */
 static bool download_into_draft(const struct install *install, struct fault *fault)
 {
-    const struct cosmovisor *tree = install->fetch->tree;
+    const struct fetch *fetch = install->fetch;
     struct plan_info_source source;
-    int OPENED fd =
-        openat(install->draft, FILE_NAME, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+    char listed[KEY_MAX];
+    bool lists_none;
+    int OPENED fd = openat(install->draft, DRAFT_DOWNLOAD,
+                           O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
-        return disk_fault(FILE_NAME, fault);
-    return resolve_source(install->fetch, &source, fault) &&
-           download_file(install->fetch, &source, FETCH_BYTES_MAX, fd, fault) &&
-           ((unpack_binary(install->draft, FILE_NAME, tree->name, &source, fault) &&
-             check_draft_binary(tree, fault)) ||
+        return disk_fault(DRAFT_DOWNLOAD, fault);
+    return resolve_source(fetch, &source, &lists_none, fault) &&
+           download_file(fetch, &source, FETCH_BYTES_MAX, fd, fault) &&
+           ((unpack_version(fetch, install->draft, &source, fault) &&
+             check_draft_binary(fetch->tree, fault)) ||
             fault_within(fault, plan_info_redact_url(source.url).text)) &&
-           (unlinkat(install->draft, FILE_NAME, 0) == 0 || disk_fault(FILE_NAME, fault));
+           write_plan_note(install, format_listed_key(&source, listed), fault);
 }
 
-/* Builds or downloads the binary in a temporary folder, notes its plan, and moves it into
- * cosmovisor's tree. */
+/* Builds or downloads the version in a temporary folder, and moves it into cosmovisor's tree. */
 static bool obtain_and_install(const struct install *install, struct fault *fault)
 {
-    return (install->fetch->source.version ? build_into_draft : download_into_draft)(install,
-                                                                                     fault) &&
-           write_plan_note(install, fault) && install_draft(install, fault);
+    const struct fetch *fetch = install->fetch;
+    return (fetch->source.version ? build_into_draft : download_into_draft)(install, fault) &&
+           install_version(fetch, install->tree, install->draft, install->folder, fault);
+}
+
+/* Reads the plan's list again, and says what has come of it unless all is as before. */
+static void recheck_list_aloud(const struct fetch *fetch)
+{
+    struct fault why, line;
+    enum fetch_listing listing = fetch_recheck_list(fetch, &why);
+    if (listing == FETCH_WITHDRAWN)
+        fetch->say(FETCH_SAYS_WITHDRAWN);
+    if (listing != FETCH_LIST_UNREAD)
+        return;
+    (void)fault_set(&line, "whether the plan's list still has this binary is not known: %.300s",
+                    why.text);
+    fetch->say(line.text);
 }
 
 /* --- locking, and the entry point --- */
@@ -251,7 +304,7 @@ static bool lock_and_create_draft(struct install *install, const char *root, str
     pid_t holder;
     if (!lock_take_folder(&install->lock, root, LOCK_EX, 0, &holder))
         return fault_set(fault, "another `stagger upgrade prepare` is running here");
-    if (!remove_draft(install->tree, NULL, fault))
+    if (!remove_draft(install->tree, fault))
         return false;
     if (mkdirat(install->tree, DRAFT, 0755) == 0)
         install->draft = openat(install->tree, DRAFT, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -268,6 +321,8 @@ bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_M
     struct fault missing, ignored;
     bool named = cosmovisor_folder(fetch->tree, fetch->name, install.folder);
     *path = '\0';
+    if (!install.replace)
+        recheck_list_aloud(fetch);
     if (cosmovisor_binary(fetch->tree, fetch->name, path, &missing) && !install.replace)
         return true;
     if (!named || (access(path, F_OK) == 0 && !install.replace))
@@ -288,7 +343,7 @@ bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_M
                 obtain_and_install(&install, fault);
     if (install.draft >= 0) {
         disk_close(&install.draft);
-        (void)!remove_draft(tree, NULL, &ignored);
+        (void)!remove_draft(tree, &ignored);
     }
     lock_release_folder(&install.lock);
     return good;

@@ -10,13 +10,17 @@
  *   F1 A file with a checksum is opened only after that has matched. Without sha256 or sha512 it
  *      must come over https or from this machine. Without a checksum it is refused if the operator
  *      requires one (DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM).
- *   F2 Size and time are bounded, even for what is unpacked. No link is created, and nothing is
- *      written outside the new folder.
- *   F3 The version's folder holds a whole binary or none, even after a crash. An existing one is
- *      left alone, unless a different one is to replace it.
+ *   F2 Size and time are bounded, even for what is unpacked. Nothing is written outside the new
+ *      folder, and no link leads out of it.
+ *   F3 The version's folder holds a whole binary or none, with the files that came with it, even
+ *      after a crash. An existing one is left alone, unless a different one is to replace it.
  *   F4 A note next to a downloaded binary (bin/.plan) records for which plan it is. A later plan
  *      can have the same name and a different binary, which then replaces it, unless it is the one
  *      that runs. A binary that the operator has supplied stays.
+ *   F5 What the operator has put into the folder stays, if necessary under a different name. What
+ *      came with a replaced binary goes with it, unless the operator replaces the binary alone.
+ *   F6 A plan can point to a list of binaries or checksums, which its makers can change. The note
+ *      also has what that list said, and a binary that it has withdrawn since is removed.
  */
 #ifndef STAGGER_NODE_BINARY_FETCH_H
 #define STAGGER_NODE_BINARY_FETCH_H
@@ -53,13 +57,26 @@ bool fetch_is_binary_outdated(const struct fetch *fetch);
  * that runs. Until the operator confirms the upgrade, it runs only in a sandbox. */
 bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name);
 
+/* Returns whether the installed binary was downloaded by way of a list that can change, and does not
+ * run yet (F6). */
+bool fetch_has_changeable_list(const struct fetch *fetch);
+
+#define FETCH_SAYS_WITHDRAWN                                                                       \
+    "the plan's list has withdrawn the binary that was downloaded, so it is removed"
+
+enum fetch_listing { FETCH_LISTED, FETCH_WITHDRAWN, FETCH_LIST_UNREAD };
+
+/* Reads such a list again, and removes the binary if it is withdrawn. The fault says why the list is
+ * unread. */
+enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *fault);
+
 /* Checks out the source's version into FOLDER/sources, and verifies that it is the expected
  * commit. `folder` is the absolute path of a new, empty folder. */
 MUST_CHECK bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault);
 
 /* Downloads or builds the binary and installs it; `path` receives its path. An existing one stays,
- * unless fetch->replace_existing is set or it was downloaded for a different plan of the same name
- * (F4). */
+ * unless fetch->replace_existing is set, it was downloaded for a different plan of the same name
+ * (F4), or it is withdrawn (F6). */
 MUST_CHECK bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX],
                                      struct fault *fault);
 

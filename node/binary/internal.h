@@ -1,11 +1,22 @@
 /* Declares the parts of fetch_install_binary(). They work in a draft, a folder that nothing else
- * uses. */
+ * uses:
+ *
+ *     download.c --> DRAFT_DOWNLOAD -- unpack.c --> DRAFT_UNPACKED -- layout.c --+
+ *     sources.c ---> DRAFT_BUILD ------------------------------------------------+--> DRAFT_VERSION -- install.c
+ */
 #ifndef STAGGER_NODE_BINARY_INTERNAL_H
 #define STAGGER_NODE_BINARY_INTERNAL_H
+
+#include <jansson.h>
 
 #include "node/base/disk.h"
 #include "node/binary/fetch.h"
 #include "node/binary/plan_info.h"
+
+#define DRAFT_DOWNLOAD "download"
+#define DRAFT_UNPACKED "unpacked"
+#define DRAFT_BUILD "build"
+#define DRAFT_VERSION "version"
 
 /* --- download.c: a fault names the URL without user and password --- */
 
@@ -18,18 +29,56 @@ MUST_CHECK bool download_file(const struct fetch *fetch, const struct plan_info_
 char *download_text(const struct fetch *fetch, const struct plan_info_source *source,
                     struct fault *fault);
 
-/* --- unpack.c --- */
+/* If the source's checksum is in a list, downloads that and puts the checksum in its place. */
+MUST_CHECK bool download_listed_checksum(const struct fetch *fetch, struct plan_info_source *source,
+                                         struct fault *fault);
 
-/* Extracts the binary from FOLDER/FILE, which stays, to FOLDER/bin/PROGRAM, executable and
- * synced. */
-MUST_CHECK bool unpack_binary(int folder, const char *file, const char *program,
-                              const struct plan_info_source *source, struct fault *fault);
+/* Sets *text to the certificates of fetch->ca_file followed by the system's, which the caller frees,
+ * or to NULL if there is no such setting. A private RPC does not make public releases untrusted. */
+MUST_CHECK bool download_read_certificates(const struct fetch *fetch, char **text,
+                                           struct fault *fault);
+
+/* --- unpack.c and layout.c --- */
+
+#define UNPACK_PATH_MAX 1024
+
+/* What lies in DRAFT_UNPACKED. */
+struct unpacked {
+    /* By path: null for a file, or the target of a symbolic link, which is not made yet. */
+    json_t *entries;
+    bool is_package;
+};
+
+/* Makes DRAFT_VERSION from DRAFT_DOWNLOAD, with bin/PROGRAM executable and all files synced. */
+MUST_CHECK bool unpack_version(const struct fetch *fetch, int draft,
+                               const struct plan_info_source *source, struct fault *fault);
+
+/* Creates the folders above a relative path. */
+MUST_CHECK bool unpack_create_parents(int folder, const char *path, struct fault *fault);
+
+/* Makes DRAFT_VERSION from DRAFT_UNPACKED. */
+MUST_CHECK bool layout_make_version(const struct fetch *fetch, int draft,
+                                    const struct unpacked *unpacked, struct fault *fault);
 
 /* --- sources.c --- */
 
-/* Fetches and builds the sources in `folder`, the absolute path of a new, empty folder. `path`
- * receives the path of the binary. */
-MUST_CHECK bool sources_build(const struct fetch *fetch, const char *folder,
-                              char path[COSMOVISOR_PATH_MAX], struct fault *fault);
+/* Fetches and builds the sources in `folder`, the absolute path of a new, empty folder, and moves the
+ * binary into the open folder `bin`, with whatever else the build has left in $GOBIN. */
+MUST_CHECK bool sources_build(const struct fetch *fetch, const char *folder, int bin,
+                              struct fault *fault);
+
+/* --- install.c --- */
+
+#define INSTALL_NOTE "bin/.plan"
+#define INSTALL_FILE_LIST "bin/.files"
+
+/* Creates one of these two files in DRAFT_VERSION. */
+MUST_CHECK bool install_write_note(int draft, const char *path, const char *text,
+                                   struct fault *fault);
+
+/* Makes DRAFT_VERSION the version's `folder` in the open tree. What it replaces is left in the
+ * draft. */
+MUST_CHECK bool install_version(const struct fetch *fetch, int tree, int draft, const char *folder,
+                                struct fault *fault);
 
 #endif

@@ -10,6 +10,7 @@
 #include "node/base/argv.h"
 #include "node/driver/binary_command.h"
 #include "node/base/errand.h"
+#include "node/base/version_env.h"
 #include "node/home/binary_check.h"
 #include "node/binary/plan_info.h"
 #include "proto/base/encoding.h"
@@ -23,6 +24,9 @@
 #define AGAIN_FIRST_MS 60000                /* after a download that failed */
 #define AGAIN_MAX_MS 3600000
 #define HURRY_MS 10000
+#define RECHECK_MIN_MS 2000 /* between two readings of the plan's list */
+#define RECHECK_MAX_MS 600000
+#define RECHECK_MS 120000    /* for one of them */
 #define DRIVER_TEST_MS 60000 /* between two tests of an image or command */
 
 struct ready {
@@ -41,6 +45,9 @@ struct ready {
     char untried_reason[ERRAND_LINE_MAX]; /* why that proves nothing, or "" */
     bool wanted;                          /* an image or command did not run: download it */
     int64_t fetch_at_ms, pause_ms;
+    int64_t left_ms;     /* until the upgrade; 0: not known */
+    int64_t listed_ms;   /* when the plan's list was last read; 0: never */
+    bool is_list_unread; /* that has failed */
 };
 
 typedef void ended(void *owner, bool ok, const char *text);
@@ -84,9 +91,12 @@ static void on_output_line(void *owner, const char *text)
 static bool start_child(struct ready *ready, char *const *argv, bool as_agent, int64_t timeout_ms,
                         ended *done, struct fault *fault)
 {
+    struct version_env variables = {.count = 0};
+    version_env_add_for_binary(&variables, argv[0]);
     const struct errand_config config = {
         .loop = ready->config.loop,
         .argv = argv,
+        .environment = variables.list,
         .timeout_ms = timeout_ms,
         .dir = settings_text(ready->config.settings, SETTING_AGENT_DIR),
         .output = "upgrade.log",
@@ -96,15 +106,17 @@ static bool start_child(struct ready *ready, char *const *argv, bool as_agent, i
         .done = done};
     ready->line[0] = ready->untried_reason[0] = '\0';
     ready->errand = errand_run(&config, fault);
+    version_env_clear(&variables);
     return ready->errand != NULL;
 }
 
 /* --- a binary that is in the tree --- */
 
-/* Starts `stagger upgrade prepare`, to fetch `source` or, with NULL, to check the binary that is
- * there. It runs the agent's own executable, even if another has been installed in its place. */
-static bool start_prepare_command(struct ready *ready, const struct fetch_source *source,
-                                  ended *done, struct fault *fault)
+/* Writes the command `stagger upgrade prepare`, to fetch `source` or, with NULL, to check the binary
+ * that is there. It runs the agent's own executable, even if another has been installed in its
+ * place, and gets every setting that it needs, since it does not read the agent's file. */
+static void build_prepare_command(const struct ready *ready, const struct fetch_source *source,
+                                  struct argv *words)
 {
     static const struct fetch_source none = {.info = "", .checksum = ""};
     const struct fetch_source *from = source ? source : &none;
@@ -123,21 +135,35 @@ static bool start_prepare_command(struct ready *ready, const struct fetch_source
         {from->url ? "url" : "info", from->url ? from->url : from->info},
         {"checksum", *from->checksum ? from->checksum : NULL},
         {"version", from->version},
+        {"ca-file", source ? settings_text(settings, SETTING_CHAIN_CA_FILE) : NULL},
         {"upgrade-mode", ready->is_confirmed ? "auto" : "ask"},
         {"upgrade-build", from->version ? build : NULL}};
-    struct argv words = {.count = 0};
-    argv_add_own_command(&words, "upgrade", "prepare");
+    argv_add_own_command(words, "upgrade", "prepare");
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (options[i].value)
-            argv_add(&words, "--%s=%s", options[i].name, options[i].value);
+            argv_add(words, "--%s=%s", options[i].name, options[i].value);
+}
+
+static bool start_prepare_command(struct ready *ready, const struct fetch_source *source,
+                                  ended *done, struct fault *fault)
+{
+    struct argv words = {.count = 0};
+    build_prepare_command(ready, source, &words);
     return start_child(ready, words.list, true, source ? FETCH_MS : DIGEST_MS, done, fault);
 }
 
-/* Sets the state to ready, with a text that gives the binary's path and version. */
+/* Sets the state to ready, with a text that gives the binary's path and version. A node that the
+ * agent does not start itself has to be told of its libraries by its own service. */
 static void report_ready(struct ready *ready)
 {
-    set_state(ready, READY_OK, "%.200s is in place and runs here%s%s", ready->path,
-              *ready->version ? ": " : "", ready->version);
+    bool has_libraries = !runtime_driver(ready->config.settings)->is_parent &&
+                         version_env_has_libraries(ready->path);
+    set_state(ready, READY_OK, "%.200s is in place and runs here%s%s%s%s", ready->path,
+              *ready->version ? ": " : "", ready->version,
+              has_libraries ? "; the node's service must find its libraries: LD_LIBRARY_PATH" : "",
+              ready->is_list_unread
+                  ? "; the plan's list cannot be read, so it might be withdrawn: see upgrade.log"
+                  : "");
 }
 
 /* Sets the state to untried: the binary is in place, but is tested only once the operator accepts
@@ -246,6 +272,8 @@ static void on_download_ended(void *owner, bool ok, const char *text)
     ready->errand = NULL;
     ready->pause_ms = pause_ms * 2 < AGAIN_MAX_MS ? pause_ms * 2 : AGAIN_MAX_MS;
     ready->fetch_at_ms = zclock_mono() + pause_ms;
+    ready->listed_ms = zclock_mono();
+    ready->is_list_unread = false;
     if (!ok)
         set_state(ready, READY_ABSENT,
                   "the program of %.60s could not be fetched, and is tried again: %.250s",
@@ -310,6 +338,49 @@ static void handle_missing_binary(struct ready *ready, const struct fetch_source
                   kind == PLAN_INFO_INVALID ? "; it cannot be fetched, the plan's info is wrong: "
                                             : "",
                   kind == PLAN_INFO_INVALID ? why.text : "");
+}
+
+/* --- a list of binaries that changes --- */
+
+/* After a withdrawal the binary is missing, and its download is due at once. */
+static void on_list_rechecked(void *owner, bool ok, const char *text)
+{
+    struct ready *ready = owner;
+    (void)text;
+    ready->errand = NULL;
+    ready->listed_ms = zclock_mono();
+    ready->is_list_unread = !ok;
+    if (ok && strcmp(ready->line, FETCH_SAYS_WITHDRAWN) == 0) {
+        ready->fetch_at_ms = ready->pause_ms = 0;
+        set_state(ready, READY_ABSENT, FETCH_SAYS_WITHDRAWN);
+    } else if (ready->state == READY_OK) {
+        report_ready(ready);
+    }
+}
+
+/* Has the plan's list read again when a third of the time that was left has passed. The state stays
+ * as it is in the meantime, so that a slow server cannot delay the upgrade. */
+static void recheck_list_if_due(struct ready *ready, const struct fetch_source *source)
+{
+    const struct fetch fetch = {.tree = ready->config.tree, .name = ready->name, .source = *source};
+    int64_t pause_ms = ready->left_ms > 0 ? RECHECK_MIN_MS + ready->left_ms / 3 : RECHECK_MAX_MS;
+    int64_t since_ms = zclock_mono() - ready->listed_ms;
+    if (!ready->config.download || ready->errand ||
+        (ready->listed_ms > 0 && since_ms < pause_ms && since_ms < RECHECK_MAX_MS))
+        return;
+    ready->listed_ms = zclock_mono();
+    if (!fetch_has_changeable_list(&fetch))
+        return;
+    struct argv words = {.count = 0};
+    struct fault unused; /* it is tried again */
+    build_prepare_command(ready, source, &words);
+    argv_add(&words, "--recheck");
+    (void)start_child(ready, words.list, true, RECHECK_MS, on_list_rechecked, &unused);
+}
+
+void ready_set_time_left(struct ready *ready, int64_t left_ms)
+{
+    ready->left_ms = left_ms;
 }
 
 /* --- an image or command, which is not a file in the tree --- */
@@ -411,7 +482,8 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
         ready->state = READY_NOTHING;
         ready->text[0] = '\0';
         ready->tested_file = (struct stat){0};
-        ready->fetch_at_ms = ready->pause_ms = 0;
+        ready->fetch_at_ms = ready->pause_ms = ready->listed_ms = 0;
+        ready->is_list_unread = false;
     }
     if (!*name || ready->errand)
         return;
@@ -419,8 +491,10 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
         test_driver_binary(ready, source);
     else if (!cosmovisor_binary(ready->config.tree, name, ready->path, &missing))
         handle_missing_binary(ready, source, missing.text);
-    else if (!handle_outdated_binary(ready, source))
+    else if (!handle_outdated_binary(ready, source)) {
         test_binary_if_changed(ready);
+        recheck_list_if_due(ready, source);
+    }
 }
 
 void ready_retry_download_soon(struct ready *ready)

@@ -8,6 +8,9 @@
  * A binary that the operator has not accepted is tested in a sandbox. If that proves nothing, it is
  * UNTRIED until it is accepted.
  *
+ * If the plan points to a list that can change, that is read again, more often as the upgrade comes
+ * nearer. A binary that it has withdrawn is ABSENT again.
+ *
  * A file that changes is tested again. A binary that is not a file in the tree, such as an image,
  * is tested periodically instead. Nothing here stops or starts a node.
  */
@@ -68,6 +71,10 @@ void ready_destroy(struct ready **ready);
  * has. */
 void ready_poll_binary(struct ready *ready, const char *name, const struct fetch_source *source,
                        bool is_confirmed);
+
+/* Tells how long it is until the upgrade, for the pace at which its list is read again; 0 if that is
+ * not known, or the time has come. */
+void ready_set_time_left(struct ready *ready, int64_t left_ms);
 
 /* Brings the retry of a failed download forward, because the chain has halted. */
 void ready_retry_download_soon(struct ready *ready);

@@ -7,6 +7,7 @@
  * Debian's `bubblewrap`. It can read /usr and /opt, write to one folder and use the network; it has
  * no home, no key, no socket, no other process and no privileges.
  */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,6 +114,27 @@ static bool run_in_sandbox(const char *const *words, const char *folder, struct 
     return are_namespaces_restricted() ? fault_set(fault, "%s", apparmor_advice) : false;
 }
 
+static bool write_sandbox_file(const char *folder, const char *name, const char *text,
+                               struct fault *fault)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    FILE *file = fopen(path, "we");
+    bool good = file && fputs(text, file) >= 0;
+    good &= file && fclose(file) == 0;
+    return good || disk_fault(path, fault);
+}
+
+/* Puts the certificates that downloads trust where git finds them, if chain.ca_file adds any. */
+static bool provide_certificates(const struct fetch *fetch, const char *folder, struct fault *fault)
+{
+    char *text;
+    bool good = download_read_certificates(fetch, &text, fault) &&
+                (!text || write_sandbox_file(folder, "trusted.pem", text, fault));
+    free(text);
+    return good;
+}
+
 /* Creates the sandbox's folders and its /etc/profile below `folder`. */
 static bool create_sandbox_folders(const char *folder, struct fault *fault)
 {
@@ -123,17 +145,14 @@ static bool create_sandbox_folders(const char *folder, struct fault *fault)
         if (mkdir(path, 0755) != 0)
             return disk_fault(path, fault);
     }
-    snprintf(path, sizeof path, "%s/profile", folder);
-    FILE *file = fopen(path, "we");
-    bool good = file && fputs(profile, file) >= 0;
-    good &= file && fclose(file) == 0;
-    return good || disk_fault(path, fault);
+    return write_sandbox_file(folder, "profile", profile, fault);
 }
 
 /* Nothing of the sources has run when the commit is checked, so git's answer can be trusted. */
 bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault)
 {
     static const char script[] =
+        "[ ! -e /build/trusted.pem ] || export GIT_SSL_CAINFO=/build/trusted.pem; "
         "git init -q && git fetch -q --depth 1 -- \"$0\" \"$1\" && git checkout -q FETCH_HEAD && "
         "git rev-parse HEAD >/build/commit";
     const char *const words[] = {"sh", "-c", script, fetch->source.url, fetch->source.version,
@@ -141,7 +160,8 @@ bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *
     const char *wanted = fetch->source.checksum, *kind = strchr(wanted, ':');
     char path[COSMOVISOR_PATH_MAX], commit[65], line[100];
     wanted = kind ? kind + 1 : wanted;
-    if (!create_sandbox_folders(folder, fault) || !run_in_sandbox(words, folder, fault))
+    if (!create_sandbox_folders(folder, fault) || !provide_certificates(fetch, folder, fault) ||
+        !run_in_sandbox(words, folder, fault))
         return false;
     snprintf(path, sizeof path, "%.4000s/commit", folder);
     disk_read_first_line(path, commit, sizeof commit);
@@ -169,13 +189,32 @@ static bool find_built_binary(const char *program, const char *folder,
                      program);
 }
 
-bool sources_build(const struct fetch *fetch, const char *folder, char path[COSMOVISOR_PATH_MAX],
-                   struct fault *fault)
+/* Moves the regular files of $GOBIN, such as sidecars, into `bin`. The build could have made that
+ * folder a link to anywhere. */
+static bool move_installed_files(const char *folder, int bin, struct fault *fault)
 {
-    char **words = settings_words(fetch->build, fault);
-    bool good = words && fetch_sources(fetch, folder, fault) &&
-                run_in_sandbox((const char *const *)words, folder, fault) &&
-                find_built_binary(fetch->tree->name, folder, path, fault);
+    char path[COSMOVISOR_PATH_MAX];
+    struct stat about;
+    snprintf(path, sizeof path, "%s/out", folder);
+    DIR *LISTED out = fdopendir(open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    for (const char *name; (name = disk_next(out)) != NULL;)
+        if (*name != '.' && fstatat(dirfd(out), name, &about, AT_SYMLINK_NOFOLLOW) == 0 &&
+            S_ISREG(about.st_mode) && renameat(dirfd(out), name, bin, name) != 0)
+            return disk_fault(name, fault);
+    return true;
+}
+
+bool sources_build(const struct fetch *fetch, const char *folder, int bin, struct fault *fault)
+{
+    const char *program = fetch->tree->name;
+    char path[COSMOVISOR_PATH_MAX], **words = settings_words(fetch->build, fault);
+    bool good =
+        words && fetch_sources(fetch, folder, fault) &&
+        run_in_sandbox((const char *const *)words, folder, fault) &&
+        find_built_binary(program, folder, path, fault) &&
+        ((renameat(AT_FDCWD, path, bin, program) == 0 && fchmodat(bin, program, 0755, 0) == 0) ||
+         disk_fault(path, fault)) &&
+        move_installed_files(folder, bin, fault);
     free(words);
     return good || fault_within(fault, plan_info_redact_url(fetch->source.url).text);
 }

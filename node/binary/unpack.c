@@ -1,9 +1,8 @@
-/* Extracts the binary from a download. That is the file itself, compressed or not; an archive
- * (tar or zip, compressed as libarchive knows it) with BIN/NAME, NAME or a single file; or a
- * Debian package, from which only NAME is taken.
+/* Extracts a download. That is the binary itself, compressed or not; an archive (tar or zip,
+ * compressed as libarchive knows it); or a Debian package, whose /usr counts as the top.
  *
- * Only folders and regular files are created: links and devices are skipped. An archive with a path
- * that leads out of its folder is refused as a whole.
+ * Only folders and regular files are created here: symbolic links are noted for layout.c, and devices
+ * are skipped. An archive with a path that leads out of its folder is refused as a whole.
  */
 #include <archive.h>
 #include <archive_entry.h>
@@ -18,22 +17,18 @@
 #include "node/base/secret.h"
 #include "node/binary/internal.h"
 
-#define PATH_ROOM 1024
 #define PIECE 65536
 #define ENTRIES_MAX 10000
-#define BIN "bin"
-#define PACKED ".packed" /* the data archive within a Debian package */
-
-enum wanted { ALL, PACKED_ONLY, PROGRAM_ONLY };
+#define PACKED "packed" /* in the draft: the data archive of a Debian package */
+#define PLAIN "binary"  /* what a download that is no archive is called */
 
 struct unpacking {
-    int folder;
-    const char *file, *program, *within;
+    int draft, folder; /* the latter is DRAFT_UNPACKED */
+    const char *within;
     struct archive *archive;
-    enum wanted wanted;
+    bool wants_packed; /* this is the outer archive of a package */
     int64_t bytes;
-    uint32_t files;
-    char only[PATH_ROOM]; /* the path to which the first file was extracted */
+    struct unpacked result;
 };
 
 /* Sets the fault to `what`, followed by libarchive's last error. Returns false. */
@@ -48,7 +43,7 @@ static bool set_archive_fault(const struct unpacking *unpacking, const char *wha
 
 /* Turns "./a//b/" and "/a/b" into "a/b"; "" is the folder itself. Returns false if the path has
  * ".." or is too long. */
-static bool normalize_entry_path(const char *name, char out[PATH_ROOM])
+static bool normalize_entry_path(const char *name, char out[UNPACK_PATH_MAX])
 {
     size_t length = 0;
     *out = '\0';
@@ -56,10 +51,10 @@ static bool normalize_entry_path(const char *name, char out[PATH_ROOM])
         return false;
     for (size_t size; *name; name += size + (name[size] == '/')) {
         size = strcspn(name, "/");
-        if ((size == 2 && strncmp(name, "..", 2) == 0) || length + size + 2 > PATH_ROOM)
+        if ((size == 2 && strncmp(name, "..", 2) == 0) || length + size + 2 > UNPACK_PATH_MAX)
             return false;
         if (size > 0 && !(size == 1 && *name == '.'))
-            length += (size_t)snprintf(out + length, PATH_ROOM - length, "%s%.*s",
+            length += (size_t)snprintf(out + length, UNPACK_PATH_MAX - length, "%s%.*s",
                                        length > 0 ? "/" : "", (int)size, name);
     }
     return true;
@@ -74,9 +69,19 @@ static const char *strip_folder_prefix(const char *path, const char *within)
     return strncmp(path, within, length) == 0 && path[length] == '/' ? path + length + 1 : NULL;
 }
 
-static bool create_parent_folders(int folder, const char *path, struct fault *fault)
+/* Returns where a package's file belongs in a version's folder, or NULL if the node does not run with
+ * it, as with manuals and the system's settings. */
+static const char *place_package_file(const char *path)
 {
-    char part[PATH_ROOM];
+    const char *below = strip_folder_prefix(path, "usr/local");
+    below = below ? below : strip_folder_prefix(path, "usr");
+    below = below ? below : path;
+    return strip_folder_prefix(below, "share") || strip_folder_prefix(below, "etc") ? NULL : below;
+}
+
+bool unpack_create_parents(int folder, const char *path, struct fault *fault)
+{
+    char part[UNPACK_PATH_MAX];
     for (const char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {
         snprintf(part, sizeof part, "%.*s", (int)(slash - path), path);
         if (mkdirat(folder, part, 0755) != 0 && errno != EEXIST)
@@ -105,51 +110,94 @@ static bool copy_entry_data(struct unpacking *unpacking, int fd, struct fault *f
     return size == 0 || set_archive_fault(unpacking, "it is damaged", fault);
 }
 
-/* Writes the current entry to a new file at `path`, and syncs it. */
-static bool extract_to_file(struct unpacking *unpacking, const char *path, mode_t mode,
-                            struct fault *fault)
+/* Returns whether the file begins with `head`. */
+static bool has_magic(int fd, const char *head)
 {
-    if (!create_parent_folders(unpacking->folder, path, fault))
-        return false;
-    int OPENED fd =
-        openat(unpacking->folder, path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
-    if (unpacking->files++ == 0)
-        snprintf(unpacking->only, sizeof unpacking->only, "%s", path);
-    return fd < 0 ? disk_fault(path, fault)
-                  : copy_entry_data(unpacking, fd, fault) &&
-                        (fsync(fd) == 0 || disk_fault(path, fault));
+    char text[32] = "";
+    return pread(fd, text, strlen(head), 0) > 0 && memcmp(text, head, strlen(head)) == 0;
 }
 
-/* Extracts the entry if it is a regular file in the wanted folder. Fails if its path is not
- * safe. */
+static bool is_program(int fd)
+{
+    return has_magic(fd, "\177ELF") || has_magic(fd, "#!");
+}
+
+/* Writes the current entry to a new file at `path`, and syncs it. A program becomes executable in
+ * any case, since many zip files have no modes. */
+static bool extract_to_file(struct unpacking *unpacking, int folder, const char *path, mode_t mode,
+                            struct fault *fault)
+{
+    int OPENED fd = openat(folder, path, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
+    if (fd < 0)
+        return disk_fault(path, fault);
+    if (!copy_entry_data(unpacking, fd, fault))
+        return false;
+    return ((!is_program(fd) || fchmod(fd, 0755) == 0) && fsync(fd) == 0) ||
+           disk_fault(path, fault);
+}
+
+/* Returns where a normalized path of the archive is extracted to, or NULL if it is not wanted. */
+static const char *place_entry(const struct unpacking *unpacking, const char *path)
+{
+    const char *below = strip_folder_prefix(path, unpacking->within);
+    if (below && unpacking->result.is_package)
+        below = place_package_file(below);
+    return below && *below ? below : NULL;
+}
+
+static void note_entry(struct unpacking *unpacking, const char *path, json_t *target)
+{
+    (void)json_object_set_new_nocheck(unpacking->result.entries, path, target);
+}
+
+/* Gives a file that was extracted before a second name. A link to anything else is skipped. */
+static bool extract_hard_link(struct unpacking *unpacking, const char *path, const char *name,
+                              struct fault *fault)
+{
+    char whole[UNPACK_PATH_MAX];
+    const char *first = normalize_entry_path(name, whole) ? place_entry(unpacking, whole) : NULL;
+    if (!first || !json_is_null(json_object_get(unpacking->result.entries, first)) ||
+        strcmp(first, path) == 0)
+        return true;
+    note_entry(unpacking, path, json_null());
+    return linkat(unpacking->folder, first, unpacking->folder, path, 0) == 0 ||
+           disk_fault(path, fault);
+}
+
+/* Extracts or notes the entry if it is in the wanted folder. Fails if its path is not safe. */
 static bool extract_archive_entry(struct unpacking *unpacking, struct archive_entry *entry,
                                   struct fault *fault)
 {
-    char path[PATH_ROOM];
-    const char *name = archive_entry_pathname(entry);
+    char whole[UNPACK_PATH_MAX];
+    const char *name = archive_entry_pathname(entry), *target = archive_entry_symlink(entry);
     mode_t type = archive_entry_filetype(entry);
-    if (!normalize_entry_path(name, path))
+    if (!normalize_entry_path(name, whole))
         return fault_set(fault, "it is refused: \"%.100s\" leads out of its folder",
                          name ? name : "a name that is not text");
-    const char *below = strip_folder_prefix(path, unpacking->within);
-    if (!below || !*below || (type != AE_IFREG && type != 0) || archive_entry_hardlink(entry))
+    const char *path = place_entry(unpacking, whole);
+    if (!path || (type != AE_IFREG && type != AE_IFLNK && type != 0))
         return true;
-    if (strcmp(below, unpacking->file) == 0)
-        return fault_set(fault, "it is refused: stagger uses the name \"%.100s\" itself", path);
-    return extract_to_file(unpacking, below, archive_entry_perm(entry) & 0111 ? 0755 : 0644, fault);
+    if (!unpack_create_parents(unpacking->folder, path, fault))
+        return false;
+    if (archive_entry_hardlink(entry))
+        return extract_hard_link(unpacking, path, archive_entry_hardlink(entry), fault);
+    if (type == AE_IFLNK) {
+        if (!json_object_get(unpacking->result.entries, path))
+            note_entry(unpacking, path, json_string_nocheck(target ? target : ""));
+        return true;
+    }
+    note_entry(unpacking, path, json_null());
+    return extract_to_file(unpacking, unpacking->folder, path,
+                           archive_entry_perm(entry) & 0111 ? 0755 : 0644, fault);
 }
 
-/* Extracts the entry only if it is the Debian package's data archive or, within that, the
- * binary, wherever it would be installed. */
+/* Extracts the entry only if it is the Debian package's data archive. */
 static bool extract_package_entry(struct unpacking *unpacking, struct archive_entry *entry,
                                   struct fault *fault)
 {
-    const char *name = archive_entry_pathname(entry), *file = name ? launch_base_name(name) : NULL;
-    if (!file || archive_entry_filetype(entry) != AE_IFREG || archive_entry_hardlink(entry))
-        return true;
-    if (unpacking->wanted == PACKED_ONLY)
-        return strncmp(file, "data.tar", 8) != 0 || extract_to_file(unpacking, PACKED, 0644, fault);
-    return strcmp(file, unpacking->program) != 0 || extract_to_file(unpacking, file, 0755, fault);
+    const char *name = archive_entry_pathname(entry);
+    return !name || strncmp(launch_base_name(name), "data.tar", strlen("data.tar")) != 0 ||
+           extract_to_file(unpacking, unpacking->draft, PACKED, 0644, fault);
 }
 
 static bool extract_all_entries(struct unpacking *unpacking, struct fault *fault)
@@ -161,21 +209,14 @@ static bool extract_all_entries(struct unpacking *unpacking, struct fault *fault
             return true;
         if (result < ARCHIVE_WARN)
             return set_archive_fault(unpacking, "it cannot be unpacked", fault);
-        if (!(unpacking->wanted == ALL ? extract_archive_entry
-                                       : extract_package_entry)(unpacking, entry, fault))
+        if (!(unpacking->wants_packed ? extract_package_entry
+                                      : extract_archive_entry)(unpacking, entry, fault))
             return false;
     }
     return fault_set(fault, "it is refused: it holds more than %d files", ENTRIES_MAX);
 }
 
 /* --- kinds of download --- */
-
-/* Returns whether the file begins with `head`. */
-static bool has_magic(int fd, const char *head)
-{
-    char text[32] = "";
-    return pread(fd, text, strlen(head), 0) > 0 && memcmp(text, head, strlen(head)) == 0;
-}
 
 /* Extracts the archive in `fd`. libarchive's "raw" format accepts any other file, as one entry
  * named "data". */
@@ -187,7 +228,7 @@ static bool extract_archive(struct unpacking *unpacking, int fd, struct fault *f
     archive_read_support_filter_all(unpacking->archive);
     archive_read_support_format_tar(unpacking->archive);
     archive_read_support_format_zip(unpacking->archive);
-    if (unpacking->wanted == PACKED_ONLY)
+    if (unpacking->wants_packed)
         archive_read_support_format_ar(unpacking->archive);
     else
         archive_read_support_format_raw(unpacking->archive);
@@ -198,79 +239,50 @@ static bool extract_archive(struct unpacking *unpacking, int fd, struct fault *f
     return good;
 }
 
-/* Extracts the package's data archive, and then the binary from that. */
+/* Extracts the package's data archive, and then the files from that. */
 static bool extract_debian_package(struct unpacking *unpacking, int fd, struct fault *fault)
 {
-    unpacking->wanted = PACKED_ONLY;
+    unpacking->wants_packed = unpacking->result.is_package = true;
+    unpacking->within = "";
     if (!extract_archive(unpacking, fd, fault))
         return false;
-    int OPENED packed = openat(unpacking->folder, PACKED, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    int OPENED packed = openat(unpacking->draft, PACKED, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (packed < 0)
         return fault_set(fault, "it is a package without contents");
-    unpacking->wanted = PROGRAM_ONLY;
-    unpacking->files = 0;
-    return extract_archive(unpacking, packed, fault) &&
-           (unlinkat(unpacking->folder, PACKED, 0) == 0 || disk_fault(PACKED, fault));
+    unpacking->wants_packed = false;
+    return extract_archive(unpacking, packed, fault);
 }
 
-/* Hard-links a download that is not an archive as FILE.program, and counts that as the only
- * extracted file. */
-static bool link_plain_binary(struct unpacking *unpacking, struct fault *fault)
+/* Counts a download that is not an archive as the only extracted file. */
+static bool take_plain_binary(struct unpacking *unpacking, struct fault *fault)
 {
-    snprintf(unpacking->only, sizeof unpacking->only, "%s.program", unpacking->file);
-    unpacking->files = 1;
-    return linkat(unpacking->folder, unpacking->file, unpacking->folder, unpacking->only, 0) == 0 ||
-           disk_fault(unpacking->only, fault);
+    note_entry(unpacking, PLAIN, json_null());
+    return renameat(unpacking->draft, DRAFT_DOWNLOAD, unpacking->folder, PLAIN) == 0 ||
+           disk_fault(PLAIN, fault);
 }
 
-/* --- choosing the binary --- */
-
-static bool is_file(int folder, const char *path)
+bool unpack_version(const struct fetch *fetch, int draft, const struct plan_info_source *source,
+                    struct fault *fault)
 {
-    struct stat about;
-    return fstatat(folder, path, &about, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(about.st_mode);
-}
-
-/* Takes bin/NAME, NAME or the only extracted file as the binary, and makes it the executable
- * bin/NAME. */
-static bool move_binary_into_bin(const struct unpacking *unpacking, struct fault *fault)
-{
-    int folder = unpacking->folder;
-    char place[PATH_ROOM];
-    snprintf(place, sizeof place, BIN "/%s", unpacking->program);
-    const char *from = NULL;
-
-    if (is_file(folder, place))
-        from = place;
-    else if (is_file(folder, unpacking->program))
-        from = unpacking->program;
-    else if (unpacking->files == 1)
-        from = unpacking->only;
-    if (!from)
-        return fault_set(fault, "it holds neither " BIN "/%.64s nor %.64s", unpacking->program,
-                         unpacking->program);
-    return ((mkdirat(folder, BIN, 0755) == 0 || errno == EEXIST) &&
-            renameat(folder, from, folder, place) == 0 && fchmodat(folder, place, 0755, 0) == 0 &&
-            fsync(folder) == 0) ||
-           disk_fault(place, fault);
-}
-
-bool unpack_binary(int folder, const char *file, const char *program,
-                   const struct plan_info_source *source, struct fault *fault)
-{
-    struct unpacking unpacking = {
-        .folder = folder, .file = file, .program = program, .within = source->folder};
-    int OPENED fd = openat(folder, file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd < 0)
-        return disk_fault(file, fault);
-    bool plain = source->plain || has_magic(fd, "\177ELF") || has_magic(fd, "#!");
+    int OPENED fd = openat(draft, DRAFT_DOWNLOAD, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 || mkdirat(draft, DRAFT_UNPACKED, 0755) != 0)
+        return disk_fault(DRAFT_UNPACKED, fault);
+    int OPENED folder = disk_folder_at(draft, DRAFT_UNPACKED, fault);
+    if (folder < 0)
+        return false;
+    struct unpacking unpacking = {.draft = draft,
+                                  .folder = folder,
+                                  .within = source->folder,
+                                  .result = {.entries = json_object()}};
     bool good;
 
-    if (plain)
-        good = link_plain_binary(&unpacking, fault);
+    if (source->plain || is_program(fd))
+        good = take_plain_binary(&unpacking, fault);
     else if (has_magic(fd, "!<arch>\ndebian-binary"))
         good = extract_debian_package(&unpacking, fd, fault);
     else
         good = extract_archive(&unpacking, fd, fault);
-    return good && move_binary_into_bin(&unpacking, fault);
+    good = good && layout_make_version(fetch, draft, &unpacking.result, fault);
+    json_decref(unpacking.result.entries);
+    return good;
 }

@@ -11,6 +11,7 @@
 
 #include "node/base/argv.h"
 #include "node/base/disk.h"
+#include "node/base/version_env.h"
 #include "node/base/wake.h"
 #include "node/home/upgrade_info.h"
 #include "node/runtime/runtime.h"
@@ -21,10 +22,10 @@
 #define RETRIES "DAEMON_PREUPGRADE_MAX_RETRIES"
 #define NOTE_RUNS "UPGRADE_IS_RUNNING=1" /* a line of it */
 #define NOTE_MAX 8192
-#define WORD_MAX 300
 #define VERSION_MS 20000
 
-enum { STATUS_NO_COMMAND = 1, STATUS_FAILED = 30, STATUS_AGAIN = 31 };
+/* The last two are those of a loader or a shell that could not run the binary at all. */
+enum { STATUS_FAILED = 30, STATUS_AGAIN = 31, STATUS_NOT_RUN = 126, STATUS_NOT_FOUND = 127 };
 
 struct preupgrade {
     struct preupgrade_config config;
@@ -34,7 +35,8 @@ struct preupgrade {
     int64_t height;
     uint64_t runs, retries; /* of `pre-upgrade` */
     char path[COSMOVISOR_PATH_MAX];
-    char last[ERRAND_LINE_MAX]; /* the last line of the script or of `pre-upgrade` */
+    char before[RUNTIME_TARGET_MAX]; /* what was current, while the new version is lent that link */
+    char last[ERRAND_LINE_MAX];      /* the last line of the script or of `pre-upgrade` */
 };
 
 /* --- whether anything has to run --- */
@@ -105,14 +107,14 @@ static bool start_child(struct preupgrade *run, char *const *argv, bool tied,
                         void (*done)(void *owner, bool ok, const char *text), struct fault *fault)
 {
     const struct cosmovisor *tree = run->config.tree;
-    char home[COSMOVISOR_PATH_MAX], name[WORD_MAX];
-    snprintf(home, sizeof home, "DAEMON_HOME=%s", tree->home);
-    snprintf(name, sizeof name, "DAEMON_NAME=%s", tree->name);
-    char *environment[] = {home, name, NULL};
+    struct version_env variables = {.count = 0};
+    version_env_set(&variables, "DAEMON_HOME", tree->home);
+    version_env_set(&variables, "DAEMON_NAME", tree->name);
+    version_env_add_for_binary(&variables, argv[0]);
     const struct errand_config config = {
         .loop = run->config.loop,
         .argv = argv,
-        .environment = environment,
+        .environment = variables.list,
         .timeout_ms = settings_ms(run->config.settings, SETTING_HOOKS_TIMEOUT),
         .dir = run->config.dir,
         .output = "commands.log",
@@ -123,6 +125,7 @@ static bool start_child(struct preupgrade *run, char *const *argv, bool tied,
         .last = run->last,
         .done = done};
     run->errand = errand_run(&config, fault);
+    version_env_clear(&variables);
     return run->errand != NULL;
 }
 
@@ -171,8 +174,11 @@ static void on_preupgrade_slow(void *owner)
     struct preupgrade *run = owner;
     char word[] = "version";
     char *argv[] = {run->path, word, NULL};
+    struct version_env variables = {.count = 0};
+    version_env_add_for_binary(&variables, run->path);
     const struct errand_config config = {.loop = run->config.loop,
                                          .argv = argv,
+                                         .environment = variables.list,
                                          .timeout_ms = VERSION_MS,
                                          .dir = run->config.dir,
                                          .output = "commands.log",
@@ -182,6 +188,7 @@ static void on_preupgrade_slow(void *owner)
         stop_commandless_binary(run);
     else
         run->version = errand_run(&config, NULL);
+    version_env_clear(&variables);
 }
 
 static void on_preupgrade_exited(void *owner, bool ok, const char *text);
@@ -196,7 +203,17 @@ static bool start_preupgrade(struct preupgrade *run, struct fault *fault)
     return start_child(run, argv, true, on_preupgrade_exited, fault);
 }
 
-/* Runs `pre-upgrade` again if its exit status asks for that and retries are left. Otherwise reports the result. */
+/* Makes the new version current until the run ends, as cosmovisor does, for a wrapper script that
+ * names its libraries by that link. It is the second choice: if the agent is killed in that time, the
+ * next one takes the upgrade for installed. */
+static bool lend_current_link(struct preupgrade *run, struct fault *fault)
+{
+    run->runs--;
+    return cosmovisor_current(run->config.tree, run->before, fault) &&
+           cosmovisor_switch(run->config.tree, run->config.version, true, fault);
+}
+
+/* Runs `pre-upgrade` again if it could not be loaded, or its exit status asks for that and retries are left. Otherwise reports the result. */
 static void on_preupgrade_exited(void *owner, bool ok, const char *text)
 {
     struct preupgrade *run = owner;
@@ -210,12 +227,18 @@ static void on_preupgrade_exited(void *owner, bool ok, const char *text)
         finish_run(run, true, "`pre-upgrade`", "is not one of its commands");
         return;
     }
+    bool has_not_run = has_status && (status == STATUS_NOT_RUN || status == STATUS_NOT_FOUND);
+    if (has_not_run && !*run->before) {
+        if (!lend_current_link(run, &fault) || !start_preupgrade(run, &fault))
+            finish_run(run, false, "`pre-upgrade`:", fault.text);
+        return;
+    }
     if (has_status && status == STATUS_AGAIN && run->runs <= run->retries) {
         if (!start_preupgrade(run, &fault))
             finish_run(run, false, "`pre-upgrade`:", fault.text);
         return;
     }
-    finish_run(run, has_status && status != STATUS_FAILED && status != STATUS_AGAIN,
+    finish_run(run, has_status && !has_not_run && status != STATUS_FAILED && status != STATUS_AGAIN,
                "`pre-upgrade`", text);
 }
 
@@ -309,6 +332,8 @@ void preupgrade_stop(struct preupgrade **run)
         return;
     errand_cancel(&(*run)->errand);
     errand_cancel(&(*run)->version);
+    if (*(*run)->before)
+        (void)!cosmovisor_switch((*run)->config.tree, (*run)->before, true, NULL);
     preupgrade_clear_running_flag((*run)->config.tree);
     wake_destroy(&(*run)->slow_timer);
     free(*run);

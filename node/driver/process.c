@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/base/argv.h"
+#include "node/base/version_env.h"
 #include "node/base/wake.h"
 #include "node/backup/backup.h"
 #include "node/driver/binary_command.h"
@@ -90,12 +91,13 @@ static enum runtime_health health(void *driver)
 
 static bool run(struct process *process, char *path, struct fault *fault)
 {
-    char home[sizeof process->tree.home + 16], name[sizeof process->tree.name + 16];
-    snprintf(home, sizeof home, "DAEMON_HOME=%s", process->tree.home);
-    snprintf(name, sizeof name, "DAEMON_NAME=%s", process->tree.name);
-    char *environment[] = {home, name, NULL};
+    struct version_env variables = {.count = 0};
+    version_env_set(&variables, "DAEMON_HOME", process->tree.home);
+    version_env_set(&variables, "DAEMON_NAME", process->tree.name);
+    version_env_add_for_binary(&variables, path);
     char **argv = argv_join(path, process->args);
-    bool good = daemon_start(process->daemon, argv, environment, fault);
+    bool good = daemon_start(process->daemon, argv, variables.list, fault);
+    version_env_clear(&variables);
     free(argv);
     return good;
 }

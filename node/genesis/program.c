@@ -20,6 +20,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/spawn.h"
+#include "node/base/version_env.h"
 #include "node/genesis/text.h"
 #include "proto/base/shown.h"
 #include "node/base/rights.h"
@@ -126,13 +127,18 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
                                     .readable = find_sandbox_readable_path(argv[0], own),
                                     .scratch = home,
                                     .ports = {ports[0], ports[1]}};
+    struct version_env variables = {.count = 0};
     size_t count = 0;
+    version_env_add_for_binary(&variables, argv[0]);
+    if (confines)
+        version_env_set(&variables, "TMPDIR", home);
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
-        const char *value = confines && strcmp(kept[i], "TMPDIR") == 0 ? home : getenv(kept[i]);
+        const char *value = version_env_get(&variables, kept[i]);
         if (value &&
             snprintf(values[i], PROGRAM_PATH_MAX, "%s=%s", kept[i], value) < PROGRAM_PATH_MAX)
             environment[count++] = values[i];
     }
+    version_env_clear(&variables);
     /* Root must not take its settings from a folder of the node's user. */
     bool as_root = keeps_root && rights_are_reduced();
     home = as_root ? "/" : home;

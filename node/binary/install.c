@@ -1,0 +1,318 @@
+/* Moves a finished version from the draft into cosmovisor's tree, where its folder can exist
+ * already, with files of the operator's or of an earlier download (F3 and F5 of fetch.h).
+ *
+ *     no folder yet     it is renamed into place
+ *     a binary alone    it replaces the old one, and nothing else is touched
+ *     anything more     what has to stay is linked into the new folder, and the two are exchanged
+ *
+ * bin/.files lists what came with the binary, with sizes and times. A file that is not in that list,
+ * or has changed since, is the operator's. */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* renameat2 */
+#endif
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/backup/tree.h"
+#include "node/base/file.h"
+#include "node/binary/internal.h"
+#include "proto/base/input.h"
+
+#define ASIDE ".replaced"
+#define FILE_LIST_MAX ((size_t)16 << 20)
+#define LINE_MAX_BYTES (COSMOVISOR_PATH_MAX + 64)
+
+struct installing {
+    const struct fetch *fetch;
+    int tree, draft;
+    const char *folder;           /* of the version, in the tree */
+    char binary[UNPACK_PATH_MAX]; /* "bin/NAME" */
+    char *earlier;                /* the text of the old folder's bin/.files; NULL: it has none */
+    json_t *set_aside;            /* the operator's files that got a different name */
+};
+
+/* Returns whether this is the binary, or one of stagger's notes about it. */
+static bool is_binary_or_note(const struct installing *installing, const char *path)
+{
+    return strcmp(path, installing->binary) == 0 || strcmp(path, INSTALL_NOTE) == 0 ||
+           strcmp(path, INSTALL_FILE_LIST) == 0;
+}
+
+static void join_path(const char *above, const char *name, char path[COSMOVISOR_PATH_MAX])
+{
+    snprintf(path, COSMOVISOR_PATH_MAX, "%.3800s%s%s", above, *above ? "/" : "", name);
+}
+
+/* Opens a folder that is no link. Returns -1 with errno. */
+static int open_real_folder(int above, const char *name)
+{
+    return openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+/* --- the list of what came with the binary --- */
+
+/* Writes a file's line of the list, between two line breaks. */
+static void format_list_line(const char *path, const struct stat *about, char line[LINE_MAX_BYTES])
+{
+    snprintf(line, LINE_MAX_BYTES, "\n%lld %lld.%09ld %s\n", (long long)about->st_size,
+             (long long)about->st_mtim.tv_sec, about->st_mtim.tv_nsec, path);
+}
+
+/* Writes the lines for the folder `name` and all below it, and syncs each folder. `path` is where
+ * that lies in the version. */
+static bool list_folder(const struct installing *installing, int above, const char *name,
+                        const char *path, FILE *out, struct fault *fault)
+{
+    DIR *LISTED folder = fdopendir(open_real_folder(above, name));
+    char below[COSMOVISOR_PATH_MAX], line[LINE_MAX_BYTES];
+    struct stat about;
+    for (const char *entry; (entry = disk_next(folder)) != NULL;) {
+        join_path(path, entry, below);
+        if (fstatat(dirfd(folder), entry, &about, AT_SYMLINK_NOFOLLOW) != 0)
+            return disk_fault(below, fault);
+        if (S_ISDIR(about.st_mode) &&
+            !list_folder(installing, dirfd(folder), entry, below, out, fault))
+            return false;
+        format_list_line(below, &about, line);
+        if (!S_ISDIR(about.st_mode) && !is_binary_or_note(installing, below) &&
+            !strchr(below, '\n'))
+            fputs(line + (ftell(out) > 0), out);
+    }
+    return (folder && fsync(dirfd(folder)) == 0) || disk_fault(name, fault);
+}
+
+/* Writes bin/.files in the draft, unless the binary has come alone. */
+static bool write_file_list(const struct installing *installing, bool *is_alone,
+                            struct fault *fault)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    assert(out);
+    bool good = list_folder(installing, installing->draft, DRAFT_VERSION, "", out, fault);
+    (void)fclose(out);
+    *is_alone = size == 0;
+    good = good &&
+           (*is_alone || install_write_note(installing->draft, INSTALL_FILE_LIST, text, fault));
+    free(text);
+    return good;
+}
+
+bool install_write_note(int draft, const char *path, const char *text, struct fault *fault)
+{
+    char whole[UNPACK_PATH_MAX];
+    snprintf(whole, sizeof whole, DRAFT_VERSION "/%s", path);
+    int OPENED fd = openat(draft, whole, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    return (fd >= 0 && dprintf(fd, "%s", text) > 0 && fsync(fd) == 0) || disk_fault(path, fault);
+}
+
+/* Returns the text of the old folder's bin/.files, to be freed; NULL if it has none. */
+static char *read_file_list(const struct installing *installing)
+{
+    char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], *text;
+    size_t size;
+    snprintf(path, sizeof path, "%s/cosmovisor/%s/" INSTALL_FILE_LIST,
+             installing->fetch->tree->home, installing->folder);
+    return input_file(path, FILE_LIST_MAX, true, &text, &size, error) ? text : NULL;
+}
+
+static bool came_with_old_binary(const struct installing *installing, const char *path,
+                                 const struct stat *about)
+{
+    char line[LINE_MAX_BYTES];
+    format_list_line(path, about, line);
+    return installing->earlier && strstr(installing->earlier, line);
+}
+
+/* --- carrying the operator's files over --- */
+
+/* Returns whether two folders have a regular file of this name with the same bytes. */
+static bool have_same_file(int one, int other, const char *name)
+{
+    uint8_t hashes[2][HASH_SIZE];
+    for (size_t i = 0; i < 2; i++) {
+        int OPENED fd =
+            openat(i == 0 ? one : other, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+        struct stat about;
+        if (fd < 0 || fstat(fd, &about) != 0 || !S_ISREG(about.st_mode) ||
+            !file_hash(fd, hashes[i], NULL))
+            return false;
+    }
+    return memcmp(hashes[0], hashes[1], HASH_SIZE) == 0;
+}
+
+/* Writes the name under which an entry of the old folder stays: its own if the new folder has that
+ * free, or else NAME.replaced, with a number if it is needed. */
+static void choose_kept_name(const struct installing *installing, int from, int to,
+                             const char *path, char name[UNPACK_PATH_MAX])
+{
+    const char *slash = strrchr(path, '/'), *own = slash ? slash + 1 : path;
+    struct stat about;
+    snprintf(name, UNPACK_PATH_MAX, "%.300s", own);
+    for (unsigned i = 1; fstatat(to, name, &about, AT_SYMLINK_NOFOLLOW) == 0 ||
+                         (i > 1 && fstatat(from, name, &about, AT_SYMLINK_NOFOLLOW) == 0);
+         i++)
+        snprintf(name, UNPACK_PATH_MAX, i == 1 ? "%.300s" ASIDE : "%.300s" ASIDE "-%u", own, i);
+    if (strcmp(name, own) != 0)
+        (void)json_object_set_new_nocheck(installing->set_aside, path, json_string_nocheck(name));
+}
+
+/* Gives a file or link of the old folder a name in the new one. Linux links no file of a different
+ * user that we cannot write, so that is copied. */
+static bool keep_file(int from, const char *name, int to, const char *kept, struct fault *fault)
+{
+    char target[COSMOVISOR_PATH_MAX];
+    if (linkat(from, name, to, kept, 0) == 0)
+        return true;
+    if (disk_link(from, name, target, sizeof target))
+        return symlinkat(target, to, kept) == 0 || disk_fault(name, fault);
+    errno = EPERM;
+    return strcmp(name, kept) == 0 ? tree_copy_file(from, to, name, fault)
+                                   : disk_fault(name, fault);
+}
+
+static bool carry_folder(const struct installing *installing, int from, int to, const char *path,
+                         struct fault *fault);
+
+/* Carries a folder of the old version into the new one's folder of that name, which is created if
+ * it is missing. */
+static bool carry_subfolder(const struct installing *installing, int from, int to, const char *name,
+                            const char *path, struct fault *fault)
+{
+    char kept[UNPACK_PATH_MAX];
+    struct stat about;
+    int OPENED source = open_real_folder(from, name);
+    int OPENED target = open_real_folder(to, name);
+    if (source < 0 || fstat(source, &about) != 0)
+        return disk_fault(path, fault);
+    if (target < 0) {
+        choose_kept_name(installing, from, to, path, kept);
+        if (mkdirat(to, kept, S_IRWXU) == 0)
+            target = open_real_folder(to, kept);
+    }
+    if (target < 0 || fchmod(target, (about.st_mode & 07777) | S_IRWXU) != 0)
+        return disk_fault(path, fault);
+    return carry_folder(installing, source, target, path, fault);
+}
+
+/* Links everything of the open folder `from` that has to stay into `to`. The old folder is removed
+ * afterwards, so all of it has to be ours, and on one file system. */
+static bool carry_folder(const struct installing *installing, int from, int to, const char *path,
+                         struct fault *fault)
+{
+    char below[COSMOVISOR_PATH_MAX], kept[UNPACK_PATH_MAX];
+    struct stat about;
+    if (disk_mount_id(from, ".") != disk_mount_id(to, "."))
+        return fault_set(fault, "%.200s is a mount point", *path ? path : "it");
+    if (faccessat(from, ".", W_OK | X_OK, AT_EACCESS) != 0)
+        return fault_set(fault, "%.200s cannot be written to: give it to the node's user",
+                         *path ? path : "it");
+    DIR *LISTED folder = fdopendir(open_real_folder(from, "."));
+    for (const char *name; (name = disk_next(folder)) != NULL;) {
+        join_path(path, name, below);
+        if (fstatat(from, name, &about, AT_SYMLINK_NOFOLLOW) != 0)
+            return disk_fault(below, fault);
+        if (S_ISDIR(about.st_mode)) {
+            if (!carry_subfolder(installing, from, to, name, below, fault))
+                return false;
+        } else if (!is_binary_or_note(installing, below) &&
+                   !came_with_old_binary(installing, below, &about) &&
+                   !have_same_file(from, to, name)) {
+            choose_kept_name(installing, from, to, below, kept);
+            if (!keep_file(from, name, to, kept, fault))
+                return false;
+        }
+    }
+    return (folder && fsync(to) == 0) || disk_fault(path, fault);
+}
+
+static void report_set_aside(const struct installing *installing)
+{
+    struct fault line; /* which makes the names safe to print */
+    const char *path;
+    json_t *name;
+    json_object_foreach(installing->set_aside, path, name)
+    {
+        (void)fault_set(&line, "the version has its own %.150s: yours is kept as %.150s", path,
+                        json_string_value(name));
+        installing->fetch->say(line.text);
+    }
+}
+
+/* --- the three ways --- */
+
+static bool exchange_folders(const struct installing *installing, int old, struct fault *fault)
+{
+    int OPENED version = disk_folder_at(installing->draft, DRAFT_VERSION, fault);
+    struct stat about;
+    if (version < 0 || !carry_folder(installing, old, version, "", fault))
+        return false;
+    if (fstat(old, &about) != 0 || fchmod(version, about.st_mode & 07777) != 0 ||
+        renameat2(installing->draft, DRAFT_VERSION, installing->tree, installing->folder,
+                  RENAME_EXCHANGE) != 0)
+        return disk_fault("it cannot be exchanged", fault);
+    report_set_aside(installing);
+    return true;
+}
+
+/* Renames the binary and its note into the old folder. Their order leaves no plan's binary that
+ * looks like the operator's, whenever the process is killed. */
+static bool replace_binary(const struct installing *installing, int old, int bin,
+                           struct fault *fault)
+{
+    int OPENED version = disk_folder_at(installing->draft, DRAFT_VERSION, fault);
+    bool is_missing = faccessat(old, installing->binary, F_OK, 0) != 0;
+    const char *first = is_missing ? INSTALL_NOTE : installing->binary;
+    const char *second = is_missing ? installing->binary : INSTALL_NOTE;
+    return (version >= 0 && renameat(version, first, old, first) == 0 &&
+            renameat(version, second, old, second) == 0 && fsync(bin) == 0) ||
+           disk_fault(installing->binary, fault);
+}
+
+/* Installs into the version's existing folder. The operator's binary alone is a patch, which keeps
+ * the libraries of the one before; a plan's is a different release. */
+static bool install_over_folder(struct installing *installing, bool is_alone, struct fault *fault)
+{
+    int OPENED old = open_real_folder(installing->tree, installing->folder);
+    if (old < 0)
+        return errno == ENOTDIR || errno == ELOOP ? fault_set(fault, "it is a link or a file")
+                                                  : disk_fault("it cannot be opened", fault);
+    int OPENED bin = open_real_folder(old, "bin");
+    installing->earlier = read_file_list(installing);
+    installing->set_aside = json_object();
+    bool good =
+        is_alone && bin >= 0 && (installing->fetch->replace_existing || !installing->earlier)
+            ? replace_binary(installing, old, bin, fault)
+            : exchange_folders(installing, old, fault);
+    json_decref(installing->set_aside);
+    free(installing->earlier);
+    return good;
+}
+
+bool install_version(const struct fetch *fetch, int tree, int draft, const char *folder,
+                     struct fault *fault)
+{
+    struct installing installing = {.fetch = fetch, .tree = tree, .draft = draft, .folder = folder};
+    bool is_alone;
+    snprintf(installing.binary, sizeof installing.binary, "bin/%s", fetch->tree->name);
+    if (!write_file_list(&installing, &is_alone, fault))
+        return false;
+    if (mkdirat(tree, "upgrades", 0755) != 0 && errno != EEXIST)
+        return disk_fault("upgrades", fault);
+    if (renameat(draft, DRAFT_VERSION, tree, folder) != 0) {
+        if (errno != ENOTEMPTY && errno != EEXIST && errno != ENOTDIR)
+            return disk_fault(folder, fault);
+        if (!install_over_folder(&installing, is_alone, fault))
+            return fault_within(fault, folder);
+    }
+    int OPENED upgrades = openat(tree, "upgrades", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return (upgrades >= 0 && fsync(upgrades) == 0 && fsync(tree) == 0) ||
+           disk_fault("upgrades", fault);
+}
