@@ -369,6 +369,7 @@ add_library(stagger_node STATIC
     setup/supervisor.c
     setup/tighten.c
     setup/unit.c
+    setup/unit_links.c
     state/log.c
     state/permit.c
     state/queries.c

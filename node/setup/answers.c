@@ -7,6 +7,7 @@
 
 #include "node/setup/unit.h"
 #include "node/setup/shell_words.h"
+#include "proto/base/input.h"
 
 #define ARGS_MAX 1024
 
@@ -186,6 +187,22 @@ static bool set_process_args(const struct host_node *node, struct settings *sett
     return good && set_if_not_empty(settings, SETTING_PROCESS_ARGS, line, fault);
 }
 
+/* Sets process.grace to the time that the node's unit gave it to stop, as far as that setting goes,
+ * unless cosmovisor's variable gives it longer. */
+static bool set_stop_timeout(const struct host_node *node, struct settings *settings,
+                             struct fault *fault)
+{
+    int64_t most_ms = (int64_t)setting_row(SETTING_PROCESS_GRACE)->max, own_ms = 0;
+    int64_t grace_ms = node->stop_ms < most_ms ? node->stop_ms : most_ms;
+    char text[INPUT_DURATION_MAX];
+    if (grace_ms == 0 ||
+        (input_duration(in_text(node->environment, "DAEMON_SHUTDOWN_GRACE"), &own_ms) &&
+         own_ms >= grace_ms))
+        return true;
+    input_duration_text(grace_ms, text);
+    return settings_read_flag(settings, SETTING_PROCESS_GRACE, text, fault);
+}
+
 /* Sets runtime.driver, and that driver's settings from the discovered node. */
 static bool set_driver_settings(const struct answers *answers, struct settings *settings,
                                 struct fault *fault)
@@ -199,6 +216,8 @@ static bool set_driver_settings(const struct answers *answers, struct settings *
                    ? set_process_args(node, settings, fault)
                    : set_if_not_empty(settings, one->setting,
                                       get_discovered_value(node, one->found), fault);
+    if (good && node && driver->is_parent)
+        good = set_stop_timeout(node, settings, fault);
     return good;
 }
 

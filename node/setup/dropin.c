@@ -9,6 +9,8 @@
 #include "node/setup/old_unit.h"
 #include "node/setup/environment.h"
 #include "node/setup/shell_words.h"
+#include "node/setup/unit_links.h"
+#include "proto/base/shown.h"
 
 #define SECTION "[Service]"
 #define FROM_UNIT "# " SERVICE_MARK ": the agent starts the node, with what this had of "
@@ -50,22 +52,62 @@ json_t *dropin_list_first_part(const char *text)
 
 /* --- the first part, for a new node --- */
 
-/* Adds the node's variables for cosmovisor and for its binary to the drop-in's lines or secrets,
- * unless the unit has them in `known`. They can come from cosmovisor's own file, a script or a
- * shell. */
-static void copy_node_variables(const struct service_plan *plan, const json_t *known, json_t *lines,
-                                json_t *secrets)
+/* Returns whether a variable of the node goes into the agent's service: those for cosmovisor, for
+ * its binary, and for the libraries that it runs with. */
+static bool is_variable_copied(const struct service_plan *plan, const char *name)
 {
     static const char *const of_cosmovisor[] = {"DAEMON_*", "COSMOVISOR_*", "UNSAFE_SKIP_BACKUP",
                                                 NULL};
+    static const char *const of_runtime[] = {
+        "GOGC",     "GOMEMLIMIT", "GOMAXPROCS",      "GODEBUG",    "GOTRACEBACK",
+        "MALLOC_*", "RUST_*",     "LD_LIBRARY_PATH", "LD_PRELOAD", NULL};
+    return environment_is_of_binary(plan->node, name) || words_match_pattern(name, of_cosmovisor) ||
+           (words_match_pattern(name, of_runtime) && !old_unit_is_below_agent(plan));
+}
+
+/* Adds the node's variables to the drop-in's lines or secrets, unless the unit has the same in
+ * `known`. They can come from cosmovisor's own file, a script or a shell. Others that a unit's
+ * script sets are named in a note: they might be meant for the script alone. */
+static void copy_node_variables(const struct service_plan *plan, const json_t *known, json_t *lines,
+                                json_t *secrets)
+{
+    static const char *const of_shell[] = {"HOME", "PWD", NULL};
+    json_t *left = json_array(), *value;
+    char names[HOST_PATH_MAX];
     const char *name;
-    json_t *value;
     json_object_foreach(plan->node->environment, name, value)
     {
-        if ((environment_is_of_binary(plan->node, name) ||
-             words_match_pattern(name, of_cosmovisor)) &&
-            !*in_text(known, name))
+        if (json_equal(json_object_get(known, name), value))
+            continue;
+        if (is_variable_copied(plan, name))
             service_add_variable(plan, name, json_string_value(value), lines, secrets);
+        else if (plan->node->keeper == KEEPER_UNIT && !words_match_pattern(name, of_shell))
+            words_add(left, name);
+    }
+    if (json_array_size(left) > 0 && words_join(left, names, sizeof names))
+        words_add_once(plan->notes,
+                       "the command of %s also sets these variables; add those that the node needs "
+                       "with `systemctl edit %s`: %s",
+                       plan->node->unit, plan->service, text_shown(names, names, sizeof names));
+    json_decref(left);
+}
+
+/* Sets the working directory to the folder from which a script or a shell has started the node, if
+ * one of its arguments is a file there. */
+static void copy_shell_directory(const struct service_plan *plan, json_t *lines)
+{
+    const char *folder = in_text(plan->node->environment, "PWD");
+    char path[HOST_PATH_MAX];
+    if (*folder != '/' || !words_can_show(folder) || strchr(folder, '\\') ||
+        old_unit_is_below_agent(plan))
+        return;
+    for (size_t i = 1; i < json_array_size(plan->node->args); i++) {
+        const char *word = in_list(plan->node->args, i), *equals = strchr(word, '=');
+        const char *file = equals ? equals + 1 : word;
+        snprintf(path, sizeof path, "%.2000s/%.2000s", folder, file);
+        if (*file && *file != '/' && host_has_path(plan->host, path) &&
+            !host_is_same_folder(plan->host, path, plan->node->home))
+            old_unit_set_directory(folder, lines);
     }
 }
 
@@ -76,6 +118,8 @@ static void add_process_lines(const struct service_plan *plan, json_t *lines, js
     struct unit unit = {.name = ""};
     if (*plan->node->unit && unit_read(plan->host, plan->node->unit, &unit)) {
         words_add_once(lines, FROM_UNIT "%s.", unit.name);
+        unit_links_copy(plan, unit.name, lines);
+        unit_links_note_dependants(plan, unit.name);
         words_add(lines, SECTION);
         old_unit_copy_settings(plan, &unit, lines, secrets);
         old_unit_copy_confinement(plan, &unit, lines);
@@ -87,6 +131,7 @@ static void add_process_lines(const struct service_plan *plan, json_t *lines, js
     for (size_t i = 0; i < json_array_size(unit.lines); i++)
         has_all = has_all && !old_unit_would_steer_root(plan, in_list(unit.lines, i));
     copy_node_variables(plan, has_all ? unit.environment : NULL, lines, secrets);
+    copy_shell_directory(plan, lines);
     unit_clear(&unit);
     if (!words_find_key(lines, "ProtectHome="))
         words_add(lines, "ProtectHome=no");

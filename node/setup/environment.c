@@ -22,8 +22,9 @@ bool environment_is_public(const char *name, const char *value)
         "DAEMON_GRPC_ADDRESS", "UNSAFE_SKIP_BACKUP", "COSMOVISOR_*_LOGS",
         "COSMOVISOR_CUSTOM_PREUPGRADE", "COSMOVISOR_DISABLE_RECASE",
         /* Go's, the system's, and places */
-        "GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG", "PATH", "LD_LIBRARY_PATH", "HOME", "LANG",
-        "TZ", "*_HOME", "*_DIR", "*_LOG_LEVEL", "*_PROXY", "*_proxy", NULL};
+        "GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG", "GOTRACEBACK", "MALLOC_*", "RUST_*", "PATH",
+        "LD_LIBRARY_PATH", "HOME", "LANG", "TZ", "*_HOME", "*_DIR", "*_LOG_LEVEL", "*_PROXY",
+        "*_proxy", NULL};
     /* A URL can hold a password. */
     return words_match_pattern(name, harmless) && !(strchr(value, '@') && strchr(value, ':'));
 }

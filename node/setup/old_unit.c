@@ -18,6 +18,8 @@
 #define COLUMN 58
 #define BOTH "applies to the agent and its node"
 #define WITH_HOOKS "applies to the agent, its hooks and its node"
+#define GRACE "becomes process.grace, which is 10m at most"
+#define DIRECTORY "WorkingDirectory="
 #define OWN "not needed: stagger.service has its own"
 
 enum fate {
@@ -53,7 +55,8 @@ static const struct rule line_rules[] = {
     {"ExecStopPost=*", FATE_REPLACED, "set hooks.post_stop, if it is still needed"},
     {"Restart*", FATE_REPLACED, "the agent starts it again: process.restart"},
     {"StartLimit*", FATE_REPLACED, "the agent never stops trying"},
-    {"TimeoutStopSec=*", FATE_REPLACED, "process.grace"},
+    {"TimeoutStopSec=*", FATE_REPLACED, GRACE},
+    {"TimeoutSec=*", FATE_REPLACED, GRACE},
     {"KillSignal=*", FATE_REPLACED, "the agent sends SIGTERM, and SIGKILL after process.grace"},
     {"KillMode=*", FATE_REPLACED, "the agent ends the processes that the node leaves"},
     {"Type=*", FATE_REPLACED, OWN},
@@ -69,6 +72,7 @@ static const struct rule line_rules[] = {
     {"SupplementaryGroups=*", FATE_STAYS, "likewise"},
     {"EnvironmentFile=*", FATE_STAYS, "still works, read when the agent starts"},
     {"Environment=*", FATE_STAYS, "still works"},
+    {DIRECTORY "*", FATE_STAYS, WITH_HOOKS},
     {"AmbientCapabilities=*", FATE_STAYS, BOTH},
     {"Limit*", FATE_STAYS, BOTH},
     {"Nice=*", FATE_STAYS, BOTH},
@@ -184,11 +188,20 @@ static const char *find_obstacle(const struct service_plan *plan, const char *li
     return NULL;
 }
 
-bool old_unit_would_steer_root(const struct service_plan *plan, const char *line)
+bool old_unit_is_below_agent(const struct service_plan *plan)
 {
     const char *user = plan->node->user;
-    return strcmp(plan->user, "root") == 0 && *user && strcmp(user, "root") != 0 &&
-           environment_find_writer(plan->host, line).uid != 0;
+    return strcmp(plan->user, "root") == 0 && *user && strcmp(user, "root") != 0;
+}
+
+bool old_unit_would_steer_root(const struct service_plan *plan, const char *line)
+{
+    return old_unit_is_below_agent(plan) && environment_find_writer(plan->host, line).uid != 0;
+}
+
+static bool sets_directory(const char *line)
+{
+    return strncmp(line, DIRECTORY, strlen(DIRECTORY)) == 0;
 }
 
 /* Returns whether a line of the node's old unit is kept, replaced or lost in the agent's service,
@@ -202,6 +215,8 @@ static struct rule classify_unit_line(const struct service_plan *plan, const cha
         return (struct rule){NULL, FATE_LOST, "lost: it has characters that cannot be copied"};
     if (old_unit_would_steer_root(plan, line))
         return (struct rule){NULL, FATE_LOST, "lost: another user could steer root with that file"};
+    if (sets_directory(line) && old_unit_is_below_agent(plan))
+        return (struct rule){NULL, FATE_LOST, "lost: root's hooks must not run in a user's folder"};
     if (rule.fate != FATE_CONFINES && rule.fate != FATE_LOST)
         return rule;
     if (words_match_pattern(line, switched_off))
@@ -220,6 +235,13 @@ static void copy_line(const char *line, json_t *lines)
     free(escaped);
 }
 
+void old_unit_set_directory(const char *path, json_t *lines)
+{
+    char *escaped = words_escape_for_unit(path + (*path == '-'), "");
+    words_add_once(lines, DIRECTORY "-%s", escaped);
+    free(escaped);
+}
+
 void old_unit_copy_settings(const struct service_plan *plan, const struct unit *unit, json_t *lines,
                             json_t *secrets)
 {
@@ -229,7 +251,9 @@ void old_unit_copy_settings(const struct service_plan *plan, const struct unit *
             continue;
         json_t *variables = environment_read_line(line), *value;
         bool has_secret = environment_find_secret(variables) != NULL;
-        if (!has_secret)
+        if (sets_directory(line))
+            old_unit_set_directory(line + strlen(DIRECTORY), lines);
+        else if (!has_secret)
             copy_line(line, lines);
         json_object_foreach(has_secret ? variables : NULL, name, value)
             service_add_variable(plan, name, json_string_value(value), lines, secrets);

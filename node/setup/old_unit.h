@@ -27,4 +27,12 @@ void old_unit_allow_writing(const char *path, json_t *lines);
  * return to that unit. */
 void old_unit_explain_switch(const struct service_plan *plan, FILE *out);
 
+/* Returns whether the agent is to be root while the node had a different user, whose choices must
+ * not reach the agent's service. */
+bool old_unit_is_below_agent(const struct service_plan *plan);
+
+/* Adds WorkingDirectory= to the drop-in's lines. The agent starts even if that folder is missing, so
+ * that it can report what becomes of the node. */
+void old_unit_set_directory(const char *path, json_t *lines);
+
 #endif

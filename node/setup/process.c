@@ -291,13 +291,15 @@ static void add_unit_node(const struct host *host, const char *name, struct host
     snprintf(node.user, sizeof node.user, "%s", unit_value(&unit, "User"));
     node.environment = unit_build_environment(host, &unit);
     get_unit_log_path(&unit, node.log);
+    node.stop_ms = unit_find_stop_timeout_ms(&unit);
+    const char *directory = unit_value(&unit, "WorkingDirectory");
+    directory += *directory == '-';
+    if (*directory == '/')
+        (void)json_object_set_new_nocheck(node.environment, "PWD", json_string_nocheck(directory));
     struct host named = *host;
     named.reader = find_command_writer(host, &unit);
     bool found = program_find_node(&named, unit.words, node.environment, &node);
     const char *folder = in_text(node.environment, "PWD"); /* where a script has gone */
-    if (!*folder)
-        folder = unit_value(&unit, "WorkingDirectory");
-    folder += strspn(folder, "-~");
     if (found && node_find_home(host, folder, NULL, &node))
         host_nodes_add(host, nodes, &node);
     else

@@ -14,7 +14,7 @@
 #include "node/setup/shell_words.h"
 
 #define COSMOVISOR "cosmovisor"
-#define DEPTH_MAX 3 /* scripts that start scripts */
+#define DEPTH_MAX 4 /* scripts that start or read scripts */
 
 static bool is_one_of(const char *word, const char *const list[])
 {
@@ -233,7 +233,7 @@ static bool skips_upgrades(const struct host_node *node)
     return at < json_array_size(node->args);
 }
 
-/* Returns the words up to the next ';' as a new array, and advances `at`. */
+/* Returns the words up to the next ';' or "&&" as a new array, and advances `at`. */
 static json_t *take_next_command(const json_t *line, size_t *at)
 {
     json_t *words = json_array();
@@ -242,6 +242,8 @@ static json_t *take_next_command(const json_t *line, size_t *at)
     while (!ends && *at < json_array_size(line)) {
         const char *word = in_list(line, (*at)++);
         size_t length = strlen(word);
+        if (strcmp(word, "&&") == 0)
+            break;
         ends = length && word[length - 1] == ';';
         if (length != 1 || !ends)
             words_add_part(words, word, length - ends);
@@ -263,15 +265,38 @@ static void track_cd_command(const json_t *words, json_t *environment)
     }
 }
 
-/* Applies one shell command's assignments and `cd` to `environment`, without running anything.
+/* Reads the file of `. FILE` or `source FILE` as a part of the script, with the rights of the user
+ * who can write it. Returns whether it starts a node. */
+static bool follow_sourced_file(const struct host *host, const char *file, json_t *environment,
+                                struct host_node *node, int depth)
+{
+    char path[HOST_PATH_MAX];
+    bool is_in_home = strncmp(file, "~/", 2) == 0;
+    const char *folder = *file == '/' ? "" : in_text(environment, is_in_home ? "HOME" : "PWD");
+    snprintf(path, sizeof path, "%.2000s%s%.2000s", folder, *folder ? "/" : "",
+             file + (is_in_home ? 2 : 0));
+    char *text = *path == '/' && depth < DEPTH_MAX ? host_read_text(host, path) : NULL;
+    struct host named = *host;
+    if (text && named.reader.uid == 0)
+        named.reader = access_find_controller(host, path);
+    bool found = text && find_node_in_script(&named, text, environment, node, depth + 1);
+    free(text);
+    return found;
+}
+
+/* Applies one shell command's assignments, sourced file and `cd` to `environment`, without running anything.
  * Returns whether it starts a node, and then fills in `node`. Takes ownership of `command`. */
 static bool interpret_script_command(const struct host *host, json_t *command, json_t *environment,
                                      struct host_node *node, int depth)
 {
+    static const char *const sources[] = {".", "source", NULL};
     json_t *words = words_expand(command, environment, false);
     size_t first = strcmp(in_list(words, 0), "export") == 0;
+    size_t verb = strcmp(in_list(words, 0), "then") == 0;
     bool found = false;
-    if (words_assign(environment, in_list(words, first)) && !find_start_subcommand(words)) {
+    if (is_one_of(in_list(words, verb), sources)) {
+        found = follow_sourced_file(host, in_list(words, verb + 1), environment, node, depth);
+    } else if (words_assign(environment, in_list(words, first)) && !find_start_subcommand(words)) {
         for (size_t i = first + 1; i < json_array_size(words); i++)
             (void)words_assign(environment, in_list(words, i));
     } else {

@@ -4,7 +4,7 @@
  *     /usr/bin/env GOGC=50 nice -n 5 dcld start                        wrappers
  *     /usr/bin/cosmovisor run start --home /var/lib/dcl                cosmovisor
  *     /bin/sh -c 'exec dcld start >> /var/log/dcld.log'                a shell
- *     /usr/local/bin/start-node.sh                                     a script, which is looked into
+ *     /usr/local/bin/start-node.sh                                     a script, which is looked into, with the files that it reads
  */
 #ifndef STAGGER_NODE_SETUP_PROGRAM_H
 #define STAGGER_NODE_SETUP_PROGRAM_H

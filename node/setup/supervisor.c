@@ -3,6 +3,7 @@
  * driver `command`. */
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/base/disk.h"
@@ -28,8 +29,9 @@ static const struct supervisor supervisors[] = {
     {"runsv", NULL, "sv -w 120 down %s", "sv up %s", NULL},
     {"s6-supervise", NULL, "s6-svc -wD -d %s", "s6-svc -u %s", NULL},
 };
-static const struct supervisor of_user = {NULL, NULL, "systemctl --user -M %s stop",
-                                          "systemctl --user -M %s start", NULL};
+/* systemctl's own way to a user's manager, --machine=USER@, needs systemd 248. */
+static const struct supervisor of_user = {NULL, NULL, "runuser -u %s systemctl --user stop",
+                                          "runuser -u %s systemctl --user start", NULL};
 
 /* Fills in the node's stop, start and health commands from the supervisor's templates, for its
  * service `name`. Clears the node's systemd unit, which only starts the supervisor. */
@@ -92,13 +94,14 @@ static bool detect_user_unit(const char *cgroup, struct host_node *node)
 {
     const char *manager = strstr(cgroup, "/user@");
     char *const lines[] = {node->stop, node->start};
-    char path[HOST_PATH_MAX], whose[80];
+    char path[HOST_PATH_MAX], whose[130];
     snprintf(path, sizeof path, "%.*s", manager ? (int)strcspn(manager, "\n") : 0,
              manager ? manager : "");
     const char *slash = strrchr(path, '/');
     if (!slash || slash == path || !unit_is_name(slash + 1) || strlen(slash) > 100)
         return false;
-    snprintf(whose, sizeof whose, "%s@", *node->user ? node->user : "root");
+    snprintf(whose, sizeof whose, "%s -- env XDG_RUNTIME_DIR=/run/user/%lu",
+             *node->user ? node->user : "root", strtoul(path + strlen("/user@"), NULL, 10));
     set_supervisor_commands(&of_user, whose, node);
     for (size_t i = 0; i < 2; i++)
         snprintf(lines[i] + strlen(lines[i]), HOST_WORD_MAX - strlen(lines[i]), " %.100s",

@@ -2,6 +2,7 @@
 #include "node/setup/unit.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -436,6 +437,57 @@ const char *unit_value(const struct unit *unit, const char *key)
             return value;
     }
     return "";
+}
+
+/* Parses a span of systemd.time(7), such as "90", "5min" or "1m 30sec". Returns -1 if it is none. */
+static int64_t parse_time_span_ms(const char *text)
+{
+    static const struct {
+        const char *start;
+        double ms;
+    } units[] = {{"ms", 1},      {"us", 0.001},   {"s", 1000},      {"m", 60000},
+                 {"h", 3600000}, {"d", 86400000}, {"w", 604800000}, {"", 1000}};
+    double sum_ms = 0;
+    for (char *end; *text; text += strspn(text, "abcdefghijklmnopqrstuvwxyz" BLANKS)) {
+        double number = isdigit((unsigned char)*text) ? strtod(text, &end) : -1;
+        if (number < 0 || number > INT32_MAX)
+            return -1;
+        text = end + strspn(end, BLANKS);
+        size_t unit = 0;
+        while (strncmp(text, units[unit].start, strlen(units[unit].start)) != 0)
+            unit++;
+        sum_ms += number * units[unit].ms;
+    }
+    return sum_ms < (double)INT64_MAX ? (int64_t)sum_ms : -1;
+}
+
+int64_t unit_find_stop_timeout_ms(const struct unit *unit)
+{
+    for (size_t i = json_array_size(unit->lines); i-- > 0;) {
+        const char *value = get_value_for_key(in_list(unit->lines, i), "TimeoutStopSec");
+        value = value ? value : get_value_for_key(in_list(unit->lines, i), "TimeoutSec");
+        if (!value)
+            continue;
+        int64_t ms = strcmp(value, "infinity") == 0 ? 0 : parse_time_span_ms(value);
+        if (ms >= 0)
+            return ms > 0 ? ms : INT64_MAX;
+    }
+    return 0;
+}
+
+json_t *unit_read_section(const struct host *host, const char *name, const char *section)
+{
+    char path[HOST_PATH_MAX];
+    struct unit unit = {.lines = json_array()};
+    assert(unit.lines);
+    snprintf(unit.name, sizeof unit.name, "%s", name);
+    if (!find_unit_file(host, name, path))
+        return unit.lines;
+    add_file_section(host, path, section, unit.lines);
+    add_dropin_sections(host, name, section, unit.lines);
+    if (is_service(name))
+        expand_unit_specifiers(&unit, ROOT);
+    return unit.lines;
 }
 
 void unit_clear(struct unit *unit)

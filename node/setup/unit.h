@@ -31,6 +31,14 @@ void unit_clear(struct unit *unit);
 /* Returns the last value of a key in the unit's [Service] section, or "". */
 const char *unit_value(const struct unit *unit, const char *key);
 
+/* Returns a new list of the "Key=value" lines in one section, such as "[Unit]", of any kind of unit
+ * and its drop-ins. It is empty if the unit is missing or masked. */
+json_t *unit_read_section(const struct host *host, const char *name, const char *section);
+
+/* Returns how long the unit lets its process take to stop: INT64_MAX for ever, 0 if it does not
+ * say. */
+int64_t unit_find_stop_timeout_ms(const struct unit *unit);
+
 /* Returns whether systemd accepts this as the name of a service. */
 bool unit_is_name(const char *name);
 

@@ -368,14 +368,14 @@ class Found(Host):
         self.put("proc/77/cmdline", b"/usr/bin/simd\0start\0--home\0/data/x\0")
         self.put("proc/77/stat", "77 (a) b) S 7 1 1")
         self.put("proc/7/stat", "7 (runsv) S 1 1 1")
-        for tool in ("supervisorctl", "sv", "systemctl"):
+        for tool in ("supervisorctl", "sv", "runuser"):
             self.put(f"usr/bin/{tool}", "#!/bin/sh\n", 0o755)
         user = "0::/user.slice/user-1001.slice/user@1001.service/app.slice/simd.service\n"
         for variables, folder, cgroup, stop, health in (
                 ("SUPERVISOR_GROUP_NAME=x\0SUPERVISOR_PROCESS_NAME=simd\0SUPERVISOR_SERVER_URL=unix:///s", None, "0::/system.slice/supervisor.service\n",
                  "supervisorctl -s unix:///s stop x:simd", "supervisorctl -s unix:///s status x:simd"),
                 ("A=1", "/etc/sv/simd", "0::/system.slice/runit.service\n", "sv -w 120 down /etc/sv/simd", None),
-                ("A=1", None, user, "systemctl --user -M dcl@ stop simd.service", None)):
+                ("A=1", None, user, "runuser -u dcl -- env XDG_RUNTIME_DIR=/run/user/1001 systemctl --user stop simd.service", None)):
             with self.subTest(stop):
                 self.put("proc/77/environ", variables.encode() + b"\0")
                 self.put("proc/77/cgroup", cgroup)
