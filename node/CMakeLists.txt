@@ -330,6 +330,7 @@ add_library(stagger_node STATIC
     rpc/url.c
     runtime/early_backup.c
     runtime/hook_check.c
+    runtime/hook_sudo.c
     runtime/hook_variables.c
     runtime/hooks.c
     runtime/host_lock.c

@@ -119,10 +119,24 @@ bool backup_open(struct backup *backup, const struct settings *settings, struct 
     return backup_open_home(backup, settings, fault) && folder_find(backup, settings, fault);
 }
 
+bool backup_is_out_of_reach(const struct settings *settings)
+{
+    const char *home = place_home(settings);
+    char data[PATH_MAX];
+    if (!home || runtime_driver(settings)->keeps_tree)
+        return false;
+    snprintf(data, sizeof data, "%.4000s/data", home);
+    if (!disk_allows(data, R_OK | X_OK))
+        return errno == EACCES;
+    return !backup_named_folder(settings) && !disk_allows(data, W_OK) && !disk_allows(home, W_OK);
+}
+
 bool backup_count(const struct settings *settings, uint32_t *count, struct fault *fault)
 {
     bool skip = false;
     *count = (uint32_t)settings_whole(settings, SETTING_PROCESS_BACKUPS);
+    if (backup_is_out_of_reach(settings))
+        *count = 0;
     if (!settings_is_default(settings, SETTING_PROCESS_BACKUPS))
         return true;
     if (!cosmovisor_flag("UNSAFE_SKIP_BACKUP", &skip, fault))

@@ -66,6 +66,10 @@ MUST_CHECK bool backup_open_home(struct backup *backup, const struct settings *s
 /* Returns process.backup_dir, or cosmovisor's variable for it; NULL if neither is set. */
 const char *backup_named_folder(const struct settings *settings);
 
+/* Returns whether something else runs the node, and this user cannot read its data or write next to
+ * them. Such an agent installs versions without a backup. */
+bool backup_is_out_of_reach(const struct settings *settings);
+
 /* How many are kept; 0: none is made. */
 MUST_CHECK bool backup_count(const struct settings *settings, uint32_t *count, struct fault *fault);
 
