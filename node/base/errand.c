@@ -28,6 +28,7 @@
 
 #define BACKLOG_MAX                                                                                \
     65536 /* bytes of output that are read in one go; of more the beginning is passed over */
+#define CUT_TRIES 8
 #define SPARE_MS 1000
 #define SPARED_MAX 3600 /* an hour */
 #define REAP_MS 100     /* from SIGKILL to the end of any process that is not stuck in the kernel */
@@ -81,20 +82,36 @@ static void line_take(struct errand *errand, char c)
         errand->line_cut = true;
 }
 
-static bool empty_output(const struct errand *errand)
+/* Cuts the file down to its last BACKLOG_MAX bytes, since a command says at its end why it has failed.
+ * It is cut only once nothing has been added while they were moved, or else after a few tries. */
+static void keep_end_of_output(struct errand *errand)
 {
     RIGHTS_OF(errand->files_user);
-    return truncate(errand->config.output, 0) == 0;
+    static char end[BACKLOG_MAX];
+    int OPENED fd = open(errand->config.output, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END), from = 0;
+    for (int i = 0; i < CUT_TRIES && size > from + BACKLOG_MAX; i++) {
+        from = size - BACKLOG_MAX;
+        if (pread(fd, end, sizeof end, from) != BACKLOG_MAX ||
+            pwrite(fd, end, sizeof end, 0) != BACKLOG_MAX)
+            break;
+        size = lseek(fd, 0, SEEK_END);
+    }
+    if (from == 0 || ftruncate(fd, BACKLOG_MAX) != 0)
+        return;
+    if (errand->read_to < from)
+        errand->line_length = 0;
+    errand->read_to = errand->read_to > from ? errand->read_to - from : 0;
 }
 
 /* A command that prints without end shall fill neither the disk nor our time. */
 static void output_bound(struct errand *errand)
 {
     struct stat about;
+    if (fstat(errand->output, &about) == 0 && about.st_size > ERRAND_OUTPUT_MAX * 2)
+        keep_end_of_output(errand);
     if (fstat(errand->output, &about) != 0)
         return;
-    if (about.st_size > ERRAND_OUTPUT_MAX * 2 && empty_output(errand))
-        about.st_size = 0;
     if (errand->read_to > about.st_size)
         errand->read_to = about.st_size;
     if (about.st_size - errand->read_to > BACKLOG_MAX) {
