@@ -5,9 +5,11 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #define HOST_MAX 256
+#define REMEMBERED 509 /* names, by a hash; two that share a place only disturb their order */
 
 struct question {
     struct gaicb ask;
@@ -17,7 +19,8 @@ struct question {
 };
 
 struct resolve {
-    struct question *questions[RESOLVE_MAX]; /* NULL: free */
+    struct question *questions[RESOLVE_MAX];     /* NULL: free */
+    char given[REMEMBERED][RESOLVE_ADDRESS_MAX]; /* the address that a name got last */
 };
 
 struct resolve *resolve_create(void)
@@ -84,6 +87,29 @@ static void write_address(const struct addrinfo *found, char address[RESOLVE_ADD
     snprintf(address, RESOLVE_ADDRESS_MAX, found->ai_family == AF_INET6 ? "[%s]" : "%s", text);
 }
 
+/* Writes the address whose turn it is, and remembers it: at first the one that the C library prefers,
+ * then the next in the order of their texts, since name servers shuffle their answers. */
+static void choose_address(struct resolve *resolve, const struct question *question,
+                           const struct addrinfo *list, char address[RESOLVE_ADDRESS_MAX])
+{
+    char one[RESOLVE_ADDRESS_MAX], lowest[RESOLVE_ADDRESS_MAX], next[RESOLVE_ADDRESS_MAX] = "";
+    size_t place = 0;
+    for (const char *c = question->host; *c; c++)
+        place = (31 * place + (unsigned char)*c) % REMEMBERED;
+    char *last = resolve->given[place];
+    write_address(list, lowest);
+    for (; list && *last; list = list->ai_next) {
+        write_address(list, one);
+        if (strcmp(one, lowest) < 0)
+            memcpy(lowest, one, sizeof one);
+        if (strcmp(one, last) > 0 && (!*next || strcmp(one, next) < 0))
+            memcpy(next, one, sizeof one);
+    }
+    snprintf(address, RESOLVE_ADDRESS_MAX, "%s", *next ? next : lowest);
+    if (*address)
+        memcpy(last, address, RESOLVE_ADDRESS_MAX);
+}
+
 bool resolve_next(struct resolve *resolve, uint32_t *tag, char address[RESOLVE_ADDRESS_MAX])
 {
     for (uint32_t i = 0; i < RESOLVE_MAX; i++) {
@@ -92,7 +118,7 @@ bool resolve_next(struct resolve *resolve, uint32_t *tag, char address[RESOLVE_A
             continue;
         bool found = gai_error(&question->ask) == 0;
         *tag = question->tag;
-        write_address(found ? question->ask.ar_result : NULL, address);
+        choose_address(resolve, question, found ? question->ask.ar_result : NULL, address);
         forget(question);
         resolve->questions[i] = NULL;
         return true;

@@ -3,6 +3,8 @@
  *
  *     resolve_begin(tag, "agent.example")  ...  resolve_next(&tag, address)    "192.0.2.7", "[2001:db8::7]" or ""
  *
+ * A name with several addresses gets another of them each time: its agent may listen on only one.
+ *
  * At most RESOLVE_MAX names are asked for at once. There is no event: ask resolve_next() now and then while
  * resolve_pending().
  */
