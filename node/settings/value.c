@@ -1,5 +1,6 @@
 /* From the text of a setting to its value, by kind. */
 #include <assert.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -319,6 +320,18 @@ char *settings_path_whole(char *path, struct fault *fault)
     return whole;
 }
 
+/* Writes the scheme of each URL or endpoint in lower case: HTTP:// means http:// (RFC 3986). */
+static void lower_schemes(const struct setting_row *row, char *text)
+{
+    bool has_schemes = row->kind == SETTING_IS_URL || row->kind == SETTING_IS_ENDPOINT ||
+                       setting_is_list(row) ||
+                       (row->kind == SETTING_IS_SECRET && row->max == SECRET_URL);
+    for (char *end = text; has_schemes && (end = strstr(end, "://")) != NULL;
+         end += strcspn(end, ", \t"))
+        for (char *at = end; at > text && isalpha((unsigned char)at[-1]); at--)
+            at[-1] = (char)tolower((unsigned char)at[-1]);
+}
+
 /* The value without quotation marks around it, a path whole; owned by the caller, NULL with a fault. A flag's
  * value has been through a shell: its quotation marks are meant. */
 static char *value_clean(const struct setting_row *row, const char *text,
@@ -335,6 +348,7 @@ static char *value_clean(const struct setting_row *row, const char *text,
         free(clean);
         return NULL;
     }
+    lower_schemes(row, clean);
     bool path = row->kind == SETTING_IS_PATH ||
                 (row->kind == SETTING_IS_SECRET && strncmp(clean, "~/", 2) == 0);
     return path ? settings_path_whole(clean, fault) : clean;

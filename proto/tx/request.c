@@ -26,6 +26,8 @@ struct limit {
     enum text_kind kind;
 };
 
+#define PLAN_MEMO_CHARACTERS 1024 /* KIP_65 */
+
 static bool text_check(const char *text, struct limit limit, struct fault *fault)
 {
     size_t size = text ? strlen(text) : 0, step;
@@ -107,12 +109,24 @@ static bool resource_check(const struct tx_resource *resource, struct fault *fau
                       fault);
 }
 
+/* Checks the memo of a plan, which is limited in characters and not in bytes. */
+static bool check_plan_memo(const char *memo, struct fault *fault)
+{
+    size_t count = 0;
+    for (const char *at = memo; at && *at; at++)
+        count += ((unsigned char)*at & 0xc0) != 0x80;
+    if (count > PLAN_MEMO_CHARACTERS)
+        return fault_set(fault, "plan's memo: %zu characters; expected 0 to %d", count,
+                         PLAN_MEMO_CHARACTERS);
+    return text_check(memo, (struct limit){"plan's memo", 0, 4 * PLAN_MEMO_CHARACTERS, TEXT_FREE},
+                      fault);
+}
+
 static bool kira_plan_check(const struct tx_plan *plan, struct fault *fault)
 {
     const struct limit old_id = {"plan's old chain id", 1, CHAIN_ID_LENGTH, TEXT_EXACT};
     const struct limit new_id = {"plan's new chain id", 1, CHAIN_ID_LENGTH, TEXT_EXACT};
-    const struct limit checksum = {"plan's rollback checksum", 0, 128, TEXT_LINE},
-                       memo = {"plan's memo", 0, 1024, TEXT_FREE};
+    const struct limit checksum = {"plan's rollback checksum", 0, 128, TEXT_LINE};
     if (plan->resource_count > TX_RESOURCES_MAX)
         return fault_set(fault, "plan: %" PRIu32 " resources; at most %d", plan->resource_count,
                          TX_RESOURCES_MAX);
@@ -128,7 +142,7 @@ static bool kira_plan_check(const struct tx_plan *plan, struct fault *fault)
     return text_check(plan->old_chain_id, old_id, fault) &&
            text_check(plan->new_chain_id, new_id, fault) &&
            text_check(plan->rollback_checksum, checksum, fault) &&
-           text_check(plan->memo, memo, fault);
+           check_plan_memo(plan->memo, fault);
 }
 
 static bool dcl_plan_check(const struct tx_plan *plan, struct fault *fault)
