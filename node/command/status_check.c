@@ -35,17 +35,23 @@ static void print_check_text(FILE *out, const char *text)
 }
 
 /* Ends the line with the number of live validators and the Nagios performance data, if they are
- * known. */
+ * known. The floor is the threshold of the value in whose unit it is: validators, or voting power
+ * where their powers differ. */
 static void print_performance_data(FILE *out, const json_t *status)
 {
     const json_t *draw = json_object_get(status, "draw");
-    if (json_is_integer(json_object_get(status, "live")))
+    int64_t live = in_number(status, "live"), members = in_number(status, "members");
+    bool by_power = in_bool(draw, "by_power");
+    if (json_is_integer(json_object_get(status, "live"))) {
         fprintf(out,
-                "; %" PRId64 " of %" PRId64 "%s live | live=%" PRId64 ";;%" PRId64 ":;0;%" PRId64
-                " height=%" PRId64,
-                in_number(status, "live"), in_number(status, "members"),
-                in_bool(status, "still") ? " were" : "", in_number(status, "live"),
-                in_number(draw, "floor"), in_number(status, "members"), in_number(status, "head"));
+                "; %" PRId64 " of %" PRId64 "%s live | live=%" PRId64 ";;%" PRId64 ":;0;%" PRId64,
+                live, members, in_bool(status, "still") ? " were" : "", live,
+                by_power ? 0 : in_number(draw, "floor"), members);
+        if (by_power)
+            fprintf(out, " live_power=%" PRId64 ";;%" PRId64 ":;0;%" PRId64,
+                    in_number(draw, "live"), in_number(draw, "floor"), in_number(draw, "members"));
+        fprintf(out, " height=%" PRId64, in_number(status, "head"));
+    }
     fputc('\n', out);
 }
 

@@ -51,7 +51,7 @@ static void insert_entry(json_t *list, json_t *entry)
 }
 
 /* Adds an upgrade that was planned for a Unix time to the history, unless it is there. `source`
- * says where it is known from; `verdict` is "pass", "fail", or NULL if it is still to come. */
+ * says where it is known from; `verdict` is "pass", "fail", "unknown", or NULL if it is still to come. */
 static void insert_entry_at_time(json_t *list, const char *source, const char *name, int64_t time_s,
                                  const char *verdict, const char *reason)
 {
@@ -80,6 +80,35 @@ static void add_applied_upgrades(json_t *list, struct session *session)
     chain_decided_end(&decided);
 }
 
+/* Returns whether the node reports the version that the plan is called after, or that it specifies. */
+static bool does_node_run_plan(struct session *session, const struct query_plan *plan)
+{
+    struct reply_abci_info application;
+    struct fault unused;
+    json_t *result = session_call(session, "abci_info", NULL,
+                                  session_facts(session)->status_at.endpoint, NULL, &unused);
+    bool answers = result && reply_abci_info(result, &application, &unused) && *application.version;
+    json_decref(result);
+    for (uint32_t i = 0; answers && i <= plan->resource_count; i++) {
+        const char *version = i == 0 ? plan->name : plan->resources[i - 1].version;
+        if (strcmp(version + (*version == 'v'),
+                   application.version + (*application.version == 'v')) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Adds the plan that the chain runs by. One in turns becomes that at its time, whether or not anyone
+ * has installed it. */
+static void add_current_plan(json_t *list, struct session *session, const struct query_plan *plan)
+{
+    bool has_passed =
+        strcmp(chain_upgrade_kind(plan), "rolling") != 0 || does_node_run_plan(session, plan);
+    insert_entry_at_time(
+        list, "chain", plan->name, plan->upgrade_time_s, has_passed ? "pass" : "unknown",
+        has_passed ? NULL : "it is installed in turns, and the node does not report its version");
+}
+
 /* Adds the chain's current, scheduled and applied upgrades to the history. Returns false with a
  * fault if the chain cannot be queried. */
 static bool add_upgrades_from_chain(json_t *list, const struct settings *settings,
@@ -90,8 +119,7 @@ static bool add_upgrades_from_chain(json_t *list, const struct settings *setting
     const struct chain_facts *facts = good ? session_facts(session) : NULL;
     const struct query_plan *next = good && facts->next.present ? &facts->next : NULL;
     if (good && facts->current.present)
-        insert_entry_at_time(list, "chain", facts->current.name, facts->current.upgrade_time_s,
-                             "pass", NULL);
+        add_current_plan(list, session, &facts->current);
     if (next && next->upgrade_time_s > 0)
         insert_entry_at_time(list, "chain", next->name, next->upgrade_time_s, NULL, NULL);
     else if (next)
