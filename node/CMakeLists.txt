@@ -138,6 +138,8 @@ add_library(stagger_node STATIC
     chain/compare.c
     chain/compare_block.c
     chain/monikers.c
+    chain/proposals.c
+    chain/proposals_view.c
     chain/records.c
     chain/self.c
     chain/session.c
@@ -152,6 +154,7 @@ add_library(stagger_node STATIC
     command/chain.c
     command/chain_decided.c
     command/chain_plan.c
+    command/chain_proposals.c
     command/chain_status.c
     command/chain_validators.c
     command/commands.c
@@ -387,6 +390,7 @@ add_library(stagger_node STATIC
     status/concern_memory.c
     status/concern_network.c
     status/concern_node.c
+    status/concern_proposal.c
     status/concern_upgrade.c
     status/concern_validator.c
     status/estimate.c

@@ -87,6 +87,7 @@ add_library(stagger_proto STATIC
     query/gov.c
     query/halt.c
     query/kira.c
+    query/proposals.c
     query/query.c
     query/slashing.c
     tx/build.c

@@ -133,6 +133,7 @@ add_library(stagger_sim STATIC
     devnet/app/query_gov.c
     devnet/app/query_kira.c
     devnet/app/query_properties.c
+    devnet/app/query_proposals.c
     devnet/app/run.c
     devnet/app/state.c
     devnet/app/store.c

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/chain/proposals.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
 
@@ -253,4 +254,6 @@ void agent_chain_beat(struct agent *agent)
         agent_tell_node(agent);
     if (now_ms - agent->queries.plan_asked_ms >= (hurries ? PLAN_HASTE_MS : PLAN_MS))
         agent_ask_plan(agent);
+    if (!agent->follow.halted) /* no vote goes on, and the upgrade needs the node */
+        proposals_refresh(agent->chain);
 }

@@ -14,6 +14,7 @@ static void reading_destroy(struct job *job)
     free(ask->set.pages.members);
     free(ask->names);
     ballots_destroy(ask->votes.ballots, ask->votes.count);
+    ask_proposals_destroy(ask);
     free(ask->passed.votes);
     free(ask->passed.voters);
     ask->names = NULL;
@@ -188,6 +189,7 @@ static const struct {
     {CHAIN_FEES, 0, fees_start},
     {CHAIN_PLAN, 0, plan_start},
     {CHAIN_VOTES, CHAIN_PLAN, ask_votes_start},
+    {CHAIN_PROPOSALS, CHAIN_STATUS, ask_proposals_start},
     {CHAIN_ACCOUNT, 0, account_start},
     {CHAIN_SELF, CHAIN_SET | CHAIN_ACCOUNT | CHAIN_FEES | CHAIN_PROPERTIES, ask_self_start},
 };

@@ -243,6 +243,7 @@ static void facts_destroy(struct chain_facts *facts)
     free(facts->names);
     free(facts->set);
     query_fees_destroy(&facts->fees);
+    proposals_destroy(&facts->proposals);
     ballots_destroy(facts->ballots, facts->ballot_count + facts->cancel_count);
 }
 

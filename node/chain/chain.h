@@ -120,6 +120,8 @@ struct chain_name {
     char moniker[80]; /* as in its record */
 };
 
+struct chain_proposals; /* proposals.h */
+
 struct chain_facts {
     struct chain_stamp status_at;
     struct reply_status status;
@@ -149,6 +151,8 @@ struct chain_facts {
     struct chain_ballot *ballots; /* the scheduled one first */
     uint32_t ballot_count;
     uint32_t cancel_count; /* behind them: proposals to call off the plan of this name */
+
+    struct chain_proposals *proposals; /* of x/gov; NULL: the chain has none, or was not asked */
 
     uint8_t account_address[ACCOUNT_ADDRESS_SIZE];
     struct query_account account;

@@ -5,7 +5,7 @@
  *     submit.c                                   a transaction, until it is in a block or never will be
  *     submit_send.c  submit_confirm.c               shown to the nodes; looked for in blocks
  *     ask.c                                      topics, each begun when what it rests on is known
- *     records.c  set.c  monikers.c  votes.c  self.c  slashing.c   the topics that take more than a call or two
+ *     records.c  set.c  monikers.c  votes.c  self.c  slashing.c  proposals.c   the topics that take more than a call or two
  *     compare.c  compare_block.c                 which endpoint is to be believed
  *     chain.c                                    the network's state and its jobs
  *     driver/                                    what chains differ in: questions, codes, fees
@@ -75,7 +75,8 @@ struct chain {
     uint64_t tickets;
     struct job *jobs;
     struct chain_facts facts;
-    uint64_t failed; /* chain_came_back() */
+    int64_t proposals_asked_ms, proposals_due_ms; /* zclock_mono(), of proposals_refresh() */
+    uint64_t failed;                              /* chain_came_back() */
     struct chain_comparison comparison;
     /* zclock_mono() of the latest one; INT64_MIN: compare before the next use */
     int64_t compared_ms;
@@ -215,8 +216,9 @@ struct ask {
     struct chain_name *names; /* so far */
     uint32_t name_count;
     struct ask_votes votes;
-    struct chain_ballot passed; /* the vote on the plan that was carried out last; */
-    uint32_t passed_left;       /* of its two questions */
+    struct ask_proposals *proposals; /* owned, while that topic is read */
+    struct chain_ballot passed;      /* the vote on the plan that was carried out last; */
+    uint32_t passed_left;            /* of its two questions */
     uint32_t plans_left, account_left;
     struct query_plan plans[2];
     struct query_account account_value;
@@ -239,7 +241,9 @@ void ask_set_start(struct ask *ask); /* status is known */
 /* The set is handed over. False: names are known, or there is no memory; else ask_set_named() follows. */
 MUST_CHECK bool ask_names_start(struct ask *ask);
 void ask_set_named(struct ask *ask);
-void ask_votes_start(struct ask *ask);    /* the plan is known */
+void ask_votes_start(struct ask *ask);     /* the plan is known */
+void ask_proposals_start(struct ask *ask); /* status is known */
+void ask_proposals_destroy(struct ask *ask);
 void ask_self_start(struct ask *ask);     /* all that it rests on is known */
 void ask_patience_start(struct ask *ask); /* the same, where the set is all that there is */
 /* Whether a paused account has voted YES on the plan that was carried out last, then ask_self_finish(). */
@@ -249,5 +253,6 @@ void ask_self_finish(struct ask *ask);
 MUST_CHECK bool ask_set_alone(struct ask *ask);
 
 void ballots_destroy(struct chain_ballot *ballots, uint32_t count);
+void proposals_destroy(struct chain_proposals **proposals);
 
 #endif

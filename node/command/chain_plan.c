@@ -2,7 +2,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/chain/proposals.h"
 #include "node/command/chain_decided.h"
+#include "node/command/chain_proposals.h"
 #include "node/command/plan_view.h"
 #include "node/driver/driver.h"
 #include "node/home/cosmovisor.h"
@@ -112,6 +114,7 @@ static void look_plan_json(const struct chain_look *look, const struct chain_dec
             object, json_pack("{s:i, s:i, s:o}", "trustees", (int)decided->trustees, "needed",
                               (int)chain_decided_needed(decided), "decided",
                               chain_decided_json(look, decided)));
+    chain_proposals_add_json(look, object);
     json_print(object);
 }
 
@@ -119,8 +122,7 @@ static void look_plan_json(const struct chain_look *look, const struct chain_dec
 
 static void field_line(const char *label, const char *text)
 {
-    if (*text)
-        print_line(stdout, "  %-19s %s", label, text);
+    plan_view_print_field(NULL, label, text);
 }
 
 static void plan_timed_lines(const struct query_plan *plan)
@@ -141,33 +143,17 @@ static void plan_timed_lines(const struct query_plan *plan)
 static void files_lines(const struct chain_look *look, const struct query_plan *plan)
 {
     const struct query_plan whole = plan_view_add_info_binaries(look->driver, plan);
-    char name[sizeof whole.resources[0].id + sizeof whole.resources[0].version + 2];
-    if (whole.resource_count == 0)
-        field_line("info", plan->info);
-    for (uint32_t i = 0; i < whole.resource_count; i++) {
-        const struct query_resource *file = &whole.resources[i];
-        snprintf(name, sizeof name, "%s%s%s", file->id, file->version[0] ? " " : "", file->version);
-        field_line("file", name);
-        field_line("", file->url);
-        field_line("", file->checksum);
-    }
     json_t *doubts = doubts_of(look, plan, &whole);
-    for (size_t i = 0; i < json_array_size(doubts); i++)
-        field_line("looks wrong", json_string_value(json_array_get(doubts, i)));
+    plan_view_print_files(&whole, doubts);
     json_decref(doubts);
-}
-
-static void word_line(void *owner, const char *label, const char *text)
-{
-    (void)owner;
-    field_line(label, text);
 }
 
 /* All that is voted on. */
 static void content_lines(const struct chain_look *look, const struct query_plan *plan)
 {
     int64_t latest = look->facts->status.latest_height;
-    plan_view_list_texts(plan, word_line, NULL);
+    char when[PROPOSALS_WHEN_MAX];
+    plan_view_list_texts(plan, plan_view_print_field, NULL);
     if (look->driver->plans_have_time) {
         plan_timed_lines(plan);
     } else {
@@ -175,6 +161,8 @@ static void content_lines(const struct chain_look *look, const struct query_plan
                plan->height < latest ? latest - plan->height : plan->height - latest,
                plan->height < latest ? "ago" : "ahead");
     }
+    if (look->facts->proposals)
+        field_line("time", proposals_describe_time(look->facts->proposals, plan->height, when));
     files_lines(look, plan);
 }
 
@@ -251,7 +239,7 @@ static void cancel_lines(const struct chain_ballot *ballot)
                ballot->plan.proposal, ballot->plan.name, ballot->vote_count,
                plan_view_count_yes_votes(ballot),
                ballot->plan.vote_over ? "; accepted, and not in effect yet" : "");
-    plan_view_list_texts(&ballot->plan, word_line, NULL);
+    plan_view_list_texts(&ballot->plan, plan_view_print_field, NULL);
 }
 
 static void look_plan_lines(const struct chain_look *look, const struct chain_decided *decided)
@@ -264,6 +252,7 @@ static void look_plan_lines(const struct chain_look *look, const struct chain_de
         ballot_lines(look, decided, &facts->ballots[i]);
     for (uint32_t i = 0; i < facts->cancel_count; i++)
         cancel_lines(&facts->ballots[facts->ballot_count + i]);
+    chain_proposals_print(look);
     chain_decided_lines(look, decided);
 }
 
@@ -271,7 +260,9 @@ enum command_status chain_look_plan(struct chain_look *look)
 {
     uint32_t topics = CHAIN_STATUS | CHAIN_RECORDS | CHAIN_PLAN | CHAIN_VOTES;
     struct chain_decided decided;
-    if (!session_ask(look->session, topics, NULL, look->fault))
+    if (!session_ask(look->session, topics, NULL, look->fault) ||
+        ((look->driver->topics & CHAIN_PROPOSALS) &&
+         !session_ask(look->session, CHAIN_PROPOSALS, NULL, look->fault)))
         return COMMAND_NO_NETWORK;
     chain_decided_ask(look->session, &decided);
     (look->json ? look_plan_json : look_plan_lines)(look, &decided);

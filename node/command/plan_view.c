@@ -279,6 +279,29 @@ void plan_view_list_texts(const struct query_plan *plan, plan_view_text_handler 
         tell(owner, "memo", plan->memo);
 }
 
+void plan_view_print_field(void *unused, const char *label, const char *text)
+{
+    (void)unused;
+    if (*text)
+        print_line(stdout, "  %-19s %s", label, text);
+}
+
+void plan_view_print_files(const struct query_plan *plan, const json_t *warnings)
+{
+    char name[sizeof plan->resources[0].id + sizeof plan->resources[0].version + 2];
+    if (plan->resource_count == 0)
+        plan_view_print_field(NULL, "info", plan->info);
+    for (uint32_t i = 0; i < plan->resource_count; i++) {
+        const struct query_resource *file = &plan->resources[i];
+        snprintf(name, sizeof name, "%s%s%s", file->id, file->version[0] ? " " : "", file->version);
+        plan_view_print_field(NULL, "file", name);
+        plan_view_print_field(NULL, "", file->url);
+        plan_view_print_field(NULL, "", file->checksum);
+    }
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        plan_view_print_field(NULL, "looks wrong", in_list(warnings, i));
+}
+
 /* --- the summary in three lines --- */
 
 const char *plan_view_format_time(int64_t time_s, char text[UTC_TEXT_MAX])

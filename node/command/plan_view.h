@@ -54,6 +54,11 @@ typedef void plan_view_text_handler(void *owner, const char *label, const char *
  * are empty. */
 void plan_view_list_texts(const struct query_plan *plan, plan_view_text_handler *tell, void *owner);
 
+/* Prints an indented label and its text, unless that is empty. It is a plan_view_text_handler. */
+void plan_view_print_field(void *unused, const char *label, const char *text);
+/* Prints the plan's files, each with its whole checksum, or else its info; then the `warnings`. */
+void plan_view_print_files(const struct query_plan *plan, const json_t *warnings);
+
 /* Writes the three lines that are shown before a vote: the time, the files and the chain ids. */
 #define PLAN_VIEW_LINES 3
 #define PLAN_VIEW_LINE_MAX 1024

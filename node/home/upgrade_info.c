@@ -54,6 +54,48 @@ static struct height_plan read_plan(const struct cosmovisor *tree, const char *p
     return plan;
 }
 
+/* Returns why this JSON is no plan for Cosmos SDK and cosmovisor, or NULL if it is one. */
+static const char *find_plan_flaw(const json_t *plan)
+{
+    const char *name = json_string_value(json_object_get(plan, "name"));
+    if (!name || !*name || strlen(name) >= HEIGHT_NAME_MAX)
+        return "it needs a \"name\"";
+    return json_integer_value(json_object_get(plan, "height")) > 0
+               ? NULL
+               : "its \"height\" must be a number above 0, without quotation marks";
+}
+
+/* Checks the file `name` of data/, which holds one plan or a list of them. One that is missing, empty
+ * or has no keys asks for nothing. */
+static bool check_plan_file(const struct cosmovisor *tree, const char *name, struct fault *fault)
+{
+    char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], *text;
+    json_error_t syntax;
+    size_t size;
+    snprintf(path, sizeof path, "%s/" DATA "/%s", tree->home, name);
+    if (!disk_allows(path, R_OK))
+        return true;
+    if (!input_text(path, INFO_MAX, true, &text, &size, error))
+        return fault_set(fault, "%.200s cannot be read: %.150s", path, error);
+    json_t *json = json_loadb(text, size, 0, &syntax);
+    const char *flaw = json_object_size(json) > 0 ? find_plan_flaw(json) : NULL;
+    bool is_json = json || text[strspn(text, " \t\r\n")] == '\0';
+    for (size_t i = 0; !flaw && i < json_array_size(json); i++)
+        flaw = find_plan_flaw(json_array_get(json, i));
+    json_decref(json);
+    free(text);
+    if (!is_json)
+        return fault_set(fault, "%.200s is ignored: it is not JSON at line %d, column %d", path,
+                         syntax.line, syntax.column);
+    return !flaw || fault_set(fault, "%.200s is ignored: %s", path, flaw);
+}
+
+bool upgrade_info_check_readable(const struct cosmovisor *tree, struct fault *fault)
+{
+    return check_plan_file(tree, UPGRADE_INFO_FILE, fault) &&
+           check_plan_file(tree, UPGRADE_INFO_BATCH_FILE, fault);
+}
+
 void upgrade_info_renew_watch(const struct cosmovisor *tree, struct watch *watch)
 {
     char folder[COSMOVISOR_PATH_MAX];

@@ -32,6 +32,10 @@ struct height_plan upgrade_info_read_pending(const struct cosmovisor *tree);
  * version. */
 struct height_plan upgrade_info_read_installed(const struct cosmovisor *tree);
 
+/* Checks that data/upgrade-info.json and the batch file can be read, if they exist. People write them
+ * by hand too, and then a mistake must not look as if there were no plan. */
+MUST_CHECK bool upgrade_info_check_readable(const struct cosmovisor *tree, struct fault *fault);
+
 /* If no plan is pending, moves the next plan of the batch file to data/upgrade-info.json, as cosmovisor does. `stored` is the node's
  * latest block. */
 void upgrade_info_advance_batch(const struct cosmovisor *tree, uint64_t stored);

@@ -36,6 +36,7 @@ static const struct {
     [MESSAGE_NETWORK] = {"network", "the network is short of validators",
                          "the network has its validators again"},
     [MESSAGE_CARE] = {"care", "not urgent, look at it during the day", "that is fixed"},
+    [MESSAGE_PROPOSAL] = {"proposal", "an upgrade is being voted on", "the vote has ended"},
     [MESSAGE_TEST] = {"test", "a test", "a test is over"},
 };
 

@@ -47,6 +47,7 @@ enum message_kind {
     MESSAGE_SIGNING,
     MESSAGE_NETWORK,
     MESSAGE_CARE,
+    MESSAGE_PROPOSAL,
     MESSAGE_TEST, /* must stay last: it is never raised */
     MESSAGE_KIND_COUNT,
 };

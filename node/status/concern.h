@@ -62,6 +62,9 @@ void concerns_check_validator(const struct agent *agent, struct concerns *all);
 void concerns_check_upgrade(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what is wrong with the network: no blocks, too few live validators, gossip. */
 void concerns_check_network(const struct agent *agent, struct concerns *all);
+/* Adds to `all` a note for each upgrade that a Cosmos SDK chain is voting on, and a warning if a plan
+ * that was written by hand cannot be read. Call it last, so that strangers cannot fill the list. */
+void concerns_check_proposals(const struct agent *agent, struct concerns *all);
 
 /* Appends a concern and returns it, or NULL if the list is full. The caller can refine it until
  * the next one is added. With since_ms 0, it counts from when it was first listed. */

@@ -15,7 +15,7 @@ struct concern *concern_add(struct concerns *all, enum message_kind kind, enum m
         [MESSAGE_FEW_READY] = CONCERN_UPGRADE, [MESSAGE_DIGEST] = CONCERN_UPGRADE,
         [MESSAGE_TRIAL] = CONCERN_UPGRADE,     [MESSAGE_VERDICT] = CONCERN_UPGRADE,
         [MESSAGE_HALTED] = CONCERN_NETWORK,    [MESSAGE_FROZEN] = CONCERN_NETWORK,
-        [MESSAGE_NETWORK] = CONCERN_NETWORK,
+        [MESSAGE_NETWORK] = CONCERN_NETWORK,   [MESSAGE_PROPOSAL] = CONCERN_NETWORK,
     };
     va_list list;
     if (all->count == CONCERNS_MAX)

@@ -71,6 +71,7 @@ bool answer_request_read(enum answer_shape shape, const uint8_t *bytes, size_t s
         [ANSWER_PAGE] = &kira__query_signing_infos_request__descriptor,
         [ANSWER_VALIDATORS] = &kira__query_validators_request__descriptor,
         [ANSWER_PROPOSALS] = &kira__query_proposals_request__descriptor,
+        [ANSWER_GOV] = &cosmos__query_gov_proposals_request__descriptor,
     };
     *request = (struct answer_request){0};
     if (shape == ANSWER_NOTHING)

@@ -21,6 +21,7 @@ enum answer_shape {
     ANSWER_PAGE,       /* page 1, flag 2 */
     ANSWER_VALIDATORS, /* texts 1 to 6, page 7 */
     ANSWER_PROPOSALS,  /* text 1, page 2 */
+    ANSWER_GOV,        /* number 1, page 4 */
 };
 
 struct answer_page {

@@ -262,10 +262,12 @@ uint8_t *answer_bytes(const char *type, const json_t *json, size_t *size)
 {
     static const ProtobufCMessageDescriptor *const types[] = {
         &cosmos__node_config_response__descriptor,
+        &cosmos__msg_software_upgrade__descriptor,
         &cosmos__query_account_response__descriptor,
         &cosmos__query_applied_plan_response__descriptor,
         &cosmos__query_balance_response__descriptor,
         &cosmos__query_current_plan_response__descriptor,
+        &cosmos__query_gov_proposals_response__descriptor,
         &cosmos__query_signing_info_response__descriptor,
         &cosmos__query_signing_infos_response__descriptor,
         &cosmos__query_slashing_params_response__descriptor,

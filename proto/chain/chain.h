@@ -54,7 +54,8 @@ enum chain_topic {
     CHAIN_VOTES = 1 << 6,      /* on pending plans; also queries the plan */
     CHAIN_ACCOUNT = 1 << 7,    /* needs an account */
     CHAIN_SELF = 1 << 8,       /* needs an account; also queries status, set, account and fees */
-    CHAIN_EVERYTHING = (1 << 9) - 1,
+    CHAIN_PROPOSALS = 1 << 9,  /* of x/gov, for upgrades; also queries the status */
+    CHAIN_EVERYTHING = (1 << 10) - 1,
 };
 
 /* --- drivers --- */

@@ -1,5 +1,5 @@
-/* The driver for any Cosmos SDK chain, which only reads blocks, the validator set and the
- * upgrade plan. Validators there cannot pause, so no transaction is sent and no key is needed. */
+/* The driver for any Cosmos SDK chain, which only reads blocks, the validator set, the
+ * upgrade plan and proposals for one. Validators there cannot pause, so no transaction is sent and no key is needed. */
 #include "proto/chain/chain.h"
 
 static const struct chain_advice codes[] = {
@@ -18,7 +18,7 @@ const struct chain_driver chain_cosmos = {
     .watches_only = true,
     .other_keys = true,
     .modules_vary = true,
-    .topics = CHAIN_STATUS | CHAIN_SET | CHAIN_PLAN | CHAIN_SELF,
+    .topics = CHAIN_STATUS | CHAIN_SET | CHAIN_PLAN | CHAIN_SELF | CHAIN_PROPOSALS,
     .advice = codes,
     .advice_count = sizeof codes / sizeof codes[0],
 };

@@ -51,7 +51,7 @@ const struct chain_driver chain_dcl = {
                 [TX_DO_APPROVE_UPGRADE] = true,
                 [TX_DO_REJECT_UPGRADE] = true},
     .words = {[TX_DO_PAUSE] = "disable-node", [TX_DO_UNPAUSE] = "enable-node"},
-    .topics = CHAIN_EVERYTHING & ~(uint32_t)(CHAIN_PROPERTIES | CHAIN_FEES),
+    .topics = CHAIN_EVERYTHING & ~(uint32_t)(CHAIN_PROPERTIES | CHAIN_FEES | CHAIN_PROPOSALS),
     .advice = codes,
     .advice_count = sizeof codes / sizeof codes[0],
 };

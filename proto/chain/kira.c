@@ -68,7 +68,7 @@ const struct chain_driver chain_kira = {
                   [TX_DO_VOTE] = "vote_proposal",
                   [TX_DO_SUBMIT_UPGRADE] = "submit_proposal",
                   [TX_DO_CANCEL_UPGRADE] = "submit_proposal"},
-    .topics = CHAIN_EVERYTHING,
+    .topics = CHAIN_EVERYTHING & ~(uint32_t)CHAIN_PROPOSALS,
     .advice = codes,
     .advice_count = sizeof codes / sizeof codes[0],
 };

@@ -124,6 +124,12 @@ void app_trust_clear(struct app_trust *trust)
 
 /* --- votes --- */
 
+bool app_is_vote_over(const struct app *app, const struct app_decision *upgrade)
+{
+    return app->genesis.kind == CHAIN_OPEN && upgrade->id > 0 &&
+           app->time_ms >= upgrade->proposed_ms + APP_VOTING_MS;
+}
+
 /* It takes the place of what was decided before. */
 static struct app_decision *settle(struct app_decisions *all, const struct app_decision *decision,
                                    enum app_stage stage)
@@ -162,6 +168,8 @@ static struct model_result propose(struct app_tx *tx, const struct answer_act *a
         d->name = app_text_make(tx->app, act->name);
         d->info = app_text_make(tx->app, act->plan_info);
         d->height = act->height;
+        d->id = ++trust->last_id;
+        d->proposed_ms = tx->app->time_ms;
     }
     grant_add(tx, &d->approvals, act);
     if (approvals_needed(tx->app) <= 1)
@@ -183,7 +191,7 @@ static struct model_result upgrade_propose(struct app_tx *tx, const struct answe
     if (act->height < height)
         return past(tx);
     struct app_decision *old = app_decision_find(all, STAGE_PROPOSED, act->name, VALIDATOR_NONE);
-    if (old && height <= old->height)
+    if (old && height <= old->height && !app_is_vote_over(tx->app, old))
         return app_no(tx, UPGRADE_EXISTS, UPGRADE,
                       "Proposed upgrade with name=%s already exists on the ledger: proposed "
                       "upgrade already exists",
@@ -228,7 +236,7 @@ static struct model_result vote(struct app_tx *tx, const struct answer_act *act,
     struct app_decisions *all = upgrade ? &trust->upgrades : &trust->disablings;
     struct app_decision *d = app_decision_find(all, STAGE_PROPOSED, act->name, validator);
     char creator[BECH32_TEXT_MAX];
-    if (!d && upgrade)
+    if (upgrade && (!d || app_is_vote_over(tx->app, d)))
         return app_no(tx, NO_UPGRADE, UPGRADE,
                       "Proposed upgrade with name=%s does not exist on the ledger: proposed "
                       "upgrade does not exist",

@@ -32,6 +32,8 @@
 #define APP_NAME_MAX 128
 #define APP_GRANTS_MAX 12 /* DCL: MaxTrusteeCount */
 
+#define APP_VOTING_MS (INT64_C(48) * 3600 * 1000) /* a plain chain: x/gov's default */
+
 /* Of KIRA; the model has them as they are by default. */
 #define APP_PROPOSAL_END_BLOCKS 2
 #define APP_PROPOSAL_ENACTMENT_BLOCKS 1
@@ -106,6 +108,8 @@ struct app_decision { /* DCL: what trustees proposed, accepted or rejected */
     /* an upgrade: its plan, and at which height it was executed, 0: not yet */
     struct app_text *name, *info;
     int64_t height, applied;
+    uint64_t id;         /* a plain chain: its number among the proposals, from 1 */
+    int64_t proposed_ms; /* and when its vote began */
     /* who is disabled, accepted: while the record says so; VALIDATOR_NONE of an upgrade */
     uint32_t validator;
 };
@@ -119,6 +123,7 @@ struct app_trust { /* DCL: copied as a whole, so that it can be taken back */
     struct app_decisions upgrades, disablings;
     struct app_decision plan; /* scheduled, when `planned` */
     bool planned;
+    uint64_t last_id; /* of a proposed upgrade */
 };
 
 struct app_plans { /* KIRA: numbers of proposals, 0 for none */
@@ -256,6 +261,8 @@ void app_trust_clear(struct app_trust *trust);
 struct app_decision *app_decision_find(const struct app_decisions *decisions, enum app_stage stage,
                                        struct tx_bytes name, uint32_t validator);
 struct app_decision *app_decision_add(struct app_decisions *decisions);
+/* A plain chain: whether the time for the vote on this upgrade has run out. */
+bool app_is_vote_over(const struct app *app, const struct app_decision *upgrade);
 bool app_is_trustee(const struct app *app, uint32_t account);
 bool app_has_handler(const struct app *app, const char *upgrade); /* for this block */
 void app_dcl_export(const struct app *app, json_t *genesis);

@@ -57,6 +57,9 @@ MUST_CHECK bool app_ask_account(struct app_ask *ask, uint32_t *account);
 
 int64_t app_ask_power(const struct app *app, uint32_t v); /* 0: it is not in the set */
 
+/* A plain chain: x/gov. */
+void app_ask_gov_proposals(struct app_ask *ask);
+
 /* KIRA: governance. */
 void app_ask_proposal(struct app_ask *ask);
 void app_ask_proposals(struct app_ask *ask);

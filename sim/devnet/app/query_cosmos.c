@@ -1,5 +1,5 @@
 /* Answers the queries of a plain Cosmos SDK chain: how many recent blocks a validator has missed,
- * and who is jailed. The devnet has no x/gov, so upgrades are decided as on DCL. */
+ * and who is jailed. query_proposals.c answers for x/gov. */
 #include <inttypes.h>
 
 #include "sim/devnet/app/query.h"
@@ -92,5 +92,7 @@ const struct app_ask_path app_ask_paths_cosmos[] = {
      "cosmos.QuerySigningInfosResponse", 0},
     {"/cosmos.staking.v1beta1.Query/Validators", ANSWER_PROPOSALS, on_validators_query,
      "cosmos.QueryStakingValidatorsResponse", 0},
+    {"/cosmos.gov.v1.Query/Proposals", ANSWER_GOV, app_ask_gov_proposals,
+     "cosmos.QueryGovProposalsResponse", 0},
     {NULL, ANSWER_NOTHING, NULL, NULL, 0},
 };

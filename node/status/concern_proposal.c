@@ -1,0 +1,52 @@
+/* Finds the concerns about upgrades that someone wants and that are not scheduled: proposals that a
+ * Cosmos SDK chain is voting on, and a plan written by hand that cannot be read. */
+#include <inttypes.h>
+
+#include "node/chain/proposals.h"
+#include "node/home/upgrade_info.h"
+#include "node/status/concern.h"
+
+#define LISTED_MAX 8 /* anyone can propose, and real problems need the rest of the list */
+
+/* A proposal needs nothing of the operator yet, so it is a note, and is notified once. Its info has
+ * a stranger's links, which stay out of messages. */
+static void report_proposal(const struct chain_facts *facts, const struct query_proposal *proposal,
+                            struct concerns *all)
+{
+    char about[MESSAGE_ABOUT_MAX], text[PROPOSALS_TEXT_MAX];
+    snprintf(about, sizeof about, "proposal %" PRIu64, proposal->id);
+    struct concern *concern =
+        concern_add(all, MESSAGE_PROPOSAL, MESSAGE_INFO, about, 0,
+                    "%s; `stagger chain plan` shows it", proposals_describe(facts, proposal, text));
+    if (concern)
+        concern->once = true;
+}
+
+static void check_handwritten_plan(const struct agent *agent, struct concerns *all)
+{
+    struct cosmovisor tree;
+    struct fault fault;
+    if (cosmovisor_find(&tree, agent->settings, NULL) &&
+        !upgrade_info_check_readable(&tree, &fault))
+        (void)concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "upgrade-info", 0,
+                          "a plan that was written by hand will not be installed: %s; correct or "
+                          "remove that file",
+                          fault.text);
+}
+
+void concerns_check_proposals(const struct agent *agent, struct concerns *all)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct chain_proposals *proposals = facts->proposals;
+    uint32_t listed = 0;
+    check_handwritten_plan(agent, all);
+    if (!proposals || !proposals->is_current)
+        return;
+    concern_mark_known(all, MESSAGE_PROPOSAL, true);
+    for (uint32_t i = proposals->count; i-- > 0 && listed < LISTED_MAX;) {
+        if (proposals_find_successor(proposals, &proposals->list[i]))
+            continue;
+        report_proposal(facts, &proposals->list[i], all);
+        listed++;
+    }
+}
