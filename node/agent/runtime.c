@@ -167,7 +167,7 @@ static int64_t on_stop(void *owner)
     int64_t again_ms = group_check_stop(agent);
     agent->node.lapsed_ms = 0;
     if (again_ms != 0)
-        return again_ms > 0 ? again_ms : SILENT_LOOK_MS;
+        return again_ms;
     return agent->node.lapsed_ms = permit_recheck_before_stop(agent);
 }
 

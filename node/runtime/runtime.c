@@ -180,7 +180,9 @@ static void step_drive(struct runtime *runtime)
     bool asks = runtime->job.step == STEP_STOP && !runtime->job.upgrade && runtime->config.stays_ms;
     int64_t stays_ms = asks ? runtime->config.stays_ms(runtime->config.owner) : 0;
     runtime->phase = stays_ms > 0 ? PHASE_STAYS : PHASE_DRIVER;
-    if (stays_ms > 0)
+    if (stays_ms < 0)
+        step_end(runtime, false, "the node was not stopped");
+    else if (stays_ms > 0)
         wake_set(runtime->wake, stays_ms);
     else if (runtime->rollback)
         rollback_step(runtime->rollback, runtime->state, &runtime->job);

@@ -131,7 +131,7 @@ struct runtime_config {
     void (*add_start_facts)(void *owner, struct start_facts *facts);
     enum start_answer (*take_start_answer)(void *owner, enum start_answer answer,
                                            struct fault *why);
-    /* A turn is about to stop the node. 0: it may; else when to ask again. Asked behind the pre hook, which may take its time. */
+    /* A turn is about to stop the node. 0: it may; negative: the step ends; else when to ask again. Asked after the pre hook. */
     int64_t (*stays_ms)(void *owner);
 };
 
