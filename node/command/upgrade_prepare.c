@@ -40,6 +40,7 @@
 
 struct arguments {
     const char *name, *file, *image, *checksum, *info, *url, *version; /* NULL: not given */
+    bool recheck;
     struct query_plan plan;
     char latest[128]; /* the name of the last upgrade that the chain has applied */
     struct resource resource;
@@ -125,6 +126,11 @@ static const char *find_upgrade_name(struct command_call *call, const struct cos
         return NULL;
     if (*args->plan.name)
         return args->plan.name;
+    struct fault why;
+    if (tree && !upgrade_info_check_readable(tree, &why)) {
+        *status = command_fail(call, COMMAND_USAGE, "no upgrade is scheduled, and %s", why.text);
+        return NULL;
+    }
     *status = COMMAND_DONE;
     if (!args->file && !args->image)
         puts("no upgrade is scheduled");
@@ -265,19 +271,43 @@ static int pull_plan_image(struct command_call *call, const char *folder)
     return COMMAND_DONE;
 }
 
-/* Runs `docker build` on FOLDER/sources with the arguments of upgrade.build, in which a final "."
- * means that folder too. The Engine runs the build's steps in containers. */
+/* Returns where in this word of `docker build` the path of its Dockerfile begins, or NULL if it has
+ * none. `before` is the word before it. */
+static const char *find_dockerfile(const char *before, const char *word)
+{
+    static const char *const options[] = {"--file=", "-f=", "-f"};
+    if (strcmp(before, "-f") == 0 || strcmp(before, "--file") == 0)
+        return word;
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+        if (strncmp(word, options[i], strlen(options[i])) == 0 && word[strlen(options[i])])
+            return word + strlen(options[i]);
+    return NULL;
+}
+
+/* Runs `docker build` on FOLDER/sources with the arguments of upgrade.build, as if they were typed
+ * there: a Dockerfile and a final "." or "./SUB" are in that folder. The client itself runs elsewhere,
+ * since it takes settings from its home. The Engine runs the build's steps in containers. */
 static bool run_docker_build(const struct arguments *args, const char *folder, struct fault *fault)
 {
     const char *argv[BUILD_WORDS + 10] = {args->docker, "--host", args->host,
                                           "build",      "--tag",  args->tag};
-    char sources[SCRATCH_MAX + 16], **words = settings_words(args->sources.build, fault);
+    char context[PROGRAM_PATH_MAX], file[PROGRAM_PATH_MAX];
+    char **words = settings_words(args->sources.build, fault);
     size_t count = 6;
-    snprintf(sources, sizeof sources, "%s/sources", folder);
-    for (size_t i = 2; words && words[0] && words[1] && words[i] && i < BUILD_WORDS; i++)
-        if (words[i + 1] || strcmp(words[i], ".") != 0)
-            argv[count++] = words[i];
-    argv[count] = sources;
+    snprintf(context, sizeof context, "%s/sources", folder);
+    for (size_t i = 2; words && words[0] && words[1] && words[i] && i < BUILD_WORDS; i++) {
+        const char *word = words[i], *path = find_dockerfile(words[i - 1], word);
+        if (path && *path != '/') {
+            snprintf(file, sizeof file, "%.*s%s/sources/%s", (int)(path - word), word, folder,
+                     path);
+            argv[count++] = file;
+        } else if (!words[i + 1] && (strcmp(word, ".") == 0 || strncmp(word, "./", 2) == 0)) {
+            snprintf(context, sizeof context, "%s/sources%s", folder, word + 1);
+        } else {
+            argv[count++] = word;
+        }
+    }
+    argv[count] = context;
     bool good = words && program_run(argv, folder, PULL_MS, fault);
     free(words);
     return good;
@@ -303,6 +333,7 @@ static void choose_image_sources(struct arguments *args, const struct settings *
     const char *checksum = args->checksum;
     bool vouched = checksum && strcmp(checksum, "none") != 0;
     args->sources = (struct fetch){.build = settings_text(settings, SETTING_UPGRADE_BUILD),
+                                   .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
                                    .say = print_progress};
     if (args->url && args->version)
         args->sources.source = (struct fetch_source){
@@ -367,6 +398,18 @@ static int prepare_image(struct command_call *call)
 
 /* --- the command --- */
 
+/* Reads the plan's list of binaries again, and nothing else. Returns the exit status. */
+static int recheck_list(struct command_call *call, struct fetch *fetch)
+{
+    if (!choose_download_source(call->wishes, call->settings, fetch, &call->fault))
+        return COMMAND_FAILED;
+    enum fetch_listing listing = fetch_recheck_list(fetch, &call->fault);
+    if (listing == FETCH_LIST_UNREAD)
+        return COMMAND_FAILED;
+    puts(listing == FETCH_WITHDRAWN ? FETCH_SAYS_WITHDRAWN : "no download is withdrawn");
+    return COMMAND_DONE;
+}
+
 /* Downloads, verifies, installs and tests the upgrade's binary, or prepares its container image.
  * Returns the exit status. */
 static int run_upgrade_prepare(struct command_call *call)
@@ -394,6 +437,8 @@ static int run_upgrade_prepare(struct command_call *call)
     fetch.name = find_upgrade_name(call, &tree, &status);
     if (!fetch.name)
         return status;
+    if (args->recheck)
+        return recheck_list(call, &fetch);
     memcpy(args->home, tree.home, sizeof args->home);
     if (choose_download_source(args, settings, &fetch, fault) &&
         fetch_install_binary(&fetch, args->path, fault)) {
@@ -424,6 +469,9 @@ static const struct command_option options[] = {
      offsetof(struct arguments, url), .take = take_filled},
     {"version", "REF", "with --name, the URL is a repository: what to build",
      offsetof(struct arguments, version), .take = take_filled},
+    {"recheck", NULL,
+     "only read the plan's list of binaries again, and remove a download that it has withdrawn",
+     .at = offsetof(struct arguments, recheck)},
     {"image", "IMAGE", "a container image, as NAME@sha256:...; for the driver docker",
      offsetof(struct arguments, image), .take = take_filled},
     {0}};

@@ -110,6 +110,14 @@ static bool is_confirmed(const struct agent *agent, const char *name, const char
            (!info && (halts ? upgrade->halt.kept.go : upgrade->rolling.stage == ROLLING_GO));
 }
 
+/* Returns the rough time until the scheduled plan's height, or 0 if there is none ahead. */
+static int64_t estimate_time_left_ms(const struct agent *agent)
+{
+    int64_t head = agent_is_ready(agent) ? (int64_t)view_head(agent_view(agent)).n : INT64_MAX;
+    int64_t blocks = agent_facts(agent)->next.height - head;
+    return blocks > 0 && blocks < INT32_MAX ? blocks * agent_pace_ms(agent) : 0;
+}
+
 void next_binary_prepare(struct agent *agent, const char *name, const char *info)
 {
     /* No binary is tested while a turn has the node down: a wrapper might start a node whatever its
@@ -129,5 +137,6 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
     const struct fetch_source source =
         info ? (struct fetch_source){.info = info, .checksum = "", .trouble = ""}
              : resource_to_fetch_source(&program->source, program->trouble);
+    ready_set_time_left(program->ready, estimate_time_left_ms(agent));
     ready_poll_binary(program->ready, name, &source, is_confirmed(agent, name, info));
 }
