@@ -484,7 +484,7 @@ uint32_t settings_check(const struct settings *settings,
 {
     struct check check = {.settings = settings, .tell = tell, .owner = owner};
     const char *chain_id = settings_text(settings, SETTING_CHAIN_ID);
-    bool watches = settings_watches_only(settings);
+    bool watches = !settings_need_account(settings);
     bool gossips = !watches && !settings_bool(settings, SETTING_GOSSIP_OFF);
     struct coord_policy policy;
     struct charter charter;

@@ -246,7 +246,7 @@ const struct command command_pause = {
     "pause",
     "Takes this validator out of the set for maintenance by hand: the agent joins the queue, "
     "pauses\nthe validator when it has a permit, and tells you when you can stop the node. The "
-    "validator\nstays out until `stagger unpause`. Exit status 2: refused.",
+    "validator\nstays out until `stagger unpause`. A node that is not a validator only waits for its\ngroup, if it has one. Exit status 2: refused.",
     say, &input, .bit = PAUSE};
 
 const struct command command_unpause = {
@@ -281,7 +281,7 @@ const struct command command_reboot = {
     "Restarts the node (not the host) when this validator's turn comes: the agent stops the "
     "node,\ninstalls what --to names, starts the node, and returns the validator to the set. It "
     "first checks\nthat the target exists. Until the turn starts, `stagger cancel` cancels the "
-    "request. Exit status\n2: refused.",
+    "request. A node that\nis not a validator only waits for its group, if it has one. Exit status 2: refused.",
     say, &input, .bit = REBOOT};
 
 const struct command command_cancel = {

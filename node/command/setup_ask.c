@@ -71,8 +71,8 @@ bool setup_ask_node(struct setup *setup, struct fault *fault)
         setup_print_node(&setup->nodes.list[i], stdout);
     }
     do {
-        if (!prompt_with_default("An agent takes care of one validator.",
-                                 "Which node is this validator's?", "1", answer, fault))
+        if (!prompt_with_default("An agent takes care of one node.", "Which one is it?", "1",
+                                 answer, fault))
             return false;
     } while (!input_whole(answer, &number) || number < 1 || number > setup->nodes.count);
     setup->node = &setup->nodes.list[number - 1];

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/status/follower.h"
 #include "node/status/status.h"
 /* --- collecting --- */
 
@@ -32,6 +33,8 @@ struct concerns *concerns_collect(const struct agent *agent)
     struct concerns *all = calloc(1, sizeof *all);
     assert(all);
     concerns_check_node(agent, all);
+    if (agent_is_follower(agent))
+        concerns_check_follower(agent, all);
     concerns_check_validator(agent, all);
     concerns_check_upgrade(agent, all);
     concerns_check_network(agent, all);

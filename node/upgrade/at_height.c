@@ -495,10 +495,9 @@ void at_height_on_step_ended(struct agent *agent, enum coord_step_kind kind, boo
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s is tried again in %s", name, pause);
     } else if (kind == STEP_START && *name) {
         at_height->failure.text[0] = '\0';
-        agent_say(
-            agent, LEVEL_INFO,
-            "upgrade %.60s: the new version is installed; it counts as good when this validator signs with it",
-            name);
+        agent_say(agent, LEVEL_INFO,
+                  "upgrade %.60s: the new version is installed; it counts as good when %s with it",
+                  name, agent_is_follower(agent) ? "the node is in sync" : "this validator signs");
     }
     update_node_holder(agent);
     perform_effect(agent, next);

@@ -37,7 +37,9 @@ enum ready_state at_height_get_readiness(const struct agent *agent, const char *
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     enum ready_state state = versions_get_readiness(agent, text);
     if (is_on_trial(at_height)) {
-        *text = "it is installed, and this validator has not signed with it yet";
+        *text = agent_is_follower(agent)
+                    ? "it is installed, and the node is not in sync with it yet"
+                    : "it is installed, and this validator has not signed with it yet";
         return READY_OK;
     }
     if (!*at_height->hindrance.text || (state != READY_OK && !versions_are_unseen(agent)))

@@ -133,6 +133,15 @@ static const char *diagnose_failure(struct agent *agent)
     return trial->run.well_ms > 0 && zclock_mono() - trial->run.well_ms >= WELL_MS ? NULL : "";
 }
 
+static const char *describe_success(const struct agent *agent)
+{
+    if (agent_is_follower(agent))
+        return "the node is in sync with the new version";
+    if (agent_is_ready(agent) && !agent_in_set(agent))
+        return "this validator is out of the set, and its node is in sync with the new version";
+    return "this validator signs with the new version";
+}
+
 void upgrade_trial_check(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -140,11 +149,8 @@ void upgrade_trial_check(struct agent *agent)
     if (trial->plan.height == 0)
         return;
     if (has_upgrade_succeeded(agent)) {
-        agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: this validator %s",
-                  trial->plan.name,
-                  agent_is_ready(agent) && !agent_in_set(agent)
-                      ? "is out of the set, and its node is in sync with the new version"
-                      : "signs with the new version");
+        agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: %s", trial->plan.name,
+                  describe_success(agent));
         at_height->failure.text[0] = '\0';
         if (switch_record_is_about(&at_height->record, &trial->plan))
             supervised_finish_upgrade(agent, &trial->plan);
