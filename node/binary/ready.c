@@ -500,7 +500,9 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
 void ready_retry_download_soon(struct ready *ready)
 {
     int64_t soon_ms = zclock_mono() + HURRY_MS;
-    if (ready->state == READY_ABSENT && ready->fetch_at_ms > soon_ms)
+    bool is_missing = ready->state == READY_ABSENT ||
+                      (ready->state == READY_UNFIT && ready->config.driver_command);
+    if (is_missing && ready->fetch_at_ms > soon_ms)
         ready->fetch_at_ms = soon_ms;
 }
 

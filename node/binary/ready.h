@@ -76,7 +76,7 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
  * not known, or the time has come. */
 void ready_set_time_left(struct ready *ready, int64_t left_ms);
 
-/* Brings the retry of a failed download forward, because the chain has halted. */
+/* Brings the retry of a failed download, or of a failed test through the driver, forward. */
 void ready_retry_download_soon(struct ready *ready);
 
 /* These report what is known about the binary. `ready` can be NULL. */

@@ -37,6 +37,7 @@ stagger_pytest(test_upgrade_script devnet 300 test_upgrade_script.py EXCEPT Miss
 stagger_pytest(test_upgrade_missed devnet 300 test_upgrade_script.py ONLY Missed Halted)
 stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrates)
 stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py)
+stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py)
 stagger_pytest(test_upgrade_single_validator long 900 test_upgrade_single_validator.py)
 
 # --- groups ---
