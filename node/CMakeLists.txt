@@ -61,6 +61,7 @@ add_library(stagger_node STATIC
     agent/refusal.c
     agent/request.c
     agent/role.c
+    agent/rollcall.c
     agent/runtime.c
     agent/send.c
     agent/settings_check.c
@@ -180,6 +181,7 @@ add_library(stagger_node STATIC
     command/plan_view.c
     command/replay.c
     command/rights.c
+    command/rollcall_print.c
     command/run.c
     command/setup.c
     command/setup_ask.c
@@ -205,6 +207,7 @@ add_library(stagger_node STATIC
     command/upgrade_request.c
     command/upgrade_run.c
     command/upgrade_step.c
+    command/upgrade_watch.c
     command/watch.c
     command/watch_agents.c
     command/watch_list.c
@@ -321,12 +324,19 @@ add_library(stagger_node STATIC
     keys/seal.c
     keys/signer.c
     keys/text.c
+    rollcall/judge.c
+    rollcall/names.c
+    rollcall/probe.c
+    rollcall/report.c
+    rollcall/rollcall.c
+    rollcall/tally.c
     rpc/http.c
     rpc/pace.c
     rpc/params.c
     rpc/parse.c
     rpc/refusal.c
     rpc/reply_block.c
+    rpc/reply_consensus.c
     rpc/reply_set.c
     rpc/reply_tx.c
     rpc/rpc.c
@@ -439,6 +449,8 @@ add_library(stagger_node STATIC
     upgrade/confirmed.c
     upgrade/trial.c
     upgrade/target.c
+    upgrade/binary_groups.c
+    upgrade/readiness.c
     upgrade/report.c
     upgrade/halt_report.c
     upgrade/upgrade.c

@@ -15,6 +15,7 @@
 #include "node/chain/session.h"
 #include "node/group/group.h"
 #include "node/keys/account_open.h"
+#include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/settings/limits.h"
 #include "node/status/concern.h"
@@ -120,6 +121,7 @@ static void on_beat(void *owner)
     agent_blind_poll(agent);
     agent_offer_permit_to_follower(agent);
     upgrade_poll(agent);
+    agent_rollcall_poll(agent);
     status_track_node_downtime(agent);
     if (agent->turn.started)
         agent_runtime_follow(agent);
@@ -242,7 +244,8 @@ static bool open_all(struct agent *agent, struct fault *fault)
         !(folder_make_for_agent(dir, fault) || fault_within(fault, "agent.dir")) ||
         !open_account(agent, fault) || !agent_file_read(agent, fault) ||
         !agent_role_open(agent, fault) || !open_network(agent, fault) ||
-        !agent_control_start(agent, fault) || !agent_web_start(agent, fault))
+        !agent_rollcall_start(agent, fault) || !agent_control_start(agent, fault) ||
+        !agent_web_start(agent, fault))
         return false;
     agent_notifications_start(agent);
     agent_host_start(agent);
@@ -306,6 +309,7 @@ void agent_destroy(struct agent **a)
     wake_destroy(&agent->follow.again);
     agent_control_stop(agent);
     agent_web_stop(agent);
+    rollcall_destroy(&agent->rollcall);
     agent_peers_stop(agent);
     agent_blocks_stop(agent);
     upgrade_destroy(agent);

@@ -76,7 +76,7 @@ enum coord_command agent_request_command(const struct agent_request *request);
 
 /* What a watcher has been told; it hears again when one of these has changed. */
 struct agent_shown {
-    uint64_t said_count, head;
+    uint64_t said_count, head, rollcall_changes;
     char line[FAULT_MAX + 80]; /* state, step, and why nothing happens */
     int64_t due_ms; /* when its turn or its return is expected, Unix time; 0: not known */
 };

@@ -142,6 +142,13 @@ void agent_notifications_start(struct agent *agent);
  * seconds. Call it after changes and each second. */
 void agent_notifications_poll(struct agent *agent);
 
+/* --- rollcall.c: who is back during a halt --- */
+
+MUST_CHECK bool agent_rollcall_start(struct agent *agent, struct fault *fault);
+/* Runs the roll call while no block comes, and stops it otherwise. Call it each second. */
+void agent_rollcall_poll(struct agent *agent);
+void agent_rollcall_write_metrics(const struct agent *agent, struct metrics *metrics);
+
 /* --- web.c, page.c, metrics.c: HTTP; they do nothing without a listener --- */
 
 /* Starts the HTTP listener, if one is configured, with the routes for health, metrics, FleetLock
@@ -152,6 +159,8 @@ void agent_web_stop(struct agent *agent);
 /* Adds the feed's newest block to the live page's history of the day and of this validator's
  * signatures. */
 void agent_page_record_block(struct agent *agent);
+/* Sends the state to open live pages now. */
+void agent_page_publish(struct agent *agent);
 /* Sends the state to open live pages, and saves the day's history when that is due. Call it each
  * second. */
 void agent_page_poll(struct agent *agent);

@@ -247,6 +247,7 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
     if (agent->feed)
         write_node_metrics(metrics, feed_own(agent->feed));
     write_upgrade_metrics(metrics, agent);
+    agent_rollcall_write_metrics(agent, metrics);
     write_process_metrics(metrics);
     web_answer(exchange, 200, type, metrics_end(&metrics));
 }

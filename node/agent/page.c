@@ -10,6 +10,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/observer.h"
 #include "node/feed/turns.h"
+#include "node/rollcall/rollcall.h"
 #include "node/status/concern.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
@@ -237,6 +238,8 @@ static json_t *make_page_state(struct agent *agent)
                          "upgrade", make_upgrade_json(agent), "plan",
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",
                          make_upgrade_outcome_json(agent)));
+    if (rollcall_get(agent->rollcall))
+        json_set(state, ROLLCALL_KEY, json_incref(rollcall_get(agent->rollcall)));
     return state;
 }
 
@@ -347,13 +350,18 @@ const char *agent_page_get_version(const struct agent *agent)
     return agent->runtime ? runtime_version(agent->runtime) : "";
 }
 
+void agent_page_publish(struct agent *agent)
+{
+    if (agent->page && web_count_streams(agent->web) > 0)
+        publish_page_state(agent);
+}
+
 void agent_page_poll(struct agent *agent)
 {
     if (!agent->page)
         return;
     poll_version(agent);
-    if (web_count_streams(agent->web) > 0)
-        publish_page_state(agent);
+    agent_page_publish(agent);
     if (zclock_mono() - agent->page->kept_ms >= KEEP_MS)
         save_day_history(agent);
 }

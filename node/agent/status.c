@@ -7,6 +7,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
+#include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
 #include "node/upgrade/upgrade.h"
@@ -360,8 +361,10 @@ json_t *agent_status(const struct agent *agent)
                                      upgrade_json(agent), "reboot", reboot_json(agent), "runtime",
                                      runtime_json(agent, stand.target), "node", node_json(agent),
                                      "gossip", gossip_json(agent), "journal", journal_json(agent)));
+    json_t *report = rollcall_get(agent->rollcall);
     json_set(object, "trial", trial_json(agent));
     json_set(object, "group", group_build_json(agent));
+    json_set(object, ROLLCALL_KEY, report ? json_incref(report) : json_null());
     set_concerns(agent, &stand.why, object);
     return object;
 }

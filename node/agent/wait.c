@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "node/base/json_value.h"
+#include "node/rollcall/rollcall.h"
 #include "node/status/follower.h"
 
 #define MOVED_MS 60000
@@ -126,7 +127,8 @@ static struct agent_shown shown_now(const struct agent *agent)
     const struct coord_memory *m = &agent->core.memory;
     const struct validator_status stand = status_compute(agent);
     struct agent_shown now = {.said_count = agent->log.line_count,
-                              .head = view ? view_head(view).n : 0};
+                              .head = view ? view_head(view).n : 0,
+                              .rollcall_changes = rollcall_count_changes(agent->rollcall)};
     snprintf(now.line, sizeof now.line, "%d %d %d %d %s", (int)agent->follow.stage, (int)m->state,
              (int)m->step, agent->node.percent, stand.why.code ? stand.why.sentence : "");
     const struct status_estimate estimate = status_estimate_wait(agent, &stand);
@@ -146,7 +148,9 @@ static bool is_news(const struct agent_waiter *waiter, const struct agent_shown 
 {
     const struct agent_shown *then = &waiter->shown;
     return then->said_count != now->said_count || strcmp(then->line, now->line) != 0 ||
-           has_moved(then->due_ms, now->due_ms) || (waiter->watch && then->head != now->head);
+           has_moved(then->due_ms, now->due_ms) ||
+           (waiter->watch &&
+            (then->head != now->head || then->rollcall_changes != now->rollcall_changes));
 }
 
 static json_t *news_of(const struct agent *agent, const struct agent_waiter *waiter)

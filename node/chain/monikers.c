@@ -7,6 +7,7 @@
 #include "node/chain/internal.h"
 
 #define REFRESH_MS 600000 /* people seldom rename their validators, and new ones can wait as long */
+#define RETRY_MS 10000    /* after a node has failed to tell them, as it can during a halt */
 #define PAGES_MAX 100
 
 static void request_names_page(struct ask *ask, const struct query_operators *last,
@@ -54,6 +55,8 @@ static void on_names_page(struct job *job, uint32_t number, struct told *told)
     struct query_operators page;
     bool ok = told->good && query_operators_read(told->value, told->size, NULL, on_validator_name,
                                                  ask, &page, &told->fault);
+    if (!ok && !told->unknown)
+        job->chain->facts.names_ms -= REFRESH_MS - RETRY_MS;
     if (ok && page.next_key_size > 0 && number < PAGES_MAX)
         request_names_page(ask, &page, number + 1);
     else
@@ -75,7 +78,7 @@ bool ask_names_start(struct ask *ask)
     static const struct query_operators first;
     struct chain_facts *facts = &ask->job.chain->facts;
     int64_t now_ms = zclock_mono();
-    if (facts->names_ms > 0 && now_ms - facts->names_ms < REFRESH_MS)
+    if (facts->names_ms != 0 && now_ms - facts->names_ms < REFRESH_MS)
         return false;
     free(ask->names);
     ask->names = calloc(facts->set_count, sizeof *ask->names);

@@ -20,6 +20,7 @@
 struct session {
     const char *command;
     zloop_t *loop;
+    bool borrows_loop;
     struct rpc *rpc;
     struct chain *chain;
     bool waits;    /* the loop runs for an answer */
@@ -83,7 +84,7 @@ struct chain *session_network(const struct settings *settings, zloop_t *loop, st
 }
 
 static struct session *open_on(const char *command, const struct settings *settings,
-                               const char *chain_id, struct fault *fault)
+                               const char *chain_id, zloop_t *loop, struct fault *fault)
 {
     struct session *session = calloc(1, sizeof *session);
     if (!session) {
@@ -92,7 +93,8 @@ static struct session *open_on(const char *command, const struct settings *setti
     }
     zsys_handler_set(NULL); /* the terminal's signals keep their usual meaning */
     session->command = command;
-    session->loop = zloop_new();
+    session->loop = loop ? loop : zloop_new();
+    session->borrows_loop = loop != NULL;
     assert(session->loop);
     session->rpc = session_rpc(settings, session->loop, fault);
     if (session->rpc)
@@ -124,6 +126,11 @@ const char *session_chain_id(const struct settings *settings, char id[CHAIN_ID_M
 
 void session_learn_kind(struct settings *settings)
 {
+    session_learn_kind_in(NULL, settings);
+}
+
+void session_learn_kind_in(zloop_t *loop, struct settings *settings)
+{
     static const enum setting kept[] = {SETTING_CHAIN_NODE, SETTING_CHAIN_OTHERS,
                                         SETTING_CHAIN_CA_FILE, SETTING_COUNT};
     struct reply_abci_info info = {.last_height = 0};
@@ -134,7 +141,7 @@ void session_learn_kind(struct settings *settings)
     struct settings *brief = settings_part(settings, kept, &unused);
     struct session *session =
         brief && settings_read_flag(brief, SETTING_CHAIN_TIMEOUT, "2s", &unused)
-            ? session_open_any("", brief, &unused)
+            ? session_open_in(loop, "", brief, &unused)
             : NULL;
     json_t *result =
         session ? session_call(session, "abci_info", NULL, RPC_ANY, NULL, &unused) : NULL;
@@ -190,19 +197,25 @@ struct session *session_open(const char *command, const struct settings *setting
 {
     char id[CHAIN_ID_MAX], now[CHAIN_ID_MAX];
     const char *known = session_chain_id(settings, id);
-    struct session *session = open_on(command, settings, known, fault);
+    struct session *session = open_on(command, settings, known, NULL, fault);
     if (!session || !known || !settings_chain(settings)->plans_have_time ||
         settings_source(settings, SETTING_CHAIN_ID) == SETTING_FROM_FLAG ||
         !is_renamed(session, known, now))
         return session;
     session_close(&session);
-    return open_on(command, settings, now, fault);
+    return open_on(command, settings, now, NULL, fault);
 }
 
 struct session *session_open_any(const char *command, const struct settings *settings,
                                  struct fault *fault)
 {
-    return open_on(command, settings, NULL, fault);
+    return open_on(command, settings, NULL, NULL, fault);
+}
+
+struct session *session_open_in(zloop_t *loop, const char *command, const struct settings *settings,
+                                struct fault *fault)
+{
+    return open_on(command, settings, NULL, loop, fault);
 }
 
 void session_close(struct session **session)
@@ -211,7 +224,8 @@ void session_close(struct session **session)
         return;
     chain_destroy(&(*session)->chain);
     rpc_destroy(&(*session)->rpc);
-    zloop_destroy(&(*session)->loop);
+    if (!(*session)->borrows_loop)
+        zloop_destroy(&(*session)->loop);
     free(*session);
     *session = NULL;
 }

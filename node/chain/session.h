@@ -26,10 +26,14 @@ struct session *session_open(const char *command, const struct settings *setting
 /* The same whatever the chain's id is by now: an upgrade may change it. */
 struct session *session_open_any(const char *command, const struct settings *settings,
                                  struct fault *fault);
+/* Like session_open_any(), on the caller's loop, whose other work continues while the session waits. NULL: on a new one. */
+struct session *session_open_in(zloop_t *loop, const char *command, const struct settings *settings,
+                                struct fault *fault);
 void session_close(struct session **session);
 
 /* Where nobody has said which kind of chain it is, the nodes' application does. */
 void session_learn_kind(struct settings *settings);
+void session_learn_kind_in(zloop_t *loop, struct settings *settings); /* loop: as above */
 
 /* The id that the chain of these settings has by now, NULL: they name none. What a file calls net-1 is net-2 when the agent has come
  * there by an upgrade. */

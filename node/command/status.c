@@ -4,12 +4,15 @@
 #include <unistd.h>
 
 #include "node/command/control.h"
+#include "node/command/rollcall_print.h"
 #include "node/command/status_check.h"
 #include "node/command/status_page.h"
+#include "node/rollcall/rollcall.h"
 #include "proto/base/shown.h"
 
 #define SHOWN_MAX 512
 #define NEWS_KEPT 8
+#define MISSING_SHOWN 12
 
 /* --- watching --- */
 
@@ -18,6 +21,7 @@ struct watch {
     char news[NEWS_KEPT][SHOWN_MAX]; /* a ring */
     uint32_t count;
     char last[SHOWN_MAX];
+    json_t *roll_call; /* as last shown; owned */
 };
 
 static void keep_news(struct watch *watch, const json_t *said)
@@ -63,7 +67,10 @@ static void draw_page(const struct watch *watch, const json_t *object)
 static void print_change(struct watch *watch, const json_t *object)
 {
     char text[SHOWN_MAX];
-    const json_t *why = json_object_get(object, "why");
+    const json_t *why = json_object_get(object, "why"),
+                 *roll_call = json_object_get(object, ROLLCALL_KEY);
+    if (!json_equal(roll_call, watch->roll_call))
+        rollcall_print(stdout, "", roll_call, MISSING_SHOWN);
     snprintf(text, sizeof text, "%s: %s%s%s", in_text(object, "state"),
              in_text(object, "state_sentence"), json_is_object(why) ? "; " : "",
              in_text(why, "sentence"));
@@ -85,6 +92,8 @@ static void watch_more(void *owner, const json_t *object)
     else
         print_change(watch, object);
     watch->begun = true;
+    json_decref(watch->roll_call);
+    watch->roll_call = json_incref(json_object_get(object, ROLLCALL_KEY));
 }
 
 static void show_answer(void *owner, const json_t *object)
@@ -148,6 +157,7 @@ static int show(struct command_call *call)
     enum command_status status =
         control_talk(&talk, json_pack("{s:s, s:o*}", "command", "status", "watch",
                                       wishes->watch ? json_true() : NULL));
+    json_decref(watch.roll_call);
     if (!wishes->json && !wishes->watch)
         others_print(call->settings);
     return (int)status;

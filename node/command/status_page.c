@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include "node/command/control.h"
+#include "node/command/rollcall_print.h"
 #include "node/feed/turns.h"
+#include "node/rollcall/rollcall.h"
 
 #define LINE_MAX_BYTES 1024
 #define LABEL_COLUMNS 11
@@ -84,14 +86,17 @@ static void print_concern(FILE *out, const json_t *concern, bool first)
         print_field_if_set(out, "to type", concern, "remedy");
 }
 
-/* Prints the current problems, and then those that have ended. */
 static void print_concerns(FILE *out, const json_t *status_json)
 {
-    const json_t *list = json_object_get(status_json, "concerns"),
-                 *past = json_object_get(status_json, "past");
-    char clock[16];
+    const json_t *list = json_object_get(status_json, "concerns");
     for (size_t i = 0; i < json_array_size(list); i++)
         print_concern(out, json_array_get(list, i), i == 0);
+}
+
+static void print_past_concerns(FILE *out, const json_t *status_json)
+{
+    const json_t *past = json_object_get(status_json, "past");
+    char clock[16];
     for (size_t i = 0; i < json_array_size(past); i++) {
         const json_t *ended = json_array_get(past, i);
         print_labeled_line(out, "over", "%s %s: %s",
@@ -292,7 +297,8 @@ static void print_chain(FILE *out, const json_t *status_json)
         in_bool(status_json, "in_set") || is_follower(status_json)
             ? ""
             : "; this validator is not in the set");
-    if (!still || in_number(status_json, "down_count") > 0)
+    bool has_roll_call = rollcall_is_counted(json_object_get(status_json, ROLLCALL_KEY));
+    if (!still || (in_number(status_json, "down_count") > 0 && !has_roll_call))
         print_validator_list(out, "down", json_object_get(status_json, "down"),
                              in_number(status_json, "down_count"), format_down_validator);
     const json_t *open = json_object_get(status_json, "open_draw");
@@ -405,12 +411,14 @@ void status_page(FILE *out, const json_t *status)
     print_validator_state(out, status);
     print_holds_and_failures(out, status);
     print_upgrade(out, status);
+    rollcall_print(out, "", json_object_get(status, ROLLCALL_KEY), NAMED_MAX);
     print_chain(out, status);
     print_runtime(out, json_object_get(status, "runtime"), json_object_get(status, "node"));
     print_trial(out, json_object_get(status, "trial"));
     print_group(out, json_object_get(status, "group"));
     if (!is_follower(status))
         print_gossip(out, json_object_get(status, "gossip"));
+    print_past_concerns(out, status);
 }
 
 /* --- fitting the text to a terminal --- */

@@ -12,15 +12,14 @@
 #define HOUR_MS 3600000
 #define STALL_MS 60000
 #define IDLE_STALL_MS (11 * 60000) /* without empty blocks, one still comes every ten minutes */
+#define HALT_TIMEOUT "3s"          /* for a single look during a halt, when queries might hang */
 #define TRIAL_MS (24 * HOUR_MS)    /* a trial ends within this time after the plan's */
 
 /* --- choosing the node to query --- */
 
-/* Returns new settings with the chain's options from `settings` and these URLs as the only nodes,
- * or NULL with a fault. */
-static struct settings *make_settings_for_nodes(const struct settings *settings,
-                                                const char *const *urls, uint32_t count,
-                                                struct fault *fault)
+struct settings *upgrade_make_node_settings(const struct settings *settings,
+                                            const char *const *urls, uint32_t count,
+                                            struct fault *fault)
 {
     static const enum setting kept[] = {SETTING_CHAIN_KIND, SETTING_CHAIN_CA_FILE,
                                         SETTING_CHAIN_TIMEOUT, SETTING_CHAIN_PREFIX, SETTING_COUNT};
@@ -49,29 +48,47 @@ static json_t *describe_node(const char *url, const struct chain_witness *witnes
                            json_text(witness->text));
 }
 
-/* Queries all nodes, appends each result to `nodes`, and returns the index of the node whose latest
- * block is the newest, or RPC_ANY if none answers. It compares times, so a halted old chain does
- * not win over its successor. */
-static uint32_t choose_freshest_node(struct session *session, json_t *nodes)
+/* Remembers the status of the node with the newest block. */
+static void record_latest_block(struct upgrade_query *query, const struct reply_status *status)
+{
+    int64_t known = query->latest.latest_height;
+    if (known > 0 && status->latest_height > known)
+        query->rose_ms = zclock_mono();
+    query->latest = *status;
+}
+
+/* Queries all nodes, and appends each result to `nodes`. Returns a set of bits: the nodes whose
+ * latest block is the newest. It compares times, so a halted old chain does not win over its
+ * successor. */
+static uint32_t find_freshest_nodes(struct upgrade_query *query, struct session *session,
+                                    json_t *nodes)
 {
     session_compare(session);
     const struct chain_comparison *all = chain_comparison(session_chain(session));
     const struct rpc *rpc = chain_rpc(session_chain(session));
-    uint32_t best = RPC_ANY;
+    const struct reply_status *best = NULL;
+    uint32_t freshest = 0;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct chain_witness *one = &all->witnesses[i];
         (void)json_array_append_new(nodes, describe_node(rpc_endpoint_url(rpc, i), one));
-        if (one->answered && one->verdict != CHAIN_DISPROVED &&
-            (best == RPC_ANY ||
-             one->status.latest_time_ms > all->witnesses[best].status.latest_time_ms))
-            best = i;
+        if (!one->answered || one->verdict == CHAIN_DISPROVED)
+            continue;
+        if (!best || one->status.latest_time_ms > best->latest_time_ms) {
+            best = &one->status;
+            freshest = 0;
+        }
+        if (one->status.latest_time_ms == best->latest_time_ms)
+            freshest |= 1U << i;
     }
-    return best;
+    if (best)
+        record_latest_block(query, best);
+    return freshest;
 }
 
 /* --- the status from that node --- */
 
 struct node_view {
+    struct upgrade_query *query;
     struct session *session;
     const struct chain_facts *facts;
     bool by_height; /* the plan is due at a height */
@@ -105,12 +122,10 @@ static bool is_halted(const struct node_view *view)
 }
 
 /* Writes a sentence on when the upgrade is due, or, if `halted`, on what the chain waits for. */
-static void format_upgrade_sentence(const struct node_view *view, bool halted, char *text,
-                                    size_t size)
+static void format_upgrade_sentence(const struct query_plan *plan, const char *chain, int64_t head,
+                                    bool halted, char *text, size_t size)
 {
-    const struct query_plan *plan = &view->facts->next;
-    const char *chain = view->facts->status.chain_id;
-    int64_t head = view->facts->status.latest_height;
+    bool by_height = plan->height > 0;
     bool renamed = *plan->new_chain_id && strcmp(plan->new_chain_id, chain) != 0;
     char when[UTC_TEXT_MAX];
     if (halted)
@@ -119,8 +134,8 @@ static void format_upgrade_sentence(const struct node_view *view, bool halted, c
                  " for it; %s%s when more than two thirds have the new version%s",
                  plan->name, chain, head, renamed ? plan->new_chain_id : "it",
                  renamed ? " begins" : " continues",
-                 plan->instate || view->by_height ? "" : " and the same genesis");
-    else if (view->by_height)
+                 plan->instate || by_height ? "" : " and the same genesis");
+    else if (by_height)
         snprintf(text, size, "upgrade %.60s comes at height %" PRId64 ", in %" PRId64 " blocks",
                  plan->name, plan->height, plan->height - head);
     else
@@ -140,28 +155,38 @@ static json_t *describe_votes(const struct node_view *view)
                      ballot->plan.vote_over);
 }
 
+/* Returns the status's `upgrade` object as far as the plan itself tells it. `head` is the latest block
+ * of `chain`. */
+static json_t *describe_plan(const struct query_plan *plan, const char *chain, int64_t head,
+                             bool halted)
+{
+    char text[400], when[UTC_TEXT_MAX];
+    format_upgrade_sentence(plan, chain, head, halted, text, sizeof text);
+    int64_t height = halted ? head : plan->height;
+    json_t *upgrade =
+        json_pack("{s:o, s:s, s:s, s:b, s:o, s:o, s:n, s:o}", "name", json_text(plan->name), "kind",
+                  chain_upgrade_kind(plan), "program", "unknown", "stands", halted, "text",
+                  json_text(text), "next_chain_id", json_some(plan->new_chain_id), "votes",
+                  "height", height > 0 ? json_integer(height) : json_null());
+    if (plan->height <= 0) {
+        json_set(upgrade, "time", json_string(plan_view_format_time(plan->upgrade_time_s, when)));
+        json_set(upgrade, "left_ms", json_integer(chain_upgrade_time(plan).ms - now_ms()));
+    }
+    return upgrade;
+}
+
 /* Returns the status's `upgrade` object for the scheduled plan, or JSON null if there is none. */
 static json_t *describe_next_upgrade(const struct node_view *view, bool halted)
 {
-    const struct query_plan *plan = &view->facts->next;
-    char text[400], when[UTC_TEXT_MAX], doubt[CHAIN_DOUBT_MAX];
-    if (!plan->present)
+    const struct reply_status *status = &view->facts->status;
+    char doubt[CHAIN_DOUBT_MAX];
+    if (!view->facts->next.present)
         return json_null();
-    format_upgrade_sentence(view, halted, text, sizeof text);
-    int64_t height = halted ? view->facts->status.latest_height : plan->height;
     json_t *upgrade =
-        json_pack("{s:o, s:s, s:s, s:b, s:o, s:o, s:o, s:o}", "name", json_text(plan->name), "kind",
-                  chain_upgrade_kind(plan), "program", "unknown", "stands", halted, "text",
-                  json_text(text), "next_chain_id", json_some(plan->new_chain_id), "votes",
-                  describe_votes(view), "height", height > 0 ? json_integer(height) : json_null());
-    if (!view->by_height) {
-        int64_t left_ms = chain_upgrade_time(plan).ms - now_ms();
-        (void)json_object_set_new(upgrade, "time",
-                                  json_string(plan_view_format_time(plan->upgrade_time_s, when)));
-        (void)json_object_set_new(upgrade, "left_ms", json_integer(left_ms));
-        (void)json_object_set_new(upgrade, "doubt",
-                                  json_some(chain_doubt(session_chain(view->session), doubt)));
-    }
+        describe_plan(&view->facts->next, status->chain_id, status->latest_height, halted);
+    json_set(upgrade, "votes", describe_votes(view));
+    if (!view->by_height)
+        json_set(upgrade, "doubt", json_some(chain_doubt(session_chain(view->session), doubt)));
     return upgrade;
 }
 
@@ -180,53 +205,187 @@ static json_t *describe_current_upgrade(const struct node_view *view)
                      tried ? json_integer(proof) : json_null());
 }
 
+/* --- the plan for which the chain has halted --- */
+
+/* Returns whether the remembered plan halts the chain after this block. */
+static bool is_plan_due(const struct upgrade_query *query, int64_t last_block)
+{
+    const struct query_plan *plan = &query->plan;
+    if (!plan->present || plan->height > 0)
+        return plan->present && plan->height == last_block;
+    return !(plan->instate && plan->skip_handler) && query->latest.latest_height == last_block &&
+           query->latest.latest_time_ms >= chain_upgrade_time(plan).ms;
+}
+
+/* Reads the plan from the state before the latest block, in which a node that has just upgraded
+ * still has it. The plan stays absent if the node does not keep that state. */
+static void query_plan_before_latest_block(struct node_view *view)
+{
+    const struct query_chain *chain = chain_driver_of(session_chain(view->session))->query;
+    int64_t height = view->facts->status.latest_height - 1;
+    struct query request;
+    struct reply_query reply;
+    struct fault ignored;
+    if (height < 1 || !query_plan(chain, true, &request))
+        return;
+    json_t *result = session_call(view->session, "abci_query", params_query(&request, height), 0,
+                                  NULL, &ignored);
+    if (result && reply_query(result, &reply, &ignored)) {
+        if (reply.code != 0 ||
+            !query_plan_read(chain, reply.value, reply.value_size, &view->query->plan, NULL))
+            view->query->plan.present = false;
+        reply_query_destroy(&reply);
+    }
+    json_decref(result);
+}
+
+/* Remembers the scheduled plan. Once the node no longer reports it, it is kept only for as long as
+ * the chain stays at its block. */
+static void remember_plan(struct node_view *view)
+{
+    struct upgrade_query *query = view->query;
+    bool is_halt_seen = rollcall_get(query->rollcall) != NULL;
+    if (view->facts->next.present) {
+        query->plan = view->facts->next;
+    } else if (!is_plan_due(query, view->facts->status.latest_height) ||
+               (!view->by_height && !is_halt_seen)) {
+        query->plan.present = false;
+        if (view->by_height && is_halt_seen)
+            query_plan_before_latest_block(view);
+    }
+}
+
+/* Tells the roll call what is known about the chain. */
+static void update_rollcall_hints(const struct upgrade_query *query)
+{
+    struct rollcall_hints hints = {.may_idle = query->driver && !query->driver->empty_blocks};
+    if (query->plan.present && query->plan.height > 0)
+        hints.halt_block = query->plan.height;
+    rollcall_run(query->rollcall, &hints);
+}
+
+/* Adds the keys that a node's /status alone gives. */
+static void add_latest_block(const struct reply_status *status, json_t *object)
+{
+    char time[UTC_TEXT_MAX];
+    json_object_update_new(object, json_pack("{s:b, s:o, s:I, s:s}", "ok", 1, "chain_id",
+                                             json_text(status->chain_id), "head",
+                                             (json_int_t)status->latest_height, "head_time",
+                                             utc_text_whole(status->latest_time_ms, time)));
+}
+
+void upgrade_query_add_halt(const struct upgrade_query *query, int64_t last_block, json_t *status)
+{
+    bool stands = in_bool(json_object_get(status, "upgrade"), "stands");
+    if (!in_bool(status, "ok")) {
+        json_object_update_new(status, json_pack("{s:n, s:n, s:n, s:n, s:o}", "version", "current",
+                                                 "plan", "upgrade", "query_error",
+                                                 json_some(in_text(status, "text"))));
+        (void)json_object_del(status, "text");
+    }
+    add_latest_block(&query->latest, status);
+    if (!stands && is_plan_due(query, last_block)) {
+        json_set(status, "upgrade",
+                 describe_plan(&query->plan, query->latest.chain_id, last_block, true));
+        stands = true;
+    }
+    json_set(status, "still", json_boolean(!stands));
+}
+
+/* --- one query --- */
+
+/* Returns whether no block has come for too long. The first block after a halt has a time from
+ * before it, so one that was seen to arrive counts from then. */
+static bool is_stalled(const struct node_view *view, const struct chain_driver *driver)
+{
+    int64_t most_ms = driver->empty_blocks ? STALL_MS : IDLE_STALL_MS;
+    int64_t rose_ms = view->query->rose_ms;
+    return now_ms() - view->facts->status.latest_time_ms > most_ms &&
+           (rose_ms == 0 || zclock_mono() - rose_ms > most_ms);
+}
+
 /* Queries the chosen node, and adds the chain's state and its current and next upgrade to
  * `object`. */
 static bool add_chain_status(struct node_view *view, json_t *object, struct fault *fault)
 {
-    char time[UTC_TEXT_MAX];
-    if (!session_ask(view->session, CHAIN_STATUS | CHAIN_RECORDS | CHAIN_PLAN | CHAIN_VOTES, NULL,
-                     fault))
-        return false;
-    query_abci_info(view);
+    bool has_answered = session_ask(
+        view->session, CHAIN_STATUS | CHAIN_RECORDS | CHAIN_PLAN | CHAIN_VOTES, NULL, fault);
     const struct chain_driver *driver = chain_driver_of(session_chain(view->session));
     const struct chain_facts *facts = view->facts = session_facts(view->session);
-    const struct reply_status *status = &facts->status;
+    rollcall_learn_names(view->query->rollcall, facts);
+    if (!has_answered)
+        return false;
     view->by_height = !driver->plans_have_time;
+    record_latest_block(view->query, &facts->status);
+    remember_plan(view);
+    update_rollcall_hints(view->query);
+    query_abci_info(view);
     bool halted = is_halted(view), voted_upon = facts->ballot_count > 0 && !facts->next.present;
-    /* The chain has produced no block for too long, and not because of the plan. */
-    bool still = !halted && now_ms() - status->latest_time_ms >
-                                (driver->empty_blocks ? STALL_MS : IDLE_STALL_MS);
-    json_t *told = json_pack(
-        "{s:b, s:b, s:o, s:I, s:s, s:o, s:o, s:o, s:o}", "ok", 1, "still", still, "chain_id",
-        json_text(status->chain_id), "head", (json_int_t)status->latest_height, "head_time",
-        utc_text_whole(status->latest_time_ms, time), "version",
-        json_some(view->application.version), "current", describe_current_upgrade(view), "plan",
-        voted_upon ? json_object() : json_null(), "upgrade", describe_next_upgrade(view, halted));
-    (void)json_object_update(object, told);
-    json_decref(told);
+    add_latest_block(&facts->status, object);
+    json_object_update_new(object, json_pack("{s:b, s:o, s:o, s:o, s:o}", "still",
+                                             !halted && is_stalled(view, driver), "version",
+                                             json_some(view->application.version), "current",
+                                             describe_current_upgrade(view), "plan",
+                                             voted_upon ? json_object() : json_null(), "upgrade",
+                                             describe_next_upgrade(view, halted)));
     return true;
 }
 
-json_t *upgrade_query_nodes(const struct settings *settings, const char *const *urls,
-                            uint32_t count, struct fault *fault)
+/* Learns the kind of chain from the node of these settings, or else keeps the last one. For a single
+ * look it then waits for the roll call, and shortens the timeout during a halt. */
+static bool prepare_node_query(struct upgrade_query *query, struct settings *one,
+                               struct fault *fault)
 {
-    struct settings *all = make_settings_for_nodes(settings, urls, count, fault), *one = NULL;
-    struct session *session = all ? session_open_any(COMMAND, all, fault) : NULL;
-    json_t *object = session ? json_pack("{s:b, s:[]}", "ok", 0, "nodes") : NULL;
-    uint32_t best =
-        object ? choose_freshest_node(session, json_object_get(object, "nodes")) : RPC_ANY;
-    session_close(&session);
-    if (best != RPC_ANY)
-        one = make_settings_for_nodes(settings, &urls[best], 1, fault);
-    if (one)
-        session_learn_kind(one);
-    struct node_view view = {.session = one ? session_open_any(COMMAND, one, fault) : NULL};
-    if (object && !(view.session && add_chain_status(&view, object, fault)))
-        (void)json_object_set_new(object, "text",
-                                  json_text(best == RPC_ANY ? "no node answers" : fault->text));
+    session_learn_kind_in(query->loop, one);
+    if (settings_is_default(one, SETTING_CHAIN_KIND) && query->driver &&
+        !settings_read_flag(one, SETTING_CHAIN_KIND, query->driver->name, fault))
+        return false;
+    if (!settings_is_default(one, SETTING_CHAIN_KIND))
+        query->driver = settings_chain(one);
+    update_rollcall_hints(query);
+    if (query->config->watches)
+        return true;
+    rollcall_wait_until_settled(query->rollcall);
+    return !rollcall_get(query->rollcall) || !settings_is_default(one, SETTING_CHAIN_TIMEOUT) ||
+           settings_read_flag(one, SETTING_CHAIN_TIMEOUT, HALT_TIMEOUT, fault);
+}
+
+/* Adds what the node with this number reports to `object`. */
+static bool query_one_node(struct upgrade_query *query, uint32_t number, json_t *object,
+                           struct fault *fault)
+{
+    const struct upgrade_observer_config *config = query->config;
+    struct settings *one =
+        upgrade_make_node_settings(config->settings, &config->urls[number], 1, fault);
+    struct node_view view = {.query = query};
+    if (one && prepare_node_query(query, one, fault))
+        view.session = session_open_in(query->loop, COMMAND, one, fault);
+    bool good = view.session && add_chain_status(&view, object, fault);
     session_close(&view.session);
     settings_destroy(&one);
+    return good;
+}
+
+json_t *upgrade_query_nodes(struct upgrade_query *query, struct fault *fault)
+{
+    const struct upgrade_observer_config *config = query->config;
+    struct settings *all =
+        upgrade_make_node_settings(config->settings, config->urls, config->count, fault);
+    struct session *session = all ? session_open_in(query->loop, COMMAND, all, fault) : NULL;
+    json_t *object = session ? json_pack("{s:b, s:[]}", "ok", 0, "nodes") : NULL;
+    uint32_t freshest =
+        object ? find_freshest_nodes(query, session, json_object_get(object, "nodes")) : 0;
+    struct fault trouble = {"no node answers"};
+    bool has_answer = false;
+    session_close(&session);
     settings_destroy(&all);
+    query->has_latest = freshest != 0;
+    /* During a halt some nodes answer no queries, so others with the same block are asked next. */
+    for (uint32_t i = 0; i < config->count && !has_answer; i++)
+        has_answer = (freshest >> i & 1U) != 0 && query_one_node(query, i, object, &trouble);
+    if (object && !has_answer)
+        json_set(object, "text", json_text(trouble.text));
+    if (!config->watches && in_bool(json_object_get(object, "upgrade"), "stands"))
+        rollcall_wait_until_settled(query->rollcall); /* the halt might have only just begun */
     return object;
 }

@@ -7,10 +7,10 @@
 
 #include "node/command/control.h"
 #include "node/command/plan_view.h"
+#include "node/command/rollcall_print.h"
 #include "node/command/upgrade.h"
 #include "node/rpc/rpc.h"
 
-#define POLL_MS 3000 /* between queries of nodes with --watch */
 #define TEXT_MAX 4000
 #define LISTED 20
 
@@ -25,6 +25,7 @@ struct arguments {
     bool json, watch;
     struct nodes nodes; /* to be asked instead of an agent */
     char *last;         /* what was shown; owned */
+    int status;         /* to exit with, after asking nodes */
 };
 
 /* Returns whether `text` differs from the last output, and if so keeps it as the last output. Takes
@@ -135,6 +136,17 @@ static void print_differing_binaries(FILE *out, const json_t *upgrade)
                            "most others have a different one: compare it with the plan's checksum");
 }
 
+/* Prints the three sums of who is ready for an upgrade at a height, and whom to call. Prints nothing
+ * if the agents do not tell each other. */
+static void print_height_readiness(FILE *out, const json_t *sums)
+{
+    print_labeled_line(out, "network", "%s", in_text(sums, "text"));
+    rollcall_print_validators(out, "  ", "not ready", json_object_get(sums, "not_ready_validators"),
+                              in_number(sums, "not_ready_count"), in_number(sums, "total"), LISTED);
+    rollcall_print_validators(out, "  ", "unknown", json_object_get(sums, "unknown_validators"),
+                              in_number(sums, "unknown_count"), in_number(sums, "total"), LISTED);
+}
+
 /* Prints how ready this node and the other validators are for the scheduled upgrade. */
 static void print_readiness(FILE *out, const json_t *status, const json_t *upgrade)
 {
@@ -206,8 +218,26 @@ static void print_effect_and_votes(FILE *out, const json_t *upgrade)
     plan_view_warn_of_fatal_votes(missing, in_bool(votes, "over"), out);
 }
 
-/* Prints until when the running version can be rolled back, whether the chain has stopped, and the
- * nodes that do not answer or are on a different chain. */
+/* Prints that the chain has stopped, unless the upgrade's own line says so, and the roll call. */
+static void print_halt(FILE *out, const json_t *status)
+{
+    const json_t *report = json_object_get(status, ROLLCALL_KEY);
+    bool has_report = json_is_object(report), has_nodes = json_object_get(status, "nodes") != NULL;
+    if (!in_bool(json_object_get(status, "upgrade"), "stands") &&
+        (has_report || (has_nodes && in_bool(status, "still"))))
+        print_line(out, "the chain has made no block after block %" PRId64 "%s",
+                   has_report ? in_number(report, "last_block") : in_number(status, "head"),
+                   has_report ? "" : ": `stagger chain status` compares the nodes");
+    rollcall_print(out, "  ", report, LISTED);
+    if (json_array_size(json_object_get(status, "nodes")) > 1 && rollcall_is_counted(report))
+        print_labeled_line(out, "seen by", "%s", in_text(report, "node"));
+    if (*in_text(status, "query_error"))
+        print_labeled_line(out, "queries", "get no answer, so plan and names can be missing: %s",
+                           in_text(status, "query_error"));
+}
+
+/* Prints until when the running version can be rolled back, and the nodes that do not answer or are
+ * on a different chain. */
 static void print_trial_and_node_problems(FILE *out, const json_t *status)
 {
     const json_t *node, *nodes = json_object_get(status, "nodes"),
@@ -216,11 +246,6 @@ static void print_trial_and_node_problems(FILE *out, const json_t *status)
     if (in_number(current, "proof") > 0)
         print_labeled_line(out, "trial", "%s can be rolled back until block %" PRId64,
                            in_text(current, "name"), in_number(current, "proof"));
-    if (nodes && in_bool(status, "still"))
-        print_labeled_line(
-            out, "STILL",
-            "the chain has stopped, and not for an upgrade: `stagger chain status` compares the "
-            "nodes");
     json_array_foreach(nodes, i, node)
     {
         if (!in_bool(node, "answered"))
@@ -244,12 +269,14 @@ static void print_status_body(FILE *out, const json_t *status)
     else if (json_is_object(upgrade)) {
         print_line(out, "%s", in_text(upgrade, "text"));
         print_labeled_line(out, "transfers", "%s", in_text(upgrade, "transactions"));
+        print_height_readiness(out, json_object_get(upgrade, "readiness"));
         print_differing_binaries(out, upgrade);
-    } else
+    } else if (!json_is_object(json_object_get(status, ROLLCALL_KEY)))
         fprintf(out, "no upgrade is scheduled%s\n",
                 json_is_object(json_object_get(status, "plan"))
                     ? "; one is being voted on: `stagger chain plan`"
                     : "");
+    print_halt(out, status);
     print_extra_services(out, status, upgrade);
     print_labeled_line(out, "doubt", "%s", in_text(upgrade, "doubt"));
     print_trial_and_node_problems(out, status);
@@ -341,32 +368,39 @@ static void print_unreachable_nodes(const char *command, const json_t *object)
     stderr_say(command, "%s", in_text(object, "text"));
 }
 
+/* Prints a status from the nodes of --node if it has changed, and sets the exit status. Returns false
+ * if the output has failed. */
+static bool on_node_status(void *owner, json_t *object)
+{
+    const struct command_call *call = owner;
+    struct arguments *args = call->wishes;
+    bool told = in_bool(object, "ok");
+    if (!args->json && told) {
+        on_status_received(args, object);
+    } else if (remember_if_changed(args, serialize_stable_fields(object))) {
+        if (args->json)
+            json_print(json_incref(object));
+        else
+            print_unreachable_nodes(call->command->name, object);
+    }
+    args->status = told ? COMMAND_DONE : COMMAND_NO_NETWORK;
+    if (fflush(stdout) != 0 || ferror(stdout))
+        args->status = COMMAND_USAGE;
+    return args->status != COMMAND_USAGE;
+}
+
 /* Prints the upgrade's status from the nodes of --node, once or with --watch repeatedly. Returns
  * the exit status. */
 static int show_status_from_nodes(struct command_call *call)
 {
-    struct arguments *args = call->wishes;
-    for (;; zclock_sleep(POLL_MS)) {
-        json_t *object =
-            upgrade_query_nodes(call->settings, args->nodes.urls, args->nodes.count, &call->fault);
-        if (!object)
-            return COMMAND_USAGE;
-        *call->fault.text = '\0'; /* the object has it */
-        bool told = in_bool(object, "ok");
-        if (!args->json && told) {
-            on_status_received(args, object);
-        } else if (remember_if_changed(args, serialize_stable_fields(object))) {
-            if (args->json)
-                json_print(json_incref(object));
-            else
-                print_unreachable_nodes(call->command->name, object);
-        }
-        json_decref(object);
-        if (fflush(stdout) != 0 || ferror(stdout))
-            return COMMAND_USAGE;
-        if (!args->watch)
-            return told ? COMMAND_DONE : COMMAND_NO_NETWORK;
-    }
+    const struct arguments *args = call->wishes;
+    const struct upgrade_observer_config config = {.settings = call->settings,
+                                                   .urls = args->nodes.urls,
+                                                   .count = args->nodes.count,
+                                                   .watches = args->watch,
+                                                   .show = on_node_status,
+                                                   .owner = call};
+    return upgrade_observe_nodes(&config, &call->fault) ? args->status : COMMAND_USAGE;
 }
 
 /* --- the commands --- */
@@ -435,7 +469,8 @@ static const struct command_input question = {
 const struct command upgrade_status = {
     "upgrade status",
     "Shows the upgrade that comes or is in progress: whether this node is ready, how many others "
-    "are,\nand who is not. With --node it asks the chain, and needs no agent.",
+    "are,\nand who is not. While the chain is halted, for whatever reason, it shows how much voting "
+    "power\nis back, and whom to call. With --node it asks the chain, and needs no agent.",
     run_upgrade_request, &question, .bit = STATUS};
 
 const struct command upgrade_go = {

@@ -4,6 +4,7 @@
 
 #include "node/feed/observer.h"
 #include "node/driver/remedy.h"
+#include "node/rollcall/rollcall.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/guard/guard.h"
@@ -66,6 +67,19 @@ static const char *list_down_validators(const struct agent *agent, char text[DOW
     return text;
 }
 
+/* Reports that the whole chain has stopped, and whom to call. The last commits show only who was down
+ * before, so the votes for the next block are preferred. */
+static void report_stopped_chain(const struct agent *agent, int64_t since_ms, struct concerns *all)
+{
+    char down[DOWN_MAX], sums[ROLLCALL_SUMMARY_MAX];
+    rollcall_summarize(rollcall_get(agent->rollcall), sums);
+    concern_add(all, MESSAGE_HALTED, MESSAGE_CRITICAL, "", since_ms,
+                "the chain has stopped for everyone, after block %" PRIu64 ": keep this node "
+                "running, and contact the other operators%s%s",
+                view_head(agent_view(agent)).n, *sums ? "; " : list_down_validators(agent, down),
+                sums);
+}
+
 /* Reports that no blocks come, and whether this node or the whole chain has stopped, if that can
  * be told. */
 static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct concerns *all)
@@ -74,7 +88,6 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
     uint64_t head = view_head(view).n, theirs = find_height_ahead(agent, head);
     const struct advice log = remedy_advise_log(agent->settings),
                         mend = advise_undo_or_restart(agent), restart = advise_restart(agent);
-    char down[DOWN_MAX];
     if (theirs > 0)
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
@@ -85,10 +98,7 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
                                        head, theirs, mend.text, log.text),
                            shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
     else if (can_hear_others(agent))
-        concern_add(all, MESSAGE_HALTED, MESSAGE_CRITICAL, "", since_ms,
-                    "the chain has stopped for everyone, after block %" PRIu64 ": keep this node "
-                    "running, and contact the other operators%s",
-                    head, list_down_validators(agent, down));
+        report_stopped_chain(agent, since_ms, all);
     else
         concern_set_remedy(
             agent,
@@ -103,11 +113,23 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
             restart.remedy);
 }
 
+/* Returns for how long no block has come, if that is too long, or else 0. On a chain that can idle
+ * that takes minutes to tell, unless its validators are seen waiting for each other's votes. */
+static int64_t measure_silence_ms(const struct agent *agent)
+{
+    int64_t silent_ms = agent_silent_ms(agent, HALTED_MS);
+    int64_t halt_ms = rollcall_get_halt_ms(agent->rollcall);
+    if (silent_ms > 0 || !agent_may_idle(agent) || halt_ms <= HALTED_MS)
+        return silent_ms;
+    return rollcall_is_counted(rollcall_get(agent->rollcall)) && can_hear_others(agent) ? halt_ms
+                                                                                        : 0;
+}
+
 /* Adds a concern if no new blocks come, unless a planned halt or a failure of the node explains
  * that. */
 static void check_block_production(const struct agent *agent, struct concerns *all)
 {
-    int64_t silent_ms = agent->follow.ready ? agent_silent_ms(agent, HALTED_MS) : 0;
+    int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
     bool tells = !agent->follow.halted && status_node_answers(agent);
     concern_mark_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
     if (silent_ms > 0 && tells && !concern_has_node_error(all))

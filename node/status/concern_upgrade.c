@@ -6,6 +6,7 @@
 
 #include "node/base/json_value.h"
 #include "node/driver/remedy.h"
+#include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
@@ -308,6 +309,16 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
     return true;
 }
 
+/* Returns how a halt goes that shows no trouble here. Without the agents' reports, that depends on
+ * the other validators' votes, and nothing is promised while they cannot be seen. */
+static const char *describe_calm_halt(const struct agent *agent, const struct halt_summary *summary)
+{
+    const json_t *votes = rollcall_get(agent->rollcall);
+    if (in_number(votes, "lacking") > 0)
+        return "waits for more validators";
+    return votes && !summary->ladder ? "is in progress" : "goes as planned";
+}
+
 /* Reports how the halt for an upgrade goes: as planned, too slowly, with too little voting power,
  * or stuck because the new chain makes no blocks. Agents give that up after half an hour; operators
  * who are told can do so at once. */
@@ -318,7 +329,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
     int64_t silent_ms = agent_silent_ms(agent, 0), due_ms = -in_number(plan, "left_ms");
     int64_t stood_ms = silent_ms > due_ms ? silent_ms : due_ms;
     bool is_long = !stops && stood_ms > LONG_MS;
-    char about[MESSAGE_ABOUT_MAX], stood[INPUT_DURATION_MAX], who[400] = "";
+    char about[MESSAGE_ABOUT_MAX], stood[INPUT_DURATION_MAX], who[ROLLCALL_SUMMARY_MAX] = "";
     if (report_too_few_continuing(agent, plan, stops, stood_ms, all))
         return;
     if (stops)
@@ -334,10 +345,12 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         trouble = "has taken ";
         advice = "; `stagger upgrade status` shows who is missing";
     }
+    if (!stops && *rollcall_summarize(rollcall_get(agent->rollcall), who))
+        advice = "; ";
     struct concern *concern = concern_add(all, MESSAGE_HALTED, level, about,
                                           stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
                                           "upgrade %.60s %s%s: %.500s%s%s", in_text(plan, "name"),
-                                          trouble ? trouble : "goes as planned",
+                                          trouble ? trouble : describe_calm_halt(agent, summary),
                                           is_long ? concern_format_duration(stood_ms, stood) : "",
                                           skip_to_after_colon(in_text(plan, "text")), advice, who);
     concern_set_remedy(agent, concern, summary->remedy);

@@ -4,6 +4,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
+#include "node/rollcall/rollcall.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
 #include "node/state/permit.h"
@@ -142,7 +143,8 @@ struct validator_status status_compute(const struct agent *agent)
         .target = find_pending_target(agent),
     };
     status.still =
-        agent_is_ready(agent) && (agent->follow.halted || agent_silent_ms(agent, HALTED_MS) > 0);
+        agent_is_ready(agent) && (agent->follow.halted || agent_silent_ms(agent, HALTED_MS) > 0 ||
+                                  rollcall_is_counted(rollcall_get(agent->rollcall)));
     status.sentence = describe_state(agent, &status);
     find_queue_position(agent, &status);
     status.why = status_find_blocker(agent, &status);

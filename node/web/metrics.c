@@ -89,18 +89,18 @@ void metrics_begin_family(struct metrics *metrics, const char *name, enum metric
             metrics->open ? open[type] : plain[type]);
 }
 
-/* Writes {label="value"}, with the value made valid UTF-8 and escaped. */
-static void write_label(struct metrics *metrics, const char *label, const char *value)
+/* Writes name="value", with the value made valid UTF-8 and escaped. */
+static void write_label(struct metrics *metrics, const struct metrics_label *label)
 {
     char valid[LABEL_MAX];
-    fprintf(metrics->out, "{%s=\"", label);
-    for (const char *c = text_utf8(value, valid, sizeof valid); *c; c++) {
+    fprintf(metrics->out, "%s=\"", label->name);
+    for (const char *c = text_utf8(label->value, valid, sizeof valid); *c; c++) {
         if (*c == '\n')
             fputs("\\n", metrics->out);
         else
             fprintf(metrics->out, strchr("\\\"", *c) ? "\\%c" : "%c", *c);
     }
-    fputs("\"}", metrics->out);
+    fputc('"', metrics->out);
 }
 
 static void write_sample_name(struct metrics *metrics)
@@ -109,13 +109,22 @@ static void write_sample_name(struct metrics *metrics)
     fprintf(metrics->out, "%s%s", metrics->name, get_name_suffix(metrics->type));
 }
 
+void metrics_write_labeled_sample(struct metrics *metrics, const struct metrics_label *labels,
+                                  size_t count, int64_t number)
+{
+    write_sample_name(metrics);
+    for (size_t i = 0; i < count; i++) {
+        fputc(i == 0 ? '{' : ',', metrics->out);
+        write_label(metrics, &labels[i]);
+    }
+    fprintf(metrics->out, "%s %" PRId64 "\n", count > 0 ? "}" : "", number);
+}
+
 void metrics_write_sample(struct metrics *metrics, const char *label, const char *value,
                           int64_t number)
 {
-    write_sample_name(metrics);
-    if (label)
-        write_label(metrics, label, value);
-    fprintf(metrics->out, " %" PRId64 "\n", number);
+    const struct metrics_label only = {label, value};
+    metrics_write_labeled_sample(metrics, &only, label ? 1 : 0, number);
 }
 
 void metrics_write_duration(struct metrics *metrics, int64_t ms)

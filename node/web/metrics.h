@@ -11,6 +11,7 @@
 #define STAGGER_NODE_WEB_METRICS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum metric_type {
@@ -20,6 +21,10 @@ enum metric_type {
 };
 
 struct metrics;
+
+struct metrics_label {
+    const char *name, *value;
+};
 
 /* Starts a metrics document in the format that the Accept header prefers. `accept` can be NULL. */
 struct metrics *metrics_begin(const char *accept);
@@ -35,6 +40,9 @@ void metrics_begin_family(struct metrics *metrics, const char *name, enum metric
 /* Writes a sample of the current metric, with one label, or with none if `label` is NULL. */
 void metrics_write_sample(struct metrics *metrics, const char *label, const char *value,
                           int64_t number);
+/* Writes a sample of the current metric with these labels. */
+void metrics_write_labeled_sample(struct metrics *metrics, const struct metrics_label *labels,
+                                  size_t count, int64_t number);
 /* Writes a sample of the current metric, converted from milliseconds to seconds. */
 void metrics_write_duration(struct metrics *metrics, int64_t ms);
 

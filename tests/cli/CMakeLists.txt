@@ -29,6 +29,8 @@ stagger_pytest(test_watch_agents_slow long 300 test_watch_agents.py ONLY Slow)
 
 # --- `stagger upgrade` ---
 
+stagger_pytest(test_roll_call command 120 test_roll_call.py EXCEPT Networks)
+stagger_pytest(test_roll_call_networks long 300 test_roll_call.py ONLY Networks)
 stagger_pytest(test_upgrade_fetch command 300 test_upgrade_fetch.py)
 stagger_pytest(test_upgrade_status command 60 test_upgrade_status.py)
 stagger_pytest(test_upgrade_step command 300 test_upgrade_step.py)

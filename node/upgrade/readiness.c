@@ -1,0 +1,184 @@
+/* Tells and counts who is ready for an upgrade at a height (readiness.h). */
+#include "node/upgrade/readiness.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "coord/digest.h"
+#include "node/base/json_value.h"
+#include "node/rollcall/rollcall.h"
+#include "node/upgrade/binary_groups.h"
+#include "node/upgrade/internal.h"
+
+#define LISTED_MAX 1000
+
+/* --- this agent's word --- */
+
+/* Returns whether agents tell each other about this upgrade. One that is only proposed has no
+ * binary to prepare yet. */
+static bool is_gossiped_upgrade(const struct agent *agent, const json_t *upgrade)
+{
+    return agent->gossip && !agent->upgrade->timed && in_number(upgrade, "height") > 0 &&
+           strcmp(in_text(upgrade, "kind"), "proposed") != 0;
+}
+
+/* Computes the start of the id by which all agents refer to the plan. */
+static void compute_plan_id(const json_t *upgrade, uint8_t id[STATEMENT_PLAN_SIZE])
+{
+    char text[HEIGHT_NAME_MAX + 64];
+    uint8_t hash[HASH_SIZE] = {0};
+    text_fit(text, sizeof text, "stagger/height/1\n%s\n%" PRId64 "\n", in_text(upgrade, "name"),
+             in_number(upgrade, "height"));
+    const struct digest_piece piece = {text, strlen(text)};
+    struct digest *digest = digest_create();
+    if (digest)
+        digest_sha256(digest, &piece, 1, hash);
+    digest_destroy(&digest);
+    memcpy(id, hash, STATEMENT_PLAN_SIZE);
+}
+
+/* Builds this agent's statement. Its word is ROLL_SILENT if the agent cannot tell. */
+static struct statement build_own_statement(const struct agent *agent, const json_t *upgrade)
+{
+    const char *program = in_text(upgrade, "program");
+    const uint8_t *digest = ready_get_digest(agent->upgrade->program.ready);
+    bool is_unarmed = json_is_false(json_object_get(upgrade, "armed"));
+    struct statement statement = {.words.word = ROLL_PREPARING};
+    compute_plan_id(upgrade, statement.plan);
+    if (digest)
+        memcpy(statement.program, digest, sizeof statement.program);
+    if (strcmp(program, ready_state_name(READY_UNFIT)) == 0)
+        statement.missing = STATEMENT_UNFIT;
+    else if (strcmp(program, ready_state_name(READY_NOTHING)) == 0)
+        statement.words.word = is_unarmed ? ROLL_PREPARING : ROLL_SILENT;
+    else if (strcmp(program, ready_state_name(READY_OK)) != 0)
+        statement.missing = STATEMENT_NO_PROGRAM;
+    else if (!is_unarmed)
+        statement.words.word = ROLL_READY;
+    return statement;
+}
+
+void readiness_write_record(const struct agent *agent, const json_t *upgrade, struct record *record)
+{
+    if (!is_gossiped_upgrade(agent, upgrade))
+        return;
+    const struct statement statement = build_own_statement(agent, upgrade);
+    statement_write(&statement, record);
+}
+
+/* --- everyone's words --- */
+
+struct voice {
+    const struct view_validator *validator;
+    struct statement statement;
+};
+
+/* Returns what the validator's agent has recently said about the plan with this id, or zeros. */
+static struct statement read_statement(const struct gossip *gossip, const uint8_t *address,
+                                       const uint8_t plan[STATEMENT_PLAN_SIZE])
+{
+    uint32_t member = gossip_find(gossip, address);
+    struct record record;
+    struct statement statement;
+    bool is_heard = member != VALIDATOR_NONE &&
+                    gossip_entry(gossip, member).heard_ms <= GOSSIP_FRESH_MS &&
+                    gossip_record(gossip, member, &record) && statement_read(&record, &statement) &&
+                    memcmp(statement.plan, plan, STATEMENT_PLAN_SIZE) == 0;
+    return is_heard ? statement : (struct statement){.words.word = ROLL_SILENT};
+}
+
+static int compare_heaviest_first(const void *one, const void *other)
+{
+    const struct view_validator *a = ((const struct voice *)one)->validator,
+                                *b = ((const struct voice *)other)->validator;
+    if (a->power != b->power)
+        return a->power > b->power ? -1 : 1;
+    return memcmp(a->address, b->address, ADDRESS_SIZE);
+}
+
+/* Returns a new list of the next block's validators with their words, heaviest first. */
+static struct voice *list_voices(const struct agent *agent, const json_t *upgrade, uint32_t *count)
+{
+    const struct view *view = agent_view(agent);
+    const struct statement own = build_own_statement(agent, upgrade);
+    struct voice *voices = calloc(view_count(view) + (size_t)1, sizeof *voices);
+    assert(voices);
+    *count = 0;
+    for (uint32_t i = 0; i < view_count(view); i++) {
+        const struct view_validator *validator = view_validator(view, i);
+        if (!view_in_set(view, i, height_after(view_head(view), 1)))
+            continue;
+        voices[(*count)++] = (struct voice){
+            validator, i == agent->core.self
+                           ? own
+                           : read_statement(agent->gossip, validator->address, own.plan)};
+    }
+    qsort(voices, *count, sizeof *voices, compare_heaviest_first);
+    return voices;
+}
+
+/* --- the sums --- */
+
+/* The validators in one of the three sums. */
+struct share {
+    json_int_t power, count;
+    json_t *validators;
+};
+
+static json_t *describe_validator(const struct agent *agent, const struct view_validator *validator)
+{
+    const struct query_record *record = chain_record_at(agent_facts(agent), validator->address);
+    return json_pack("{s:o, s:o, s:I, s:b}", "moniker", json_text(record ? record->moniker : ""),
+                     "address", json_hex(validator->address, ADDRESS_SIZE), "power",
+                     (json_int_t)validator->power, "me",
+                     memcmp(validator->address, agent->self.validator, ADDRESS_SIZE) == 0);
+}
+
+/* Returns the key readiness as a new object, and takes ownership of the two lists. */
+static json_t *describe_sums(json_int_t ready, const struct share *not_ready,
+                             const struct share *unknown)
+{
+    json_int_t total = ready + not_ready->power + unknown->power;
+    return json_pack(
+        "{s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "text",
+        json_sprintf("%s of the voting power is ready, %s is not, and %s is unknown; more than two "
+                     "thirds is needed",
+                     rollcall_format_share(ready, total).text,
+                     rollcall_format_share(not_ready->power, total).text,
+                     rollcall_format_share(unknown->power, total).text),
+        "total", total, "needed", 2 * total / 3 + 1, "ready", ready, "not_ready", not_ready->power,
+        "unknown", unknown->power, "not_ready_count", not_ready->count, "unknown_count",
+        unknown->count, "not_ready_validators", not_ready->validators, "unknown_validators",
+        unknown->validators);
+}
+
+void readiness_add_sums(const struct agent *agent, json_t *upgrade)
+{
+    if (!is_gossiped_upgrade(agent, upgrade) || in_bool(upgrade, "stands") ||
+        !agent_is_ready(agent))
+        return;
+    struct share not_ready = {.validators = json_array()}, unknown = {.validators = json_array()};
+    struct binary_groups binaries = {0};
+    json_int_t ready = 0;
+    uint32_t count = 0;
+    struct voice *voices = list_voices(agent, upgrade, &count);
+    for (const struct voice *voice = voices; voice < voices + count; voice++) {
+        enum roll_word word = voice->statement.words.word;
+        struct share *share = word == ROLL_SILENT ? &unknown : &not_ready;
+        json_t *who = describe_validator(agent, voice->validator);
+        if (word == ROLL_READY) {
+            ready += voice->validator->power;
+        } else {
+            share->power += voice->validator->power;
+            if (share->count++ < LISTED_MAX)
+                (void)json_array_append(share->validators, who);
+        }
+        binary_groups_add(&binaries, voice->statement.program, voice->validator->power, who);
+    }
+    free(voices);
+    json_set(upgrade, "readiness", describe_sums(ready, &not_ready, &unknown));
+    json_set(upgrade, "programs",
+             binary_groups_finish(&binaries, ready_get_digest(agent->upgrade->program.ready)));
+}

@@ -1,0 +1,27 @@
+/* Who is ready for an upgrade at a height, before it comes, on a chain where agents gossip (DCL).
+ *
+ * An agent's record says READY or PREPARING, with its binary's digest, in the statement that KIRA's
+ * halts use (proto/GOSSIP.md, section 5). Each validator of the set is in one of three sums:
+ *
+ *     ready       its agent has the new version, and would install it
+ *     not ready   its agent knows the plan, and lacks something
+ *     unknown     no recent word about this plan: it has no agent, an older one, or one that cannot
+ *                 see the node's versions
+ *
+ * It only informs: the chain halts at the height whoever is ready. In both functions, `upgrade` is
+ * the result of upgrade_json(), and they do nothing unless it is such an upgrade. */
+#ifndef STAGGER_NODE_UPGRADE_READINESS_H
+#define STAGGER_NODE_UPGRADE_READINESS_H
+
+#include <jansson.h>
+
+#include "node/state/state.h"
+
+/* Writes whether this node is ready into its gossip record. */
+void readiness_write_record(const struct agent *agent, const json_t *upgrade,
+                            struct record *record);
+
+/* Adds the keys readiness and programs to `upgrade`, unless the chain has halted for it. */
+void readiness_add_sums(const struct agent *agent, json_t *upgrade);
+
+#endif
