@@ -217,6 +217,15 @@ enum command_status host_pause_return_all(struct host_pause *pause, bool waits)
 
 /* --- taking all out --- */
 
+/* Returns the member's wave, by its answers to `status` and `ok-to-stop`. */
+static enum host_wave choose_wave(const json_t *status, const json_t *outlook)
+{
+    if (!in_bool(outlook, "ok_to_stop"))
+        return HOST_WAVE_HINDERED;
+    return json_is_false(json_object_get(status, "validator")) ? HOST_WAVE_FOLLOWER
+                                                               : HOST_WAVE_VALIDATOR;
+}
+
 /* Learns from each agent whether it is in a maintenance, and whether its turn would come at once.
  * The pauses of a `host reboot` that was killed are taken over. Returns false if an agent does not
  * answer (H1). */
@@ -228,7 +237,7 @@ static bool meet_members(struct host_pause *pause)
         json_t *outlook = in_bool(status, "ok") ? ask_member(one, "ok-to-stop") : NULL;
         one->is_asked = pause->until_boot && is_paused_by(pause, status);
         one->is_foreign = is_in_maintenance(status) && !one->is_asked;
-        one->must_wait = !in_bool(outlook, "ok_to_stop");
+        one->wave = choose_wave(status, outlook);
         if (!outlook)
             stderr_say(pause->command, "%s: %s", one->name, in_text(status, "text"));
         else if (one->is_foreign)
@@ -277,16 +286,17 @@ static enum command_status request_pause(const struct host_pause *pause, struct 
     return is_accepted ? COMMAND_DONE : refusal;
 }
 
-/* Sends the pauses that are due: first to the members that have to wait, and to the others only
- * when those are out, so that these are not down in the meantime. Returns the exit status. */
+/* Sends the pauses of the first wave that is not out, so that the later ones are not down while it
+ * waits. Returns the exit status. */
 static enum command_status request_due_pauses(struct host_pause *pause)
 {
     struct host_member *const end = pause->members + pause->count;
-    bool is_anyone_waiting = false;
+    enum host_wave wave = HOST_WAVE_FOLLOWER;
     for (const struct host_member *one = pause->members; one < end; one++)
-        is_anyone_waiting = is_anyone_waiting || (one->must_wait && !one->is_out);
+        if (!one->is_out && one->wave < wave)
+            wave = one->wave;
     for (struct host_member *one = pause->members; one < end; one++) {
-        bool is_due = !one->is_asked && !one->is_foreign && (one->must_wait || !is_anyone_waiting);
+        bool is_due = !one->is_asked && !one->is_foreign && one->wave <= wave;
         enum command_status status = is_due ? request_pause(pause, one) : COMMAND_DONE;
         if (status != COMMAND_DONE)
             return status;

@@ -1,9 +1,8 @@
 /* Pauses all agents of a host, or none, with the requests that `stagger pause` and `unpause` send.
  *
- *     all answer? --> pause those that --> they are out --> pause the others --> all are out
- *                     have to wait
- *                         |  a refusal, a signal, the patience or the timeout  |
- *                         +----------------> end our pauses <------------------+
+ *     all answer? --> pause a wave --> it is out --> pause the next one ... --> all are out
+ *                          |   a refusal, a signal, the patience, the timeout   |
+ *                          +-----------------> end our pauses <-----------------+
  *
  *   H1 nothing is paused unless every agent has answered.
  *   H2 a node is down for another chain's sake for at most the patience, and its agent has checked
@@ -19,12 +18,19 @@
 #define HOST_AGENTS_MAX COMMAND_WORDS_MAX
 #define HOST_REASON_MAX 180 /* bytes; with its prefix, the agent keeps all of it */
 
+/* When a member is asked: only after all of the earlier waves are out. */
+enum host_wave {
+    HOST_WAVE_HINDERED,  /* something prevents its turn for now */
+    HOST_WAVE_VALIDATOR, /* its turn comes with a draw, usually within minutes */
+    HOST_WAVE_FOLLOWER,  /* it can stop at once, and might be the sentry of a validator here */
+};
+
 struct host_member {
     char config[SETTINGS_PATH_MAX];
     char name[200];  /* "anna on gaia-1", or the configuration until the agent has answered */
     bool is_foreign; /* it was in a maintenance that is not this command's */
     bool is_asked;   /* this command has sent it a pause */
-    bool must_wait;  /* its turn would not come at once */
+    enum host_wave wave;
     bool is_out;
     char told[2 * FAULT_MAX]; /* its latest line, so that none is printed twice in a row */
 };

@@ -109,12 +109,15 @@ static bool start_polling_agents(struct watch *watch, struct fault *fault)
 {
     const struct settings *settings = watch->settings;
     bool is_given = settings_source(settings, SETTING_CHAIN_TIMEOUT) >= SETTING_FROM_ENVIRONMENT;
+    bool is_once = watch->text && !is_on_screen(watch);
     watch->status = CHECK_UNKNOWN;
-    if (watch->text && !is_on_screen(watch))
+    const struct watch_polling polling = {
+        .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
+        .patience_ms = is_given ? settings_ms(settings, SETTING_CHAIN_TIMEOUT) : WATCH_PATIENCE_MS,
+        .repeats = !is_once};
+    if (is_once)
         zloop_timer(watch->loop, PRINT_MS, 0, on_print_timer, watch);
-    return watch_agents_start_polling(
-        watch->agents, watch->loop, settings_text(settings, SETTING_CHAIN_CA_FILE),
-        is_given ? settings_ms(settings, SETTING_CHAIN_TIMEOUT) : WATCH_PATIENCE_MS, fault);
+    return watch_agents_start_polling(watch->agents, watch->loop, polling, fault);
 }
 
 /* --- the page --- */

@@ -18,24 +18,27 @@
 #define TICK_MS 25
 #define STARTS_MAX 80    /* requests that start in one tick */
 #define MAKE_WAY_MS 1000 /* W1 */
-#define REQUEST_FILES 4  /* a socket, and those of the search for a name */
-#define SPARE_FILES 32   /* for the page's clients */
+#define NAME_FILES 4     /* that the search for a name opens for a moment */
+#define SPARE_FILES 6    /* for the page's clients; with more, 1,000 would not fit into 1,024 */
+#define LEAST_FILES 64
 #define ANSWER_MAX ((size_t)64 << 10)
-#define PAGE_MAX ((size_t)512 << 10)
-#define PAGES_MAX 50 /* that are read at once */
+#define PAGE_MAX ((size_t)256 << 10)
+#define PAGES_MAX 200 /* that are read at once */
 #define URL_MAX 2000
 
 enum request { REQUEST_NONE, REQUEST_CONCERNS, REQUEST_PAGE };
 
 struct watched {
     struct rpc_url url, concerns_url, events_url;
+    int64_t files;                 /* that a request to it opens at most */
     enum request due;              /* what is asked next, or is being asked */
     struct rpc_transfer *transfer; /* NULL: nothing is being asked */
     int64_t asked_ms, page_ms;     /* zclock_mono() of the latest request of each kind; 0: none */
     char *event;                   /* the page's first event, as far as it has come */
     size_t event_size;
     bool is_event_over;
-    bool has_only_page;              /* its /concerns was not found */
+    bool has_made_way;  /* its request was dropped for another one, and waits for room (W1) */
+    bool has_only_page; /* its /concerns was not found */
     json_t *concerns_row, *page_row; /* from its latest answers; NULL: none */
     bool was_polled;
     char trouble[300]; /* why it counts as not answering; "": it does answer */
@@ -47,7 +50,9 @@ struct watch_agents {
     uint32_t next;  /* whose request starts first in the next tick */
     uint32_t pages; /* that are being read */
     int64_t patience_ms;
-    int64_t files_max; /* 0: there are enough for all */
+    bool repeats;
+    int64_t files_max;      /* 0: there are enough for all */
+    int64_t promised_files; /* to the requests of the previous tick, which might not be open yet */
     struct rpc_http *concerns_http, *page_http;
     zloop_t *loop;
     int timer;
@@ -158,22 +163,24 @@ static void on_page_ended(void *owner, void *subject, const struct rpc_http_answ
 /* --- requests --- */
 
 /* Ends a page's stream that has given its state or takes too long, and notes an agent whose
- * patience has run out. */
+ * patience has run out. A request that is still waiting for room then is given up. */
 static void check_progress(struct watch_agents *agents, struct watched *one, int64_t now_ms)
 {
-    bool is_late = now_ms - one->asked_ms >= agents->patience_ms;
-    if (one->due == REQUEST_CONCERNS && one->transfer && is_late && !*one->trouble)
-        note_no_answer(one, agents->patience_ms);
-    if (one->due != REQUEST_PAGE)
-        return;
-    if (one->transfer && (one->is_event_over || is_late)) {
+    bool has_begun = one->transfer || one->has_made_way || one->due == REQUEST_PAGE;
+    bool is_late = has_begun && now_ms - one->asked_ms >= agents->patience_ms;
+    if (one->due == REQUEST_PAGE && one->transfer && (one->is_event_over || is_late)) {
         rpc_http_drop(agents->page_http, one->transfer);
         finish_page(agents, one);
-    } else if (is_late) { /* it has found no place among the pages that are read */
-        if (one->has_only_page)
-            note_no_answer(one, agents->patience_ms);
+        return;
+    }
+    if (!is_late)
+        return;
+    one->was_polled = true;
+    if (!*one->trouble && (one->due == REQUEST_CONCERNS || one->has_only_page))
+        note_no_answer(one, agents->patience_ms);
+    if (!one->transfer) {
         one->due = REQUEST_NONE;
-        one->was_polled = true;
+        one->has_made_way = false;
     }
 }
 
@@ -187,7 +194,9 @@ static void start_request(struct watch_agents *agents, struct watched *one, int6
 {
     struct rpc_http_request request = {.url = &one->concerns_url, .method = "GET"};
     if (one->due == REQUEST_CONCERNS) {
-        one->asked_ms = now_ms;
+        if (!one->has_made_way)
+            one->asked_ms = now_ms;
+        one->has_made_way = false;
         one->transfer = rpc_http_send(agents->concerns_http, &request, one);
         return;
     }
@@ -211,47 +220,59 @@ static bool drop_oldest_request(struct watch_agents *agents, int64_t now_ms)
         return false;
     rpc_http_drop(agents->concerns_http, oldest->transfer);
     oldest->transfer = NULL;
-    oldest->due = REQUEST_NONE;
-    if (!*oldest->trouble)
-        note_no_answer(oldest, (now_ms - oldest->asked_ms) / 1000 * 1000);
+    oldest->has_made_way = true;
     return true;
 }
 
-/* Returns how many of `wanted` requests can start now without running out of open files, after
- * making room if none could. */
-static int64_t find_room(struct watch_agents *agents, int64_t wanted, int64_t now_ms)
+static int64_t count_free_files(const struct watch_agents *agents)
 {
-    wanted = wanted < STARTS_MAX ? wanted : STARTS_MAX;
-    if (agents->files_max == 0 || wanted == 0)
-        return wanted;
-    int64_t free_files = agents->files_max - SPARE_FILES - disk_count_open_files();
-    if (free_files < REQUEST_FILES)
-        while (free_files < wanted * REQUEST_FILES && drop_oldest_request(agents, now_ms))
-            free_files++;
-    return free_files / REQUEST_FILES < wanted ? free_files / REQUEST_FILES : wanted;
+    return agents->files_max > 0 ? agents->files_max - SPARE_FILES - disk_count_open_files()
+                                 : INT32_MAX;
 }
 
-/* Checks the requests in progress, and starts those that are due, in rotation. */
+/* Starts requests that are due, in rotation, as far as there are files for them. Only if there were
+ * none to begin with do others make way, and never for one that has made way itself. */
+static void start_due_requests(struct watch_agents *agents, int64_t now_ms)
+{
+    int64_t free_files = count_free_files(agents) - agents->promised_files;
+    bool can_drop = free_files < NAME_FILES && agents->promised_files == 0;
+    agents->promised_files = 0;
+    uint32_t started = 0, first = agents->next;
+    for (uint32_t seen = 0; seen < agents->count && started < STARTS_MAX; seen++) {
+        uint32_t index = (first + seen) % agents->count;
+        struct watched *one = &agents->list[index];
+        if (!is_ready_to_ask(agents, one))
+            continue;
+        while (can_drop && !one->has_made_way && free_files < one->files) {
+            can_drop = drop_oldest_request(agents, now_ms);
+            free_files += can_drop;
+        }
+        if (free_files < one->files)
+            continue;
+        start_request(agents, one, now_ms);
+        free_files -= one->files;
+        agents->promised_files += one->files;
+        agents->next = index + 1;
+        started++;
+    }
+}
+
 static int on_tick(zloop_t *loop, int timer, void *owner)
 {
     struct watch_agents *agents = owner;
-    int64_t now_ms = zclock_mono(), wanted = 0;
+    int64_t now_ms = zclock_mono();
+    bool is_any_due = false;
     (void)loop, (void)timer;
     for (struct watched *one = agents->list; one < agents->list + agents->count; one++) {
         check_progress(agents, one, now_ms);
-        if (one->due == REQUEST_NONE && now_ms - one->asked_ms >= ASK_MS)
+        if (agents->repeats && one->due == REQUEST_NONE && now_ms - one->asked_ms >= ASK_MS)
             one->due = REQUEST_CONCERNS;
-        wanted += is_ready_to_ask(agents, one);
+        is_any_due = is_any_due || is_ready_to_ask(agents, one);
     }
-    int64_t room = find_room(agents, wanted, now_ms);
-    for (uint32_t seen = 0; seen < agents->count && room > 0; seen++) {
-        struct watched *one = &agents->list[agents->next];
-        agents->next = (agents->next + 1) % agents->count;
-        if (!is_ready_to_ask(agents, one))
-            continue;
-        start_request(agents, one, now_ms);
-        room--;
-    }
+    if (is_any_due)
+        start_due_requests(agents, now_ms);
+    else
+        agents->promised_files = 0;
     return 0;
 }
 
@@ -259,7 +280,7 @@ static int on_tick(zloop_t *loop, int timer, void *owner)
  * limit, or 0 if it is enough for all at once. */
 static int64_t raise_file_limit(uint32_t count)
 {
-    rlim_t needed = (rlim_t)count * REQUEST_FILES + (rlim_t)PAGES_MAX + (rlim_t)2 * SPARE_FILES;
+    rlim_t needed = (rlim_t)count * (NAME_FILES + 1) + LEAST_FILES;
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed)
         return 0;
@@ -269,17 +290,18 @@ static int64_t raise_file_limit(uint32_t count)
     return limit.rlim_cur >= needed ? 0 : (int64_t)limit.rlim_cur;
 }
 
-bool watch_agents_start_polling(struct watch_agents *agents, zloop_t *loop, const char *ca_file,
-                                int64_t patience_ms, struct fault *fault)
+bool watch_agents_start_polling(struct watch_agents *agents, zloop_t *loop,
+                                struct watch_polling polling, struct fault *fault)
 {
+    const int64_t patience_ms = polling.patience_ms;
+    agents->repeats = polling.repeats;
     agents->files_max = raise_file_limit(agents->count);
     agents->patience_ms = patience_ms;
     agents->loop = loop;
-    if (agents->files_max > 0 &&
-        agents->files_max < disk_count_open_files() + SPARE_FILES + SPARE_FILES)
+    if (agents->files_max > 0 && agents->files_max < LEAST_FILES)
         return fault_set(fault, "too few files can be open: `ulimit -n 1024` is enough");
     /* Connections stay open between requests only if there are files for all of them. */
-    struct rpc_http_config config = {.ca_file = ca_file,
+    struct rpc_http_config config = {.ca_file = polling.ca_file,
                                      .timeout_ms = patience_ms > LATE_MS ? patience_ms : LATE_MS,
                                      .reply_max = ANSWER_MAX,
                                      .in_flight_max = agents->files_max > 0 ? 1 : agents->count};
@@ -347,6 +369,12 @@ static bool parse_address(const char *address, const char *path, struct rpc_url 
     return rpc_url_parse(text, url, fault);
 }
 
+static bool has_numeric_host(const struct rpc_url *url)
+{
+    const char *host = strstr(url->text, "://") + strlen("://");
+    return *host == '[' || strspn(host, "0123456789.") == strcspn(host, ":/");
+}
+
 bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault *fault)
 {
     if (agents->count == WATCH_AGENTS_MAX)
@@ -360,6 +388,7 @@ bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault
         return false;
     }
     one->due = REQUEST_CONCERNS;
+    one->files = has_numeric_host(&one->url) ? 1 : NAME_FILES;
     agents->count++;
     return true;
 }

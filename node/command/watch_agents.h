@@ -4,7 +4,8 @@
  *     agent B -------- ... ----/                                               watch_print.h
  *
  *   W1 each agent has its own request and its own patience, so none delays another. If requests
- *      that hang have used up the open files, the oldest make way after a second.
+ *      that hang have used up the open files, the oldest make way after a second, and are
+ *      repeated when there is room.
  *   W2 an answer is read up to a fixed size and for a fixed time, so an endless one costs no more.
  *   W3 an agent that does not answer is critical, and not known to be ready for its upgrade. */
 #ifndef STAGGER_NODE_COMMAND_WATCH_AGENTS_H
@@ -28,11 +29,14 @@ void watch_agents_destroy(struct watch_agents **agents);
 MUST_CHECK bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault *fault);
 uint32_t watch_agents_count(const struct watch_agents *agents);
 
-/* Starts polling all agents on the loop, every few seconds. One that takes longer than
- * `patience_ms` counts as not answering until it does. */
+struct watch_polling {
+    const char *ca_file; /* NULL: the system's; borrowed */
+    int64_t patience_ms; /* an agent that takes longer counts as not answering until it does */
+    bool repeats;        /* every few seconds; otherwise each agent is asked once */
+};
+
 MUST_CHECK bool watch_agents_start_polling(struct watch_agents *agents, zloop_t *loop,
-                                           const char *ca_file, int64_t patience_ms,
-                                           struct fault *fault);
+                                           struct watch_polling polling, struct fault *fault);
 /* Returns whether every agent has answered once, or failed to. */
 bool watch_agents_are_all_polled(const struct watch_agents *agents);
 

@@ -6,13 +6,14 @@ import os
 import shutil
 import signal
 import subprocess
+import tempfile
 import unittest
 
-from tests.runbook.world import World
+from tests.runbook.world import PACE, World
 from tests.support.agent_case import CLEAN
 from tests.support.net import STAGGER, poll
 
-WAIT_S = 240
+WAIT_S = 600  # a Cosmos turn takes up to eight minutes on a new devnet
 NOBODY = 65534
 
 
@@ -20,8 +21,8 @@ class TwoChains(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.worlds = kira, cosmos = cls.enterClassContext(World("kira")), cls.enterClassContext(World("cosmos"))
-        kira.devnet("kira", 7)
-        cosmos.devnet()
+        kira.devnet("kira", 7, *PACE["kira"], "--sentries", "1")
+        cosmos.devnet("cosmos", 7)
         cls.kira, cls.cosmos = cls.agents = [world.ready(0, world.in_its_hands(0)) for world in cls.worlds]
         cls.folder, cls.rebooted, cls.said = kira.net.home / "etc", kira.booting, kira.net.home / "said"
         cls.folder.mkdir()
@@ -129,9 +130,22 @@ class TwoChains(unittest.TestCase):
         self.assertEqual(self.host("pause", "--reason", "cables"), 0, self.said.read_text())
         self.assertEqual([agent.status()["state"] for agent in self.agents], ["OFFLINE"] * 2)
 
+    def test_a_sentry_goes_down_last(self):
+        world = self.worlds[0]
+        sentry = world.agent(7, {**world.in_its_hands(7), "account.key_file": None}).start()
+        sentry.until(lambda status: status["headline"].startswith("in sync"), "the sentry is in sync")
+        self.assertEqual(self.host("pause", "--reason", "cables", sentry.conf, self.kira.conf), 0, self.said.read_text())
+        self.assertRegex(self.said.read_text(), r"(?s)requested.*it can go down now.*requested.*it can go down now")
+        self.assertRegex(self.said.read_text(), "^validator-0 ")
+        self.assertFalse(world.net.pid(7))
+        self.assertEqual(self.host("unpause", "--wait", sentry.conf, self.kira.conf), 0, self.said.read_text())
+        self.assertTrue(world.net.pid(7))
+
     @unittest.skipIf(os.geteuid(), "it takes root")
     def test_each_configuration_is_obeyed_as_its_writer(self):
-        theirs = shutil.copy(self.kira.conf, self.worlds[0].net.home / "theirs.conf")
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="stagger-theirs-"))
+        theirs = shutil.copy(self.kira.conf, f"{folder}/theirs.conf")
+        os.chown(folder, NOBODY, NOBODY)
         os.chown(theirs, NOBODY, NOBODY)
         self.assertEqual(self.host("reboot", theirs, self.cosmos.conf), 3)
         self.assertIn("theirs.conf: ", self.said.read_text(), "that user cannot reach root's agent")
