@@ -19,7 +19,7 @@ making="autoconf automake ca-certificates g++ gperf libtool make meson python3-j
 foreign="g++-aarch64-linux-gnu qemu-user-static"
 lints="$making ccache clang-format clang-tidy python3-venv lintian"
 extras="clang $lints libclang-rt-dev gcovr libopenmpi-dev openmpi-bin"
-real="$making $foreign arch-test docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap"
+real="$making $foreign ansible-core arch-test docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap"
 
 case "${1-}" in
 "") ;;

@@ -40,6 +40,10 @@ install(CODE "
     set(bin \"${CMAKE_INSTALL_BINDIR}\")
     include(\"${here}/service.cmake\")")
 
+# --- the role for Ansible ---
+
+install(DIRECTORY "${here}/ansible" DESTINATION "${CMAKE_INSTALL_DATADIR}/stagger")
+
 # --- the core for other programs: stagger::coord, coord/example ---
 
 include(CMakePackageConfigHelpers)
@@ -75,6 +79,7 @@ set(pages
     node/guide/BACKUPS.md
     node/guide/COMMANDS.md
     node/guide/COSMOS.md
+    node/guide/FLEET.md
     node/guide/GENESIS.md
     node/guide/JSON.md
     node/guide/KEYS.md
@@ -90,6 +95,7 @@ set(pages
     node/monitoring/alerts.yml
     node/monitoring/grafana.json
     node/package/RELEASE.md
+    node/package/ansible/stagger/defaults/main.yml
     node/stagger.service
     proto/GOSSIP.md
     proto/gossip/gossip.abnf

@@ -51,7 +51,8 @@ class Install(Case):
         for line in (f"ExecStart={prefix}/bin/stagger run --config {prefix}/etc/stagger/%i.conf", "StateDirectory=stagger-%i", "User=stagger"):
             self.assertIn(f"\n{line}\n", further)
         for path in ("etc/stagger/agent.conf", "share/man/man1/stagger-run.1", "share/man/man5/agent.conf.5",
-                     "share/bash-completion/completions/stagger", "share/zsh/site-functions/_stagger", "share/doc/stagger/README.md"):
+                     "share/bash-completion/completions/stagger", "share/zsh/site-functions/_stagger", "share/doc/stagger/README.md",
+                     "share/stagger/ansible/stagger/tasks/main.yml", "share/stagger/ansible/stagger/files/install.sh"):
             self.assertTrue((prefix / path).stat().st_size, path)
 
     def test_the_usual_prefixes_read_etc(self):

@@ -8,6 +8,10 @@ foreach(hosts IN ITEMS KIRA container DCL cosmovisor unit)
     stagger_script(host_lifecycle_${hosts} long 7200)
 endforeach()
 
+# They need ansible-core: setup-debian.sh --real
+stagger_script(ansible_role long 3600)
+stagger_script(fleet_guide long 3600)
+
 if(STAGGER_FUZZ)
     return()
 endif()

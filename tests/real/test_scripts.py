@@ -28,6 +28,8 @@ SCRIPTS = {
     "host_lifecycle_DCL": "tests.real.host_lifecycle DCL",
     "host_lifecycle_cosmovisor": "tests.real.host_lifecycle cosmovisor",
     "host_lifecycle_unit": "tests.real.host_lifecycle unit",
+    "ansible_role": "tests.real.ansible_role",
+    "fleet_guide": "tests.real.fleet_guide",
     # 100 agents of gossip, then 100 of serf: the limits of the benchmark, in a short run
     "real_serf": "tests.bench.gossip --with-serf --settle 5 --idle 8 --news 15 --churn 12 --lose 0 --cut 0",
 }

@@ -1,0 +1,39 @@
+# What the tasks derive from the role's variables and from earlier results. Nothing is stored as a fact, which -v would print.
+
+stagger_cache: /var/cache/stagger
+stagger_package_copy: "{{ stagger_cache }}/stagger{{ '.deb' if stagger_package | regex_search('[.]deb($|[?])') else '.tar.gz' }}"
+
+# sudo's PATH lacks /usr/local/bin on some systems.
+stagger_program: "{{ stagger_found.stdout }}"
+
+stagger_setup_words: >-
+  {%- set words = [stagger_program, 'setup', '--json'] -%}
+  {%- for name, value in stagger_options.items() -%}
+  {%-   set flag = '--' ~ name | replace('_', '-') -%}
+  {%-   if value is sameas true -%}
+  {%-     set _ = words.append(flag) -%}
+  {%-   elif value is sameas false -%}
+  {%-     set _ = words.append(flag ~ '=no') -%}
+  {%-   elif value is iterable and value is not string -%}
+  {%-     set _ = words.append(flag ~ '=' ~ value | join(',')) -%}
+  {%-   else -%}
+  {%-     set _ = words.append(flag ~ '=' ~ value) -%}
+  {%-   endif -%}
+  {%- endfor -%}
+  {%- for name in stagger_secrets -%}
+  {%-   set _ = words.append('--' ~ name | replace('_', '-') ~ '=' ~ stagger_secrets_prefix ~ name | regex_replace('[-_]file$', '')) -%}
+  {%- endfor -%}
+  {{ words + (['--import=-'] if stagger_key else []) + (['--dry-run'] if ansible_check_mode else []) }}
+
+# What `stagger setup --json` has printed last; empty if it has not got that far.
+stagger_last_setup: "{{ stagger_first_setup if stagger_second_setup is skipped else stagger_second_setup }}"
+stagger_setup: "{{ stagger_last_setup.stdout | default('{}', true) | from_json }}"
+stagger_config: "{{ (stagger_first_setup.stdout | default('{}', true) | from_json).config | default('') }}"
+stagger_instance: "{{ stagger_config | basename | regex_replace('[.]conf$', '') }}"
+stagger_service: "{{ 'stagger' if stagger_instance == 'agent' else 'stagger@' ~ stagger_instance }}"
+stagger_takes_over: "{{ stagger_setup.next | select('match', 'systemctl disable ') | list | length > 0 }}"
+
+stagger_upgrade_file: "{{ stagger_upgrade.file | default('') }}"
+stagger_upgrade_is_local: "{{ stagger_upgrade_file != '' and '://' not in stagger_upgrade_file }}"
+stagger_upgrade_copy: "{{ stagger_cache }}/{{ stagger_service }}.upgrade"
+stagger_upgrade_options: "{{ stagger_upgrade | combine({'file': stagger_upgrade_copy} if stagger_upgrade_is_local else {}) }}"
