@@ -396,6 +396,7 @@ add_library(stagger_node STATIC
     status/concern.c
     status/concern_down.c
     status/concern_follower.c
+    status/concern_group.c
     status/concern_list.c
     status/concern_memory.c
     status/concern_network.c

@@ -4,6 +4,7 @@
  *     this node               concern_node.c      --+                         +--> `status`, --check,
  *     this validator          concern_validator.c --+                         |    metrics, page
  *     the next upgrade        concern_upgrade.c   --+--> concerns_collect() --+
+ *     this node's group       concern_group.c     --+                         |
  *     the chain, the others   concern_network.c   --+                         +--> notifications
  *
  *   C1 one cause is reported once: a node that is down is not also one that misses blocks.
@@ -65,6 +66,8 @@ void concerns_check_network(const struct agent *agent, struct concerns *all);
 /* Adds to `all` a note for each upgrade that a Cosmos SDK chain is voting on, and a warning if a plan
  * that was written by hand cannot be read. Call it last, so that strangers cannot fill the list. */
 void concerns_check_proposals(const struct agent *agent, struct concerns *all);
+/* Adds to `all` a request that has long waited for a member of the node's group, or its settings. */
+void concerns_check_group(const struct agent *agent, struct concerns *all);
 
 /* Appends a concern and returns it, or NULL if the list is full. The caller can refine it until
  * the next one is added. With since_ms 0, it counts from when it was first listed. */

@@ -50,6 +50,17 @@ def send_coins(source: Account, target: Account, amount: int) -> None:
     assert done["tx_result"]["code"] == 0, done
 
 
+@scene("concerns_check_group", says="the requested turn cannot begin")
+def group_member_down(world: World) -> Acts:
+    """A restart waits for the only other member of the group, which is down."""
+    net = world.devnet("kira", 7)
+    group = {"group.members": f"{net.urls[0]}, {net.urls[6]}", "group.slot": "10s", "group.trial": "1s"}
+    agent = world.ready(0, {**world.in_its_hands(process__grace="1s"), **group})
+    net.node("kill", 6)
+    agent.command("reboot")
+    return {f"{net.urls[6]}, which is down": lambda: net.node("start", 6)}
+
+
 @scene("check_endpoints", "has a problem")
 def other_node_gone(world: World) -> Acts:
     """A node of chain.others is down."""

@@ -1,0 +1,11 @@
+/* Finds the concern of a request that its group keeps waiting until a person acts. */
+#include "node/group/group.h"
+#include "node/status/concern.h"
+
+void concerns_check_group(const struct agent *agent, struct concerns *all)
+{
+    const struct agent_reason why = group_explain_trouble(agent);
+    if (why.code)
+        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "group", 0,
+                    "the requested turn cannot begin: %s", why.sentence);
+}
