@@ -137,14 +137,17 @@ static void write_node_metrics(struct metrics *metrics, const struct feed_own *o
 
 /* --- the upgrade --- */
 
-/* Writes a gauge for each sum of voting power in the upgrade's "power" object, which can be
- * NULL. */
+/* Writes a gauge for each sum of voting power in the upgrade's "power" or "readiness" object, which
+ * can be NULL. */
 static void write_upgrade_power_metrics(struct metrics *metrics, const json_t *power)
 {
     static const char *const names[][3] = {
         {"total", "stagger_upgrade_power", "Voting power that counts in the upgrade."},
         {"needed", "stagger_upgrade_needed_power", "Voting power that the next chain needs."},
         {"ready", "stagger_upgrade_ready_power", "Voting power whose agents are ready."},
+        {"not_ready", "stagger_upgrade_not_ready_power",
+         "Voting power whose agents are not ready."},
+        {"unknown", "stagger_upgrade_unknown_power", "Voting power for which no agent reports."},
         {"enrolled", "stagger_upgrade_enrolled_power",
          "Voting power whose agents see blocks of the next chain."},
     };
@@ -176,6 +179,7 @@ static void write_upgrade_metrics(struct metrics *metrics, const struct agent *a
         write_seconds_gauge(metrics, "stagger_upgrade_timestamp_seconds",
                             "When the upgrade comes, since 1970.", chain_upgrade_time(plan).ms);
     write_upgrade_power_metrics(metrics, json_object_get(upgrade, "power"));
+    write_upgrade_power_metrics(metrics, json_object_get(upgrade, "readiness"));
     json_decref(upgrade);
 }
 

@@ -9,6 +9,7 @@
 #include "node/gossip/key.h"
 #include "node/gossip/transport_zmq.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/readiness.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/encoding.h"
 
@@ -256,6 +257,13 @@ static void endpoints_put(const struct agent *agent, struct record *record)
     text_ascii(record->domain, sizeof record->domain, domain ? domain : "");
 }
 
+static void put_readiness(const struct agent *agent, struct record *record)
+{
+    json_t *upgrade = upgrade_json(agent);
+    readiness_write_record(agent, upgrade, record);
+    json_decref(upgrade);
+}
+
 static void record_put(const struct agent *agent, struct record *record)
 {
     const struct coord_memory *memory = &agent->core.memory;
@@ -268,6 +276,8 @@ static void record_put(const struct agent *agent, struct record *record)
     const struct halt_summary told = halt_summarize(agent);
     if (told.ladder)
         statement_write(&told.statement, record);
+    else if (agent->upgrade)
+        put_readiness(agent, record);
     if (!agent->turn.started)
         return;
     record->phase = memory->state;

@@ -274,6 +274,7 @@ static void print_upgrade(FILE *out, const json_t *status_json)
                            in_bool(plan, "voted_yes")
                                ? "voted YES"
                                : "this validator has NOT voted YES and takes no turn until it has");
+    print_field_if_set(out, "network", json_object_get(upgrade, "readiness"), "text");
     print_field_if_set(out, "doubt", upgrade, "doubt");
 }
 

@@ -5,6 +5,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/readiness.h"
 #include "node/binary/plan_info.h"
 
 json_t *report_refuse_turn(const struct agent *agent)
@@ -178,5 +179,6 @@ json_t *upgrade_json(const struct agent *agent)
         json_set(object, "lacks_binary", json_boolean(lacks_binary(agent)));
     if (json_is_object(object) && !json_object_get(object, "beside"))
         (void)json_object_set_new(object, "beside", upgrade_services_json(agent, NULL));
+    readiness_add_sums(agent, object);
     return object;
 }
