@@ -97,7 +97,9 @@ static bool check_readable(struct check *check, enum setting setting)
 static void check_programs(struct check *check, enum setting first, enum setting last)
 {
     for (enum setting i = first; i <= last; i++)
-        expect(check, hook_check_command(check->settings, i, &check->fault));
+        if (expect(check, hook_check_command(check->settings, i, &check->fault)) &&
+            hook_check_has_doubt(check->settings, i, &check->fault))
+            note(check, check->fault.text);
 }
 
 /* --- who signs --- */
@@ -426,6 +428,9 @@ static void check_runtime(struct check *check)
     if (driver->starts && (!home || !disk_allows(home, R_OK)))
         note(check, "process.home: not set, or it cannot be read: two agents, or an agent and "
                     "`stagger backup`, could work on this node at the same time");
+    if (driver->starts && backup_is_out_of_reach(settings))
+        note(check, "process.home: the agent cannot write there, so new versions are installed "
+                    "without a backup; see `stagger setup --user NAME`");
     struct backup backup;
     uint32_t backups = 0;
     char line[600];
@@ -491,6 +496,8 @@ uint32_t settings_check(const struct settings *settings,
     expect(&check, limits_policy(settings, &policy, &check.fault));
     expect(&check, settings_charter(settings, chain_id ? chain_id : CHAIN_ID_GUESS, 1, &charter,
                                     &check.fault));
+    if (limits_find_idle_limit(settings))
+        note(&check, limits_find_idle_limit(settings));
     note_ways_to_root(&check);
     check_network(&check);
     check_self(&check, watches, gossips);

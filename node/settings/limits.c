@@ -77,3 +77,22 @@ bool limits_policy(const struct settings *settings, struct coord_policy *policy,
     *policy = made;
     return true;
 }
+
+const char *limits_find_idle_limit(const struct settings *settings)
+{
+    bool has_domain_max = settings_whole(settings, SETTING_LIMITS_DOMAIN_MAX) > 0;
+    bool has_failures_max = !settings_is_default(settings, SETTING_LIMITS_FAILURES_MAX) &&
+                            settings_whole(settings, SETTING_LIMITS_FAILURES_MAX) > 0;
+    bool watches = settings_watches_only(settings);
+    bool gossips = !watches && !settings_bool(settings, SETTING_GOSSIP_OFF);
+    if (has_domain_max && watches)
+        return "limits.domain_max has no effect on this chain, where agents do not gossip; to keep "
+               "your own nodes from going down together, make them a [group]";
+    if (has_domain_max && !gossips)
+        return "limits.domain_max has no effect with gossip.off";
+    if (has_domain_max && !settings_given(settings, SETTING_GOSSIP_DOMAIN))
+        return "limits.domain_max has no effect without gossip.domain";
+    return has_failures_max && !gossips
+               ? "limits.failures_max has no effect, as this agent does not gossip"
+               : NULL;
+}

@@ -23,4 +23,7 @@ MUST_CHECK bool limits_policy(const struct settings *settings, struct coord_poli
 MUST_CHECK bool limits_hours(const struct settings *settings, enum setting setting,
                              int32_t *from_min, int32_t *to_min, struct fault *fault);
 
+/* Returns a note if a limit is set that cannot have any effect with these settings; otherwise NULL. */
+const char *limits_find_idle_limit(const struct settings *settings);
+
 #endif
