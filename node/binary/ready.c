@@ -161,9 +161,8 @@ static void report_ready(struct ready *ready)
     set_state(ready, READY_OK, "%.200s is in place and runs here%s%s%s%s", ready->path,
               *ready->version ? ": " : "", ready->version,
               has_libraries ? "; the node's service must find its libraries: LD_LIBRARY_PATH" : "",
-              ready->is_list_unread
-                  ? "; the plan's list cannot be read, so it might be withdrawn: see upgrade.log"
-                  : "");
+              ready->is_list_unread ? "; the plan's list cannot be read, so it might be withdrawn"
+                                    : "");
 }
 
 /* Sets the state to untried: the binary is in place, but is tested only once the operator accepts
@@ -175,9 +174,10 @@ static void report_untried(struct ready *ready, const char *why)
                                          ? SHELL_LINE("stagger", "upgrade", "go")
                                          : SHELL_LINE("stagger", "upgrade", "prepare", "--name",
                                                       ready->name, "--file", ready->path);
-    set_state(ready, READY_UNTRIED,
-              "%.150s is in place, and is tried when you accept it with `%s`: %.250s", ready->path,
-              shell_write_line(&accept, line), why);
+    set_state(
+        ready, READY_UNTRIED,
+        "%.150s is in place; whether it runs here is tried when you accept it with `%s`: %.250s",
+        ready->path, shell_write_line(&accept, line), why);
 }
 
 /* Sets the state to ready, untried or unfit from the output of the child that has checked and
