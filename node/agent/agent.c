@@ -231,6 +231,8 @@ static bool take_limits(struct agent *agent, const struct settings *settings, st
     agent->alerts = alerts;
     agent->settings = settings;
     set_policy(agent, &policy);
+    if (limits_find_idle_limit(settings))
+        agent_say(agent, LEVEL_UNUSUAL, "%s", limits_find_idle_limit(settings));
     return true;
 }
 

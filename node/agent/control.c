@@ -21,7 +21,7 @@ static json_t *answer(struct agent *agent, struct control_client *client,
         agent_wait(agent, (struct agent_waiter){.client = client, .goal = request->goal});
         return NULL;
     case ASK_OK_TO_STOP:
-        return agent_ok_to_stop(agent);
+        return agent_ok_to_stop(agent, request);
     case ASK_TURNS:
         return agent_turns(agent);
     case ASK_EXPLAIN:

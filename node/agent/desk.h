@@ -160,7 +160,7 @@ void agent_wait_end(struct agent *agent); /* the agent stops: everybody is told 
 /* --- as JSON: status*.c. New references; null where there is none --- */
 
 json_t *agent_status(const struct agent *agent);
-json_t *agent_ok_to_stop(const struct agent *agent);
+json_t *agent_ok_to_stop(const struct agent *agent, const struct agent_request *request);
 json_t *agent_turns(const struct agent *agent);
 json_t *agent_explain(const struct agent *agent, uint64_t epoch); /* 0: the present one */
 

@@ -186,7 +186,8 @@ json_t *agent_boundary_json(const struct agent *agent);
 json_t *agent_open_draw_page_json(const struct agent *agent);
 /* Decides `ok-to-stop` on an ordinary Cosmos SDK chain. Returns a sentence that says why the node
  * can stop, or NULL after adding the reasons against it to `reasons`. */
-const char *agent_open_draw_judge_stop(const struct agent *agent, json_t *reasons);
+const char *agent_open_draw_judge_stop(const struct agent *agent, int64_t expected_ms,
+                                       json_t *reasons);
 /* Writes the gauges of turns on an ordinary Cosmos SDK chain: position, permit, blocks left before
  * jail, and the voting power that is down and may be. It writes none on a chain that can pause
  * validators. */

@@ -10,6 +10,7 @@
 #include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
+#include "node/chain/proposals.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "node/guard/guard.h"
@@ -363,6 +364,7 @@ json_t *agent_status(const struct agent *agent)
                                      "gossip", gossip_json(agent), "journal", journal_json(agent)));
     json_t *report = rollcall_get(agent->rollcall);
     json_set(object, "trial", trial_json(agent));
+    json_set(object, "proposals", proposals_list_json(agent_facts(agent)));
     json_set(object, "group", group_build_json(agent));
     json_set(object, ROLLCALL_KEY, report ? json_incref(report) : json_null());
     set_concerns(agent, &stand.why, object);

@@ -6,6 +6,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
+#include "node/state/permit.h"
 #include "node/status/follower.h"
 
 #define STILL_MS 10000 /* a wrong no costs nothing */
@@ -172,20 +173,19 @@ static void look_at_silence(const struct agent *agent, json_t *reasons)
                                                 silent_ms / 1000));
 }
 
-/* Who wants no turn has not said how long it would take, and has not looked who stands in line. */
-static struct coord as_if_wanted(const struct agent *agent)
+/* Who wants no turn has not looked who stands in line. */
+static struct coord as_if_wanted(const struct agent *agent, int64_t expected_ms)
 {
     struct coord core = agent->core;
-    if (agent->core.memory.errand == ERRAND_NONE) {
-        core.memory.expected_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+    core.memory.expected_ms = expected_ms;
+    if (agent->core.memory.errand == ERRAND_NONE)
         core.stood = height_at(1);
-    }
     return core;
 }
 
-static const char *judge_turn(const struct agent *agent, json_t *reasons)
+static const char *judge_turn(const struct agent *agent, int64_t expected_ms, json_t *reasons)
 {
-    const struct coord core = as_if_wanted(agent);
+    const struct coord core = as_if_wanted(agent, expected_ms);
     agent_add_core(reasons, coord_may_join(&core, agent_view(agent)));
     look_at_draw(agent, reasons);
     return json_array_size(reasons) == 0
@@ -214,7 +214,7 @@ static const char *judge_follower_stop(const struct agent *agent,
 }
 
 static const char *judge_stop(const struct agent *agent, const struct validator_status *stand,
-                              json_t *reasons)
+                              int64_t expected_ms, json_t *reasons)
 {
     bool watches = settings_watches_only(agent->settings);
     if (agent_is_follower(agent) && agent->turn.started)
@@ -229,14 +229,17 @@ static const char *judge_stop(const struct agent *agent, const struct validator_
     if (yes || json_array_size(reasons) > 0)
         return yes;
     look_at_silence(agent, reasons);
-    return watches ? agent_open_draw_judge_stop(agent, reasons) : judge_turn(agent, reasons);
+    return watches ? agent_open_draw_judge_stop(agent, expected_ms, reasons)
+                   : judge_turn(agent, expected_ms, reasons);
 }
 
-json_t *agent_ok_to_stop(const struct agent *agent)
+json_t *agent_ok_to_stop(const struct agent *agent, const struct agent_request *request)
 {
+    int64_t expected_ms = request->expected_ms == EXPECTED_UNSAID ? permit_get_requested_ms(agent)
+                                                                  : request->expected_ms;
     const struct validator_status stand = status_compute(agent);
     json_t *reasons = json_array();
-    const char *yes = judge_stop(agent, &stand, reasons);
+    const char *yes = judge_stop(agent, &stand, expected_ms, reasons);
     agent_add_reason(reasons, group_explain_no_stop(agent));
     if (json_array_size(reasons) > 0)
         yes = NULL;

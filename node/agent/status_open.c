@@ -90,12 +90,13 @@ static bool others_keep_quorum(const struct view *view, uint32_t self)
     return 3 * (pulse->live_weight - ours) > 2 * pulse->members_weight;
 }
 
-const char *agent_open_draw_judge_stop(const struct agent *agent, json_t *reasons)
+const char *agent_open_draw_judge_stop(const struct agent *agent, int64_t expected_ms,
+                                       json_t *reasons)
 {
     struct boundary latest;
     const struct view *view = agent_view(agent);
     enum coord_reason against = coord_may_stop(&agent->core, view);
-    struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
+    struct agent_permit permit = permit_decide(agent, expected_ms);
     if (agent_is_away(agent) && agent->core.memory.step != STEP_STOP)
         return "the node is stopped, in this validator's turn";
     if (agent_is_away(agent) && !permit.why.code)

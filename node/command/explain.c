@@ -8,8 +8,11 @@
 
 #define EPOCH_MAX UINT64_C(999999999999999)
 
+#define EXPECTED_MAX_MS (INT64_C(30) * 86400 * 1000)
+
 struct wishes {
-    bool json, yes; /* yes: what ok-to-stop was told, whose exit status it is in JSON too */
+    bool json, yes;      /* yes: what ok-to-stop was told, whose exit status it is in JSON too */
+    int64_t expected_ms; /* 0: not given */
 };
 
 static const struct command_option options[] = {
@@ -80,17 +83,29 @@ static void print_verdict(void *owner, const json_t *object)
 static int tell_verdict(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
-    json_t *request = json_pack("{s:s}", "command", "ok-to-stop");
+    json_t *request = json_pack("{s:s, s:o*}", "command", "ok-to-stop", "expected_ms",
+                                wishes->expected_ms ? json_integer(wishes->expected_ms) : NULL);
     int status = ask(call, false, !wishes->json, request, print_verdict);
     return status == COMMAND_DONE && !wishes->yes ? COMMAND_USAGE : status;
 }
+
+static const struct command_option verdict_options[] = {
+    {"expected", "TIME",
+     "how long the node would be down; default agent.expected in the agent's settings",
+     offsetof(struct wishes, expected_ms), .rule = {VALUE_DURATION, 1, EXPECTED_MAX_MS, NULL}},
+    {"json", NULL, "print JSON", .at = offsetof(struct wishes, json)},
+    {0}};
+static const struct command_input verdict_input = {.options = verdict_options,
+                                                   .settings = control_settings,
+                                                   .wishes = sizeof(struct wishes),
+                                                   .rights = COMMAND_LOWERED};
 
 const struct command command_ok_to_stop = {
     "ok-to-stop",
     "Asks the agent whether a turn could start now (on a chain without a pause: within minutes). "
     "It\nreserves nothing, so do not stop the node because it says yes: `stagger pause --wait` "
     "waits for\nthe turn and takes it. Exit status 0: yes; 1: no, and why; 3: no agent answered.",
-    tell_verdict, .input = &input};
+    tell_verdict, .input = &verdict_input};
 
 /* --- explain --- */
 
