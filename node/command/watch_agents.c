@@ -81,7 +81,7 @@ static void note_wrong_answer(struct watched *one, const struct rpc_http_answer 
                  answer->error);
     else if (answer->status == 401)
         snprintf(one->trouble, sizeof one->trouble,
-                 "its agent needs its token: http://x:TOKEN@HOST:PORT");
+                 "its agent needs its token: write x:TOKEN@ before the host");
     else
         snprintf(one->trouble, sizeof one->trouble,
                  "no agent answers there (HTTP %ld): expected the address of its web.listen",

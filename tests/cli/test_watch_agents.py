@@ -59,7 +59,8 @@ class Lists(Case):
         short, token = b.removeprefix("http://"), a.replace("//", "//x:to,k;en@")
         for content in (f"{a}\n{b}".encode(), f"\ufeff# mine\r\n\r\n  {a}/  # note\r\n; old\r\n{short}\r\n".encode(), f"{a}\r{b}\r".encode(),
                         f"{a}\r\n{b}\r\n".encode("utf-16"), f'Name;URL\nM\xfcller;"{a}"\n;;\nb;{short};\n'.encode("cp1252"),
-                        f"My agents\n\u201c{a}\u201d,\u00a0{b}\n".encode(), f"agents:\n  - {token}\n  - '{b}'\n".encode(), f"anna:\t{a}\t{b}\n".encode()):
+                        f"My agents\n\u201c{a}\u201d,\u00a0{b}\n".encode(), f"agents:\n  - {token}\n  - '{b}'\n".encode(), f"anna:\t{a}\t{b}\n".encode(),
+                        f"sep=,\nSaved at 12:30\nname,url\nanna\0,{a}\nbert,{b}\n".encode()):
             self.file.write_bytes(content)
             with self.subTest(content=content):
                 self.assertEqual([(row["url"], row["moniker"]) for row in self.rows("agents")], [(a, "a"), (b, "b")])

@@ -125,7 +125,7 @@ class Hosts:
         root = self.machines[address].root
         self.shell(address, f"cp -a /srv/net/node/{node} /var/lib/node/.chain; devnet devnet program /usr/local/bin/{self.program} --dir /srv/net"
                             f"; chmod 755 /usr/local/bin/{self.program}; echo 127.0.0.1 $(uname -n) >> /etc/hosts")
-        config = root / "home/node/.chain/config/config.toml"
+        config = root / "var/lib/node/.chain/config/config.toml"
         config.write_text(re.sub(r"tcp://127.0.0.1:\d+", f"tcp://0.0.0.0:{PORT}", config.read_text(), count=1))
         (root / f"etc/systemd/system/{self.program}.service").write_text(UNIT.format(program=self.program))
         self.shell(address, f"systemctl enable --now {self.program}")
