@@ -16,6 +16,7 @@
 #include "node/base/node_options.h"
 #include "node/chain/session.h"
 #include "node/gossip/key.h"
+#include "node/group/list.h"
 #include "node/keys/account_open.h"
 #include "node/keys/keys.h"
 #include "node/binary/ready.h"
@@ -252,6 +253,19 @@ static void check_endpoints(struct check *check)
         note(check, "gossip.listen: other agents do not learn the address; set gossip.advertise");
     if (count == 0 && !given(check, SETTING_GOSSIP_SEEDS))
         note(check, "gossip: no seeds and no address for others: this agent is alone");
+}
+
+static void note_group_doubt(void *check, const char *line)
+{
+    note(check, line);
+}
+
+static void check_group(struct check *check)
+{
+    struct group_list list;
+    if (expect(check, group_list_read(check->settings, &list, &check->fault)))
+        group_list_note_doubts(check->settings, &list, note_group_doubt, check);
+    group_list_clear(&list);
 }
 
 static void check_messages(struct check *check)
@@ -507,6 +521,7 @@ uint32_t settings_check(const struct settings *settings,
     expect(&check, web_settings_good(settings, &check.fault));
     check_runtime(&check);
     check_height_switch(&check);
+    check_group(&check);
     check_messages(&check);
     return check.faults;
 }

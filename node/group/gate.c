@@ -24,9 +24,12 @@ static bool has_halted_for_upgrade(const struct agent *agent)
     return agent->follow.halted || agent->node.halted;
 }
 
-/* Returns whether the validator is in the set of a chain that moves, and signs nothing. */
+/* Returns whether the validator is in the set of a chain that moves and signs nothing, or cannot
+ * sign until its node has read the signing state again. */
 static bool is_validator_mute(const struct agent *agent)
 {
+    if (agent->guard.signing.needs_restart)
+        return true;
     return agent_is_ready(agent) && agent_in_set(agent) &&
            guard_judge_chain(agent) == VERDICT_CHAIN_MOVES &&
            !coord_is_missed(&agent->core, agent_view(agent));

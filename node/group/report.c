@@ -3,11 +3,12 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
-#include "node/feed/turns.h"
 #include "node/group/internal.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
+#include "proto/base/utc.h"
 
+#define HALF_SECOND_MS 500
 #define STATE_MAX (GROUP_WHY_MAX + 40)
 #define WAITS "this node waits for the group's member %.120s"
 
@@ -97,8 +98,8 @@ struct agent_reason group_describe_answer(const struct agent *agent,
 {
     const struct agent_group *group = agent->group;
     const char *code = codes[answer->reason], *name = get_member_name(group, answer->member);
-    char until[TURNS_TIME_MAX];
-    turns_time(instant_after(agent_now(), answer->wait_ms + 500), until);
+    char until[UTC_TEXT_MAX];
+    utc_text_whole(agent_now().ms + answer->wait_ms + HALF_SECOND_MS, until);
     switch (answer->reason) {
     case GROUP_WAIT_LOOK:
         return reason_format(code, false, "checking the group's members once more");
@@ -192,7 +193,8 @@ struct agent_reason group_explain_refusal(const struct agent *agent, enum group_
     if (demand == GROUP_DEMAND_FORCE && !group_is_ready(answer.reason))
         return reason_format(why.code, true, "--force does not overrule the group: %s",
                              why.sentence);
-    if (demand == GROUP_DEMAND_UNDO && !group_allows(answer.reason) &&
+    bool is_in_sync = agent->group->rule.members[GROUP_OWN].health == GROUP_IN_SYNC;
+    if (demand == GROUP_DEMAND_UNDO && is_in_sync && !group_allows(answer.reason) &&
         answer.helpers < agent->group->rule.terms.keep)
         return reason_format(why.code, true, "that would stop this node, which is in sync: %s",
                              why.sentence);

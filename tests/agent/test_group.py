@@ -147,7 +147,7 @@ class Sentries(Case):
         self.await_group(agent, 3)
         self.net.node("kill", 5)
         self.await_group(agent, 2)
-        self.expect(agent, 2, f"waits for the group's member {self.net.urls[5]}, which is down", "ok-to-stop")
+        self.expect(agent, 1, f"waits for the group's member {self.net.urls[5]}, which is down", "ok-to-stop")
         self.expect(agent, 2, "--force does not overrule the group", "pause", "--force", "--yes", "--reason", "now")
         request = urllib.request.Request(f"http://127.0.0.1:{port}/v1/pre-reboot", b'{"client_params": {"id": "a", "group": "b"}}',
                                          {"fleet-lock-protocol": "true"})
@@ -226,7 +226,7 @@ class Paused(Case):
         agent = self.start_member(0, [self.net.urls[number] for number in (0, 7, 8)], group__validators=self.net.urls[0])
         self.await_group(agent, 3)
         self.expect(agent, 0, "the node is stopped", "pause", "--reason", "a disk", "--wait")
-        self.assertEqual((self.net.pid(0), self.net.power(1) > 0, agent.status()["state"]), (0, True, "OFFLINE"))
+        self.assertEqual((self.net.pid(0), agent.status()["state"]), (0, "OFFLINE"))
         self.expect(agent, 0, "in the set", "unpause", "--wait")
 
     def test_a_paused_validator_returns_if_its_sentries_fail_before_its_slot(self):

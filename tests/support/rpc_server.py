@@ -21,6 +21,7 @@ import asyncio
 import base64
 import collections
 import dataclasses
+import email.utils
 import json
 import os
 import shutil
@@ -147,8 +148,8 @@ class Connection(asyncio.Protocol):
     def answer(self, text, reply):
         if reply is None:
             data = text.encode()
-            self.transport.write(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: "
-                                 + str(len(data)).encode() + b"\r\n\r\n" + data)
+            head = f"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nDate: {email.utils.formatdate(usegmt=True)}\r\n"
+            self.transport.write(f"{head}Content-Length: {len(data)}\r\n\r\n".encode() + data)
             return
         self.busy = True
         if not reply.silent:
