@@ -186,6 +186,7 @@ add_library(stagger_node STATIC
     command/setup.c
     command/setup_ask.c
     command/setup_output.c
+    command/setup_role.c
     command/setup_write.c
     command/status.c
     command/status_check.c
@@ -378,6 +379,7 @@ add_library(stagger_node STATIC
     setup/old_unit.c
     setup/process.c
     setup/program.c
+    setup/role.c
     setup/service.c
     setup/shell_words.c
     setup/supervisor.c

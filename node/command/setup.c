@@ -199,7 +199,10 @@ static void note_missing_driver(struct setup *setup)
     if (!setup->node || !settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) ||
         runtime_driver(setup->after)->starts)
         return;
-    if (answers_choose_driver(&found)->starts)
+    if (setup->role.kind == FOUND_FOLLOWER)
+        setup_add_line(setup->notes, "the agent only watches this node: --runtime sets what stops "
+                                     "and starts it");
+    else if (answers_choose_driver(&found)->starts)
         setup_add_line(
             setup->notes,
             "the agent takes this validator out of the set for your maintenance, but does "
@@ -308,7 +311,8 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
                                     .dir = setup->service ? setup->state : NULL,
                                     .keys_dir = setup->keys,
                                     .passphrase_file = setup->passphrase,
-                                    .key = key};
+                                    .key = key,
+                                    .expects_no_key = setup_expects_no_key(setup, key)};
     struct coord_policy unused;
     setup->after = answers_build_settings(&answers, fault);
     setup->text = setup->after && limits_policy(setup->after, &unused, fault) &&
@@ -322,6 +326,7 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
     note_nodes_without_agent(setup);
     note_uncoordinated_restarts(setup);
     setup->key_missing = setup_lacks_key(setup);
+    setup_note_role(setup);
     if (setup->key_missing && !setup->import)
         note_keyring_export(setup);
     return true;
@@ -399,6 +404,7 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     if (!setup_ask_settings(setup, fault))
         return false;
     setup_choose_paths(setup);
+    setup_find_role(setup);
     if (!build_new_config(setup, fault) || !setup_choose_user(setup, fault) ||
         !setup_ask_key(setup, fault))
         return false;

@@ -11,6 +11,7 @@
 #include "node/setup/answers.h"
 #include "node/setup/key.h"
 #include "node/setup/host.h"
+#include "node/setup/role.h"
 #include "node/setup/service.h"
 
 #define SETUP "setup"
@@ -30,6 +31,7 @@ struct setup {
     struct host_node named;       /* the node of --node-home, if it was not discovered */
     const struct host_node *node; /* NULL: none, only an RPC was named */
     struct network network;
+    struct found_role role;
     struct settings *before, *after;
     bool missing;                            /* there is no configuration yet */
     char *text;                              /* of the new configuration */
@@ -64,6 +66,16 @@ MUST_CHECK bool setup_ask_key(struct setup *setup, struct fault *fault);
 /* Asks whether to write the configuration, and stores the answer in *go. With --yes, or if nothing
  * differs, it asks nothing and leaves *go as it is. Returns false if there is no terminal. */
 MUST_CHECK bool setup_ask_to_write(struct setup *setup, bool *go, struct fault *fault);
+
+/* --- setup_role.c --- */
+
+/* Finds out whether the node is a validator. The agent's paths must be chosen. */
+void setup_find_role(struct setup *setup);
+/* Returns whether the configuration gets no account unless the operator names one: the node is not
+ * a validator, and no key is imported or stored under the name `key`. */
+bool setup_expects_no_key(const struct setup *setup, const char *key);
+/* Adds a note if the node is not a validator, might be none, or is not what it should be. */
+void setup_note_role(struct setup *setup);
 
 /* --- setup_write.c --- */
 

@@ -254,6 +254,8 @@ static void print_json_result(const struct setup *setup)
         id, "runtime", get_choice_name(after, SETTING_RUNTIME_DRIVER), "node",
         describe_node(setup->node), "differences", setup->differences, "changes", setup->changes,
         "notes", setup->notes, "next", setup->next);
+    if (setup->role.kind != FOUND_ROLE_UNKNOWN && setup->role.kind != FOUND_IN_DOUBT)
+        json_set(object, "validator", json_boolean(setup->role.kind == FOUND_VALIDATOR));
     json_line(object, stdout);
 }
 

@@ -211,7 +211,7 @@ static bool locate_account_key(const struct setup *setup, struct key_place *plac
     const struct settings *after = setup->after;
     const char *directory = settings_text(after, SETTING_ACCOUNT_KEYS_DIR);
     const char *file = settings_text(after, SETTING_ACCOUNT_PASSPHRASE_FILE);
-    if (settings_watches_only(after) || !settings_given(after, SETTING_ACCOUNT_KEY))
+    if (!settings_need_account(after) || !settings_given(after, SETTING_ACCOUNT_KEY))
         return false;
     place->directory = directory ? directory : setup->keys;
     place->passphrase_file = file ? file : setup->passphrase;
@@ -495,7 +495,7 @@ static void check_account(const struct setup *setup, const struct settings *sett
 {
     struct fault fault;
     if (!setup->network.answers) {
-        if (!settings_watches_only(settings))
+        if (settings_need_account(settings))
             on_check_result(
                 out, false,
                 "account: whether this node's validator belongs to it shows when the node answers");

@@ -275,8 +275,13 @@ static bool set_default_paths(const struct answers *answers, struct settings *se
     if (!is_setting_set(settings, SETTING_AGENT_DIR) &&
         !set_if_not_empty(settings, SETTING_AGENT_DIR, answers->dir, fault))
         return false;
-    if (settings_watches_only(settings))
+    if (settings_watches_only(settings) || settings_role(settings) == ROLE_FOLLOWER)
         return true;
+    /* chain.validator is left at auto where it can be, so that the agent keeps its own doubts. */
+    if (answers->expects_no_key && settings_role(settings) == ROLE_AUTO &&
+        !has_signing_account(settings))
+        return !settings_need_account(settings) ||
+               settings_read_flag(settings, SETTING_CHAIN_VALIDATOR, "no", fault);
     if (!has_signing_account(settings) &&
         !set_if_not_empty(settings, SETTING_ACCOUNT_KEY, answers->key, fault))
         return false;

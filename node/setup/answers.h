@@ -20,7 +20,8 @@ struct answers {
     const struct settings *given;  /* environment and flags */
     /* where the agent has its files by default; dir may be NULL */
     const char *dir, *keys_dir, *passphrase_file;
-    const char *key; /* its name in the store */
+    const char *key;     /* its name in the store */
+    bool expects_no_key; /* the node is not a validator */
 };
 
 /* Returns whether the old configuration, which can be NULL, is for this node: it has the same unit,

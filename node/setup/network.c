@@ -136,7 +136,7 @@ enum network_account network_check_account(const struct settings *settings, stru
     static const enum setting kept[] = {SETTING_CHAIN_KIND, SETTING_CHAIN_NODE,
                                         SETTING_CHAIN_CA_FILE, SETTING_CHAIN_PREFIX, SETTING_COUNT};
     uint8_t account[ACCOUNT_ADDRESS_SIZE];
-    if (settings_watches_only(settings) || !account_of_settings(settings, account))
+    if (!settings_need_account(settings) || !account_of_settings(settings, account))
         return ACCOUNT_FITS;
     struct settings *asked = settings_part(settings, kept, fault);
     bool good = asked && settings_read_flag(asked, SETTING_CHAIN_TIMEOUT, PATIENCE, fault);
