@@ -299,7 +299,12 @@ static void on_operator_command(struct attempt_step *c)
     bool inside = m->begun && m->state != LADDER_STOPPING && m->state != LADDER_FAILED &&
                   m->state != LADDER_PROVEN;
     enum ladder_command command = c->event->command;
-    if (command == LADDER_GIVE_UP && inside && rules_may_stall(c->l)) {
+    if (command == LADDER_GIVE_UP && inside && ladder_is_follower(c->l) && !m->over &&
+        m->attempt + 1 < ROLL_ATTEMPTS_MAX) {
+        m->left = m->attempt + 1;
+        c->dirty = true;
+        attempt_say(c, LINE_FOLLOWER_LEAVES, m->attempt, 0, 0);
+    } else if (command == LADDER_GIVE_UP && inside && rules_may_stall(c->l)) {
         m->given_up = c->dirty = true;
         attempt_say(c, LINE_GIVE_UP, m->attempt, 0, 0);
     } else if (command == LADDER_RETRY && inside) {

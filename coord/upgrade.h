@@ -134,8 +134,9 @@ struct ladder_policy {
     int64_t enrolment_ms; /* wait for a block, unless the plan specifies it */
     int64_t build_ms;     /* limit for a build that does not end */
     int64_t retry_ms;
-    bool asks;    /* waits in READY for the operator's confirmation */
-    bool vouches; /* the operator must confirm a genesis if agents hold too little power */
+    bool asks;        /* waits in READY for the operator's confirmation */
+    bool vouches;     /* the operator must confirm a genesis if agents hold too little power */
+    bool is_follower; /* the node is not a validator, and hears no agents */
 };
 
 struct ladder_policy ladder_policy_default(void);
@@ -300,6 +301,10 @@ bool ladder_memory_valid(const struct ladder_memory *memory);
 
 struct roll_record ladder_record(const struct ladder *ladder); /* to publish */
 bool ladder_may_drop(const struct ladder *ladder); /* the data of the halt can be deleted */
+
+/* Returns whether the node is not a validator and has never signed. It can then leave an attempt by
+ * itself, at LADDER_GIVE_UP: it has no vote that could end up on two chains. */
+bool ladder_is_follower(const struct ladder *ladder);
 
 /* Which validators the upgrade waits for, and what operators can do about it. */
 struct ladder_wait {

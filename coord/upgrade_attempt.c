@@ -110,7 +110,8 @@ void attempt_judge(struct attempt_step *c)
     } else if (m->over) {
         resume_attempt(c);
     } else if (m->attempt + 1 < ROLL_ATTEMPTS_MAX && rules_certificate(c, m->attempt)) {
-        attempt_say(c, LINE_FOLLOWING, m->attempt, 0, 0);
+        if (!ladder_is_follower(c->l))
+            attempt_say(c, LINE_FOLLOWING, m->attempt, 0, 0);
         begin_attempt(c, m->attempt + 1);
     } else if (voted) {
         m->voted = true;
@@ -186,7 +187,7 @@ static bool check_last_block_agreed(struct attempt_step *c)
         attempt_say_once(c, LINE_OTHER_LAST, (int64_t)c->m->last.n, 0);
         return adopt_last_block_of_others(c);
     }
-    if (!roll_two_thirds(c->roll, c->m->agents))
+    if (!roll_two_thirds(c->roll, c->m->agents) && !ladder_is_follower(c->l))
         attempt_say(c, LINE_FEW_AGENTS, c->m->agents, c->roll->total, 0);
     attempt_stop(c);
     return true;
@@ -292,7 +293,8 @@ static bool check_attempt_outcome(struct attempt_step *c)
     bool certificate = m->attempt + 1 < ROLL_ATTEMPTS_MAX && rules_certificate(c, m->attempt);
     if (!certificate && m->left <= m->attempt && !rules_called(c))
         return false;
-    attempt_say(c, LINE_LEAVING, m->attempt, 0, 0);
+    if (!ladder_is_follower(c->l))
+        attempt_say(c, LINE_LEAVING, m->attempt, 0, 0);
     attempt_stop(c);
     return true;
 }

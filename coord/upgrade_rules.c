@@ -54,8 +54,17 @@ static int64_t power_of_others(const struct attempt_step *c, enum roll_ask ask)
     return roll_power(c->roll, question_to_others(c, ask));
 }
 
+bool ladder_is_follower(const struct ladder *l)
+{
+    const struct ladder_memory *m = &l->memory;
+    return l->policy->is_follower && !m->blind && m->own[0].height.n == 0 &&
+           m->own[1].height.n == 0;
+}
+
 bool rules_certificate(const struct attempt_step *c, uint32_t attempt)
 {
+    if (ladder_is_follower(c->l))
+        return c->m->left > attempt;
     struct roll_question question = question_to_others(c, ROLL_LEFT);
     question.attempt = attempt;
     int64_t power = roll_power(c->roll, question) + (c->m->left > attempt ? own_power(c) : 0);

@@ -90,7 +90,12 @@
     X(LINE_WAIT_OURS, BROKEN,                                                                      \
       "the others make blocks in attempt $1, and this node has none of them: `stagger upgrade "    \
       "retry` starts it again, after `stagger upgrade prepare --name NAME --file FILE` if its "    \
-      "version does not work")
+      "version does not work")                                                                     \
+    X(LINE_FOLLOWER_LEAVES, UNUSUAL, "this node leaves attempt $1, and continues with the next")   \
+    X(LINE_WAIT_FOLLOWER, BROKEN,                                                                  \
+      "this node gets no blocks in attempt $1: if the validators have returned to the old "        \
+      "version, `stagger upgrade give-up` follows them; if they make blocks with the new one, "    \
+      "`stagger upgrade retry` starts it again")
 
 enum ladder_line {
 #define LINE(name, level, text) name,

@@ -47,6 +47,11 @@ bool ladder_wait(const struct ladder *ladder, const struct roll *roll, uint32_t 
     const struct awaited what = find_what_is_awaited(ladder);
     struct roll_question q = {
         .ask = what.ask, .attempt = m->attempt, .height = m->seen, .except = self};
+    if (ladder_is_follower(ladder)) { /* it hears no one, so it misses no one */
+        *wait =
+            (struct ladder_wait){.say = {LINE_WAIT_FOLLOWER, {m->attempt, 0, 0}}, .question = q};
+        return what.ask == ROLL_SEEN || what.ask == ROLL_STOPPED;
+    }
     if (is_left_behind(ladder, roll, self)) {
         *wait = (struct ladder_wait){.say = {LINE_WAIT_OURS, {m->attempt, 0, 0}}, .question = q};
         wait->question.ask = ROLL_SEEN;

@@ -455,6 +455,7 @@ add_library(stagger_node STATIC
     upgrade/binary_groups.c
     upgrade/readiness.c
     upgrade/report.c
+    upgrade/halt_follow.c
     upgrade/halt_report.c
     upgrade/upgrade.c
     upgrade/verdict.c

@@ -330,9 +330,10 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
     int64_t stood_ms = silent_ms > due_ms ? silent_ms : due_ms;
     bool is_long = !stops && stood_ms > LONG_MS;
     char about[MESSAGE_ABOUT_MAX], stood[INPUT_DURATION_MAX], who[ROLLCALL_SUMMARY_MAX] = "";
-    if (report_too_few_continuing(agent, plan, stops, stood_ms, all))
+    bool hears_others = !agent_is_follower(agent);
+    if (hears_others && report_too_few_continuing(agent, plan, stops, stood_ms, all))
         return;
-    if (stops)
+    if (stops && hears_others)
         list_awaited_validators(agent, plan, who, sizeof who);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), stops || is_long ? "!" : "");
     enum message_level level = MESSAGE_INFO;

@@ -16,6 +16,9 @@
  * through, they would wait for all of LINGER_MS. */
 #define LINGER_MS 300000
 #define TOLD_MS 5000
+/* A follower hears no agents. It stays up this long after the halt for a validator behind it, which
+ * might still lack the last block. */
+#define FOLLOWER_AGREE_MS 10000
 
 /* --- effects --- */
 
@@ -420,6 +423,13 @@ static void finish_if_final(struct halt *halt)
 
 /* --- periodic work and gossip --- */
 
+static void adapt_policy_to_role(struct halt *halt)
+{
+    halt->policy.is_follower = agent_is_follower(halt->agent);
+    if (halt->policy.is_follower)
+        halt->policy.agree_ms = FOLLOWER_AGREE_MS;
+}
+
 void halt_poll(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -427,6 +437,7 @@ void halt_poll(struct halt *halt)
         return;
     if (halt->broken && !agent->log.journal_unsynced && persist_state(halt))
         start_state_machine(halt);
+    adapt_policy_to_role(halt);
     voters_follow_set(halt);
     start_without_chain(halt);
     if (!halt->begun && !agent->life.suspended && halt->voters.roll.count > 0 &&
@@ -444,6 +455,7 @@ void halt_poll(struct halt *halt)
         update_confirmation_need(halt);
         rehearse_if_due(halt);
     }
+    halt_follow_rollback(halt);
     finish_if_final(halt);
 }
 
@@ -478,6 +490,7 @@ bool halt_open(struct halt *halt, struct fault *fault)
     halt->policy = ladder_policy_default();
     halt->policy.vouches = agent->config.vouches;
     halt->asks = halt->policy.asks = true;
+    adapt_policy_to_role(halt);
     ladder_init(&halt->core, &halt->policy);
     return wake_open(&halt->time, agent->loop, on_deadline, halt, fault) &&
            halt_steps_open(halt, fault);
@@ -488,6 +501,8 @@ void halt_close(struct halt *halt)
     if (!halt->on)
         return;
     halt_steps_close(halt);
+    if (halt->follow.ticket != 0)
+        rpc_cancel(halt->agent->rpc, halt->follow.ticket);
     errand_cancel(&halt->announced.errand);
     if (halt->rehearsal.errand)
         errand_end(halt->rehearsal.errand); /* it cleans up behind itself */

@@ -9,6 +9,7 @@
  *
  *     voters.c       tracks the validators that count, and their records
  *     node_height.c  polls the node, to detect the halt and an attempt's progress
+ *     halt_follow.c  finds the attempt that the validators are in, for a node that is not one
  *     rehearse.c     tests the next genesis days before
  *     reopen.c       keeps the mempool closed during a trial, and opens it afterwards
  *
@@ -86,6 +87,14 @@ struct halt_reopen {
     bool told;                       /* the failure to change config.toml was logged */
 };
 
+/* The search for the first block of a later attempt (halt_follow.c). */
+struct halt_follow {
+    uint64_t ticket;
+    uint32_t attempt;   /* that was asked for last */
+    uint32_t questions; /* so far; each goes to the next node */
+    int64_t asked_ms;
+};
+
 struct halt {
     struct agent *agent;         /* whose node it is, and whose log, journal and gossip */
     struct next_binary *program; /* the binary that the next upgrade needs */
@@ -108,6 +117,7 @@ struct halt {
     struct halt_checksum announced;
     struct halt_steps work;
     struct halt_reopen reopen;
+    struct halt_follow follow;
 };
 
 /* Returns whether an upgrade is scheduled and the chain has not halted for it yet. */
@@ -160,6 +170,12 @@ void halt_poll(struct halt *halt);
 void halt_on_gossip(struct halt *halt, bool first);
 /* Saves the operator's confirmation of the upgrade durably. */
 MUST_CHECK bool halt_confirm(struct halt *halt, struct fault *fault);
+
+/* --- halt_follow.c --- */
+
+/* Lets a node that is not a validator leave an attempt that the validators have abandoned. Call it
+ * each second. */
+void halt_follow_rollback(struct halt *halt);
 
 /* --- halt_steps.c --- */
 

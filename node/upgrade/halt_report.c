@@ -347,7 +347,7 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
         snprintf(
             waiting, sizeof waiting,
             "if the upgrade fails, the agents can bring the network back, but only if all of them are running");
-    if (halt->voters.roll.count > 1)
+    if (halt->voters.roll.count > 1 && !agent_is_follower(halt->agent))
         snprintf(network, sizeof network,
                  "; of %" PRId64 " voting power %" PRId64 " is ready, %" PRId64 " is needed",
                  count.total, count.ready, count.needed);

@@ -166,7 +166,8 @@ static const char *dispatch_operator_command(struct agent *agent, enum ladder_co
     if (command == LADDER_RETRY)
         halt->kept.placed = 0; /* there may be another program */
     halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = command});
-    if (command != LADDER_GIVE_UP || (m->given_up && m->stalled))
+    bool has_left = ladder_is_follower(&halt->core) && m->left > m->attempt;
+    if (command != LADDER_GIVE_UP || (m->given_up && m->stalled) || has_left)
         return NULL;
     return m->blind
                ? "a remote signer knows what this validator has signed last, so it cannot abandon "
