@@ -40,6 +40,10 @@ stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py)
 stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py)
 stagger_pytest(test_upgrade_single_validator long 900 test_upgrade_single_validator.py)
 
+# --- nodes that are not validators ---
+
+stagger_pytest(test_follower long 1200 test_follower.py)
+
 # --- groups ---
 
 stagger_pytest(test_group_settings command 120 test_group.py ONLY Settings)

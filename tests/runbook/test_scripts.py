@@ -6,6 +6,7 @@ from tests.support.scripts import run_script
 SCRIPTS = {
     "runbook_quick": "tests.runbook.play disk_full paused_elsewhere",
     "runbook_care": "tests.runbook.play care",
+    "runbook_follower": "tests.runbook.play follower",
     "runbook_network": "tests.runbook.play network",
     "runbook_upgrade": "tests.runbook.play upgrade",
     "runbook_validator": "tests.runbook.play validator",
