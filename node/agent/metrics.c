@@ -28,16 +28,26 @@ static void write_seconds_gauge(struct metrics *metrics, const char *name, const
 
 /* Writes the gauges of the current draw of permits: how many validators must stay live (floor), how
  * many more cover sudden failures (reserve), how many may leave (budget), and how many are overdue
- * or in the queue. */
+ * or in the queue. Where powers differ, the first three are voting power, and are named so. */
 static void write_draw_metrics(struct metrics *metrics, const struct draw *draw)
 {
-    metrics_write_gauge(metrics, "stagger_floor_validators",
-                        "How many must stay live; by power where powers differ.", draw->floor);
-    metrics_write_gauge(metrics, "stagger_reserve_validators",
-                        "How many sudden failures the floor must survive in addition.",
-                        draw->reserve);
-    metrics_write_gauge(metrics, "stagger_budget_validators",
-                        "How many may leave after the latest boundary.", draw->budget);
+    if (draw->by_power) {
+        metrics_write_gauge(metrics, "stagger_floor_power", "Voting power that must stay live.",
+                            draw->floor);
+        metrics_write_gauge(metrics, "stagger_reserve_power",
+                            "Voting power whose sudden failure the floor must survive in addition.",
+                            draw->reserve);
+        metrics_write_gauge(metrics, "stagger_budget_power",
+                            "Voting power that may leave after the latest boundary.", draw->budget);
+    } else {
+        metrics_write_gauge(metrics, "stagger_floor_validators", "How many must stay live.",
+                            draw->floor);
+        metrics_write_gauge(metrics, "stagger_reserve_validators",
+                            "How many sudden failures the floor must survive in addition.",
+                            draw->reserve);
+        metrics_write_gauge(metrics, "stagger_budget_validators",
+                            "How many may leave after the latest boundary.", draw->budget);
+    }
     metrics_write_gauge(metrics, "stagger_overdue_validators",
                         "Paused for a turn, and not back in time.", draw->overdue);
     metrics_write_gauge(metrics, "stagger_waiting_validators",
@@ -68,13 +78,15 @@ static void write_network_metrics(struct metrics *metrics, const struct agent *a
     metrics_write_sample(metrics, "chain_id", agent->self.chain_id, 1);
     metrics_write_gauge(metrics, "stagger_chain_height", "The latest block.",
                         (int64_t)view_head(view).n);
+    const struct view_pulse *pulse = view_pulse(view, view_head(view));
     write_seconds_gauge(metrics, "stagger_chain_block_timestamp_seconds", "Its time, since 1970.",
-                        view_pulse(view, view_head(view))->time.ms);
-    metrics_write_gauge(metrics, "stagger_validators", "Validators in the set.",
-                        observer_count_members(view));
+                        pulse->time.ms);
+    metrics_write_gauge(metrics, "stagger_validators", "Validators in the set.", pulse->members);
     metrics_write_gauge(metrics, "stagger_live_validators",
-                        "Validators that the latest commits show signing.",
-                        observer_count_live(view));
+                        "Validators that the latest commits show signing.", pulse->live);
+    if (view_by_power(view))
+        metrics_write_gauge(metrics, "stagger_live_power",
+                            "Their voting power, where powers differ.", pulse->live_weight);
     if (agent_draw(agent))
         write_draw_metrics(metrics, agent_draw(agent));
     write_absence_metrics(metrics, agent->feed);

@@ -49,7 +49,7 @@ groups:
           description: The node runs as before. `stagger explain` says why.
 
       - alert: StaggerBelowFloor
-        expr: stagger_live_validators < stagger_floor_validators
+        expr: stagger_live_validators < stagger_floor_validators or stagger_live_power < stagger_floor_power
         for: 1m
         labels: {severity: critical}
         annotations:
