@@ -201,6 +201,7 @@ add_library(stagger_node STATIC
     command/tx_rollback_plan.c
     command/tx_show.c
     command/upgrade.c
+    command/upgrade_agree.c
     command/upgrade_history.c
     command/upgrade_observer.c
     command/upgrade_prepare.c
@@ -234,6 +235,7 @@ add_library(stagger_node STATIC
     driver/docker.c
     driver/driver.c
     driver/exit_count.c
+    driver/keeper.c
     driver/node_log.c
     driver/node_output.c
     driver/none.c
@@ -299,6 +301,7 @@ add_library(stagger_node STATIC
     guard/trial.c
     guard/trial_file.c
     home/binary_check.c
+    home/config_edit.c
     home/cosmovisor.c
     home/halt_settings.c
     home/mempool.c
@@ -396,6 +399,7 @@ add_library(stagger_node STATIC
     status/advice.c
     status/blocker.c
     status/concern.c
+    status/concern_agreed.c
     status/concern_down.c
     status/concern_follower.c
     status/concern_group.c
@@ -432,6 +436,12 @@ add_library(stagger_node STATIC
     web/web.c
     web/web_exchange.c
     web/web_gate.c
+    upgrade/agreed.c
+    upgrade/agreed_node.c
+    upgrade/agreed_record.c
+    upgrade/agreed_report.c
+    upgrade/agreed_request.c
+    upgrade/agreed_rules.c
     upgrade/at_height.c
     upgrade/at_height_report.c
     upgrade/supervised.c

@@ -8,6 +8,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/host.h"
 #include "node/agent/internal.h"
+#include "node/state/permit.h"
 #include "node/agent/peers.h"
 #include "node/agent/role.h"
 #include "node/base/file.h"
@@ -63,6 +64,9 @@ static bool order_reboot(struct agent *agent, const char *target, struct fault *
     if (!target && !is_reboot_queued(&agent->core.memory))
         return true;
     target = target ? target : "";
+    if (!*target) /* a restart alone is short, and must not be refused as too long */
+        request.expected_ms =
+            permit_limit_duration_ms(agent, settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
     if (strlen(target) >= sizeof request.target)
         return fault_set(fault, "%.100s... is longer than a target can be", target);
     snprintf(request.target, sizeof request.target, "%s", target);

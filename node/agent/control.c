@@ -5,6 +5,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/upgrade.h"
 
 /* NULL: the client waits, or the operator's command answers it. */
@@ -30,6 +31,9 @@ static json_t *answer(struct agent *agent, struct control_client *client,
         return agent_ask_forget(agent);
     case ASK_UPGRADE:
         return upgrade_command(agent, agent_upgrade_words[request->upgrade]);
+    case ASK_AGREE:
+        return agreed_take_plan(agent, request->target, (uint64_t)request->height,
+                                request->stays_down, request->check);
     case ASK_SIGNING_STATE:
         return agent_choose_signing_state(agent, request->choice);
     default:

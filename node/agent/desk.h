@@ -36,6 +36,7 @@ enum agent_question {
     ASK_FORGET,
     ASK_UPGRADE,
     ASK_SIGNING_STATE,
+    ASK_AGREE,
 };
 
 /* What somebody waits for. */
@@ -62,6 +63,8 @@ struct agent_request {
     enum agent_goal goal; /* of who waits */
     unsigned upgrade;     /* in agent_upgrade_words, 0: none */
     enum signing_choice choice;
+    int64_t height; /* of an agreed upgrade, whose name is `target` */
+    bool stays_down, check;
 };
 
 extern const char *const agent_upgrade_words[]; /* for upgrade_command() */

@@ -59,7 +59,7 @@ static bool take_target(const json_t *value, const struct key *key, void *out, s
 static const char *const goals[] = {
     [GOAL_OUT] = "out", [GOAL_BACK] = "back", [GOAL_DONE] = "done", [GOAL_IDLE] = "idle", NULL};
 static const char *const choices[] = {[CHOICE_RESTORE] = "restore", [CHOICE_RESET] = "reset", NULL};
-const char *const agent_upgrade_words[] = {NULL, "go", "give-up", "retry", "trust", NULL};
+const char *const agent_upgrade_words[] = {NULL, "go", "give-up", "retry", "trust", "cancel", NULL};
 
 /* Its number among the words, from 1. */
 static bool take_word(const json_t *value, const struct key *key, void *out, struct fault *fault)
@@ -70,10 +70,12 @@ static bool take_word(const json_t *value, const struct key *key, void *out, str
             *(unsigned *)out = i;
             return true;
         }
-    if (!key->words[3])
-        return fault_set(fault, "%s: expected %s or %s", key->name, key->words[1], key->words[2]);
-    return fault_set(fault, "%s: expected %s, %s, %s or %s", key->name, key->words[1],
-                     key->words[2], key->words[3], key->words[4]);
+    char list[FAULT_MAX];
+    size_t used = (size_t)snprintf(list, sizeof list, "%s", key->words[1]);
+    for (unsigned i = 2; key->words[i]; i++)
+        used += (size_t)snprintf(list + used, sizeof list - used, "%s%s",
+                                 key->words[i + 1] ? ", " : " or ", key->words[i]);
+    return fault_set(fault, "%s: expected %s", key->name, list);
 }
 
 /* --- what may be asked --- */
@@ -93,6 +95,10 @@ enum {
     END_MAINTENANCE,
     NO_BUDGET,
     CHOICE,
+    NAME,
+    HEIGHT,
+    STAYS_DOWN,
+    CHECK,
     KEY_COUNT
 };
 
@@ -114,6 +120,10 @@ static const struct key keys[KEY_COUNT] = {
     [END_MAINTENANCE] = {"end_maintenance", take_bool, AT(end_maintenance)},
     [NO_BUDGET] = {"no_budget", take_bool, AT(no_budget)},
     [CHOICE] = {"choice", take_word, AT(choice), choices},
+    [NAME] = {"name", take_target, TEXT_AT(target)},
+    [HEIGHT] = {"height", take_whole, PLACE(height), 1, INT64_MAX},
+    [STAYS_DOWN] = {"stays_down", take_bool, AT(stays_down)},
+    [CHECK] = {"check", take_bool, AT(check)},
 };
 
 /* A command of an operator's tells the core something, and who waits behind it waits for the goal. */
@@ -142,6 +152,8 @@ static const struct {
     [ASK_FORGET] = {"forget", 0, COMMAND_COUNT, GOAL_DONE},
     [ASK_UPGRADE] = {"upgrade", KEY(DO), COMMAND_COUNT, GOAL_DONE},
     [ASK_SIGNING_STATE] = {"signing-state", KEY(CHOICE), COMMAND_COUNT, GOAL_DONE},
+    [ASK_AGREE] = {"agree", KEY(NAME) | KEY(HEIGHT) | KEY(STAYS_DOWN) | KEY(CHECK), COMMAND_COUNT,
+                   GOAL_DONE},
 };
 
 enum coord_command agent_request_command(const struct agent_request *request)
@@ -188,7 +200,9 @@ bool agent_request_read(const json_t *object, struct agent_request *request, str
             return false;
     }
     if (request->question == ASK_UPGRADE && !request->upgrade)
-        return fault_set(fault, "do: it is missing; expected go, give-up, retry or trust");
+        return fault_set(fault, "do: it is missing; expected go, give-up, retry, trust or cancel");
+    if (request->question == ASK_AGREE && (!*request->target || request->height == 0))
+        return fault_set(fault, "name, height: one is missing; an upgrade needs both");
     if (request->question == ASK_SIGNING_STATE && !request->choice)
         return fault_set(fault, "choice: it is missing; expected restore or reset");
     if (request->question == ASK_PAUSE && !request->reason[0])

@@ -6,6 +6,7 @@
 #include "node/agent/internal.h"
 #include "node/group/group.h"
 #include "node/runtime/services.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
@@ -171,6 +172,19 @@ static int64_t on_stop(void *owner)
     return agent->node.lapsed_ms = permit_recheck_before_stop(agent);
 }
 
+static void add_start_facts(void *owner, struct start_facts *facts)
+{
+    guard_add_start_facts(owner, facts);
+    agreed_add_start_facts(owner, facts);
+}
+
+static enum start_answer take_start_answer(void *owner, enum start_answer answer, struct fault *why)
+{
+    answer = guard_apply_start_answer(owner, answer, why);
+    agreed_take_start_answer(owner, answer, why);
+    return answer;
+}
+
 static void on_also(void *owner, const struct runtime_job *job, runtime_run_done *done,
                     void *driver)
 {
@@ -217,8 +231,8 @@ bool agent_runtime_start(struct agent *agent, struct fault *fault)
         .also = on_also,
 
         .note = on_note,
-        .add_start_facts = guard_add_start_facts,
-        .take_start_answer = guard_apply_start_answer,
+        .add_start_facts = add_start_facts,
+        .take_start_answer = take_start_answer,
         .stays_ms = on_stop,
     };
     if (!agent->node.wake && !wake_open(&agent->node.wake, agent->loop, on_wake, agent, fault))

@@ -299,17 +299,36 @@ static bool find_cached_option(const char *home, size_t index, bool written,
 
 /* --- all sources together --- */
 
-bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
+/* Returns the index of `key` in names, or NAMES. */
+static size_t find_name(const char *key)
 {
     size_t i = 0;
     while (i < NAMES && strcmp(names[i].key, key) != 0)
         i++;
-    if (i < NAMES &&
-        (find_cached_option(home, i, false, value) ||
-         node_options_find_in_command(start_program, start_args, NULL, names[i].whole, value) ||
-         find_cached_option(home, i, true, value)))
-        return true;
-    return node_config_value(home, key, value) ||
+    return i;
+}
+
+bool node_options_find_override(const char *home, const char *key,
+                                char value[NODE_CONFIG_VALUE_MAX])
+{
+    size_t i = find_name(key);
+    return i < NAMES &&
+           (find_cached_option(home, i, false, value) ||
+            node_options_find_in_command(start_program, start_args, NULL, names[i].whole, value) ||
+            find_cached_option(home, i, true, value));
+}
+
+void node_options_forget(void)
+{
+    pthread_mutex_lock(&running.lock);
+    running.looked = 0;
+    pthread_mutex_unlock(&running.lock);
+}
+
+bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
+{
+    size_t i = find_name(key);
+    return node_options_find_override(home, key, value) || node_config_value(home, key, value) ||
            (i < NAMES && names[i].other && node_config_value(home, names[i].other, value));
 }
 

@@ -53,6 +53,13 @@ bool node_options_read_open_files(const char *process, const char *home,
 /* Finds an option of the node with this home, like node_config_value(), but in its flags and variables too. */
 bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX]);
 
+/* Finds such an option only where it overrules the node's files: in a flag or variable of the running node, or of its next start. */
+bool node_options_find_override(const char *home, const char *key,
+                                char value[NODE_CONFIG_VALUE_MAX]);
+
+/* Makes the next search look at the node's process and unit again, and not at what was seen within the last minute. */
+void node_options_forget(void);
+
 /* Returns the node's double_sign_check_height: it exits at its start if one of that many latest
  * blocks has its signature. Returns 0 if it checks none, or more than anyone would wait for. */
 uint32_t node_options_read_double_sign_check(const char *home);

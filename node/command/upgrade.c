@@ -14,7 +14,9 @@ static const struct command_family family = {
         {&upgrade_give_up, "abandon this attempt, if enough of the others do too"},
         {&upgrade_retry, "try this attempt again, with a different binary or repaired data"},
         {&upgrade_trust, "start with this node's genesis although others have a different one"},
-        {&upgrade_prepare, "download and verify the binary of the scheduled upgrade, or use yours"},
+        {&upgrade_prepare,
+         "put the binary of an upgrade in place; with --height, schedule it here"},
+        {&upgrade_cancel, "drop the upgrade that `prepare --height` has scheduled"},
         {&upgrade_rehearse, "try it with today's state, while the node keeps running"},
         {&upgrade_step, ""}}};
 

@@ -7,8 +7,22 @@
 #include "node/command/commands.h"
 #include "node/rollcall/rollcall.h"
 
-extern const struct command upgrade_give_up, upgrade_go, upgrade_history, upgrade_prepare,
-    upgrade_rehearse, upgrade_retry, upgrade_run, upgrade_status, upgrade_step, upgrade_trust;
+extern const struct command upgrade_cancel, upgrade_give_up, upgrade_go, upgrade_history,
+    upgrade_prepare, upgrade_rehearse, upgrade_retry, upgrade_run, upgrade_status, upgrade_step,
+    upgrade_trust;
+
+/* --- upgrade_agree.c: `upgrade prepare --height` --- */
+
+struct upgrade_agreement {
+    const char *name; /* NULL: not given */
+    uint64_t height;
+    bool stays_down;
+    int (*install)(struct command_call *call); /* puts the version in place; NULL: none is given */
+    bool needs_root;                           /* for that */
+};
+
+/* Has the plan checked, the version installed and the plan recorded. Returns the exit status. */
+int upgrade_agree(struct command_call *call, const struct upgrade_agreement *wish);
 
 /* --- upgrade_watch.c: an upgrade's status and the roll call, without an agent --- */
 

@@ -41,6 +41,8 @@
 struct arguments {
     const char *name, *file, *image, *checksum, *info, *url, *version; /* NULL: not given */
     bool recheck;
+    uint64_t height;                                                   /* 0: not given */
+    bool stays_down;
     struct query_plan plan;
     char latest[128]; /* the name of the last upgrade that the chain has applied */
     struct resource resource;
@@ -412,7 +414,7 @@ static int recheck_list(struct command_call *call, struct fetch *fetch)
 
 /* Downloads, verifies, installs and tests the upgrade's binary, or prepares its container image.
  * Returns the exit status. */
-static int run_upgrade_prepare(struct command_call *call)
+static int put_version_in_place(struct command_call *call)
 {
     struct arguments *args = call->wishes;
     struct settings *settings = call->settings;
@@ -456,12 +458,38 @@ static int run_upgrade_prepare(struct command_call *call)
     return COMMAND_FAILED;
 }
 
+static bool is_image_wanted(const struct command_call *call)
+{
+    return ((const struct arguments *)call->wishes)->image ||
+           runtime_driver(call->settings)->takes_image;
+}
+
+static int run_upgrade_prepare(struct command_call *call)
+{
+    const struct arguments *args = call->wishes;
+    bool has_source = args->file || args->url || args->image || args->info;
+    if (args->height == 0 && args->stays_down)
+        return command_fail(call, COMMAND_USAGE, "--stays-down needs --height");
+    if (args->height == 0)
+        return put_version_in_place(call);
+    return upgrade_agree(
+        call, &(struct upgrade_agreement){.name = args->name,
+                                          .height = args->height,
+                                          .stays_down = args->stays_down,
+                                          .install = has_source ? put_version_in_place : NULL,
+                                          .needs_root = is_image_wanted(call)});
+}
+
 static const struct command_option options[] = {
     {"name", "NAME", "the upgrade's name, so that the chain is not asked",
      offsetof(struct arguments, name), .take = take_filled},
     {"file", "FILE",
      "your own binary or an archive with it, or its URL; it replaces the present one",
      offsetof(struct arguments, file), .take = take_filled},
+    {"height", "HEIGHT", "with --name, the halt-height that the validators have agreed on",
+     offsetof(struct arguments, height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
+    {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
+     .at = offsetof(struct arguments, stays_down)},
     {"checksum", "SUM", "the checksum that it must have: sha256:HEX; none: accept any",
      offsetof(struct arguments, checksum), .take = take_filled},
     {"info", "TEXT", "with --name, the plan's `info`", .at = offsetof(struct arguments, info)},
@@ -477,23 +505,23 @@ static const struct command_option options[] = {
     {0}};
 
 static const enum setting settings_used[] = {
-    SETTING_PROCESS_HOME,      SETTING_PROCESS_NAME,
-    SETTING_CHAIN_KIND,        SETTING_CHAIN_ID,
-    SETTING_CHAIN_NODE,        SETTING_CHAIN_OTHERS,
-    SETTING_CHAIN_CA_FILE,     SETTING_CHAIN_TIMEOUT,
-    SETTING_RUNTIME_DRIVER,    SETTING_UPGRADE_CHECKSUM,
-    SETTING_UPGRADE_RESOURCES, SETTING_UPGRADE_BUILD,
-    SETTING_DOCKER_SOCKET,     SETTING_DOCKER_UPGRADES,
-    SETTING_UPGRADE_MODE,      SETTING_COUNT,
+    SETTING_PROCESS_HOME,     SETTING_PROCESS_NAME,      SETTING_CHAIN_KIND,
+    SETTING_CHAIN_ID,         SETTING_CHAIN_NODE,        SETTING_CHAIN_OTHERS,
+    SETTING_CHAIN_CA_FILE,    SETTING_CHAIN_TIMEOUT,     SETTING_RUNTIME_DRIVER,
+    SETTING_UPGRADE_CHECKSUM, SETTING_UPGRADE_RESOURCES, SETTING_UPGRADE_BUILD,
+    SETTING_DOCKER_SOCKET,    SETTING_DOCKER_UPGRADES,   SETTING_UPGRADE_MODE,
+    SETTING_AGENT_DIR,        SETTING_AGENT_CONTROL,     SETTING_COUNT,
 };
-/* Returns which privileges the command keeps: root for a container image, or else access to
+/* Returns which privileges the command keeps: root for a container image or for the agent's socket, and access to
  * cosmovisor's folders. The file of --file is opened before they are dropped. */
 static struct command_needs list_needs(const struct command_call *call)
 {
     const struct arguments *args = call->wishes;
-    bool is_image = args->image || runtime_driver(call->settings)->takes_image;
-    return (struct command_needs){
-        .file = args->file, .root = is_image, .binaries = !is_image, .no_data = true};
+    bool is_image = is_image_wanted(call);
+    return (struct command_needs){.file = args->file,
+                                  .root = is_image || args->height > 0,
+                                  .binaries = !is_image,
+                                  .no_data = true};
 }
 
 static const struct command_input input = {
@@ -505,5 +533,8 @@ const struct command upgrade_prepare = {
     "Puts the binary of the scheduled upgrade in the place where the node will be started from, "
     "and\ntries it once. It comes from the address in the plan, or from you, and its checksum is "
     "verified.\nA binary that is there already is kept, unless you pass --file. The agent does the "
-    "same by\nitself if process.download allows it. The plan's binary is tried in a sandbox, unless\nupgrade.mode is auto.",
+    "same by\nitself if process.download allows it. The plan's binary is tried in a sandbox, unless\nupgrade.mode is auto.\n\n"
+    "With --height it also schedules an upgrade for which the chain has no plan. The agent sets the\n"
+    "node's halt-height, restarts it in its turn, and installs the version when it has halted. A\n"
+    "different --height moves that upgrade, and `stagger upgrade cancel` drops it.",
     run_upgrade_prepare, .input = &input};

@@ -1,4 +1,4 @@
-/* `stagger upgrade status`, `go`, `give-up`, `retry` and `trust`: send a request about an upgrade
+/* `stagger upgrade status`, `go`, `cancel`, `give-up`, `retry` and `trust`: send a request about an upgrade
  * to the agent, and print its answer. */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -333,7 +333,7 @@ static void on_status_received(void *owner, const json_t *object)
     (void)fflush(stdout);
 }
 
-/* Prints the text of the agent's answer to `go`, `give-up`, `retry` or `trust`. */
+/* Prints the text of the agent's answer to `go`, `cancel`, `give-up`, `retry` or `trust`. */
 static void on_answer_received(void *owner, const json_t *object)
 {
     (void)owner;
@@ -477,6 +477,13 @@ const struct command upgrade_go = {
     "upgrade go",
     "Confirms the scheduled upgrade: it starts when its time has come, or now if the chain "
     "has\nalready halted for it. Needed once for each upgrade if upgrade.mode is ask.",
+    run_upgrade_request, &order, .bit = ORDER};
+
+const struct command upgrade_cancel = {
+    "upgrade cancel",
+    "Drops the upgrade that `stagger upgrade prepare --height` has scheduled on this host. An armed "
+    "node\nis restarted in its turn, and stays armed until then; one that has halted is started at "
+    "once.",
     run_upgrade_request, &order, .bit = ORDER};
 
 const struct command upgrade_give_up = {

@@ -176,7 +176,8 @@ static int read_property(struct bus_unit *unit, sd_bus_message *answer, const ch
     } words[] = {{"LoadState", state->load},
                  {"ActiveState", state->active},
                  {"SubState", state->sub},
-                 {"Result", state->result}};
+                 {"Result", state->result},
+                 {"Restart", state->restart}};
     const char *text;
     int result, needed = 0;
     uint32_t job = 0;
@@ -233,7 +234,7 @@ static int on_properties(sd_bus_message *answer, void *argument, sd_bus_error *u
         return 0;
     }
     state->load[0] = state->active[0] = state->sub[0] = state->result[0] = '\0';
-    state->program[0] = '\0';
+    state->program[0] = state->restart[0] = '\0';
     state->has_job = state->needs_reload = false;
     state->active_since = 0;
     state->restarts = 0;

@@ -25,6 +25,7 @@ struct bus_unit_state {
     char result[BUS_UNIT_WORD_MAX];
     /* of the latest job that ended: "done", "timeout", "canceled", ...; "" */
     char job_result[BUS_UNIT_WORD_MAX];
+    char restart[BUS_UNIT_WORD_MAX]; /* a service's Restart=: "always", "no", ...; "" */
     char program[BUS_UNIT_PATH_MAX]; /* what a service runs; "" */
     uint64_t active_since;           /* its time in us when it last became active */
     uint32_t restarts;               /* of a service, by systemd itself since someone started it */

@@ -46,6 +46,15 @@ static int open_log(const char *path)
     return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
 
+/* Checks one line of the node's output for a known failure, and passes it on. */
+static void on_line(void *owner, const char *line)
+{
+    struct node_log *log = owner;
+    failure_update_from_line(&log->found, line);
+    if (log->line)
+        log->line(log->owner, line);
+}
+
 /* Looks for failures in the log's tail after offset `since`, and calls done() if there was anything to read. A file that has become
  * shorter was cut or replaced, so all of its tail is new. */
 static void scan_log_file(struct node_log *log, const char *path, int64_t since)
@@ -61,15 +70,9 @@ static void scan_log_file(struct node_log *log, const char *path, int64_t since)
     assert(text);
     if (pread(file, text, (size_t)(size - from), from) > 0)
         for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
-            failure_update_from_line(&log->found, line);
+            on_line(log, line);
     free(text);
     log->done(log->owner, &log->found);
-}
-
-/* Checks one line of the node's output for a known failure. */
-static void on_line(void *owner, const char *line)
-{
-    failure_update_from_line(&((struct node_log *)owner)->found, line);
 }
 
 /* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. */

@@ -27,6 +27,7 @@ struct node_log {
     const char *dir; /* the agent's */
     void *owner;
     void (*done)(void *owner, const struct failure_line *found);
+    void (*line)(void *owner, const char *line); /* gets each line that is read; can be NULL */
     /* while it reads */
     struct errand *errand;
     struct docker *docker;

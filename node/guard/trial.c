@@ -233,7 +233,7 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 /* --- each second --- */
 
 /* Updates record.last_height, the height of the next upgrade, from which no rollback is possible.
- * It comes from the scheduled plan or the node's halt-height, and stays until the node is beyond it
+ * It comes from a plan, voted or agreed, or the node's halt-height, and stays until the node is beyond it
  * with nothing on trial. */
 static void track_upgrade_height(struct agent *agent)
 {
@@ -242,6 +242,9 @@ static void track_upgrade_height(struct agent *agent)
     uint64_t own = agent->guard.progress.height, height = record->last_height;
     uint64_t planned =
         facts->next.present && facts->next.height > 0 ? (uint64_t)facts->next.height : 0;
+    uint64_t agreed = agent->node.agreed.height;
+    if (agreed > 0 && (planned == 0 || agreed < planned))
+        planned = agreed;
     if (record->stage == TRIAL_NONE && own > height + 1)
         height = 0;
     if (agent->node.halted && (height == 0 || height > own + 1))

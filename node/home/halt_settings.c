@@ -1,15 +1,18 @@
 #include "node/home/halt_settings.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
 #include "node/base/node_options.h"
+#include "node/home/config_edit.h"
 #include "node/home/places.h"
 #include "node/driver/driver.h"
 #include "proto/base/input.h"
@@ -142,6 +145,86 @@ bool halt_settings_have_stopped_node(const struct settings *settings, uint64_t s
 {
     return is_halt_reached(settings, shown, 1, text, size);
 }
+
+/* --- app.toml --- */
+
+/* Returns the offset of the file's first line: a mark of UTF-8 has to stay before it. */
+static size_t skip_encoding_mark(const struct config_file *file)
+{
+    static const char mark[] = "\xef\xbb\xbf";
+    return strncmp(file->text, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
+}
+
+/* Finds the value of halt-height, with its quotes, as a range of the file's text. The node reads it
+ * only before the first table, and only in that spelling, which node_config_find() does not insist on. */
+static bool find_height_value(const struct config_file *file, size_t *from, size_t *to)
+{
+    static const char key[] = "halt-height";
+    for (const char *at = file->text + skip_encoding_mark(file); at; at = strchr(at, '\n')) {
+        at += strspn(at, " \t\r\n\"'");
+        if (*at == '[')
+            return false;
+        if (strncasecmp(at, key, strlen(key)) != 0)
+            continue;
+        at += strlen(key) + strspn(at + strlen(key), " \t\"'");
+        if (*at != '=')
+            continue;
+        *from = (size_t)(at + 1 - file->text) + strspn(at + 1, " \t");
+        *to = *from + strcspn(file->text + *from, " \t\r\n#");
+        return true;
+    }
+    return false;
+}
+
+bool halt_settings_read_file(const char *home, uint64_t *height, struct fault *fault)
+{
+    struct config_file file;
+    size_t from, to;
+    bool good = config_file_read(home, "app.toml", &file, fault);
+    *height = 0;
+    if (good && find_height_value(&file, &from, &to))
+        for (const char *at = file.text + from; at < file.text + to; at++)
+            if (isdigit((unsigned char)*at))
+                *height = *height * 10 + (uint64_t)(*at - '0');
+    good = good && config_file_check_writable(&file, fault);
+    free(file.text);
+    return good;
+}
+
+bool halt_settings_write_file(const char *home, uint64_t height, struct fault *fault)
+{
+    struct config_file file;
+    char text[64];
+    size_t from, to;
+    bool good = config_file_read(home, "app.toml", &file, fault);
+    if (good && find_height_value(&file, &from, &to)) {
+        snprintf(text, sizeof text, "%" PRIu64, height);
+    } else if (good) {
+        from = to = skip_encoding_mark(&file);
+        snprintf(text, sizeof text, "halt-height = %" PRIu64 "%s", height,
+                 strstr(file.text, "\r\n") ? "\r\n" : "\n");
+    }
+    good = good && config_file_replace(&file, from, to, text, fault);
+    free(file.text);
+    return good;
+}
+
+/* --- the node's output --- */
+
+uint64_t halt_settings_parse_log_line(const char *line)
+{
+    /* Up to SDK 0.47: "halting node per configuration height=30", or as JSON, where the keys come
+     * before the message. Later: "halt per configuration height 30 time 0". */
+    const char *at = strstr(line, "halt per configuration height ");
+    if (!at && strstr(line, "halting node per configuration"))
+        at = strstr(line, "height");
+    for (; at && *at && !isdigit((unsigned char)*at); at++)
+        if (*at == '\x1b') /* a colour, such as ESC[0m */
+            at += strspn(at + 1, "[0123456789;");
+    return at ? strtoull(at, NULL, 10) : 0;
+}
+
+/* --- skipped upgrades --- */
 
 /* Returns whether a list such as "100,200" contains the height. */
 static bool list_has_height(const char *list, uint64_t height)

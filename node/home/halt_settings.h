@@ -16,6 +16,16 @@ bool halt_settings_block_start(const struct settings *settings, uint64_t shown, 
 /* Returns the height at which the node's settings will stop it; 0 for none. */
 uint64_t halt_settings_read_height(const struct settings *settings);
 
+/* Reads halt-height from config/app.toml alone; 0 if it has none. Fails if the file cannot be read, or
+ * this user could not change it. */
+MUST_CHECK bool halt_settings_read_file(const char *home, uint64_t *height, struct fault *fault);
+
+/* Makes config/app.toml have this halt-height, durably; 0 is none. Changes nothing else in it. */
+MUST_CHECK bool halt_settings_write_file(const char *home, uint64_t height, struct fault *fault);
+
+/* Returns the height that a line of the node's output names if it says that halt-height has stopped the node, and otherwise 0. */
+uint64_t halt_settings_parse_log_line(const char *line);
+
 /* Calls take() for each version in cosmovisor's tree that could be the release for a halt at this height: it has never been installed for an
  * upgrade, and its binary came after the current one. There is none if the current version was installed for that halt. */
 void halt_settings_list_unused_versions(const struct settings *settings, uint64_t height,

@@ -231,8 +231,13 @@ static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
         (void)fault_set(&why, "%s", runtime->hold.text);
     else if (asks && !runtime_sees_node(runtime))
         answer = runtime_may_start(runtime, &why);
-    if (start_is_allowed(answer) || answer == START_NOT_AT_HALT_HEIGHT) /* the driver says that */
+    bool is_halted = answer == START_NOT_AT_HALT_HEIGHT;
+    if (start_is_allowed(answer) || (is_halted && runtime->driver->is_parent)) /* it says that */
         return true;
+    if (is_halted) { /* whoever has asked for the start has done what there is to do */
+        step_end(runtime, true, why.text);
+        return false;
+    }
     if (answer != START_NOT_ON_DATA_IN_USE || runtime->refused_ms == 0)
         runtime->refused_ms = answer == START_NOT_ON_DATA_IN_USE ? zclock_mono() : 0;
     if (answer != START_NOT_YET)

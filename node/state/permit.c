@@ -149,21 +149,33 @@ bool permit_has_no_recent_misses(const struct agent *agent)
     return p->known && p->own.missed <= 1 && window_ms > OPEN_TURN_MS + 2 * MINUTE_MS;
 }
 
+/* Returns the height of the next upgrade, voted or agreed, or 0. The restart that arms or disarms the
+ * node for an agreed height waits for no upgrade at that height or after it. */
+static int64_t find_next_upgrade_height(const struct agent *agent)
+{
+    const struct query_plan *next = &agent_facts(agent)->next;
+    int64_t voted = next->present ? next->height : 0;
+    int64_t agreed = (int64_t)agent->node.agreed.height;
+    int64_t restart_by = (int64_t)agent->node.agreed.restart_by;
+    if (restart_by > 0)
+        return voted < restart_by ? voted : 0;
+    return agreed > 0 && (voted <= 0 || agreed < voted) ? agreed : voted;
+}
+
 /* Refuses work that would not end well before a scheduled upgrade's height. The code is NULL
  * otherwise. */
 static struct agent_reason check_upgrade_window(const struct agent *agent, int64_t expected_ms)
 {
-    const struct query_plan *next = &agent_facts(agent)->next;
+    int64_t height = find_next_upgrade_height(agent);
     uint64_t head = view_head(agent_view(agent)).n;
-    int64_t blocks =
-        next->present && next->height > (int64_t)head ? next->height - (int64_t)head : 0;
+    int64_t blocks = height > (int64_t)head ? height - (int64_t)head : 0;
     int64_t margin_ms = agent->turn.policy.window_margin_ms;
     if (blocks == 0 || blocks > (expected_ms + margin_ms) / agent_pace_ms(agent))
         return nothing;
     return reason_format("window", true,
                          "an upgrade comes at block %" PRId64 " and needs this node: the next turn "
                          "starts after that block",
-                         next->height);
+                         height);
 }
 
 int64_t permit_limit_duration_ms(const struct agent *agent, int64_t expected_ms)

@@ -37,6 +37,7 @@ struct concerns *concerns_collect(const struct agent *agent)
         concerns_check_follower(agent, all);
     concerns_check_validator(agent, all);
     concerns_check_upgrade(agent, all);
+    concerns_check_agreed(agent, all);
     concerns_check_network(agent, all);
     concerns_check_group(agent, all);
     concerns_add_from_before_restart(agent, all);

@@ -61,6 +61,9 @@ void concerns_check_node(const struct agent *agent, struct concerns *all);
 void concerns_check_validator(const struct agent *agent, struct concerns *all);
 /* Adds to `all` the concerns about the next upgrade: its vote, readiness, halt and outcome. */
 void concerns_check_upgrade(const struct agent *agent, struct concerns *all);
+/* Adds to `all` what stands against an upgrade at an agreed height: the node cannot be armed, no turn
+ * comes in time, or the height was missed. */
+void concerns_check_agreed(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what is wrong with the network: no blocks, too few live validators, gossip. */
 void concerns_check_network(const struct agent *agent, struct concerns *all);
 /* Adds to `all` a note for each upgrade that a Cosmos SDK chain is voting on, and a warning if a plan

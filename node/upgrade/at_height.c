@@ -8,6 +8,7 @@
 #include "node/home/upgrade_info.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
+#include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/input.h"
@@ -58,9 +59,7 @@ static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height 
     return since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0;
 }
 
-/* Returns the best known height of the chain. Before it exited, the node might have reported a
- * later block than the feed has read. */
-static uint64_t estimate_chain_height(const struct agent *agent)
+uint64_t at_height_estimate_head(const struct agent *agent)
 {
     struct height read = agent->feed ? feed_head(agent->feed) : HEIGHT_NONE;
     uint64_t head = read.n + estimate_unseen_blocks(agent, read),
@@ -101,7 +100,7 @@ static void track_withdrawn_plan(const struct agent *agent, const struct height_
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct chain_facts *facts = agent_facts(agent);
     const struct height_plan *named = &at_height->named;
-    uint64_t told = (uint64_t)facts->plan_at.height, head = estimate_chain_height(agent);
+    uint64_t told = (uint64_t)facts->plan_at.height, head = at_height_estimate_head(agent);
     if (told == 0) /* not every node says of which height its answer is */
         told = head > 0 ? head : agent->upgrade->node.stored;
     if (next->height > 0)
@@ -144,7 +143,7 @@ static void remember_early_upgrade_info(struct upgrade_at_height *at_height)
     facts->by_hand = at_height->by_hand > 0;
 }
 
-/* Sets facts->halted and node.halted if halt-height or halt-time has stopped the node. Sets
+/* Sets facts->halted and node.halted if the operator's halt-height or halt-time has stopped the node. Sets
  * facts->restart_plan if a new binary hangs or was replaced, or if those settings were removed
  * while the node answers: it reads them only at its start. One that has exited is started by its
  * driver. */
@@ -162,11 +161,14 @@ static void check_halt_settings(struct agent *agent, bool ours)
     facts->rests_ms = zclock_mono() - at_height->shown_ms;
     bool lives = ours && own->answers && facts->rests_ms >= RESTS_MS;
     bool ends = facts->node == HEIGHT_NODE_ENDS;
-    facts->halted = (lives || ends) && halt_settings_have_stopped_node(
-                                           agent->settings, at_height->shown, text, sizeof text);
+    facts->halted =
+        (lives || ends) && !agreed_owns_setting(agent) &&
+        halt_settings_have_stopped_node(agent->settings, at_height->shown, text, sizeof text);
     if (agent->node.halted && lives && !ends && !facts->halted)
         facts->restart_plan = &height_restart_only;
     agent->node.halted = facts->halted || facts->restart_plan;
+    if (agreed_needs_restart(agent))
+        facts->restart_plan = &height_restart_only;
     if (!facts->restart_plan && upgrade_trial_needs_restart(agent))
         facts->restart_plan = &at_height->trial.plan;
     facts->keeps_version = at_height->is_supervised && !upgrade_trial_is_replaced(agent);
@@ -202,10 +204,17 @@ static void recover_upgrade_info_from_log(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
-/* Sets at_height->plan to the upgrade that is due, on trial, has failed or comes next. */
-static void choose_plan(struct upgrade_at_height *at_height, const struct height_plan *due)
+/* Returns the upgrade that comes next: of the chain, of a file written by hand, or an agreed one. */
+static struct height_plan find_next_plan(const struct agent *agent)
 {
-    const struct height_facts *facts = &at_height->facts;
+    const struct height_facts *facts = &agent->upgrade->at_height.facts;
+    return agreed_choose_next_plan(agent, facts->by_hand ? facts->asked : facts->planned);
+}
+
+/* Sets at_height->plan to the upgrade that is due, on trial, has failed or comes next. */
+static void choose_plan(struct agent *agent, const struct height_plan *due)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     if (due->height > 0)
         at_height->plan = *due;
     else if (at_height->trial.plan.height > 0)
@@ -213,7 +222,7 @@ static void choose_plan(struct upgrade_at_height *at_height, const struct height
     else if (at_height_has_failed(at_height))
         at_height->plan = at_height->machine.plan;
     else
-        at_height->plan = facts->by_hand ? facts->asked : facts->planned;
+        at_height->plan = find_next_plan(agent);
 }
 
 /* Returns whether a decision can depend on the node's heights, or on whether it answers. */
@@ -247,10 +256,11 @@ static void gather_facts(struct agent *agent, bool ours)
                                    .asked = versions_read_pending(agent, says_so),
                                    .says_so = says_so,
                                    .planned = get_scheduled_plan(agent),
+                                   .agreed = agreed_get_due_plan(agent),
                                    .elsewhere =
                                        !at_height->is_supervised && upgrade_info_is_elsewhere(tree),
                                    .node = classify_node(agent, ours),
-                                   .head = estimate_chain_height(agent),
+                                   .head = at_height_estimate_head(agent),
                                    .alone = is_only_validator(agent),
                                    .silent_ms = zclock_mono() - at_height->heard_ms,
                                    .stored = agent->upgrade->node.stored,
@@ -274,10 +284,11 @@ static void gather_facts(struct agent *agent, bool ours)
         supervised_add_facts(agent);
     struct height_plan due = height_find_due_plan(facts);
     if (at_height->trial.plan.height == 0 && facts->unfinished.height == 0 &&
+        facts->agreed.height == 0 &&
         (facts->asked.height != at_height->machine.plan.height || facts->skipped))
         at_height->failure.text[0] = '\0';
     if (!height_is_switching(&at_height->machine))
-        choose_plan(at_height, &due);
+        choose_plan(agent, &due);
     facts->there = at_height->plan.height > 0 && versions_can_install(agent, at_height->plan.name);
     if (needs_node_heights(agent))
         node_height_request(agent);
@@ -375,8 +386,9 @@ static void log_stop_reason(struct agent *agent)
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct height_plan *plan = &at_height->machine.plan;
     if (!*plan->name)
-        agent_say(agent, LEVEL_INFO,
-                  "halt-height is removed from the node's settings: starting it again");
+        agent_say(
+            agent, LEVEL_INFO,
+            "the node has stopped, and no halt-height keeps it down any more: starting it again");
     else if (at_height->record.is_requested)
         agent_say(agent, LEVEL_INFO, "upgrade %.60s: stopping the node, to install %s for it",
                   plan->name, at_height->record.target);
@@ -437,11 +449,11 @@ static void update_node_holder(struct agent *agent)
 static void prepare_near_height(struct agent *agent, bool ours)
 {
     const struct height_facts *facts = &agent->upgrade->at_height.facts;
-    const struct height_plan *next = facts->by_hand ? &facts->asked : &facts->planned;
+    const struct height_plan next = find_next_plan(agent);
     uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
-    if (ours && facts->there && head < next->height && head + NEAR_BLOCKS >= next->height &&
-        !halt_settings_skip_height(agent->settings, next->height))
-        runtime_ahead(agent->runtime, versions_get_target(agent, next->name));
+    if (ours && facts->there && head < next.height && head + NEAR_BLOCKS >= next.height &&
+        !halt_settings_skip_height(agent->settings, next.height))
+        runtime_ahead(agent->runtime, versions_get_target(agent, next.name));
 }
 
 void at_height_poll(void *owner)
@@ -451,9 +463,10 @@ void at_height_poll(void *owner)
     bool ours = agent_node_is_free(agent);
     if (agent->upgrade->halt.reopen.change.step != STEP_NONE)
         return;
+    agreed_poll(agent, ours);
     if (!at_height->manages) {
         at_height->plan = get_scheduled_plan(agent);
-        at_height->facts.head = estimate_chain_height(agent);
+        at_height->facts.head = at_height_estimate_head(agent);
         check_halt_settings(agent, ours);
         upgrade_update_halted(agent);
         return;

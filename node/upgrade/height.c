@@ -11,7 +11,6 @@
 #define SILENT_MS 15000  /* whoever was killed before the height is back, and answers */
 #define TELL_MS 200      /* CometBFT looks what its peers lack, and sends it, every 100 ms each */
 
-static const struct height_plan nothing = {.height = 0};
 const struct height_plan height_restart_only = {.height = 1};
 
 /* Returns whether the node has stored block `height` and cannot execute it. */
@@ -60,7 +59,7 @@ struct height_plan height_find_due_plan(const struct height_facts *facts)
     bool stands = is_stuck_at_height(facts, height) && facts->rests_ms >= least_ms;
     bool due = ends || stands || is_halted_by_settings(facts, height) ||
                (facts->by_hand && answers && facts->applied >= height);
-    return height > 0 && !facts->skipped && due ? facts->asked : nothing;
+    return height > 0 && !facts->skipped && due ? facts->asked : facts->agreed;
 }
 
 /* Returns the effect that writes upgrade-info.json for the scheduled plan, and delays the next

@@ -26,7 +26,7 @@
  * replaces it is used at once.
  *
  * A node that its own settings have halted (home/halt_settings.h) waits for no plan. Whatever is
- * requested there is due at once.
+ * requested there is due at once. So is an agreed plan for which the agent has made that setting.
  *
  * Before it is stopped, the node gets a moment to send its peers what it has. Some of them might
  * lack a vote for block H, or a part of it, and would wait for that until this node is back.
@@ -34,7 +34,7 @@
  *
  *   H1 a REINIT comes only after a STOP that succeeded, and installs only what is due.
  *   H2 there is no STOP while the new binary is missing: the old one at least answers queries.
- *   H3 a switch begins only when upgrade-info.json is whole: the new binary takes its store
+ *   H3 a switch for a voted plan begins only when upgrade-info.json is whole: the new binary takes its store
  *      upgrades from that file, and might not start without it. */
 #ifndef STAGGER_NODE_UPGRADE_HEIGHT_H
 #define STAGGER_NODE_UPGRADE_HEIGHT_H
@@ -54,6 +54,8 @@ struct height_facts {
     struct height_plan asked;
     /* What the chain has scheduled, as last heard; none when that is current already. */
     struct height_plan planned;
+    /* A plan of this host for which the node has halted (agreed.h); none once it is installed. */
+    struct height_plan agreed;
     bool by_hand;   /* it was requested by hand, so no plan stops the old binary at its height */
     bool elsewhere; /* the node's data are elsewhere, so its upgrade-info.json is not seen */
     bool skipped;   /* the node is set to skip the upgrade at that height */

@@ -68,6 +68,11 @@ static bool has_text_value(const json_t *entry, const char *key, const char *tex
     return strcmp(in_text(entry, key), text) == 0;
 }
 
+bool history_is_agreed(const json_t *entry)
+{
+    return has_text_value(entry, "kind", "agreed");
+}
+
 bool history_was_cancelled(const char *dir, const char *name, uint64_t height)
 {
     json_t *list = history_read(dir, NULL);
@@ -77,7 +82,7 @@ bool history_was_cancelled(const char *dir, const char *name, uint64_t height)
     json_array_foreach(list, i, entry)
     {
         off |= has_text_value(entry, "verdict", "off") && has_text_value(entry, "name", name) &&
-               (uint64_t)in_number(entry, "height") == height;
+               (uint64_t)in_number(entry, "height") == height && !history_is_agreed(entry);
     }
     json_decref(list);
     return off;
@@ -93,7 +98,8 @@ bool history_is_version_obsolete(const char *dir, const char *version, char *sin
         const json_t *entry = json_array_get(list, i);
         if (!has_text_value(entry, "verdict", "pass") || has_text_value(entry, "kind", "rolling"))
             continue;
-        past = has_text_value(entry, "from", version);
+        past = has_text_value(entry, "from", version) ||
+               (*version && has_text_value(entry, "replaces", version));
         known = past || has_text_value(entry, "name", version) ||
                 has_text_value(entry, "version", version) || has_text_value(entry, "runs", version);
         if (past)

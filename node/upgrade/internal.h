@@ -8,6 +8,7 @@
  *                    home/upgrade_info.h reads what the node asks for
  *     at_height_report.c  says how far such an upgrade is
  *     supervised.c   adds what it needs with the drivers docker, systemd and command
+ *     agreed*.c      makes the node halt at a height for which the chain has no plan (agreed.h)
  *     trial.c        watches the binary of such an upgrade until the validator signs with it
  *     versions.c     knows where each driver has its versions (versions.h)
  *     rolling.c      upgrades in turns, while the chain continues
@@ -139,6 +140,10 @@ void verdict_follow_plans(struct agent *agent);
 /* Fills in "from", the version before the upgrade, in the history's unfinished entry, if the node
  * had not reported its version when the plan was recorded. */
 void verdict_record_previous_version(struct agent *agent);
+/* Saves an upgrade at an agreed height in the history. `verdict` is NULL while the node runs the
+ * version before it, which is then noted. */
+void verdict_record_agreed(struct agent *agent, const struct height_plan *plan, const char *verdict,
+                           const char *reason);
 /* Saves in the history that the upgrade has moved to another attempt ("fail" on leaving the first)
  * or has become final ("pass" if in the first). `before` is the state machine's previous memory.
  * Call it before the journal gets the new one: repeating it after a crash changes nothing. */
@@ -246,6 +251,9 @@ void at_height_close(struct agent *agent);
  * that binary. If the agent does not install it, it only tracks the plan and the halt. It runs
  * each second and when the timer `soon` fires. */
 void at_height_poll(void *agent);
+/* Returns the best known height of the chain, or 0. Before it exited, the node might have reported a
+ * later block than the feed has read. */
+uint64_t at_height_estimate_head(const struct agent *agent);
 /* Handles the end of a step of the switch: begins the next one, or schedules a retry. */
 void at_height_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok,
                              const char *text);
@@ -354,6 +362,7 @@ struct upgrade {
     struct pending_verdict open;
     struct node_height node;
     struct upgrade_at_height at_height;
+    struct agreed *agreed; /* agreed_internal.h */
     struct upgrade_rolling rolling;
     struct upgrade_services services;
     struct halt halt; /* halt_internal.h */

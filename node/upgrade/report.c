@@ -4,6 +4,7 @@
 #include "node/base/exit_status.h"
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
+#include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/readiness.h"
 #include "node/binary/plan_info.h"
@@ -172,7 +173,7 @@ static bool lacks_binary(const struct agent *agent)
 json_t *upgrade_json(const struct agent *agent)
 {
     char doubt[CHAIN_DOUBT_MAX] = "";
-    json_t *object = build_upgrade_json(agent);
+    json_t *object = agreed_report_json(agent, build_upgrade_json(agent));
     if (json_is_object(object) && agent->chain)
         (void)json_object_set_new(object, "doubt", json_some(chain_doubt(agent->chain, doubt)));
     if (json_is_object(object))

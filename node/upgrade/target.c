@@ -7,6 +7,7 @@
 
 #include "node/home/upgrade_info.h"
 #include "node/home/places.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 
@@ -52,12 +53,31 @@ static bool is_reserved_for_halt(const struct agent *agent, const char *target)
              agent_chain_time(agent).ms >= chain_upgrade_time(plan).ms);
 }
 
+/* Returns whether `target` is the version for an agreed height that is still to come, and writes why
+ * it has to wait. */
+static bool is_reserved_for_agreed_height(const struct agent *agent, const char *target, char *text,
+                                          size_t size)
+{
+    const struct agreed_record *record = agreed_summarize(agent).record;
+    if (record->stage != AGREED_PLANNED ||
+        (strcasecmp(record->plan.name, target) != 0 &&
+         strcmp(versions_get_target(agent, record->plan.name), target) != 0))
+        return false;
+    snprintf(
+        text, size,
+        "upgrade %.60s is installed at the agreed height %" PRIu64
+        ", and you need to do nothing; to install it before, run `stagger upgrade cancel` first",
+        record->plan.name, record->plan.height);
+    return true;
+}
+
 bool target_is_early(const struct agent *agent, const char *target, char *text, size_t size)
 {
     const struct chain_facts *facts = agent_facts(agent);
     if (target_is_awaited(agent))
         return false;
-    if (is_blocked_by_failed_upgrade(agent, target, text, size))
+    if (is_blocked_by_failed_upgrade(agent, target, text, size) ||
+        is_reserved_for_agreed_height(agent, target, text, size))
         return true;
     if (is_reserved_for_halt(agent, target)) {
         snprintf(text, size,

@@ -6,6 +6,7 @@
 
 #include "node/base/exit_status.h"
 #include "node/base/json_value.h"
+#include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 
 /* --- events --- */
@@ -179,6 +180,8 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
 {
     const struct halt *halt = &agent->upgrade->halt;
     bool go = strcmp(word, "go") == 0, turn = strcmp(word, "turn") == 0;
+    if (strcmp(word, "cancel") == 0)
+        return agreed_refuse_cancel(agent);
     json_t *barred =
         turn || !halt_is_active(&agent->upgrade->halt) ? report_refuse_turn(agent) : NULL;
     if (turn || barred)
@@ -194,6 +197,8 @@ json_t *upgrade_command(struct agent *agent, const char *word)
 {
     bool go = strcmp(word, "go") == 0;
     struct fault fault;
+    if (strcmp(word, "cancel") == 0)
+        return agreed_cancel(agent);
     json_t *refusal = upgrade_refusal(agent, word);
     if (refusal)
         return refusal;
@@ -237,6 +242,7 @@ bool upgrade_create(struct agent *agent, struct fault *fault)
     upgrade->halt.agent = agent;
     upgrade->halt.program = &upgrade->program;
     upgrade->timed = settings_chain(agent->settings)->plans_have_time;
+    agreed_open(agent);
     return next_binary_open(agent, fault) && node_height_open(agent, fault) &&
            at_height_open(agent, fault) && halt_open(&agent->upgrade->halt, fault);
 }
@@ -247,6 +253,7 @@ void upgrade_destroy(struct agent *agent)
         return;
     node_height_close(agent);
     at_height_close(agent);
+    agreed_close(agent);
     halt_close(&agent->upgrade->halt);
     space_check_cancel(&agent->upgrade->room);
     ready_destroy(&agent->upgrade->program.ready);

@@ -205,7 +205,10 @@ void verdict_restore_pending(struct agent *agent)
 {
     struct fault fault;
     json_t *list = history_read(agent_dir(agent), &fault);
-    const json_t *last = json_array_get(list, json_array_size(list) - 1);
+    size_t count = json_array_size(list);
+    while (count > 0 && history_is_agreed(json_array_get(list, count - 1)))
+        count--;
+    const json_t *last = json_array_get(list, count - 1);
     const char *name = in_text(last, "name"), *text = in_text(last, "time");
     struct pending_verdict *open = &agent->upgrade->open;
     struct time_stamp time = {0};
@@ -218,6 +221,26 @@ void verdict_restore_pending(struct agent *agent)
         open->height = *text ? 0 : in_number(last, "height");
     }
     json_decref(list);
+}
+
+/* --- a plan of this host --- */
+
+void verdict_record_agreed(struct agent *agent, const struct height_plan *plan, const char *verdict,
+                           const char *reason)
+{
+    json_t *more =
+        json_pack("{s:s, s:s?, s:s?, s:o}", "kind", "agreed", "verdict", verdict, "reason", reason,
+                  "ended", verdict ? format_time_json(agent_now().ms) : json_null());
+    if (!verdict && *agent->self.chain_id)
+        json_set(more, "chain_id", json_text(agent->self.chain_id));
+    if (!verdict && *get_display_version(agent))
+        json_object_update_new(more, json_pack("{s:o, s:o}", "from",
+                                               json_text(get_display_version(agent)), "replaces",
+                                               json_some(get_running_version(agent))));
+    save_history_entry(agent,
+                       json_pack("{s:o, s:n, s:o}", "name", json_text(plan->name), "time", "height",
+                                 json_number(plan->height)),
+                       more);
 }
 
 /* --- attempts, as our node went through them --- */

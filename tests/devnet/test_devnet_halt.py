@@ -36,7 +36,7 @@ class HaltHeight(unittest.TestCase):
             net.start_node(0, "1.5.2-sdk-0.47", "--halt-height", str(HEIGHT))
             self.assertNotIn(REPORTED, read_config(net))
             for executed in (HEIGHT, HEIGHT + 1):
-                self.assertEqual(net.nodes[0].wait(PATIENCE_S), 0)
+                self.assertEqual(net.nodes[0].wait(PATIENCE_S), 130)
                 self.assertEqual(read_executed(net), executed)
                 net.start_node(0, "1.5.2-sdk-0.47", f"--halt-height={HEIGHT}")
 

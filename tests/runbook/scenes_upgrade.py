@@ -262,3 +262,56 @@ def makes_no_blocks(world: World) -> Acts:
     start_all_agents(world, NO_BLOCKS, upgrade__mode="auto")
     propose_upgrade(world, NO_BLOCKS, "--instate")
     return {"; call ": lambda: [world.run(number, "stagger upgrade give-up") for number in (1, 2, 3)]}
+
+
+# --- an agreed height ---
+
+def agree_on_height(world: World, blocks: int) -> None:
+    """Schedules version GOOD on this host alone, so many blocks from now."""
+    done = world.run(0, f"stagger upgrade prepare --name {GOOD} --height {world.head() + blocks}")
+    assert done.returncode == 0, done.stderr
+
+
+@scene("check_arming_turn", says="without one its node")
+def held_before_height(world: World) -> None:
+    """The agent is on hold, so the restart that arms the node cannot come."""
+    world.devnet()
+    world.ready(0, world.in_its_hands(0, GOOD))
+    world.run(0, "stagger hold")
+    agree_on_height(world, 100_000)
+
+
+@scene("check_arming_turn", says="without one its node", chains=("cosmos",))
+def no_draw_before_height(world: World) -> None:
+    """The chain is too young for a draw, so only a restart without a turn arms the node in time."""
+    world.devnet("cosmos", 4, *QUICK)
+    world.ready(0, world.in_its_hands(0, GOOD))
+    agree_on_height(world, 400)
+
+
+@scene("report_arming_trouble", says="overrules that file")
+def height_overruled(world: World) -> Acts:
+    """A script starts the node with a variable that overrules app.toml."""
+    world.devnet()
+    hands = world.in_its_hands(0, GOOD)
+    program = world.program_of(0)
+    good = program.read_text().replace("v0.4.13", "v0.4.13-sdk-0.50.10")
+    program.write_text(good.replace("exec ", "SEKAID_HALT_HEIGHT=0 exec ", 1))
+    world.ready(0, hands)
+    agree_on_height(world, 100_000)
+
+    def remove_variable() -> None:
+        program.write_text(good)
+        world.run(0, "stagger reboot")
+    return {"remove the flag or variable": remove_variable}
+
+
+@scene("report_missed_height", says="did not halt at height")
+def height_missed(world: World) -> None:
+    """The height was agreed too late for a turn."""
+    world.devnet()
+    agent = world.ready(0, world.in_its_hands(0, GOOD))
+    agent.stop()
+    agree_on_height(world, 8)
+    world.net.next_blocks(10, 1)
+    agent.start()

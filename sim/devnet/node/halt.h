@@ -2,7 +2,7 @@
  * the variable (DCLD_HALT_HEIGHT), which overrules config/app.toml; all are read at the start.
  *
  *     version's name has   at halt-height = H                     each further start
- *     -sdk-0.47            executes H and exits with status 0     executes one more block, and exits
+ *     -sdk-0.47            executes H and exits with status 130   executes one more block, and exits
  *     -sdk-0.50.9          executes H, stores H + 1, and lives on exits with status 1
  *     -sdk-0.50.10         stores H without executing it, lives on    the same
  *

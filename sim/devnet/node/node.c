@@ -116,7 +116,7 @@ static int exit_at_halt_height(struct node *node)
     record_halt(node);
     say(node, "halting node per configuration height=%" PRId64 " time=0 after block %" PRId64,
         node->rpc.halt.height, node->ledger->head);
-    return stop(node, 0);
+    return stop(node, 128 + SIGINT); /* it sends itself that signal */
 }
 
 /* Says that the block after the last one is refused, as Cosmos SDK 0.50 does. */
@@ -240,9 +240,10 @@ static void on_block(void *context, const struct stored_block *block)
     node->rpc.round_ms = zclock_time();
     if (block->applied) /* otherwise nothing has happened to what it holds */
         devnet_pool_block(node->pool, block);
-    say(node, "block %" PRId64 ": %" PRIu32 " transactions, signed by %" PRIu32 " of %" PRIu32,
-        block->header.height, block->tx_count, signed_by(&block->seen_commit),
-        block->seen_commit.count);
+    if (block->header.height <= node->rpc.halt.last_block)
+        say(node, "block %" PRId64 ": %" PRIu32 " transactions, signed by %" PRIu32 " of %" PRIu32,
+            block->header.height, block->tx_count, signed_by(&block->seen_commit),
+            block->seen_commit.count);
     devnet_height_publish(node->dir, node->start->number, next_height(node));
     if (node->fault.kind == FAULT_SIGNS_A_THIRD) /* so that no block waits for its vote */
         send_hello(node);
@@ -262,7 +263,8 @@ static void end_replay(struct node *node)
     if (head == 0)
         devnet_pool_unfresh(node->pool);
     else
-        say(node, "replayed blocks %" PRId64 " to %" PRId64, node->ledger->first, head);
+        say(node, "replayed blocks %" PRId64 " to %" PRId64, node->ledger->first,
+            head < node->rpc.halt.last_block ? head : node->rpc.halt.last_block);
     devnet_height_publish(node->dir, node->start->number, next_height(node));
     (void)malloc_trim(0);
 }

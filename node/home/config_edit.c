@@ -1,0 +1,89 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* realpath */
+#endif
+
+#include "node/home/config_edit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/secret.h"
+#include "proto/base/input.h"
+
+#define BYTES_MAX ((size_t)1 << 20)
+#define DRAFT ".stagger-draft" /* appended to the file's name */
+
+bool config_file_read(const char *home, const char *name, struct config_file *file,
+                      struct fault *fault)
+{
+    char path[PATH_MAX], error[INPUT_ERROR_MAX];
+    file->text = NULL;
+    snprintf(path, sizeof path, "%s/config/%s", home, name);
+    if (!realpath(path, file->path))
+        return fault_set(fault, "%.200s: %s", path, strerror(errno));
+    return input_file(file->path, BYTES_MAX, true, &file->text, &file->size, error) ||
+           fault_set(fault, "%.200s: %s", file->path, error);
+}
+
+static bool set_write_fault(const char *path, struct fault *fault)
+{
+    return fault_set(fault, "%.200s cannot be changed: %s", path, strerror(errno));
+}
+
+/* Writes and syncs a temporary file with the owner and mode of `like`. */
+static bool write_draft(const char *draft, const struct stat *like, const char *text, size_t size)
+{
+    (void)unlink(draft);
+    int OPENED fd =
+        open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
+    return fd >= 0 && secret_show(fd, text, size) && fchown(fd, like->st_uid, like->st_gid) == 0 &&
+           fchmod(fd, like->st_mode & 07777U) == 0 && fsync(fd) == 0;
+}
+
+static bool sync_parent_folder(const char *path)
+{
+    char folder[PATH_MAX];
+    snprintf(folder, sizeof folder, "%s", path);
+    *strrchr(folder, '/') = '\0';
+    int OPENED fd = open(*folder ? folder : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd >= 0 && fsync(fd) == 0;
+}
+
+bool config_file_replace(const struct config_file *file, size_t from, size_t to, const char *text,
+                         struct fault *fault)
+{
+    char draft[PATH_MAX + sizeof DRAFT], *all = NULL;
+    struct stat about;
+    size_t size;
+    FILE *out = open_memstream(&all, &size);
+    snprintf(draft, sizeof draft, "%s" DRAFT, file->path);
+    if (!out)
+        return set_write_fault(file->path, fault);
+    (void)fwrite(file->text, 1, from, out);
+    (void)fputs(text, out);
+    (void)fwrite(file->text + to, 1, file->size - to, out);
+    bool good = fclose(out) == 0 && disk_allows(file->path, W_OK) &&
+                stat(file->path, &about) == 0 && write_draft(draft, &about, all, size) &&
+                rename(draft, file->path) == 0 && sync_parent_folder(file->path);
+    int why = errno;
+    if (!good)
+        (void)unlink(draft);
+    free(all);
+    errno = why;
+    return good || set_write_fault(file->path, fault);
+}
+
+bool config_file_check_writable(const struct config_file *file, struct fault *fault)
+{
+    char folder[PATH_MAX];
+    snprintf(folder, sizeof folder, "%s", file->path);
+    strrchr(folder, '/')[1] = '\0';
+    return (disk_allows(file->path, W_OK) && disk_allows(folder, W_OK | X_OK)) ||
+           set_write_fault(file->path, fault);
+}

@@ -1,0 +1,379 @@
+/* Keeps the node's app.toml, its supervisor and its turn in line with the record of an upgrade at an
+ * agreed height (agreed.h). */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
+#include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/internal.h"
+#include "node/upgrade/versions.h"
+
+#define REFUSED_AGAIN_MS 5000
+#define TURN_AGAIN_MS 60000 /* after a turn that has failed, or that the operator has cancelled */
+#define WANTED_MS 30000     /* for which the node is watched before a plan is taken */
+
+/* --- the record --- */
+
+bool agreed_commit(struct agent *agent, const struct agreed_record *next)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    const struct agreed_record before = agreed->record;
+    struct fault fault;
+    if (!agreed->is_unsaved && agreed_record_equals(&before, next))
+        return true;
+    agreed->record = *next;
+    if (before.stage == AGREED_NONE && next->stage == AGREED_NONE && !agreed->is_unsaved)
+        return true;
+    agreed_report_change(agent, &before);
+    agent_mark_crash_point(agent);
+    agreed->is_unsaved = !agreed_record_save(agent_dir(agent), next, &fault);
+    if (agreed->is_unsaved)
+        agreed->trouble = fault;
+    agent_mark_crash_point(agent);
+    return !agreed->is_unsaved;
+}
+
+/* Returns why the plan is not needed any more, or NULL. */
+static const char *find_reason_to_drop(const struct agent *agent,
+                                       const struct agreed_record *record)
+{
+    const struct query_plan *voted = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
+    bool is_open = record->stage == AGREED_PLANNED || record->stage == AGREED_MISSED;
+    if (is_open && versions_is_current(agent, &record->plan))
+        return "its version has been installed in a different way";
+    if (record->stage == AGREED_PLANNED && voted && (uint64_t)voted->height == record->plan.height)
+        return "the chain has scheduled a plan for that height, which halts the node by itself";
+    return NULL;
+}
+
+/* Advances the stage by what has happened to the node and its version. */
+static void follow_node(struct agent *agent, bool ours, bool is_starting)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    struct agreed_record next = agreed->record;
+    const struct agreed_sight sight = agreed_node_get_sight(agent, ours, is_starting);
+    const char *reason = find_reason_to_drop(agent, &next);
+    if (reason) {
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 " is dropped: %s",
+                  next.plan.name, next.plan.height, reason);
+        agreed_cancel_plan(&next);
+    }
+    agreed_judge_node(&next, &sight);
+    if (next.stage == AGREED_HALTED && versions_is_current(agent, &next.plan))
+        next.stage = AGREED_INSTALLED;
+    /* While the container's restarts are suspended, the agent does what the Engine would. */
+    uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
+    if (ours && falls > agreed->falls && *next.policy && next.stage != AGREED_HALTED &&
+        next.stage != AGREED_INSTALLED)
+        next.is_stuck = true;
+    agreed->falls = falls;
+    (void)agreed_commit(agent, &next);
+}
+
+/* --- the supervisor --- */
+
+/* Switches the container's restarts off while the node might halt, and on again afterwards. Returns
+ * whether nothing is known to restart a node that must not be. */
+static bool keep_restart_policy(struct agent *agent)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    const struct keeper_facts *keeper = keeper_get_facts(agreed->keeper);
+    struct agreed_record next = agreed->record;
+    bool might_halt = agreed_find_wanted_height(&next) > 0 ||
+                      agreed_owes_restart(&next, agreed_node_get_pid(agent));
+    bool fears = might_halt && agreed_fears_restarts(&next, keeper);
+    if (!keeper->is_known || !keeper->can_change || agent->node.step != STEP_NONE)
+        return keeper->is_known && !fears;
+    if (fears) {
+        snprintf(next.policy, sizeof next.policy, "%s", keeper->policy);
+        if (agreed_commit(agent, &next))
+            keeper_set_policy(agreed->keeper, KEEPER_POLICY_OFF);
+    } else if (*next.policy && (!might_halt || next.sdk == SDK_STAYS) && !keeper->restarts) {
+        keeper_set_policy(agreed->keeper, next.policy);
+    } else if (*next.policy && keeper->restarts) {
+        next.policy[0] = '\0';
+        (void)agreed_commit(agent, &next);
+    }
+    return !fears;
+}
+
+/* --- app.toml --- */
+
+/* Makes app.toml have the height that the record wants (A2). The record comes first, so that the next
+ * agent knows whose height that is. A height of the operator's stays once the plan is over. */
+static bool write_wanted_height(struct agent *agent, struct fault *fault)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    struct agreed_record next = agreed->record;
+    const char *home = place_home(agent->settings);
+    uint64_t wanted = agreed_find_wanted_height(&next), found;
+    if (!home)
+        return fault_set(fault, "process.home is not set");
+    if (!halt_settings_read_file(home, &found, fault))
+        return false;
+    bool is_ours = found == next.written || found == next.loaded || found == next.plan.height;
+    bool needs_edit = found != wanted && (wanted > 0 || is_ours);
+    if (!needs_edit && next.written == wanted)
+        return true;
+    if (needs_edit && next.written == wanted && agreed->is_file_set)
+        agent_say(agent, LEVEL_UNUSUAL,
+                  "halt-height in the node's app.toml was changed to %" PRIu64 ": setting it to "
+                  "%" PRIu64 " again, for upgrade %.60s",
+                  found, wanted, next.plan.name);
+    agreed_note_edit(&next, wanted, agreed_node_get_pid(agent));
+    if (!agreed_commit(agent, &next) && wanted > 0)
+        return fault_set(fault, "%s", agreed->trouble.text);
+    agreed->edited_ms = zclock_mono();
+    agreed->turn_ms = 0;
+    return !needs_edit || halt_settings_write_file(home, wanted, fault);
+}
+
+/* Arms or disarms the node's next start, and sets agreed->trouble to what stands against that. A node
+ * is not armed at all while it is not known to be safe. */
+static void keep_setting(struct agent *agent)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    const struct agreed_record *record = &agreed->record;
+    struct fault trouble = {""}, failure = {""};
+    bool is_safe = record->stage != AGREED_PLANNED || agreed_check_host(agent, record, &trouble);
+    bool is_held = is_safe && keep_restart_policy(agent);
+    bool may_write = record->stage != AGREED_PLANNED || record->written > 0 || is_held;
+    agreed->is_file_set = may_write && write_wanted_height(agent, &failure);
+    const struct keeper_facts *keeper = keeper_get_facts(agreed->keeper);
+    if (!*trouble.text && *failure.text)
+        trouble = failure;
+    else if (!*trouble.text && record->is_overruled)
+        (void)fault_set(&trouble,
+                        "the node was restarted with halt-height = %" PRIu64 " in app.toml, and "
+                        "reports %" PRIu64
+                        ": remove the flag or variable that overrules that file, "
+                        "or correct process.home; then `stagger reboot`",
+                        record->written, record->loaded);
+    else if (!*trouble.text && *record->policy && !keeper->can_change && *keeper->trouble.text)
+        (void)fault_set(&trouble, "the container's restart policy %s cannot be put back: %.250s",
+                        record->policy, keeper->trouble.text);
+    if (*trouble.text && strcmp(trouble.text, agreed->trouble.text) != 0)
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: %s", record->plan.name, trouble.text);
+    if (!agreed->is_unsaved)
+        agreed->trouble = trouble;
+}
+
+/* --- the turn --- */
+
+/* Returns the height before which the node has to be restarted, or 0 if it need not be. */
+static uint64_t find_restart_height(const struct agent *agent)
+{
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
+    uint64_t wanted = agreed_find_wanted_height(record);
+    bool is_owed =
+        record->written != wanted || agreed_owes_restart(record, agreed_node_get_pid(agent));
+    if (!is_owed || record->is_stuck || record->stage == AGREED_HALTED ||
+        record->stage == AGREED_INSTALLED)
+        return 0;
+    if (record->loaded > 0 && (wanted == 0 || record->loaded < wanted))
+        return record->loaded;
+    return record->plan.height;
+}
+
+/* Withdraws the turn that the agent has requested, if it has not begun and is still a plain restart. */
+static void withdraw_turn(struct agent *agent)
+{
+    struct fault ignored;
+    if (agent->core.memory.errand == ERRAND_REBOOT &&
+        coord_between_turns(agent->core.memory.state) && !*runtime_target(agent->runtime))
+        (void)!agent->callbacks.turn(agent, NULL, &ignored);
+}
+
+/* Requests the turn in which the node reads its settings again. Whatever the operator has requested
+ * restarts it too, and comes first. A node that does not answer might have been stopped on purpose,
+ * and reads them when it is started. */
+static void keep_turn(struct agent *agent, bool ours)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    struct agreed_record next = agreed->record;
+    const struct coord_memory *m = &agent->core.memory;
+    bool is_needed = agent->node.agreed.restart_by > 0;
+    if (!agent->runtime || !agent_is_ready(agent))
+        return;
+    if (!is_needed) {
+        if (next.has_asked)
+            withdraw_turn(agent);
+        next.has_asked = false;
+        agreed->refusal.text[0] = '\0';
+    } else if (m->errand != ERRAND_NONE || m->later_ms > 0) {
+        agreed->refusal.text[0] = '\0';
+        agreed->turn_ms = next.has_asked ? zclock_mono() + TURN_AGAIN_MS : 0;
+    } else if (ours && agreed->is_file_set && !*agreed->trouble.text &&
+               agent_get_own_node(agent)->answers && agreed->watch.heard_ms >= agreed->edited_ms &&
+               zclock_mono() >= agreed->turn_ms) {
+        agreed->turn_ms = zclock_mono() + REFUSED_AGAIN_MS;
+        next.has_asked = agent->callbacks.turn(agent, "", &agreed->refusal);
+    }
+    (void)agreed_commit(agent, &next);
+}
+
+/* --- the end --- */
+
+/* Returns whether the validator has signed with the installed version. The trial begins again if
+ * this agent has not seen it. */
+static bool has_trial_succeeded(struct agent *agent)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    bool is_on_trial = at_height->trial.plan.height == agreed->record.plan.height;
+    if (height_is_switching(&at_height->machine))
+        return false;
+    if (agreed->is_trial_seen)
+        return !is_on_trial;
+    if (!is_on_trial) {
+        upgrade_trial_begin(agent, &agreed->record.plan);
+        upgrade_trial_reset(agent);
+    }
+    agreed->is_trial_seen = true;
+    return false;
+}
+
+/* Removes the record once the node runs as it would have without the plan. */
+static void finish_if_over(struct agent *agent)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    const struct agreed_record *record = &agreed->record;
+    bool has_succeeded = record->stage == AGREED_INSTALLED && has_trial_succeeded(agent);
+    bool is_disarmed = record->stage == AGREED_CANCELLED && !record->is_stuck &&
+                       !agreed_owes_restart(record, agreed_node_get_pid(agent));
+    bool is_clean = agreed->is_file_set || (record->written == 0 && !record->is_stale);
+    if ((!has_succeeded && !is_disarmed) || !is_clean || *record->policy)
+        return;
+    agreed_report_history(agent, has_succeeded);
+    agreed->is_trial_seen = false;
+    agreed->trouble.text[0] = agreed->refusal.text[0] = '\0';
+    (void)agreed_commit(agent, &(struct agreed_record){.stage = AGREED_NONE});
+}
+
+/* Tells the other parts of the agent at which height the node halts, and by which it needs a turn. */
+static void publish_heights(struct agent *agent)
+{
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
+    agent->node.agreed.height = agreed_find_wanted_height(record);
+    agent->node.agreed.restart_by = find_restart_height(agent);
+}
+
+void agreed_poll(struct agent *agent, bool ours)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    if (agreed->wanted_ms > 0 && zclock_mono() - agreed->wanted_ms >= WANTED_MS)
+        agreed->wanted_ms = 0;
+    if (agreed->record.stage == AGREED_NONE) {
+        if (agreed->wanted_ms > 0)
+            agreed_node_look(agent);
+        if (agreed->is_unsaved)
+            (void)agreed_commit(agent, &agreed->record);
+        return;
+    }
+    follow_node(agent, ours, false);
+    keep_setting(agent);
+    publish_heights(agent);
+    keep_turn(agent, ours);
+    agreed_node_look(agent);
+    finish_if_over(agent);
+    publish_heights(agent);
+}
+
+/* --- starts of the node --- */
+
+void agreed_add_start_facts(struct agent *agent, struct start_facts *facts)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    struct fault ignored;
+    if (agreed->record.stage == AGREED_NONE)
+        return;
+    follow_node(agent, agent_node_is_free(agent), true);
+    keep_setting(agent);
+    publish_heights(agent);
+    if (agreed_owns_setting(agent))
+        facts->is_at_halt_height = agreed->record.stage == AGREED_HALTED;
+    else if (facts->is_at_halt_height) /* that was before the height was removed */
+        facts->is_at_halt_height =
+            halt_settings_block_start(agent->settings, agent->node.facts.shown, &ignored);
+}
+
+void agreed_take_start_answer(struct agent *agent, enum start_answer answer, struct fault *why)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    struct agreed_record next = agreed->record;
+    if (answer == START_NOT_AT_HALT_HEIGHT && next.stage == AGREED_HALTED)
+        (void)fault_set(why,
+                        "the node has halted at height %" PRIu64 " for upgrade %.60s, and starts "
+                        "again with that version",
+                        next.plan.height, next.plan.name);
+    if (!start_is_allowed(answer) || next.stage == AGREED_NONE)
+        return;
+    agreed_node_forget(agent);
+    next.is_stuck = false;
+    if (agreed->is_file_set) {
+        agreed_note_start(&next);
+        next.has_asked = false;
+    }
+    (void)agreed_commit(agent, &next);
+    publish_heights(agent);
+}
+
+/* --- for at_height.c --- */
+
+struct height_plan agreed_get_due_plan(const struct agent *agent)
+{
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
+    bool is_due = record->stage == AGREED_HALTED && !versions_is_current(agent, &record->plan);
+    return is_due ? record->plan : (struct height_plan){.height = 0};
+}
+
+struct height_plan agreed_choose_next_plan(const struct agent *agent, struct height_plan scheduled)
+{
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
+    uint64_t height = agreed_find_wanted_height(record);
+    bool is_first = height > 0 && (scheduled.height == 0 || height < scheduled.height);
+    return is_first ? record->plan : scheduled;
+}
+
+bool agreed_owns_setting(const struct agent *agent)
+{
+    return agent->upgrade->agreed->record.written > 0;
+}
+
+bool agreed_needs_restart(const struct agent *agent)
+{
+    const struct agreed *agreed = agent->upgrade->agreed;
+    return agreed->record.is_stuck && agreed->record.stage != AGREED_HALTED &&
+           agreed->is_file_set &&
+           agreed->record.written == agreed_find_wanted_height(&agreed->record);
+}
+
+/* --- opening and closing --- */
+
+void agreed_open(struct agent *agent)
+{
+    struct agreed *agreed = agent->upgrade->agreed = calloc(1, sizeof *agreed);
+    struct fault fault;
+    assert(agreed);
+    agreed->keeper = keeper_create(agent->loop, agent->settings);
+    agreed_node_open(agent);
+    if (!agreed_record_load(agent_dir(agent), &agreed->record, &fault))
+        agreed->damage = fault;
+    else if (agreed->record.stage != AGREED_NONE)
+        agreed_report_history(agent, false); /* a command might have changed it without an agent */
+    publish_heights(agent);
+}
+
+void agreed_close(struct agent *agent)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    if (!agreed)
+        return;
+    agreed_node_close(agent);
+    keeper_destroy(&agreed->keeper);
+    free(agreed);
+    agent->upgrade->agreed = NULL;
+}

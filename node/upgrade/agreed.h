@@ -1,0 +1,58 @@
+/* Carries out an upgrade at a height that the validators have agreed on without a plan on the chain.
+ * Nothing stops the old version there but the node's own setting `halt-height`.
+ *
+ *     stagger upgrade prepare --name v2 --height 500
+ *       |
+ *       v
+ *     agreed.json --> suspend the supervisor's restarts --> app.toml --> an ordinary turn --> armed
+ *                                                                                              |
+ *     it signs <-- START <-- app.toml as before <-- backup, install <-- STOP <-- the node halts <+
+ *                  \________________________ at_height.c, as for a voted plan ______________/
+ *
+ *     agreed_record.h    what is stored, the rules, and their invariants
+ *     agreed.c           keeps app.toml, the supervisor and the turn in line with the record
+ *     agreed_node.c      watches the node: its heights, its output, the height that it reports
+ *     agreed_request.c   the operator's commands, and what stands against a plan
+ *     agreed_report.c    the status
+ *
+ * Every poll compares what is with what should be, and so does every start of the node. So it does
+ * not matter where an agent was killed, or whether a restore or a new version has replaced app.toml. */
+#ifndef STAGGER_NODE_UPGRADE_AGREED_H
+#define STAGGER_NODE_UPGRADE_AGREED_H
+
+#include <jansson.h>
+
+#include "node/state/state.h"
+#include "node/upgrade/agreed_record.h"
+
+/* --- the operator's commands; each returns the answer --- */
+
+/* Takes or moves the plan, or with `only_checks` says whether it would. The refusal "asking" means
+ * that the agent is looking at the node first: ask again in a moment. */
+json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height, bool stays_down,
+                         bool only_checks);
+json_t *agreed_cancel(struct agent *agent);
+/* Returns why there is nothing to cancel, or NULL if there is. */
+json_t *agreed_refuse_cancel(const struct agent *agent);
+
+/* --- the question before each start of the node (coord/start.h) --- */
+
+/* Brings app.toml in line with the plan, and says in `facts` whether the node has halted for it. */
+void agreed_add_start_facts(struct agent *agent, struct start_facts *facts);
+/* Notes a start as the proof that the node has the height, or explains a refusal in `why`. */
+void agreed_take_start_answer(struct agent *agent, enum start_answer answer, struct fault *why);
+
+/* --- for the status --- */
+
+struct agreed_summary {
+    const struct agreed_record *record;
+    const char *trouble; /* what keeps the agent from doing its part; "" if nothing does */
+    const char *refusal; /* why the turn was refused; "" if it was not */
+    uint64_t restart_by; /* the node has to be restarted before this height; 0: it need not */
+    uint64_t head;       /* of the chain, as far as it is known */
+    bool can_name_it;    /* `stagger reboot --to NAME` would install the plan's version */
+};
+
+struct agreed_summary agreed_summarize(const struct agent *agent);
+
+#endif

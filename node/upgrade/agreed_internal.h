@@ -1,0 +1,92 @@
+/* Declares what the files of an upgrade at an agreed height (agreed.h) share with each other, and
+ * with the rest of this folder. */
+#ifndef STAGGER_NODE_UPGRADE_AGREED_INTERNAL_H
+#define STAGGER_NODE_UPGRADE_AGREED_INTERNAL_H
+
+#include "node/driver/node_log.h"
+#include "node/upgrade/agreed.h"
+
+/* All times are of zclock_mono(). */
+struct agreed_watch {
+    uint64_t ticket;             /* of the query in progress */
+    int64_t asked_ms, heard_ms;  /* when the latest query began, and the latest that has ended */
+    uint32_t refusals;           /* of the query, in a row */
+    uint64_t stored, applied;    /* the node's heights, */
+    int64_t first_ms, latest_ms; /* and its first and latest answer with them */
+    int64_t keeper_ms;           /* when the supervisor was last looked at */
+    struct node_log log;
+    struct log_position since;
+    int64_t read_ms;
+    uint64_t logged;
+};
+
+struct agreed {
+    struct agreed_record record;
+    bool is_unsaved;
+    struct fault damage;  /* of agreed.json, when the agent started */
+    struct fault trouble; /* what keeps the agent from doing its part */
+    struct fault refusal; /* of the turn */
+    struct keeper *keeper;
+    struct agreed_watch watch;
+    int64_t wanted_ms;  /* when the operator began to ask for a plan that is not taken yet */
+    int64_t edited_ms;  /* when app.toml was last changed */
+    int64_t turn_ms;    /* no turn is requested before */
+    uint64_t falls;     /* runtime_falls() at the latest poll */
+    bool is_file_set;   /* app.toml had the height that was written, at the latest look */
+    bool is_trial_seen; /* this agent has seen the new version on trial */
+};
+
+/* --- agreed.c --- */
+
+void agreed_open(struct agent *agent);
+void agreed_close(struct agent *agent);
+/* Does the periodic work. `ours` means that no turn is using the node. */
+void agreed_poll(struct agent *agent, bool ours);
+/* Makes `next` the record, logs what has changed, and saves it. Returns false if it is not saved; the
+ * polls then try again. */
+bool agreed_commit(struct agent *agent, const struct agreed_record *next);
+
+/* Returns the plan if the node has halted for it; otherwise its height is 0. */
+struct height_plan agreed_get_due_plan(const struct agent *agent);
+/* Returns the plan that comes first: the agreed one, or `scheduled`. */
+struct height_plan agreed_choose_next_plan(const struct agent *agent, struct height_plan scheduled);
+/* Returns whether app.toml's halt-height is the agent's, and not one that the operator has set. */
+bool agreed_owns_setting(const struct agent *agent);
+/* Returns whether the node has stopped, and is to be started again as it is. */
+bool agreed_needs_restart(const struct agent *agent);
+
+/* --- agreed_node.c --- */
+
+void agreed_node_open(struct agent *agent);
+void agreed_node_close(struct agent *agent);
+/* Asks the node and its supervisor whatever is due. */
+void agreed_node_look(struct agent *agent);
+/* Forgets what the node has said, because a different process of it is about to run. */
+void agreed_node_forget(struct agent *agent);
+/* Returns what is known of the node. `is_starting` means that it is about to be started. */
+struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool is_starting);
+/* Returns the node's process, or 0 if it is not known. */
+int agreed_node_get_pid(const struct agent *agent);
+
+/* --- agreed_request.c --- */
+
+/* Returns whether the supervisor's restarts have to be off: a start could take the node past the
+ * height. */
+bool agreed_fears_restarts(const struct agreed_record *record, const struct keeper_facts *keeper);
+/* Checks what arming needs of this host, as far as it is known. The fault says what to change. */
+MUST_CHECK bool agreed_check_host(const struct agent *agent, const struct agreed_record *record,
+                                  struct fault *fault);
+
+/* --- agreed_report.c --- */
+
+/* Writes the state of the plan as a sentence. */
+void agreed_report_describe(const struct agent *agent, char *text, size_t size);
+/* Logs a change from the record `before` to the present one, and writes it to the history. */
+void agreed_report_change(struct agent *agent, const struct agreed_record *before);
+/* Writes the plan's state to the history. `has_succeeded`: the validator signs with its version. */
+void agreed_report_history(struct agent *agent, bool has_succeeded);
+/* Adds the plan to `upgrade`, which describes the present upgrade or is JSON null. Takes ownership
+ * of it, and returns the result. */
+json_t *agreed_report_json(const struct agent *agent, json_t *upgrade);
+
+#endif

@@ -1,0 +1,106 @@
+/* Reads and writes agreed.json (agreed_record.h). */
+#include "node/upgrade/agreed_record.h"
+
+#include <string.h>
+
+#include "node/base/file.h"
+#include "node/base/json_value.h"
+
+#define NAME "agreed.json"
+#define VERSION 1
+#define SIZE_LIMIT 4096
+
+static const char *const stages[] = {"none",   "planned",   "halted", "installed",
+                                     "missed", "cancelled", NULL};
+static const char *const sdks[] = {"not-asked", "unknown", "exits", "stays", NULL};
+static const char *const proofs[] = {"none", "start", "query", NULL};
+
+const char *agreed_name_stage(enum agreed_stage stage)
+{
+    return stages[stage];
+}
+
+const char *agreed_name_proof(enum agreed_proof proof)
+{
+    return proofs[proof];
+}
+
+/* Returns the index of the word under `key` in `words`, or 0 if it is none of them. */
+static unsigned read_word(const json_t *object, const char *key, const char *const *words)
+{
+    for (unsigned i = 0; words[i]; i++)
+        if (strcmp(in_text(object, key), words[i]) == 0)
+            return i;
+    return 0;
+}
+
+static json_t *encode_record(const struct agreed_record *record)
+{
+    return json_pack(
+        "{s:i, s:o, s:o, s:s, s:b, s:s, s:o, s:o, s:s, s:b, s:i, s:b, s:b, s:b, s:b, s:o}",
+        "version", VERSION, "name", json_text(record->plan.name), "height",
+        json_number(record->plan.height), "stage", stages[record->stage], "stays_down",
+        record->stays_down, "sdk", sdks[record->sdk], "written", json_number(record->written),
+        "loaded", json_number(record->loaded), "proof", proofs[record->proof], "is_stale",
+        record->is_stale, "pid", record->pid, "has_restarted", record->has_restarted,
+        "is_overruled", record->is_overruled, "is_stuck", record->is_stuck, "has_asked",
+        record->has_asked, "policy", json_text(record->policy));
+}
+
+static struct agreed_record decode_record(const json_t *object)
+{
+    struct agreed_record record = {.stage = read_word(object, "stage", stages),
+                                   .plan.height = (uint64_t)in_number(object, "height"),
+                                   .stays_down = in_bool(object, "stays_down"),
+                                   .sdk = read_word(object, "sdk", sdks),
+                                   .written = (uint64_t)in_number(object, "written"),
+                                   .loaded = (uint64_t)in_number(object, "loaded"),
+                                   .proof = read_word(object, "proof", proofs),
+                                   .is_stale = in_bool(object, "is_stale"),
+                                   .pid = (int)in_number(object, "pid"),
+                                   .has_restarted = in_bool(object, "has_restarted"),
+                                   .is_overruled = in_bool(object, "is_overruled"),
+                                   .is_stuck = in_bool(object, "is_stuck"),
+                                   .has_asked = in_bool(object, "has_asked")};
+    snprintf(record.plan.name, sizeof record.plan.name, "%s", in_text(object, "name"));
+    snprintf(record.policy, sizeof record.policy, "%s", in_text(object, "policy"));
+    return record;
+}
+
+bool agreed_record_load(const char *dir, struct agreed_record *record, struct fault *fault)
+{
+    char text[SIZE_LIMIT];
+    size_t size = 0;
+    bool missing = false;
+    *record = (struct agreed_record){.stage = AGREED_NONE};
+    if (!file_load(dir, NAME, text, sizeof text, &size, &missing, fault))
+        return missing || fault_within(fault, NAME);
+    json_t *object = json_loadb(text, size, 0, NULL);
+    const struct agreed_record found = decode_record(object);
+    bool good = in_number(object, "version") == VERSION && found.stage != AGREED_NONE &&
+                *found.plan.name && in_number(object, "height") > 0;
+    json_decref(object);
+    if (!good)
+        return fault_set(fault, "%.200s/" NAME " is damaged, or of a newer stagger", dir);
+    *record = found;
+    return true;
+}
+
+bool agreed_record_save(const char *dir, const struct agreed_record *record, struct fault *fault)
+{
+    if (record->stage != AGREED_NONE)
+        return json_save(dir, NAME, encode_record(record), fault) || fault_within(fault, NAME);
+    struct agreed_record left;
+    (void)file_remove(dir, NAME);
+    return (agreed_record_load(dir, &left, fault) && left.stage == AGREED_NONE) ||
+           fault_set(fault, "%.200s/" NAME " cannot be removed", dir);
+}
+
+bool agreed_record_equals(const struct agreed_record *one, const struct agreed_record *other)
+{
+    json_t *first = encode_record(one), *second = encode_record(other);
+    bool same = json_equal(first, second);
+    json_decref(first);
+    json_decref(second);
+    return same;
+}

@@ -1,0 +1,118 @@
+/* Records an upgrade at an agreed height (agreed.h) in `agreed.json` in the agent's folder, and
+ * decides from it what the node's halt-height has to be. The rules here read no clock and open
+ * nothing.
+ *
+ *     PLANNED --the node stands at H--> HALTED --the version is installed--> INSTALLED --it signs--> (gone)
+ *        |  \--it runs past H--> MISSED    |
+ *        +--------- cancelled ------+------+--> CANCELLED --the node runs without the height--> (gone)
+ *
+ * The node reads its settings only at its start, so there are three heights, and a restart is owed
+ * while the last two differ:
+ *
+ *     plan.height   what the operator wants
+ *     written       what the agent has put into app.toml
+ *     loaded        what the running node has
+ *
+ *     {"version":1,"name":"v2","height":500,"stage":"planned","written":500,"loaded":500,"proof":"query",...}
+ *
+ *   A1 the plan is armed only if the node has reported the height, or was started after the edit.
+ *   A2 app.toml keeps the height from the first edit until the version is installed, or the plan ends.
+ *   A3 the old version is not started where that could execute a block after the height.
+ *   A4 the new version is installed only on a node that has stopped at the height. */
+#ifndef STAGGER_NODE_UPGRADE_AGREED_RECORD_H
+#define STAGGER_NODE_UPGRADE_AGREED_RECORD_H
+
+#include "node/driver/keeper.h"
+#include "node/home/upgrade_info.h"
+
+enum agreed_stage {
+    AGREED_NONE,
+    AGREED_PLANNED,
+    AGREED_HALTED,
+    AGREED_INSTALLED,
+    AGREED_MISSED,
+    AGREED_CANCELLED,
+};
+
+/* What the node does at its halt height, as far as its answer to the query Config tells. */
+enum agreed_sdk {
+    SDK_NOT_ASKED,
+    SDK_UNKNOWN, /* it does not have that query */
+    SDK_EXITS,   /* up to 0.47: it executes the block and exits, and one more at each start */
+    SDK_STAYS,   /* from 0.50: it refuses that block or the next, and keeps answering */
+};
+
+enum agreed_proof { PROOF_NONE, PROOF_START, PROOF_QUERY };
+
+struct agreed_record {
+    enum agreed_stage stage;
+    struct height_plan plan;
+    bool stays_down; /* the operator says that nothing restarts the node when it exits */
+    enum agreed_sdk sdk;
+    uint64_t written, loaded;
+    enum agreed_proof proof; /* of `loaded` */
+    /* app.toml was changed after the last start that the agent knows of. Someone else might have
+     * restarted the node since, unless its process is still `pid`. */
+    bool is_stale;
+    int pid;
+    bool has_restarted; /* it was started after the edit, and has not reported that height yet */
+    bool is_overruled;  /* and then it reported a different one, so a further restart is no use */
+    bool is_stuck;      /* it has stopped and takes no blocks, so its restart needs no turn */
+    bool has_asked;     /* the agent has requested the turn that is in the queue */
+    char policy[KEEPER_POLICY_MAX]; /* of the container, while its restarts are suspended */
+};
+
+/* What is known of the node at this moment. */
+struct agreed_sight {
+    bool answers;
+    uint64_t stored, applied; /* its blocks, at its latest answer */
+    int64_t rests_ms;         /* from the first answer with these heights to the latest */
+    bool is_down;             /* no process of it runs */
+    bool has_just_exited;     /* by itself, within seconds of that answer */
+    int64_t silent_ms;        /* how long it has not answered */
+    uint64_t signed_to;       /* the latest block in its signing state; 0: none */
+    uint64_t logged;          /* the halt height at which its output says it has stopped; 0: none */
+};
+
+/* --- the file --- */
+
+/* Reads the record; its stage is AGREED_NONE if there is none. Fails if the file is damaged. */
+MUST_CHECK bool agreed_record_load(const char *dir, struct agreed_record *record,
+                                   struct fault *fault);
+/* Saves the record durably, or removes the file if its stage is AGREED_NONE. */
+MUST_CHECK bool agreed_record_save(const char *dir, const struct agreed_record *record,
+                                   struct fault *fault);
+bool agreed_record_equals(const struct agreed_record *one, const struct agreed_record *other);
+const char *agreed_name_stage(enum agreed_stage stage);
+const char *agreed_name_proof(enum agreed_proof proof);
+
+/* --- the rules --- */
+
+/* Returns whether the record has this plan, and it is not cancelled. */
+bool agreed_is_plan(const struct agreed_record *record, const struct height_plan *plan);
+
+/* Takes a new plan, or moves the present one. */
+void agreed_set_plan(struct agreed_record *record, const struct height_plan *plan, bool stays_down);
+void agreed_cancel_plan(struct agreed_record *record);
+
+/* Returns the halt-height that app.toml should have; 0 for none. */
+uint64_t agreed_find_wanted_height(const struct agreed_record *record);
+
+/* Notes that app.toml is about to get this height. `pid` is the node's process, or 0. */
+void agreed_note_edit(struct agreed_record *record, uint64_t height, int pid);
+/* Notes that the node is being started, with the height that was written. */
+void agreed_note_start(struct agreed_record *record);
+/* Notes the halt height that the running node reports. */
+void agreed_note_report(struct agreed_record *record, uint64_t height, int pid);
+/* Notes that the node runs, and cannot report its halt height. */
+void agreed_note_no_report(struct agreed_record *record);
+
+/* Returns whether the node, whose process is `pid`, might not have the height that was written. */
+bool agreed_owes_restart(const struct agreed_record *record, int pid);
+/* Returns whether the running node is proven to halt, at `loaded` (A1). */
+bool agreed_is_armed(const struct agreed_record *record);
+
+/* Advances the stage by what the node has done: it has halted, or has run past the height. */
+void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *sight);
+
+#endif

@@ -1,0 +1,231 @@
+/* Takes the operator's commands about an upgrade at an agreed height, and finds what stands against
+ * such a plan. */
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+#include "node/base/json_value.h"
+#include "node/base/node_options.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
+#include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/internal.h"
+#include "node/upgrade/target.h"
+#include "node/upgrade/versions.h"
+
+#define ONE_MORE                                                                                   \
+    "a node of Cosmos SDK 0.47 executes one more block each time it is started at its halt height"
+
+/* --- the host --- */
+
+bool agreed_fears_restarts(const struct agreed_record *record, const struct keeper_facts *keeper)
+{
+    bool is_vouched_for = record->stays_down && !*keeper->policy;
+    return record->sdk != SDK_STAYS && keeper->restarts && !is_vouched_for;
+}
+
+/* Says who would restart the node after its halt, and how to prevent that. */
+static bool refuse_restarts(const struct agent *agent, const struct agreed_record *record,
+                            struct fault *fault)
+{
+    const struct keeper_facts *keeper = keeper_get_facts(agent->upgrade->agreed->keeper);
+    const struct runtime_driver *driver = runtime_driver(agent->settings);
+    const char *doubt = record->sdk == SDK_EXITS ? "" : " (this one does not tell its SDK)";
+    char unit[SHELL_TEXT_MAX];
+    if (*keeper->trouble.text)
+        return fault_set(fault, "%s%s, and its restarts cannot be switched off: %.200s", ONE_MORE,
+                         doubt, keeper->trouble.text);
+    if (driver->keeper == KEEPER_UNIT && *keeper->policy)
+        return fault_set(
+            fault,
+            "%s%s, and its unit has Restart=%s: set Restart=on-abnormal under [Service] with "
+            "`sudo systemctl edit %.60s` until the upgrade is over",
+            ONE_MORE, doubt, keeper->policy,
+            shell_quote_word(settings_text(agent->settings, SETTING_SYSTEMD_UNIT), unit));
+    return fault_set(fault,
+                     "%s%s, and the agent cannot see what restarts it: switch that off until the "
+                     "upgrade is over, and pass --stays-down",
+                     ONE_MORE, doubt);
+}
+
+bool agreed_check_host(const struct agent *agent, const struct agreed_record *record,
+                       struct fault *fault)
+{
+    const struct keeper_facts *keeper = keeper_get_facts(agent->upgrade->agreed->keeper);
+    const char *home = place_home(agent->settings);
+    char value[NODE_CONFIG_VALUE_MAX];
+    struct fault why;
+    uint64_t found;
+    if (!versions_are_switched(agent->settings, &why))
+        return fault_set(fault, "this agent does not install a version at a height: %.300s",
+                         why.text);
+    if (!halt_settings_read_file(home, &found, &why))
+        return fault_set(fault, "the agent cannot set the node's halt-height: %.300s", why.text);
+    if (keeper->sets_halt_height || node_options_find_override(home, "halt-height", value))
+        return fault_set(fault,
+                         "the node's flag --halt-height or its variable ending in _HALT_HEIGHT "
+                         "overrules app.toml, and the agent can neither set nor remove it: take it "
+                         "out of what starts the node, and restart that");
+    if (!keeper->is_known || keeper->can_change || !agreed_fears_restarts(record, keeper))
+        return true;
+    if (record->sdk == SDK_NOT_ASKED)
+        return agent->upgrade->agreed->watch.heard_ms == 0 ||
+               fault_set(fault, "the node does not answer, so it is not known what it does at its "
+                                "halt height: start it");
+    return refuse_restarts(agent, record, fault);
+}
+
+/* --- the plan --- */
+
+/* Returns whether the node has stopped at this height already, by the operator's own setting. */
+static bool has_halted_by_hand(const struct agent *agent, uint64_t height)
+{
+    return agent->node.halted && halt_settings_read_height(agent->settings) == height;
+}
+
+/* Returns the refusal for a height that the chain or the node has reached, or NULL. */
+static json_t *refuse_if_passed(const struct agent *agent, const struct height_plan *plan)
+{
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
+    uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
+    if (agent->upgrade->node.stored > head)
+        head = agent->upgrade->node.stored;
+    if (head == 0)
+        head = place_signed_height(place_home(agent->settings));
+    bool stands_there = (record->stage == AGREED_HALTED && record->plan.height == plan->height) ||
+                        has_halted_by_hand(agent, plan->height);
+    if (head < plan->height || stands_there)
+        return NULL;
+    return json_refusal(COMMAND_REFUSED, "past",
+                        "height %" PRIu64 " has passed: the chain is at block %" PRIu64
+                        "; to install a version now, leave out --height, and then run `stagger "
+                        "reboot --to` with its name",
+                        plan->height, head);
+}
+
+/* Returns the refusal for a plan that collides with the chain's, or with what is installed or set,
+ * or NULL. */
+static json_t *refuse_if_colliding(const struct agent *agent, const struct height_plan *plan)
+{
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
+    const struct query_plan *voted = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
+    char text[FAULT_MAX];
+    uint64_t found = 0;
+    if (voted &&
+        ((uint64_t)voted->height == plan->height || strcasecmp(voted->name, plan->name) == 0))
+        return json_refusal(COMMAND_REFUSED, "scheduled",
+                            "the chain has scheduled upgrade %.60s for height %" PRId64
+                            ", and halts the node for it by itself: leave out --height, or give "
+                            "your upgrade a different name and height",
+                            voted->name, voted->height);
+    if (record->stage == AGREED_INSTALLED)
+        return json_refusal(COMMAND_REFUSED, "busy",
+                            "upgrade %.60s is not complete yet: see `stagger upgrade status`",
+                            record->plan.name);
+    if (versions_is_current(agent, plan))
+        return json_refusal(COMMAND_REFUSED, "target",
+                            "%.60s is the version that runs now: give the new one a different name",
+                            plan->name);
+    if (target_is_obsolete(agent, plan->name, text, sizeof text))
+        return json_refusal(COMMAND_REFUSED, "past", "%s", text);
+    (void)!halt_settings_read_file(place_home(agent->settings), &found, NULL);
+    if (record->stage == AGREED_NONE && found != plan->height &&
+        found > at_height_estimate_head(agent))
+        return json_refusal(COMMAND_REFUSED, "halt-height",
+                            "the node's app.toml has halt-height = %" PRIu64
+                            " already: set that to 0 if it is no longer wanted",
+                            found);
+    return NULL;
+}
+
+/* Begins a fresh look at the node and its supervisor, unless one is in progress. Returns whether it
+ * has ended. */
+static bool look_at_host(struct agent *agent)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    if (agreed->wanted_ms == 0) {
+        agreed->wanted_ms = zclock_mono();
+        node_options_forget();
+        keeper_forget(agreed->keeper);
+    }
+    agreed_node_look(agent);
+    return keeper_get_facts(agreed->keeper)->is_known &&
+           (agreed->watch.heard_ms >= agreed->wanted_ms || agent->node.step != STEP_NONE);
+}
+
+/* Saves the operator's change, acts on it, and returns the answer. */
+static json_t *apply_change(struct agent *agent, const struct agreed_record *next)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    char text[UPGRADE_TEXT_MAX];
+    struct fault fault;
+    if (!agreed_record_save(agent_dir(agent), next, &fault))
+        return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
+    agreed->damage.text[0] = '\0';
+    agreed->turn_ms = 0;
+    (void)agreed_commit(agent, next);
+    upgrade_poll(agent);
+    agreed_report_describe(agent, text, sizeof text);
+    return json_pack("{s:b, s:o}", "ok", 1, "text", json_text(text));
+}
+
+json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height, bool stays_down,
+                         bool only_checks)
+{
+    struct agreed *agreed = agent->upgrade->agreed;
+    struct height_plan plan = {.height = height};
+    struct fault fault;
+    snprintf(plan.name, sizeof plan.name, "%s", name);
+    if (!look_at_host(agent))
+        return json_refusal(COMMAND_NO_NETWORK, "asking",
+                            "the agent is waiting for answers of the node and its supervisor");
+    agreed->wanted_ms = 0;
+    struct agreed_record next = agreed->record;
+    bool is_known = agreed_is_plan(&next, &plan);
+    agreed_set_plan(&next, &plan, stays_down);
+    if (next.stage == AGREED_PLANNED && !agreed_check_host(agent, &next, &fault))
+        return json_refusal(COMMAND_REFUSED, "cannot-arm", "%s", fault.text);
+    json_t *refusal =
+        !is_known || next.stage == AGREED_MISSED ? refuse_if_passed(agent, &plan) : NULL;
+    if (!refusal && !is_known)
+        refusal = refuse_if_colliding(agent, &plan);
+    if (refusal || only_checks)
+        return refusal ? refusal : json_pack("{s:b}", "ok", 1);
+    if (agreed->record.stage == AGREED_NONE && has_halted_by_hand(agent, height)) {
+        next.written = next.loaded = height;
+        next.stage = AGREED_HALTED;
+    }
+    return apply_change(agent, &next);
+}
+
+/* --- cancelling --- */
+
+json_t *agreed_refuse_cancel(const struct agent *agent)
+{
+    const struct agreed *agreed = agent->upgrade->agreed;
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    bool is_switching =
+        agreed->record.stage == AGREED_HALTED && (height_is_switching(&at_height->machine) ||
+                                                  switch_record_is_unfinished(&at_height->record));
+    if (agreed->record.stage == AGREED_NONE && !*agreed->damage.text)
+        return json_refusal(COMMAND_REFUSED, "no-upgrade",
+                            "this host has no plan from `stagger upgrade prepare --height`; one of "
+                            "the chain is cancelled by a vote");
+    if (agreed->record.stage == AGREED_INSTALLED || is_switching)
+        return json_refusal(COMMAND_REFUSED, "too-late",
+                            "upgrade %.60s %s installed, and nothing returns to the old version "
+                            "after its height; `stagger backup list` shows the data from before",
+                            agreed->record.plan.name, is_switching ? "is being" : "is");
+    return NULL;
+}
+
+json_t *agreed_cancel(struct agent *agent)
+{
+    struct agreed_record next = agent->upgrade->agreed->record;
+    json_t *refusal = agreed_refuse_cancel(agent);
+    if (refusal)
+        return refusal;
+    if (next.stage != AGREED_NONE)
+        agreed_cancel_plan(&next);
+    return apply_change(agent, &next);
+}

@@ -1,0 +1,209 @@
+"""Takes one validator of a devnet through `stagger upgrade prepare --height`: arming, the halt, moving, cancelling, and what is refused.
+
+    pytest tests/agent/test_upgrade_agreed.py
+
+The other nodes continue at the height, so a block too many would be there to execute. The chaos test has the drivers other than `process`.
+"""
+import json
+import re
+import subprocess
+import unittest
+from typing import Any
+
+from tests.runbook.world import PACE, World
+from tests.support.net import poll
+
+OLD, NEW = "1.5.2", "1.5.3"
+FAR = 100_000
+PATIENCE_S = 180
+
+
+class Case(unittest.TestCase):
+    def begin(self, chain: str = "cosmos", sdk: str = "", *net: str, **settings: str) -> None:
+        """Starts a devnet, and an agent that runs node 0. On a young plain chain only `signs_on` gives it a turn."""
+        self.world = self.enterContext(World(chain))
+        self.net = self.world.devnet(chain, 4, *net or ("--block-time", "400ms", *PACE[chain][2:]))
+        self.home = self.net.home_of(0)
+        hands = self.world.in_its_hands(0, **({"runtime__signs_on": "yes"} if chain == "cosmos" else {}), **settings)
+        self.net.hand("program", str(self.world.program_of(0)), "--software", OLD + sdk)
+        self.binary = self.net.home / "download"
+        self.net.hand("program", str(self.binary), "--software", NEW)
+        self.agent = self.world.ready(0, {**hands, "process.backups": "1"})
+
+    def type(self, line: str) -> subprocess.CompletedProcess[str]:
+        return self.world.run(0, f"stagger {line}")
+
+    def prepare(self, height: int, *, file: bool = True) -> subprocess.CompletedProcess[str]:
+        done = self.type(f"upgrade prepare --name v2 --height {height}" + (f" --file {self.binary}" if file else ""))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done
+
+    def assert_refused(self, line: str, words: str, status: int = 2) -> None:
+        done = self.type(line)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        self.assertRegex(done.stderr, words)
+
+    def read_plan(self) -> dict[str, Any]:
+        """Returns `upgrade.agreed` of the status; its state is "gone" if there is none."""
+        status = self.world.status()
+        return dict((status.get("upgrade") or {}).get("agreed") or {"state": "gone" if status.get("ok") else ""})
+
+    def wait_state(self, state: str) -> dict[str, Any]:
+        try:
+            return dict(poll(lambda: (plan := self.read_plan())["state"] == state and plan, f"the plan is {state}", PATIENCE_S, 0.3))
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{self.world.explain()}") from None
+
+    def wait_signing(self) -> None:
+        since = self.world.head()
+        poll(lambda: self.world.signs(since), "the validator signs", PATIENCE_S, 0.3)
+
+    def read_setting(self) -> int:
+        found = re.search(r"(?m)^halt-height = (\d+)$", (self.home / "config/app.toml").read_text())
+        return int(found[1]) if found else 0
+
+    def read_version(self) -> str:
+        return str(self.net.call(0, "abci_info")["response"]["version"])
+
+    def read_history(self) -> list[tuple[str, int, str | None]]:
+        return [(one["name"], one["height"], one["verdict"]) for one in json.loads(self.type("upgrade history --json").stdout)["upgrades"]]
+
+    def assert_upgraded(self, height: int, last_old_block: int) -> None:
+        self.wait_state("gone")
+        self.wait_signing()
+        self.assertEqual((self.read_version(), self.read_setting()), (NEW, 0))
+        self.assertEqual(json.loads((self.home / "data/halted").read_text())["executed"], last_old_block)
+        self.assertEqual(len(list(self.home.glob("data-backup-*Z"))), 1)
+        self.assertIn(("v2", height, "pass"), self.read_history())
+
+
+class Crossing(Case):
+    def test_0_50_10_reports_the_height_and_does_not_execute_its_block(self) -> None:
+        self.begin()
+        height = self.world.head() + 50
+        self.assertIn(f"agreed height {height}", self.prepare(height).stdout)
+        self.assertEqual(self.wait_state("armed")["proof"], "query")
+        self.assertIn("armed", self.type("upgrade status").stdout)
+        self.assert_refused("reboot --to v2", "agreed height")
+        self.assert_upgraded(height, height - 1)
+        self.assert_refused("reboot --to genesis", "from before upgrade v2")
+
+    def test_dcl_is_armed_in_a_real_turn_and_never_restarted_at_the_height(self) -> None:
+        self.begin("dcl")
+        height = self.world.head() + 80
+        self.prepare(height, file=False)
+        self.assertEqual(self.wait_state("armed")["proof"], "start")
+        self.wait_state("halted")
+        self.agent.kill()
+        self.agent.start()
+        self.world.wait_for("cannot continue without the new version", PATIENCE_S)
+        self.assertEqual(self.read_setting(), height)
+        self.assertEqual(self.type(f"upgrade prepare --name v2 --file {self.binary}").returncode, 0)
+        self.assert_upgraded(height, height)
+
+    def test_a_plan_is_recorded_without_an_agent_and_survives_kills_at_each_save(self) -> None:
+        self.begin("cosmos", "-sdk-0.50.9")
+        self.agent.stop()
+        height = self.world.head() + 150
+        self.assertIn("no agent is running", self.prepare(height).stderr)
+        record, seen = self.agent.dir / "agreed.json", ""
+        self.agent.start()
+        while (now := poll(lambda seen=seen: (text := read_or_gone(record)) != seen and text, "the record changes", PATIENCE_S)) != "gone":
+            seen = now
+            self.assertNotIn("missed", now, self.agent.tail())
+            self.agent.kill()
+            self.agent.start()
+        self.assert_upgraded(height, height)
+
+    def test_a_voted_plan_comes_first_and_leaves_the_node_armed(self) -> None:
+        self.begin("dcl")
+        self.prepare(FAR)
+        self.wait_state("armed")
+        self.world.bring(0, "v1.6")
+        voted = self.world.head() + 30
+        self.world.tx([1], "submit-upgrade", "--name", "v1.6", "--height", str(voted))
+        self.world.tx([2], "approve-upgrade", "--name", "v1.6")
+        poll(lambda: (self.home / "cosmovisor/current").resolve().name == "v1.6", "the voted version is installed", PATIENCE_S, 0.3)
+        plan = self.wait_state("armed")
+        self.assertEqual((plan["armed_height"], self.read_setting()), (FAR, FAR))
+
+
+def read_or_gone(path: Any) -> str:
+    try:
+        return str(path.read_text())
+    except FileNotFoundError:
+        return "gone"
+
+
+class Changing(Case):
+    def test_moving_and_cancelling_take_a_turn_and_show_as_armed_until_then(self) -> None:
+        self.begin()
+        before = (self.home / "config/app.toml").read_text()
+        self.prepare(FAR)
+        self.wait_state("armed")
+        self.type("hold")
+        self.assertIn("no turn can come before height 100000", self.prepare(FAR + 1).stderr)
+        self.assertEqual(self.wait_state("moving")["armed_height"], FAR)
+        self.type("unhold")
+        self.assertEqual(self.wait_state("armed")["armed_height"], FAR + 1)
+        self.type("hold")
+        self.assertIn("still armed", self.type("upgrade cancel").stdout)
+        self.assertTrue(self.wait_state("cancelled")["armed"])
+        self.type("unhold")
+        self.wait_state("gone")
+        self.assertEqual((self.home / "config/app.toml").read_text(), "halt-height = 0\n" + before)
+        self.assertEqual(self.read_history(), [("v2", FAR, "off"), ("v2", FAR + 1, "off")])
+
+    def test_a_plan_that_never_reached_the_node_is_dropped_without_a_restart(self) -> None:
+        self.begin("dcl")
+        self.type("hold")
+        pid = self.net.pid(0)
+        self.prepare(FAR)
+        self.assertEqual(self.type("upgrade cancel").returncode, 0)
+        self.wait_state("gone")
+        poll(lambda: self.world.status()["errand"] == "none", "the turn is withdrawn", PATIENCE_S, 0.3)
+        self.assertEqual((self.net.pid(0), self.read_setting()), (pid, 0))
+
+    def test_a_halted_node_continues_with_the_old_version_when_the_plan_is_cancelled(self) -> None:
+        self.begin()
+        self.prepare(self.world.head() + 40, file=False)
+        self.wait_state("halted")
+        self.assertEqual(self.type("upgrade cancel").returncode, 0)
+        self.wait_state("gone")
+        self.wait_signing()
+        self.assertEqual(self.read_version(), OLD)
+
+    def test_a_setting_that_was_replaced_is_written_again(self) -> None:
+        self.begin()
+        self.prepare(FAR)
+        self.wait_state("armed")
+        (self.home / "config/app.toml").write_text('minimum-gas-prices = "1stake"\n')
+        poll(lambda: self.read_setting() == FAR, "the height is back", PATIENCE_S, 0.3)
+
+
+class Refusing(Case):
+    def test_what_cannot_be_planned_installs_nothing(self) -> None:
+        self.begin()
+        self.assert_refused(f"upgrade prepare --name v2 --height 2 --file {self.binary}", "height 2 has passed")
+        self.assert_refused(f"upgrade prepare --name genesis --height {FAR} --file {self.binary}", "runs now")
+        self.assert_refused(f"upgrade prepare --height {FAR}", "needs --name", 1)
+        self.assert_refused("upgrade cancel", "has no plan")
+        self.assert_refused(f"upgrade prepare --name v2 --height {FAR} --file /nowhere", "nowhere", 4)
+        (self.home / "config/app.toml").write_text("halt-height = 77777\n")
+        self.assert_refused(f"upgrade prepare --name v2 --height {FAR}", "has halt-height = 77777 already")
+        self.assertFalse(self.world.program_of(0, "v2").exists())
+        self.assertEqual(self.read_plan()["state"], "gone")
+
+    def test_a_flag_overrules_the_file(self) -> None:
+        self.begin()
+        self.world.change(process__args=f"start --home {self.home} --halt-height 0")
+        self.world.ready()
+        self.assert_refused(f"upgrade prepare --name v2 --height {FAR}", "overrules app.toml")
+
+    def test_a_variable_that_the_agent_cannot_see_is_found_by_the_query(self) -> None:
+        self.begin()
+        program = self.world.program_of(0)
+        program.write_text(program.read_text().replace("exec ", "SIMD_HALT_HEIGHT=0 exec ", 1))
+        self.prepare(FAR)
+        self.assertFalse(self.wait_state("blocked")["armed"])
+        self.world.wait_for("reports 0: remove the flag or variable", PATIENCE_S)
