@@ -65,6 +65,7 @@ set(pages
     LICENSE
     README.md
     coord/UPGRADE.md
+    coord/GROUP.md
     coord/OPEN.md
     coord/PROTOCOL.md
     coord/README.md
