@@ -17,6 +17,7 @@
 #include "node/command/watch_print.h"
 #include "node/feed/observer.h"
 #include "node/feed/turns.h"
+#include "node/rollcall/rollcall.h"
 #include "node/web/page.h"
 #include "proto/base/shown.h"
 
@@ -26,6 +27,7 @@
 #define PRINT_MS 50          /* between two checks whether all agents have been polled */
 #define QUERY_EVERY_TICKS 15 /* timer ticks between queries for names, votes and the chain id */
 #define RETRY_MS 3000
+#define LATE_MS 2000 /* after so long without a block, the roll call asks the nodes */
 
 struct watch {
     const struct settings *settings;
@@ -39,6 +41,7 @@ struct watch {
     struct web *web;
     struct page *page;
     struct day_chart day;
+    struct rollcall *rollcall;
     /* These belong to one chain; an upgrade can start a new one. */
     struct rpc *rpc;
     struct chain *chain;
@@ -147,9 +150,11 @@ static void publish_page_state(void *owner)
                      page_get_halt_threshold_ms(chain_driver_of(watch->chain)->empty_blocks));
     if (plan)
         json_object_set_new(state, "plan", plan);
+    if (rollcall_get(watch->rollcall))
+        json_set(state, ROLLCALL_KEY, json_incref(rollcall_get(watch->rollcall)));
     if (watch->trouble[0])
         json_array_append_new(warnings, json_text(watch->trouble));
-    json_object_set_new(state, "still", json_boolean(still));
+    json_object_set_new(state, "still", json_boolean(still || rollcall_get(watch->rollcall)));
     json_object_set_new(state, "warnings", warnings);
     page_publish_state(watch->page, state, page_build_initial_json(&watch->day));
 }
@@ -280,6 +285,33 @@ static void connect_to_chain(struct watch *watch)
         schedule_reconnect(watch, fault.text);
 }
 
+/* --- the roll call --- */
+
+static bool open_rollcall(struct watch *watch, struct fault *fault)
+{
+    const struct rollcall_config config = {.loop = watch->loop,
+                                           .settings = watch->settings,
+                                           .changed = publish_page_state,
+                                           .owner = watch};
+    watch->rollcall = rollcall_create(&config, fault);
+    return watch->rollcall != NULL;
+}
+
+/* Runs the roll call while no block comes. It does not need the chain's other answers. */
+static void poll_rollcall(struct watch *watch)
+{
+    struct rollcall_hints hints = {.may_idle = !settings_chain(watch->settings)->empty_blocks};
+    if (watch->chain) {
+        const struct chain_facts *facts = chain_facts(watch->chain);
+        rollcall_learn_names(watch->rollcall, facts);
+        hints.halt_block = facts->next.present ? facts->next.height : 0;
+    }
+    if (watch->block_ms > 0 && zclock_mono() - watch->block_ms < LATE_MS)
+        rollcall_stop(watch->rollcall);
+    else
+        rollcall_run(watch->rollcall, &hints);
+}
+
 /* --- the event loop --- */
 
 /* Refreshes the terminal or the open pages, and now and then queries the chain. */
@@ -292,6 +324,8 @@ static int on_refresh_timer(zloop_t *loop, int timer, void *owner)
         draw_agents(watch);
     if (watch->text)
         return 0;
+    if (watch->rollcall)
+        poll_rollcall(watch);
     if (web_count_streams(watch->web) > 0)
         publish_page_state(watch);
     if (++watch->ticks % QUERY_EVERY_TICKS == 0 && watch->feed)
@@ -334,7 +368,7 @@ static bool start_watching(struct watch *watch, struct fault *fault)
     if (watch->agents)
         return start_polling_agents(watch, fault);
     connect_to_chain(watch);
-    return true;
+    return open_rollcall(watch, fault);
 }
 
 /* Watches until a signal or an error ends it, frees everything, and returns the exit status. */
@@ -350,6 +384,7 @@ static int run_event_loop(struct command_call *call)
     if (good)
         (void)zloop_start(watch->loop);
     disconnect_from_chain(watch);
+    rollcall_destroy(&watch->rollcall);
     wake_destroy(&watch->reconnect_timer);
     watch_agents_destroy(&watch->agents);
     free(watch->shown);

@@ -6,11 +6,11 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/genesis/rollback.h"
+#include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
 #include "coord/upgrade_say.h"
 
 #define LISTED_MAX 100
-#define PROGRAMS_MAX 16 /* further distinct binaries are not reported */
 
 /* Returns what the voter has reported about the upgrade. This validator's own record comes from the
  * state machine, because gossip might be off. */
@@ -131,15 +131,6 @@ static json_t *list_awaited_voters(const struct halt *halt)
 
 /* --- the validators' binaries: different builds can diverge long after a good start --- */
 
-struct programs {
-    uint32_t count;
-    struct one {
-        uint8_t digest[STATEMENT_PROGRAM_SIZE];
-        int64_t power, count;
-        json_t *validators;
-    } list[PROGRAMS_MAX];
-};
-
 /* Copies the digest of the binary that the voter reports for this plan. Returns false if it
  * reports none. */
 static bool get_voter_binary_digest(const struct halt *halt, uint32_t who,
@@ -164,60 +155,16 @@ static bool get_voter_binary_digest(const struct halt *halt, uint32_t who,
     return memcmp(digest, none, sizeof none) != 0;
 }
 
-/* Returns the list's entry for the binary with this digest, and adds one if it is new. Returns NULL
- * if the list is full. */
-static struct one *find_or_add_binary(struct programs *programs,
-                                      const uint8_t digest[STATEMENT_PROGRAM_SIZE])
-{
-    for (uint32_t i = 0; i < programs->count; i++)
-        if (memcmp(programs->list[i].digest, digest, STATEMENT_PROGRAM_SIZE) == 0)
-            return &programs->list[i];
-    if (programs->count == PROGRAMS_MAX)
-        return NULL;
-    struct one *program = &programs->list[programs->count++];
-    memcpy(program->digest, digest, STATEMENT_PROGRAM_SIZE);
-    program->validators = json_array();
-    return program;
-}
-
-/* Returns the binaries as a JSON array, the one with the most voting power first. */
-static json_t *list_binaries_by_power(const struct programs *programs, const uint8_t *ours)
-{
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < programs->count; i++) {
-        const struct one *program = &programs->list[i];
-        size_t at = 0;
-        while (at < json_array_size(list) &&
-               in_number(json_array_get(list, at), "power") >= program->power)
-            at++;
-        bool own = ours && memcmp(ours, program->digest, STATEMENT_PROGRAM_SIZE) == 0;
-        (void)json_array_insert_new(list, at,
-                                    json_pack("{s:o, s:I, s:I, s:b, s:o}", "sha256",
-                                              json_hex(program->digest, STATEMENT_PROGRAM_SIZE),
-                                              "power", (json_int_t)program->power, "count",
-                                              (json_int_t)program->count, "ours", own, "validators",
-                                              program->validators));
-    }
-    return list;
-}
-
 /* Groups the voters by their binary, and returns the groups as JSON. */
 static json_t *list_voter_binaries(const struct halt *halt)
 {
     const struct halt_voters *voices = &halt->voters;
-    struct programs programs = {.count = 0};
+    struct binary_groups groups = {0};
     uint8_t digest[STATEMENT_PROGRAM_SIZE];
-    for (uint32_t i = 0; i < voices->roll.count; i++) {
-        struct one *program =
-            get_voter_binary_digest(halt, i, digest) ? find_or_add_binary(&programs, digest) : NULL;
-        if (!program)
-            continue;
-        program->power += voices->voices[i].power;
-        program->count++;
-        if (json_array_size(program->validators) < LISTED_MAX)
-            (void)json_array_append_new(program->validators, build_voter_json(halt, i));
-    }
-    return list_binaries_by_power(&programs, ready_get_digest(halt->program->ready));
+    for (uint32_t i = 0; i < voices->roll.count; i++)
+        if (get_voter_binary_digest(halt, i, digest))
+            binary_groups_add(&groups, digest, voices->voices[i].power, build_voter_json(halt, i));
+    return binary_groups_finish(&groups, ready_get_digest(halt->program->ready));
 }
 
 /* --- this agent's record, and its status --- */

@@ -25,7 +25,7 @@ stagger_script(real_takeover real 900 ${parallel})
 
 set(serial ${parallel} RUN_SERIAL ON)
 # reboot_docker and height_drivers need root and docker.io, the latter also mmdebstrap: setup-debian.sh --real
-foreach(name IN ITEMS proposer reboot reboot_killed reboot_docker upgrade height height_drivers supervisors dcl cases histories)
+foreach(name IN ITEMS proposer reboot reboot_killed reboot_docker upgrade height height_drivers roll_call supervisors dcl cases histories)
     stagger_script(real_${name} real 900 ${serial})
 endforeach()
 foreach(story IN ITEMS fork switch public)

@@ -13,6 +13,7 @@ SCRIPTS = {
     "real_upgrade": "tests.real.upgrade",
     "real_height": "tests.real.height",
     "real_height_drivers": "tests.real.height_drivers",
+    "real_roll_call": "tests.real.roll_call",
     "real_supervisors": "tests.real.supervisors",
     "real_takeover": "tests.real.takeover",
     "real_dcl": "tests.real.dcl",
