@@ -330,6 +330,7 @@ static int64_t measure_rotation_ms(const struct group_watch *group)
 static int64_t measure_slot_age_ms(const struct group_watch *group, struct instant clock)
 {
     int64_t rotation_ms = measure_rotation_ms(group);
+    assert(rotation_ms > 0);
     return (clock.ms % rotation_ms + rotation_ms - group->self * group->terms.slot_ms) %
            rotation_ms;
 }

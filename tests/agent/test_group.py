@@ -9,6 +9,7 @@ import unittest
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from itertools import pairwise
 from pathlib import Path
 
 from tests.runbook.world import PACE, World
@@ -48,10 +49,10 @@ class Settings(unittest.TestCase):
         self.expect(1, "is not among group.members", f"[group]\nmembers = {A}, {B}\nvalidators = {C}")
 
     def test_the_advised_slot_is_long_enough_for_the_stop(self):
-        text = f"[runtime]\ndriver = docker\n[docker]\ngrace = 3m\n[group]\nmembers = {A}, {B}\n"
-        self.expect(1, "lower that to 1m49s, or set group.slot = 4m57s", text)
-        self.assertNotIn("group.slot", self.check(text + "slot = 4m57s")[1])
-        self.assertNotIn("group.slot", self.check(text.replace("3m", "1m49s"))[1])
+        text = f"[runtime]\ndriver = process\n[process]\ngrace = 3m\n[group]\nmembers = {A}, {B}\n"
+        self.expect(1, "lower that to 109s, or set group.slot = 297s", text)
+        self.assertNotIn("group.slot", self.check(text + "slot = 297s")[1])
+        self.assertNotIn("group.slot", self.check(text.replace("3m", "109s"))[1])
 
     def test_doubts_are_noted(self):
         self.expect(0, "runtime.signs_on: without a group", "[runtime]\nsigns_on = yes")
@@ -135,7 +136,7 @@ class Signer(Case):
             self.await_done(agent)
         spans = downtimes.spans
         self.assertEqual((sorted(span[0] for span in spans), downtimes.most_down), ([0, 1, 2], 1))
-        self.assertGreaterEqual(min(later[1] - earlier[2] for earlier, later in zip(spans, spans[1:], strict=False)), TRIAL_S)
+        self.assertGreaterEqual(min(later[1] - earlier[2] for earlier, later in pairwise(spans)), TRIAL_S)
         self.assertLessEqual(spans[-1][2] - began, sum(span[2] - span[1] + TRIAL_S + 3 * SLOT_S for span in spans))
 
 
@@ -148,7 +149,7 @@ class Sentries(Case):
         self.net.node("kill", 5)
         self.await_group(agent, 2)
         self.expect(agent, 1, f"waits for the group's member {self.net.urls[5]}, which is down", "ok-to-stop")
-        self.expect(agent, 2, "--force does not overrule the group", "pause", "--force", "--yes", "--reason", "now")
+        self.expect(agent, 2, "--force does not overrule the group", "pause", "--force", "--reason", "now")
         request = urllib.request.Request(f"http://127.0.0.1:{port}/v1/pre-reboot", b'{"client_params": {"id": "a", "group": "b"}}',
                                          {"fleet-lock-protocol": "true"})
         with self.assertRaises(urllib.error.HTTPError) as refusal:

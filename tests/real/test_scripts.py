@@ -22,6 +22,8 @@ SCRIPTS = {
     "real_upgrade_public": "tests.real.fork public --kills 1",
     "real_open_0.46": "tests.real.open --sdk 0.46",
     "real_open_0.50": "tests.real.open --sdk 0.50",
+    "real_group": "tests.real.group",
+    "real_group_none": "tests.real.group --no-group",
     "real_cases": "tests.real.cases {build}/tests/model_tool",
     "real_histories": "tests.real.histories {build}/tests/app_tool {build}/tests/model_tool",
     "host_lifecycle_KIRA": "tests.real.host_lifecycle KIRA",
