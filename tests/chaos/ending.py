@@ -82,7 +82,7 @@ async def repair_by_hand(host: Host, replaces_binary: bool) -> None:
     await host.stop_node_by_hand()
     host.unpack_snapshot("kept")
     if host.disks.read_signing_state() == MISSING_STATE:
-        host.disks.state_file.write_text(format_signing_state(host.network.height))
+        host.disks.state_file.write_text(format_signing_state(0 if host.network.chain.has_sentry else host.network.height))
     host.edit_node_settings('minimum-gas-prices = "0stake"\n')
     if replaces_binary:
         host.recorder.note(Event.BINARY_CHANGED_BY_HAND)

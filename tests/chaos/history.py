@@ -143,7 +143,7 @@ class Inventory:
 @dataclass
 class History:
     driver: str = ""
-    chain: str = ""
+    chain: str = ""  # "sentry": the node is not a validator, so no chain's rules for missed blocks apply
     knows_home: bool = True  # the configuration has process.home
     switches_at_height: bool = True  # otherwise the operator does
     makes_backups: bool = True

@@ -28,6 +28,7 @@ from .network import BLOCK_S, JAIL_WINDOW, UPGRADE_NAME
 FORGIVEN_BLOCKS = JAIL_WINDOW // 2
 NOTICED_BLOCKS = 20  # within which the agent has to notice that something is wrong
 SWITCH_S = 200  # after an upgrade's height or the last kill, by which the agent has started the new version
+RETURN_S = 20 * 60  # limits.trial, and time to notice and to return
 WORK_BY_HAND = (Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.NODE_STOPPED_BY_HAND)
 
 
@@ -192,8 +193,22 @@ def can_return(history: History, change: Change) -> bool:
     return was_signing and has_room and (history.makes_backups or not damages) and change.first.at - change.began_at < 60
 
 
+def list_sentries_left_behind(history: History) -> Violations:
+    """No jail limits the trial of a sentry's version, but one that never works has to be given up all the same."""
+    for change in list_changes(history) if history.chain == "sentry" else []:
+        since, version = change.began_at, change.first.version
+        until = min(since + RETURN_S, next((at for at, event in history.events if event == Event.ENDING_BEGAN), FOREVER))
+        hindered = history.count_events(since, until, *WORK_BY_HAND, Event.DISK_FULL, Event.AGENT_KEPT_DOWN, Event.HOST_CRASHED,
+                                        Event.SETTINGS_EDITED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED, Event.CHAIN_HALTED) or \
+            history.count_events(0, until, Event.UPGRADE_HEIGHT_REACHED) or history.find_commands(since, until, "pause", "reboot")
+        has_returned = any(since < run.at <= until and run.version != version for run in history.runs)
+        if not version.works and not hindered and until - since > 0.75 * RETURN_S and can_return(history, change) and not has_returned:
+            yield Violation(until, f"kept a sentry on a version that {describe_behaviour(version.behaviour)}", version.name)
+
+
 def check_never_jailed(history: History) -> Violations:
     """It does not apply if an accident or the operator has kept the node or the agent down, near an upgrade, or without a budget."""
+    yield from list_sentries_left_behind(history)
     for before, jailed in pairwise(history.blocks if history.chain == "cosmos" else []):
         change = next((change for change in reversed(list_changes(history)) if change.first.at < jailed.at), None)
         if not before.in_set or jailed.in_set or not change or count_missed(history, before.at) <= FORGIVEN_BLOCKS:
@@ -293,6 +308,15 @@ def find_missing_alarm(history: History, status: Status, blocks: list[Block]) ->
     return "not critical while the validator is close to jail" if on_its_way and not is_critical else ""
 
 
+def find_false_role(history: History, status: Status, _: list[Block]) -> str:
+    is_validator = status.answer.get("validator")
+    if history.chain != "sentry":
+        return "a validator passes for a sentry" if is_validator is False else ""
+    has_doubt = any(concern["level"] == "critical" and "validator" in concern["text"] for concern in status.answer["concerns"])
+    may_look_signed = history.count_events(0, status.at, Event.DATA_REPLACED_BY_HAND)  # a validator's snapshot brings its signing state
+    return "a sentry is taken for a validator" if is_validator or (has_doubt and not may_look_signed) else ""
+
+
 def find_false_restore(history: History, status: Status, _: list[Block]) -> str:
     answer, run = status.answer, history.find_run(status.at)
     runtime = answer.get("runtime") or {}
@@ -319,10 +343,10 @@ def has_signed_lately(history: History, at: float) -> bool:
 def list_false_all_clears(history: History) -> Violations:
     past: dict[str, dict[str, Any]] = {one["ended"] + one["kind"]: one for status in history.statuses for one in status.answer.get("past") or []}
     for one in past.values():
-        if "signs again" in one["headline"] and not has_signed_lately(history, read_time(one["ended"])):
+        if re.search("(signs|in sync) again", one["headline"]) and not has_signed_lately(history, read_time(one["ended"])):
             yield Violation(read_time(one["ended"]), '"signs again" while the validator does not sign', one["headline"])
     for at, who, text in history.lines:
-        if who == "agent" and "signing again" in text and not has_signed_lately(history, at):
+        if who == "agent" and re.search("(signing|in sync) again", text) and not has_signed_lately(history, at):
             yield Violation(at, '"signing again" while the validator does not sign', text)
     for command in history.find_commands(0, FOREVER, "backup restore"):
         if command.status == 0 and not is_whole(command.marks_after):
@@ -331,7 +355,7 @@ def list_false_all_clears(history: History) -> Violations:
 
 def check_true_status(history: History) -> Violations:
     """The agent needs a moment to notice things, so a status counts as wrong if three in a row are, over half a minute."""
-    for find in (find_false_calm, find_missing_alarm, find_false_restore):
+    for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore):
         wrong: list[Status] = []
         for status in history.statuses:
             kind = find(history, status, history.find_blocks(0, status.at))

@@ -1,11 +1,14 @@
-"""The devnet around the validator: the process that makes blocks, and the six other nodes. The validator under test is number 0."""
+"""The devnet around the validator: the process that makes blocks, and the six other nodes. The validator under test is number 0.
+
+If the host has a sentry, all seven validators are other nodes. A sentry counts as signing while it is in sync.
+"""
 import asyncio
 import json
 import os
 import re
 import shutil
 import signal
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from .history import Block, Event
@@ -35,6 +38,7 @@ class Chain:
     first_turn_height: int
     options: tuple[str, ...]
     is_idle: bool = False
+    has_sentry: bool = False  # on the host, instead of a validator
 
 
 CHAINS = {
@@ -43,6 +47,8 @@ CHAINS = {
     "dcl-idle": Chain("dcl", "dcld", "1.5.2", 30, ("--empty-blocks", "10s"), is_idle=True),
     "cosmos": Chain("cosmos", "simd", "1.5.2", 530, ("--signed-blocks-window", str(JAIL_WINDOW), "--jail-time", f"{JAIL_S}s")),
 }
+CHAINS |= {f"{name}, sentry": replace(chain, first_turn_height=30, options=(*chain.options, "--sentries", "1"), has_sentry=True)
+           for name, chain in CHAINS.items()}
 
 
 def format_url(node: int) -> str:
@@ -65,9 +71,11 @@ class Network:
     def __init__(self, chain: Chain, processes: Processes, recorder: Recorder, user: NodeUser) -> None:
         self.chain, self.processes, self.recorder, self.user = chain, processes, recorder, user
         shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
-        self.own_home = FOLDER / "node/0"
+        self.own_number = VALIDATORS if chain.has_sentry else 0
+        self.own_home = FOLDER / f"node/{self.own_number}"
+        self.own_height = 0  # the latest block that the running node has executed
         self.address = json.loads((self.own_home / "config/priv_validator_key.json").read_text())["address"]
-        self.height = int(json.loads((self.own_home / "data/priv_validator_state.json").read_text())["height"])
+        self.height = int(json.loads((FOLDER / "node/0/data/priv_validator_state.json").read_text())["height"])
         self.software = chain.software
         self.upgrade_height = 0
         self.full_power = 0
@@ -94,12 +102,12 @@ class Network:
             words = Path(f"/proc/{pid}/cmdline").read_text().split("\0")
         except OSError:
             return False
-        return words[0] == DEVNET and words[1:5] != ["devnet", "node", "run", "0"]
+        return words[0] == DEVNET and words[1:5] != ["devnet", "node", "run", str(self.own_number)]
 
     def start_nodes(self) -> None:
         """Starts the other nodes that are down, unless they keep the chain halted."""
-        for node in range(1, VALIDATORS):
-            if node not in self.nodes and not (self.halts and node in HALTING_NODES):
+        for node in range(VALIDATORS):
+            if node != self.own_number and node not in self.nodes and not (self.halts and node in HALTING_NODES):
                 words = [DEVNET, "devnet", "node", "run", str(node), "--dir", str(FOLDER), "--software", self.software]
                 self.nodes[node] = self.processes.spawn(self.user.launch(words), self.node_log)
 
@@ -120,13 +128,21 @@ class Network:
         """The other validators never leave the set, so its power tells whether this one is in it."""
         self.signed_heights.update(int(vote.split()[2]) for vote in self.votes.readlines() if vote.startswith(self.address))
         self.height, self.full_power = height, max(self.full_power, power)
-        block = Block(now(), height, power == self.full_power, height in self.signed_heights)
+        signed = self.own_height >= height - 1 if self.chain.has_sentry else height in self.signed_heights
+        block = Block(now(), height, power == self.full_power, signed)
         blocks = self.recorder.history.blocks
         if not blocks or (blocks[-1].in_set, blocks[-1].signed) != (block.in_set, block.signed):
             self.recorder.log("chain", f"from block {height}: " + ("signs" if block.signed else "misses" if block.in_set else "out of the set"))
         blocks.append(block)
         if height == self.upgrade_height:
             self.processes.start_task(self.upgrade_nodes())
+
+    def record_own_block(self, height: int) -> None:
+        """A sentry that has caught up is in sync from the latest block on."""
+        self.own_height, blocks = height, self.recorder.history.blocks
+        if self.chain.has_sentry and blocks and not blocks[-1].signed and height >= blocks[-1].height:
+            blocks[-1] = replace(blocks[-1], signed=True)
+            self.recorder.log("chain", f"from block {height}: in sync")
 
     async def halt(self, seconds: float) -> None:
         self.halts += 1

@@ -41,6 +41,7 @@ SWITCH_ACCIDENTS = {"kill the agent": 6, "crash the host": 3, "kill the node": 2
 SWITCH_WAITS = (0, 0, 0, 0, 1, 2, 3, 6)  # the old node takes a second to stop, and the rest of the switch takes no time
 SWITCH_KILL_SHARE = 0.7
 SWITCH_COUNTDOWNS = range(1, 60)
+SENTRY_BEHAVIOURS = {"signs nothing": "hangs", "signs a third": "busy and stuck"}
 
 
 @dataclass(frozen=True)
@@ -111,9 +112,19 @@ def draw_switch_story(seed: int) -> Story:
     return Story(host, steps)
 
 
+def draw_sentry_story(seed: int) -> Story:
+    """Draws a general story for a node that is not a validator. It cannot be jailed, and a version cannot fail by not signing."""
+    story = draw_general_story(seed)
+    steps: list[dict[str, Any]] = [step | {"do": "kill the node"} if step["do"] == "jail the validator" else step for step in story.steps]
+    for version in (step["version"] for step in steps if "version" in step):
+        version["behaviour"] = SENTRY_BEHAVIOURS.get(version["behaviour"], version["behaviour"])
+    return Story(story.host | {"chain": f"{story.complete_host()['chain']}, sentry"}, steps)
+
+
 # Seeds whose stories concentrate on one subject. All others get a general story.
 SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2101, 2201): draw_switch_story,
+    range(2201, 2301): draw_sentry_story,
 }
 
 

@@ -127,7 +127,7 @@ class Host:
         is_all_in_data = all(folder.resolve().is_relative_to((HOME / "data").resolve()) for folder in self.disks.places.values())
         if self.drawn["cosmovisor_backup"] == "yes" and is_all_in_data:  # it would be incomplete otherwise
             self.disks.write_data(Mark(-1, "", self.network.height - 20, FIRST_TABLES))
-            self.disks.state_file.write_text(format_signing_state(self.network.height - 20))
+            self.disks.state_file.write_text(format_signing_state(0 if self.network.chain.has_sentry else self.network.height - 20))
             shutil.copytree(HOME / "data", HOME / "data-backup-2049-12-1")
             self.disks.add_foreign_file(HOME / "data-backup-2049-12-1/snapshots/cosmovisor.txt")
         self.disks.write_data(Mark(0, "", self.network.height, FIRST_TABLES))
@@ -136,7 +136,7 @@ class Host:
     async def configure_agent(self) -> None:
         """The key is a plain file, since opening an encrypted one would take most of a story's time."""
         options = list(self.driver.setup_options)
-        if self.network.chain.kind != "cosmos":
+        if self.network.chain.kind != "cosmos" and not self.network.chain.has_sentry:
             options += ["--key-file", str(self.network.own_home / "account.key")]
         if self.user.id:
             options += ["--user", "root"]
@@ -154,7 +154,7 @@ class Host:
         if self.drawn["configuration"] == "no home" and not self.driver.agent_runs_node:
             CONFIG.write_text(re.sub(r"(?m)^(home|name|backup_dir) *=.*\n", "", CONFIG.read_text()))
         history = self.history
-        history.driver, history.chain = self.drawn["driver"], self.network.chain.kind
+        history.driver, history.chain = self.drawn["driver"], "sentry" if self.network.chain.has_sentry else self.network.chain.kind
         history.knows_home = bool(re.search(r"(?m)^home *=", CONFIG.read_text()))
         history.switches_at_height = self.driver.agent_runs_node or (history.knows_home and "\nat_height = yes" in CONFIG.read_text())
         history.makes_backups = history.knows_home and self.drawn["backups"] != "off"

@@ -210,7 +210,8 @@ class Node:
             json.dumps({"chain": "0" * 64, "upgraded": self.find_executed_upgrade(), "spoilt": self.mark.ruined_at}))
         self.disks.user.give_tree(self.private_home / "data")
         self.is_serving = True
-        self.puppet.tell("run " + "\t".join([DEVNET, "devnet", "node", "run", "0", "--dir", str(FOLDER), "--software", self.version.software + fault]))
+        self.puppet.tell("run " + "\t".join([DEVNET, "devnet", "node", "run", str(self.nodes.network.own_number), "--dir", str(FOLDER),
+                                             "--software", self.version.software + fault]))
 
     def copy_file(self, name: str, to: Path) -> None:
         try:
@@ -227,6 +228,7 @@ class Node:
         self.copy_file("priv_validator_state.json", self.disks.state_file)
         if block := re.search(r"block (\d+): |replayed blocks \d+ to (\d+)", line):
             self.write_data(height=int(block[1] or block[2]))
+            self.nodes.network.record_own_block(self.mark.height)
         elif "UPGRADE" in line:
             self.copy_file("upgrade-info.json", HOME / "data/upgrade-info.json")
         elif "AppHash" in line:
