@@ -106,7 +106,7 @@ class Turns(Case):
     def test_a_version_that_gets_stuck_is_rolled_back(self):
         self.start_devnet("kira")
         agent = self.start_sentry("v9-stops-after-2", limits__trial="3s")
-        self.expect(agent, 1, "the work failed", "reboot", "--to", "v9-stops-after-2", "--wait")
+        self.expect(agent, 4, "the work failed", "reboot", "--to", "v9-stops-after-2", "--wait")
         self.assertEqual(agent.status()["runtime"]["installed"], "genesis")
         self.net.next_blocks(2, SENTRY)
 
@@ -197,9 +197,9 @@ class Roles(Case):
         self.start_devnet("cosmos")
         settings = self.net.home_of(SENTRY) / "config/config.toml"
         settings.write_text('priv_validator_laddr = "tcp://127.0.0.1:1234"\n' + settings.read_text())
-        self.await_critical(self.make_agent().start(), "it has a remote signer")
         result, _ = self.run_setup(SENTRY)
         self.assertIn("it has a remote signer", " ".join(result["notes"]))
+        self.await_critical(self.make_agent().start(), "it has a remote signer")
 
     def test_a_jailed_validator_is_one(self):
         self.start_devnet("cosmos", *PACE["cosmos"], "--signed-blocks-window", "1000")

@@ -3,7 +3,7 @@ is nothing to do.
 
     STAGGER=... python3 -m tests.bench.agent leave [--validators 7] [--turns 35] [--block-time 1s]
     STAGGER=... MAKE_HISTORY=... python3 -m tests.bench.agent idle [--validators 100] [--blocks 14400]
-                                                                  [--seconds 120] [--block-s 6] [--page]
+                                                                  [--seconds 120] [--block-s 6] [--page] [--sentry]
 
 leave: agents of a devnet reboot one after the other. Of each turn: the boundary block E that gave the permit, the block that
 holds the pause, when the own node's RPC first showed which block (a client that asks without a pause), and when the agent
@@ -12,12 +12,14 @@ from the sight of E + 2 to the stop. Baseline, on the same network: an operator'
 look at the set every half second.
 
 idle: the agent beside a node with a day of history of so many validators and a block every so many seconds, gossip on.
+With --sentry the node is not a validator, and the agent has neither an account nor gossip.
 Memory and CPU over the last part, with --page while a live page is open. Baseline: a shell that asks the same node for its status with curl, once a second.
 
 Status 1 when a limit is missed: 200 ms in the median, 8 MB (10 MB with a page), 0.3 % of a core.
 """
 import argparse
 import base64
+import hashlib
 import json
 import os
 import re
@@ -45,6 +47,9 @@ from tests.support.rpc_server import RpcServer
 LOOK_S = 0.005
 LIMIT_MS, LIMIT_MB, LIMIT_PAGE_MB, LIMIT_PERCENT = 200, 8, 10, 0.3
 VERSIONS = ("v2", "v3")
+SENTRY_KEY = bytes(range(32))
+SENTRY = {"address": hashlib.sha256(SENTRY_KEY).hexdigest()[:40].upper(), "voting_power": "0",
+          "pub_key": {"type": "tendermint/PubKeyEd25519", "value": base64.b64encode(SENTRY_KEY).decode()}}
 STAMP = re.compile(r"^(\S+)Z (\w+): (.*)$")
 
 
@@ -186,6 +191,8 @@ class Stage:
         self.start = self.tape.first + options.blocks
         self.tape.latest = self.start
         routes = {**self.tape.routes(), **self.queries()}
+        if getattr(options, "sentry", False):
+            self.tape.signer = SENTRY
         status = routes["status"]
         routes["status"] = lambda params: self.status(status, params)
         self.server = RpcServer(routes)
@@ -226,9 +233,9 @@ def configure(folder, stage, page):
     (place / "account.key").write_text(KEY + "\n")
     (place / "account.key").chmod(0o600)
     conf, (port, web) = place / "agent.conf", free_ports(2)
-    conf.write_text(f"[chain]\nkind = kira\nid = {stage.world['chain_id']}\nnode = {stage.server.url}\n"
-                    f"[account]\nkey_file = {place}/account.key\n[agent]\ndir = {place}/agent\n"
-                    f"[gossip]\nlisten = tcp://127.0.0.1:{port}\nadvertise = tcp://127.0.0.1:{port}\n"
+    role = "validator = no\n" if stage.tape.signer is SENTRY else (
+        f"[account]\nkey_file = {place}/account.key\n[gossip]\nlisten = tcp://127.0.0.1:{port}\nadvertise = tcp://127.0.0.1:{port}\n")
+    conf.write_text(f"[chain]\nkind = kira\nid = {stage.world['chain_id']}\nnode = {stage.server.url}\n{role}[agent]\ndir = {place}/agent\n"
                     + (f"[web]\nlisten = 127.0.0.1:{web}\n" if page else ""))
     return conf, web
 
@@ -308,6 +315,7 @@ def main():
     parser.add_argument("--block-s", type=float, default=6)
     parser.add_argument("--seconds", type=int, default=120)
     parser.add_argument("--page", action="store_true")
+    parser.add_argument("--sentry", action="store_true")
     options = parser.parse_args()
     options.validators = options.validators or (7 if options.what == "leave" else 100)
     sys.exit(0 if (leave if options.what == "leave" else idle)(options) else 1)

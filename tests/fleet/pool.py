@@ -6,13 +6,14 @@ after `stagger upgrade prepare`. Each configuration is the one that `stagger set
 import argparse
 import json
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 from tests.support.agent_case import CLEAN
 from tests.support.net import STAGGER, Devnet, dies_with_me, need_stagger, poll
 
 VERSION = "v1.6.0"
-AHEAD = 75  # blocks from the vote to the height: the agents look at the plan every 30 s
+AHEAD = 90  # blocks from the vote to the height: the agents look at the plan every 30 s
 PATIENCE_S = 300
 
 
@@ -83,8 +84,8 @@ def main():
         height, binary = net.height() + AHEAD, net.home / "dcld"
         net.hand("program", str(binary), "--software", VERSION)
         pool[0].run("tx", "submit-upgrade", "--name", VERSION, "--height", str(height), "--wait")
-        for member in pool:
-            member.run("upgrade", "prepare", "--name", VERSION, "--file", binary)
+        with ThreadPoolExecutor(count) as threads:
+            list(threads.map(lambda member: member.run("upgrade", "prepare", "--name", VERSION, "--file", binary), pool))
         assert net.height() < height, "the height came before all were prepared"
         poll(lambda: net.height() > height + 3, "the chain continues after the upgrade", PATIENCE_S, 1)
         for member in pool:

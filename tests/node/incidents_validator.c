@@ -458,10 +458,9 @@ const struct night nights_of_validator[] = {
      .says = {"it has missed"}, .remedy = "journalctl"},
     {"one block is missed", .begins = miss_one_block, .kind = NOTHING},
 
-    {"the node signs for somebody else", .begins = give_node_foreign_key, .ends = give_node_our_key,
-     .whose = CONCERN_VALIDATOR, .kind = MESSAGE_NODE, .level = MESSAGE_ERROR,
-     .says = {"its node signs for a different validator",
-              "Never copy a node's priv_validator_key.json"}},
+    {"the node has invented a key", .begins = give_node_foreign_key, .ends = give_node_our_key,
+     .whose = CONCERN_VALIDATOR, .kind = MESSAGE_NODE, .level = MESSAGE_CRITICAL,
+     .says = {"its node signs with a different key", "priv_validator_key.json is missing"}},
     {"jailed", .begins = jail_our_validator, .ends = return_us_to_set, .whose = CONCERN_VALIDATOR,
      .kind = MESSAGE_AWAY, .level = MESSAGE_CRITICAL, .says = {"not in the set", "jailed"}},
     {"inactive for a quarter of an hour", .begins = deactivate_us_for_15_minutes,

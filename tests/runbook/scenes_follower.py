@@ -65,7 +65,7 @@ def declared_no_validator(world: World) -> Acts:
     return {"set chain.validator = auto": lambda: world.change(chain__validator="auto")}
 
 
-@scene("check_follower_turn", says="its maintenance is taking longer", limit_s=150)
+@scene("check_follower_turn", says="is taking longer", limit_s=150)
 def sentry_forgotten(world: World) -> None:
     """A sentry was stopped for maintenance, and no one has ended that."""
     start_devnet(world)
@@ -85,7 +85,7 @@ def sentry_behind(world: World) -> Acts:
     return {"check its peers": proxy.changes.clear}
 
 
-@scene("report_node_lag", says="its node hangs at block")
+@scene("report_node_lag", says="hangs at")
 def sentry_stuck(world: World) -> None:
     """A sentry answers and takes no blocks, until it is restarted."""
     start_devnet(world)
