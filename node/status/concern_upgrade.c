@@ -102,12 +102,17 @@ static int64_t estimate_time_left_ms(const struct agent *agent, const json_t *pl
 }
 
 /* Returns whether the upgrade would succeed here if it came now. That is more than having no
- * concern, which a binary on its way or a mere proposal does not raise. */
+ * concern, which a binary on its way, a mere proposal or a halt height that waits for its turn
+ * does not raise. */
 static bool is_node_ready(const struct agent *agent, const json_t *plan)
 {
-    const char *program = in_text(plan, "program");
+    const char *program = in_text(plan, "program"), *kind = in_text(plan, "kind");
+    const char *agreed = in_text(json_object_get(plan, "agreed"), "state");
+    bool is_unarmed = strcmp(agreed, "arming") == 0 || strcmp(agreed, "moving") == 0 ||
+                      strcmp(agreed, "blocked") == 0 || strcmp(agreed, "missed") == 0;
     if (strcmp(program, "fetching") == 0 || strcmp(program, "looking") == 0 ||
-        (strcmp(in_text(plan, "kind"), "proposed") == 0 && strcmp(program, "ready") != 0))
+        (strcmp(kind, "proposed") == 0 && strcmp(program, "ready") != 0) ||
+        (strcmp(kind, "agreed") == 0 && is_unarmed))
         return false;
     return !is_something_missing(plan) && !in_bool(plan, "asks") &&
            !(agent->follow.halted && agent->node.fails);

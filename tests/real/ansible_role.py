@@ -10,12 +10,14 @@ import hashlib
 import json
 import re
 import shutil
+import time
 from typing import Any
 
 from tests.real.booted_hosts import Hosts
 from tests.support.net import need_stagger, skip
 
 FIRST, SECOND = "10.0.0.1", "10.0.0.2"
+HEIGHT = 1_000_000
 ROLES = "usr/share/stagger/ansible"
 TOKEN, PASSWORD, WEBHOOK_KEY = "5ec2e7-0f-the-page-5ec2e7", "pa55word-0f-the-rpc", "T0SECRET0FTHEWEBHOOK0123456789abcdef"
 BINARY = "/var/lib/node/.chain/cosmovisor/upgrades/v9.0.0/bin/dcld"
@@ -37,11 +39,12 @@ class Play:
     def __init__(self, hosts: Hosts) -> None:
         self.hosts = hosts
         self.keys = {address: (hosts.net / f"node/{node}/account.key").read_text().strip() for address, node in hosts.nodes.items()}
+        far = (time.gmtime().tm_hour + 12) % 24  # no turn comes, so that only the role changes the hosts
         self.variables: dict[str, Any] = {
-            "stagger_options": {"runtime": "process", "web-listen": "0.0.0.0:26680", "no-gossip": True, "block_time": "1s",
+            "stagger_options": {"runtime": "process", "web-listen": "0.0.0.0:26680", "no-gossip": True, "block_time": "1s", "hours": f"{far:02}:00-{far:02}:59",
                                 "others": [f"http://{FIRST}:26657", f"http://anna:{PASSWORD}@{SECOND}:26657"]},
             "stagger_secrets": {"web-token-file": TOKEN, "notify-webhook": f"http://127.0.0.1:9/hook/{WEBHOOK_KEY}"},
-            "stagger_upgrade": {"name": "v9.0.0", "file": str(hosts.make_version("v9.0.0", "dcld"))}}
+            "stagger_upgrade": {"name": "v9.0.0", "height": HEIGHT, "file": str(hosts.make_version("v9.0.0", "dcld"))}}
         hosts.type(f"dpkg-deb -x {hosts.deb.name} package")  # the role as it is shipped
         (hosts.desk / "ansible.cfg").write_text(CONFIG)
         (hosts.desk / "fleet.yml").write_text("- hosts: all\n  roles: [stagger]\n")
@@ -82,7 +85,8 @@ class Play:
             assert self.hosts.shell(address, f"sha256sum {BINARY}").startswith(wanted)
             self.assert_no_secret(self.hosts.shell(address, "journalctl --no-pager"))
         rows = json.loads(self.hosts.type(f"stagger watch --json --agent x:{TOKEN}@{FIRST}:26680 x:{TOKEN}@{SECOND}:26680 || true"))["agents"]
-        assert [row["answers"] for row in rows] == [True, True], rows
+        coming = [(row["answers"], row["upgrade"]["height"], row["upgrade"]["ready"]) for row in rows]
+        assert coming == [(True, HEIGHT, False)] * 2, f"expected a plan that is not armed yet: {rows}"
 
     def repeat(self) -> None:
         before = self.describe_hosts()
@@ -91,7 +95,7 @@ class Play:
 
     def repair(self) -> None:
         """Removes the binary from one host and changes a setting, first with --check."""
-        assert self.run("--check", "--limit", FIRST)[0] == {FIRST: 0}
+        assert self.run("--check", "--limit", SECOND)[0] == {SECOND: 0}
         self.hosts.shell(FIRST, f"rm {BINARY}")
         self.variables["stagger_options"]["expected"] = "7m"
         before = self.describe_hosts()
