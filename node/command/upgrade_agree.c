@@ -121,9 +121,11 @@ static uint64_t find_latest_block(const struct settings *settings)
 {
     struct fault ignored;
     struct session *session = session_open(COMMAND, settings, &ignored);
-    uint64_t height = session && session_ask(session, CHAIN_STATUS, NULL, &ignored)
-                          ? (uint64_t)session_facts(session)->status.latest_height
-                          : place_signed_height(place_home(settings));
+    uint64_t height = 0;
+    if (session && session_ask(session, CHAIN_STATUS, NULL, &ignored))
+        height = (uint64_t)session_facts(session)->status.latest_height;
+    else if (place_home(settings))
+        height = place_signed_height(place_home(settings));
     session_close(&session);
     return height;
 }

@@ -86,6 +86,7 @@ void keeper_set_policy(struct keeper *keeper, const char *policy)
                                            .body = docker_body_restart(policy),
                                            .owner = keeper,
                                            .done = on_policy_set};
+    keeper->facts.is_known = false;
     docker_send(keeper->docker, &keeper->call, &request, "/containers/%s/update", keeper->name);
 }
 

@@ -121,6 +121,21 @@ static bool is_doubt_urgent(const struct agent *agent, const struct agreed_recor
     return left_ms < PASSING_MS || (left_ms < SOON_MS && listed.listed_ms >= PASSING_MS);
 }
 
+/* Advises how to restart the node without a turn. Where a validator can be paused, its pause leaves
+ * the node running. */
+static struct advice advise_restart_by_force(const struct agent *agent)
+{
+    bool stops_node = settings_watches_only(agent->settings) || agent_is_follower(agent);
+    struct shell_line line =
+        SHELL_LINE("stagger", "pause", "--force", "--reason", "halt-height", "--wait");
+    shell_add_and(&line);
+    shell_add_word(&line, "stagger");
+    shell_add_word(&line, stops_node ? "unpause" : "reboot");
+    if (!stops_node)
+        shell_add_word(&line, "--end-maintenance");
+    return remedy_advise(line, " restarts the node without a turn, at your own risk");
+}
+
 /* Reports that the restart which arms or disarms the node might not come before the height. */
 static void check_arming_turn(const struct agent *agent, const struct agreed_summary *summary,
                               struct concerns *all)
@@ -138,13 +153,7 @@ static void check_arming_turn(const struct agent *agent, const struct agreed_sum
     if (outlook == TURN_IN_TIME)
         return;
     bool is_urgent = outlook == TURN_TOO_LATE || is_doubt_urgent(agent, record, left_ms);
-    struct shell_line force =
-        SHELL_LINE("stagger", "pause", "--force", "--reason", "halt-height", "--wait");
-    shell_add_and(&force);
-    shell_add_word(&force, "stagger");
-    shell_add_word(&force, "unpause");
-    const struct advice by_force =
-        remedy_advise(force, " restarts the node without a turn, at your own risk");
+    const struct advice by_force = advise_restart_by_force(agent);
     struct concern *concern = concern_add(
         all, MESSAGE_UNREADY, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
         name_case(record, is_urgent, about), 0,

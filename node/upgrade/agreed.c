@@ -13,6 +13,7 @@
 
 #define REFUSED_AGAIN_MS 5000
 #define TURN_AGAIN_MS 60000 /* after a turn that has failed, or that the operator has cancelled */
+#define TURN_TRIES 8        /* that should still fit before the height */
 #define WANTED_MS 30000     /* for which the node is watched before a plan is taken */
 
 /* --- the record --- */
@@ -67,7 +68,7 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
     /* While the container's restarts are suspended, the agent does what the Engine would. */
     uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
     if (ours && falls > agreed->falls && *next.policy && next.stage != AGREED_HALTED &&
-        next.stage != AGREED_INSTALLED)
+        next.stage != AGREED_INSTALLED && runtime_health(agent->runtime) == RUNTIME_DOWN)
         next.is_stuck = true;
     agreed->falls = falls;
     (void)agreed_commit(agent, &next);
@@ -187,6 +188,15 @@ static void withdraw_turn(struct agent *agent)
         (void)!agent->callbacks.turn(agent, NULL, &ignored);
 }
 
+/* Returns how long to wait before a turn is requested again, which is less as the height comes near. */
+static int64_t choose_turn_pause_ms(const struct agent *agent)
+{
+    uint64_t head = at_height_estimate_head(agent), height = agent->node.agreed.restart_by;
+    uint64_t blocks = height > head ? (height - head) / TURN_TRIES : 0;
+    int64_t pace_ms = agent_pace_ms(agent);
+    return blocks < (uint64_t)(TURN_AGAIN_MS / pace_ms) ? (int64_t)blocks * pace_ms : TURN_AGAIN_MS;
+}
+
 /* Requests the turn in which the node reads its settings again. Whatever the operator has requested
  * restarts it too, and comes first. A node that does not answer might have been stopped on purpose,
  * and reads them when it is started. */
@@ -205,7 +215,7 @@ static void keep_turn(struct agent *agent, bool ours)
         agreed->refusal.text[0] = '\0';
     } else if (m->errand != ERRAND_NONE || m->later_ms > 0) {
         agreed->refusal.text[0] = '\0';
-        agreed->turn_ms = next.has_asked ? zclock_mono() + TURN_AGAIN_MS : 0;
+        agreed->turn_ms = next.has_asked ? zclock_mono() + choose_turn_pause_ms(agent) : 0;
     } else if (ours && agreed->is_file_set && !*agreed->trouble.text &&
                agent_get_own_node(agent)->answers && agreed->watch.heard_ms >= agreed->edited_ms &&
                zclock_mono() >= agreed->turn_ms) {
@@ -313,10 +323,8 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
         return;
     agreed_node_forget(agent);
     next.is_stuck = false;
-    if (agreed->is_file_set) {
+    if (agreed->is_file_set)
         agreed_note_start(&next);
-        next.has_asked = false;
-    }
     (void)agreed_commit(agent, &next);
     publish_heights(agent);
 }

@@ -170,6 +170,9 @@ void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *
                has_halted_at(record, sight, record->loaded)) {
         record->is_stuck = true; /* no turn came in time to move or cancel the height */
     }
+    if (sight->answers && record->written == 0 && sight->applied > record->plan.height)
+        record->is_stale =
+            false; /* it has not halted, so no one has restarted it with the height */
     if (sight->answers && record->loaded > 0 && sight->applied > record->loaded) {
         /* Started beyond its halt height, it takes no block. Otherwise it never had that height. */
         record->is_stuck = sight->logged == record->loaded;

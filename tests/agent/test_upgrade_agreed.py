@@ -8,30 +8,36 @@ import json
 import re
 import subprocess
 import unittest
+from pathlib import Path
 from typing import Any
 
 from tests.runbook.world import PACE, World
 from tests.support.net import poll
 
 OLD, NEW = "1.5.2", "1.5.3"
+SENTRY = 4
 FAR = 100_000
 PATIENCE_S = 180
 
 
 class Case(unittest.TestCase):
-    def begin(self, chain: str = "cosmos", sdk: str = "", *net: str, **settings: str) -> None:
-        """Starts a devnet, and an agent that runs node 0. On a young plain chain only `signs_on` gives it a turn."""
-        self.world = self.enterContext(World(chain))
-        self.net = self.world.devnet(chain, 4, *net or ("--block-time", "400ms", *PACE[chain][2:]))
-        self.home = self.net.home_of(0)
-        hands = self.world.in_its_hands(0, **({"runtime__signs_on": "yes"} if chain == "cosmos" else {}), **settings)
-        self.net.hand("program", str(self.world.program_of(0)), "--software", OLD + sdk)
+    def begin(self, chain: str = "cosmos", sdk: str = "", node: int = 0) -> None:
+        """Starts a devnet, and an agent that runs this node. On a young plain chain only `signs_on` gives a validator a turn."""
+        self.world, self.node = self.enterContext(World(chain)), node
+        self.net = self.world.devnet(chain, 4, "--block-time", "400ms", *PACE[chain][2:], *(("--sentries", "1") if node == SENTRY else ()))
+        self.home = self.net.home_of(node)
+        settings = self.world.in_its_hands(node, process__backups="1", runtime__signs_on="yes" if chain == "cosmos" else None)
+        self.net.hand("program", str(self.world.program_of(node)), "--software", OLD + sdk)
         self.binary = self.net.home / "download"
         self.net.hand("program", str(self.binary), "--software", NEW)
-        self.agent = self.world.ready(0, {**hands, "process.backups": "1"})
+        if node == SENTRY:
+            self.agent = self.world.agent(node, settings | {"account.key_file": None, "chain.others": None}).start()
+            self.wait_working()
+        else:
+            self.agent = self.world.ready(node, settings)
 
     def type(self, line: str) -> subprocess.CompletedProcess[str]:
-        return self.world.run(0, f"stagger {line}")
+        return self.world.run(self.node, f"stagger {line}")
 
     def prepare(self, height: int, *, file: bool = True) -> subprocess.CompletedProcess[str]:
         done = self.type(f"upgrade prepare --name v2 --height {height}" + (f" --file {self.binary}" if file else ""))
@@ -45,32 +51,35 @@ class Case(unittest.TestCase):
 
     def read_plan(self) -> dict[str, Any]:
         """Returns `upgrade.agreed` of the status; its state is "gone" if there is none."""
-        status = self.world.status()
+        status = self.world.status(self.node)
         return dict((status.get("upgrade") or {}).get("agreed") or {"state": "gone" if status.get("ok") else ""})
 
     def wait_state(self, state: str) -> dict[str, Any]:
         try:
             return dict(poll(lambda: (plan := self.read_plan())["state"] == state and plan, f"the plan is {state}", PATIENCE_S, 0.3))
         except AssertionError as error:
-            raise AssertionError(f"{error}\n{self.world.explain()}") from None
+            raise AssertionError(f"{error}\n{self.read_plan()}\n{self.agent.tail()}") from None
 
-    def wait_signing(self) -> None:
+    def wait_working(self) -> None:
         since = self.world.head()
-        poll(lambda: self.world.signs(since), "the validator signs", PATIENCE_S, 0.3)
+        if self.node == SENTRY:
+            poll(lambda: "in sync" in self.world.status(SENTRY)["headline"], "the node is in sync", PATIENCE_S, 0.3)
+        else:
+            poll(lambda: self.world.signs(since), "the validator signs", PATIENCE_S, 0.3)
 
     def read_setting(self) -> int:
         found = re.search(r"(?m)^halt-height = (\d+)$", (self.home / "config/app.toml").read_text())
         return int(found[1]) if found else 0
 
     def read_version(self) -> str:
-        return str(self.net.call(0, "abci_info")["response"]["version"])
+        return str(self.net.call(self.node, "abci_info")["response"]["version"])
 
     def read_history(self) -> list[tuple[str, int, str | None]]:
         return [(one["name"], one["height"], one["verdict"]) for one in json.loads(self.type("upgrade history --json").stdout)["upgrades"]]
 
     def assert_upgraded(self, height: int, last_old_block: int) -> None:
         self.wait_state("gone")
-        self.wait_signing()
+        self.wait_working()
         self.assertEqual((self.read_version(), self.read_setting()), (NEW, 0))
         self.assertEqual(json.loads((self.home / "data/halted").read_text())["executed"], last_old_block)
         self.assertEqual(len(list(self.home.glob("data-backup-*Z"))), 1)
@@ -128,9 +137,21 @@ class Crossing(Case):
         self.assertEqual((plan["armed_height"], self.read_setting()), (FAR, FAR))
 
 
-def read_or_gone(path: Any) -> str:
+class Sentry(Case):
+    def test_a_node_that_signs_nothing_exits_at_the_height_while_no_agent_runs(self) -> None:
+        self.begin("dcl", node=SENTRY)
+        height = self.world.head() + 80
+        self.prepare(height)
+        self.wait_state("armed")
+        self.agent.kill()
+        poll(lambda: not self.net.pid(SENTRY) and self.world.head() > height + 2, "the node has exited", PATIENCE_S, 0.3)
+        self.agent.start()
+        self.assert_upgraded(height, height)
+
+
+def read_or_gone(path: Path) -> str:
     try:
-        return str(path.read_text())
+        return path.read_text()
     except FileNotFoundError:
         return "gone"
 
@@ -170,7 +191,7 @@ class Changing(Case):
         self.wait_state("halted")
         self.assertEqual(self.type("upgrade cancel").returncode, 0)
         self.wait_state("gone")
-        self.wait_signing()
+        self.wait_working()
         self.assertEqual(self.read_version(), OLD)
 
     def test_a_setting_that_was_replaced_is_written_again(self) -> None:

@@ -281,12 +281,13 @@ def held_before_height(world: World) -> None:
     agree_on_height(world, 100_000)
 
 
-@scene("check_arming_turn", says="without one its node", chains=("cosmos",))
-def no_draw_before_height(world: World) -> None:
-    """The chain is too young for a draw, so only a restart without a turn arms the node in time."""
-    world.devnet("cosmos", 4, *QUICK)
-    world.ready(0, world.in_its_hands(0, GOOD))
-    agree_on_height(world, 400)
+@scene("check_arming_turn", says="without one its node", chains=("dcl", "cosmos"))
+def closed_until_height(world: World) -> None:
+    """The hours for turns begin after the height, so only a restart without a turn arms the node in time."""
+    hour = time.gmtime().tm_hour
+    world.devnet()
+    world.ready(0, world.in_its_hands(0, GOOD, limits__hours=f"{(hour + 6) % 24:02}:00-{(hour + 7) % 24:02}:00"))
+    agree_on_height(world, 3000)
 
 
 @scene("report_arming_trouble", says="overrules that file")
