@@ -36,6 +36,7 @@ foreach(sdk IN ITEMS 0.46 0.50)
 endforeach()
 stagger_script(real_group real 5400 ${serial})
 stagger_script(real_group_none real 900 ${serial})
+stagger_pytest(real_agreed real 2400 test_agreed.py ${serial})
 stagger_pytest(real_trial real 900 test_trial.py ${serial})
 stagger_pytest(real_patches real 900 test_patches.py ${serial})
 stagger_pytest(real_genesis real 1800 test_genesis.py ${serial}) # ten geneses, each made and started
