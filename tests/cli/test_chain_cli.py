@@ -72,6 +72,25 @@ class Chain(Case):
         self.assertIn("lags", table.out)
         self.assertIn("other-1", table.out)
 
+    def test_history_asks_the_node_about_a_plan_in_turns(self):
+        """The chain makes such a plan its current one at its time, even if no one has installed it."""
+        ledger = self.network()
+        node = self.node(ledger)
+        ledger.plans["current"] = field(1, field(1, "v2") + field(3, 1700000000) + field(8, 1) + field(10, 1))
+        for version, verdict in (("1", "unknown"), ("2", "pass")):
+            node.server.routes["abci_info"] = lambda params, version=version: {"response": {"version": version, "last_block_height": "5"}}
+            told = self.succeeds(f"upgrade history --json --node {node.server.url}")
+            self.assertRegex(told.out, f'"verdict": ?"{verdict}"')
+
+    def test_a_plan_written_by_hand_with_a_mistake_is_named(self):
+        node = self.node(self.network("dcl"))
+        os.makedirs("home/data")
+        os.makedirs("home/cosmovisor")
+        for text, flaw in (('{"name":"v2","height":51,}', "not JSON at line 1"), ('{"name":"v2","height":"51"}', "without quotation marks")):
+            self.write("home/data/upgrade-info.json", text)
+            self.fails(WRONG, f"upgrade prepare --chain dcl --node {node.server.url} --process-home {os.path.abspath('home')} --process-name d",
+                       "data/upgrade-info.json is ignored", flaw)
+
     def test_a_chain_that_has_another_name_by_now(self):
         """The agent has come there by an upgrade; what is said at the command line is meant."""
         node = self.node(self.network(chain_id="net-3"))

@@ -422,6 +422,10 @@ class Fetch(unittest.TestCase):
         status, said = self.bring(*words, commit, "--upgrade-build", "docker build --target node .", **path)
         self.assertEqual((status, said.splitlines()[-1]), (0, "upgrade:v2 is in place"), said)
         self.assertRegex((place / "asked").read_text(), r"^--host unix:///x build --tag upgrade:v2 --target node /\S+/sources\nFROM scratch\n$")
+        for option in ("-f ", "--file="):
+            (place / "asked").unlink()
+            status, said = self.bring(*words, commit, "--upgrade-build", f"docker build {option}node.Dockerfile .", **path)
+            self.assertRegex((place / "asked").read_text(), rf" {option}(/\S+/sources)/node.Dockerfile \1\n", said)
 
     def test_an_image_gets_the_name_of_the_upgrade(self):
         place = self.home.parent

@@ -138,6 +138,11 @@ class Check(unittest.TestCase):
         refusal = {"ok": False, "status": 1, "code": "too-many", "text": "32 commands are already waiting for the agent; end some of them"}
         self.assertEqual(self.check(refusal), (3, f"UNKNOWN: {refusal['text']}\n"))
 
+    def test_counts_and_power_are_not_mixed(self) -> None:
+        status = {"ok": True, "concerns": [], "headline": "well", "head": 8, "members": 4, "live": 3,
+                  "draw": {"by_power": True, "members": 1000, "live": 900, "floor": 667}}
+        self.assertEqual(self.check(status), (0, "OK: well; 3 of 4 live | live=3;;0:;0;4 live_power=900;;667:;0;1000 height=8\n"))
+
     def test_an_agent_without_concerns(self) -> None:
         """An agent of an earlier release reports no concerns, and keeps running until it is restarted."""
         well = {"ok": True, "stage": "running", "state": "IDLE", "state_sentence": "no turn is under way", "errand": "none", "head": 8000,

@@ -199,6 +199,11 @@ static void work_that_takes_too_long_is_refused(void **state)
     (void)state;
     desk_expect_refusal("{\"command\":\"pause\",\"reason\":\"a disk\",\"expected_ms\":10800000}\n",
                         COMMAND_REFUSED, "too-long", "3h");
+    desk_blocks(FIRST_DRAW + 4);
+    expect_ok_to_stop_answer(true, NULL, "a turn would come soon");
+    json_t *object = desk_ask("{\"command\":\"ok-to-stop\",\"expected_ms\":10800000}\n");
+    assert_true(desk_holds_code(json_object_get(object, "reasons"), "too-long"));
+    json_decref(object);
 }
 
 int main(void)

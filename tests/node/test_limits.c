@@ -132,6 +132,24 @@ static void a_flag_is_named_as_one(void **state)
     settings_destroy(&settings);
 }
 
+/* A limit that rests on gossip stays accepted without it, and is noted. */
+static void limits_without_effect_are_noted(void **state)
+{
+    static const char *const cases[][2] = {
+        {"[chain]\nkind = cosmos\n[limits]\ndomain_max = 1\n", "no effect on this chain"},
+        {"[limits]\ndomain_max = 1\n", "without gossip.domain"},
+        {"[limits]\ndomain_max = 1\n[gossip]\ndomain = a\n", NULL},
+        {"[chain]\nkind = cosmos\n", NULL}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct settings *settings = settings_of(cases[i][0]);
+        const char *note = limits_find_idle_limit(settings);
+        (void)policy_of(cases[i][0]);
+        assert_true(cases[i][1] ? note && strstr(note, cases[i][1]) : !note);
+        settings_destroy(&settings);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -142,6 +160,7 @@ int main(void)
         cmocka_unit_test(hours_as_people_write_them),
         cmocka_unit_test(hours_that_cannot_be),
         cmocka_unit_test(a_flag_is_named_as_one),
+        cmocka_unit_test(limits_without_effect_are_noted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

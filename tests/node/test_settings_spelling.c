@@ -18,9 +18,9 @@ static void spellings_of_a_value_are_equivalent(void **state)
         "DCL", "\"dcl\"", "'Dcl'", "dcl   ", "dcl # x", "dcl\t; y", "\302\240dcl \302\240"};
     static const char *const shells[] = {"a && b", "a > b", "a $HOME", "a --home ~/.x",
                                          "a --home=~/.x"};
-    static const char *const lists[] = {"http://a,http://b", "http://a http://b",
+    static const char *const lists[] = {"http://a,http://b",    "http://a http://b",
                                         "http://a\n  http://b", "\"http://a\thttp://b\"",
-                                        "http://a , http://b,"};
+                                        "http://a , http://b,", "HTTP://a,Http://b"};
     const char *urls[SETTINGS_LIST_MAX + 1];
     char text[160];
     (void)state;

@@ -261,6 +261,11 @@ static void kira_plans(void **state)
     plan = kira_plan();
     plan.memo = filled(1025);
     refused(&request, "plan's memo: 1025");
+    char accents[2 * 1024 + 1] = ""; /* characters count, not bytes */
+    for (size_t i = 0; i < 1024; i++)
+        memcpy(accents + 2 * i, "\xc3\xa9", 2);
+    plan.memo = accents;
+    taken(&request);
 }
 
 static void resources(void **state)

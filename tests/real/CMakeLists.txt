@@ -20,6 +20,7 @@ stagger_script(real_peers real 3600 PROPERTIES FIXTURES_SETUP peers)
 # These count no signatures, so other tests may run beside them.
 set(parallel PROPERTIES FIXTURES_REQUIRED peers)
 stagger_pytest(real_network_test real 900 network_test.py ${parallel})
+stagger_pytest(real_proposals real 900 test_proposals.py ${parallel})
 stagger_script(real_cometbft real 900 TOOLS feed_tool reply_tool ${parallel})
 stagger_script(real_takeover real 900 ${parallel})
 

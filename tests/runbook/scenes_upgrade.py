@@ -119,6 +119,25 @@ def schedule_upgrade_at_height(world: World) -> int:
     return height
 
 
+@scene("report_proposal", says="is being voted on", informs=True, chains=("cosmos",))
+def proposal_in_its_vote(world: World) -> None:
+    """Someone proposes an upgrade, and no one else has voted yet."""
+    net = world.devnet()
+    account = Account(net, 1)
+    poll(lambda: account.send(upgrade(account, "submit", NEXT, 100000))["code"] == 0, "a node takes the proposal", again_s=1)
+    world.ready()
+
+
+@scene("check_handwritten_plan", says="written by hand will not be installed", chains=("cosmos",))
+def plan_with_a_typo(world: World) -> Acts:
+    """The operator has written upgrade-info.json by hand, with a comma too many."""
+    net = world.devnet()
+    world.ready(0, world.in_its_hands())
+    file = net.home_of(0) / "data/upgrade-info.json"
+    file.write_text('{"name": "v2", "height": 100000,}')
+    return {"correct or remove": file.unlink}
+
+
 @scene("report_node_unready", "our node is not ready for upgrade", "there is no such file|no program", limit_s=150, chains=("dcl", "cosmos"))
 def no_program_for_height(world: World) -> Acts:
     schedule_upgrade_at_height(world)

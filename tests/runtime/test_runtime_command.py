@@ -10,7 +10,9 @@ import os
 import signal
 import sys
 import unittest
+from unittest import mock
 
+from tests.support import runtime_case
 from tests.support.runtime_case import Home, alive, wait_for
 
 BOOT = "11111111-2222-3333-4444-555555555555"
@@ -116,6 +118,34 @@ class Commands(unittest.TestCase):
                 self.assertEqual("symbolic link" in checked and "symbolic link" in ended, not good, checked + ended)
                 self.assertEqual(world.called(), ["stop", "reinit"] if good else ["stop"])
                 self.assertIn("checked ok", tool.ask("check ", "checked"), "a plain reboot needs none")
+
+    def test_a_home_that_cannot_be_written_to_gets_no_backup(self):
+        """The agent can install versions all the same. Root can write anywhere, unless it lacks that capability."""
+        with World() as world:
+            (world.home / "data").mkdir(exist_ok=True)
+            world.agent.chmod(0o700)
+            for folder in (world.home / "data", world.home):
+                folder.chmod(0o555)
+            tool = world.folder / "unprivileged"
+            tool.write_text(f'#!/bin/sh\nexec {"setpriv --bounding-set=-dac_override" * (os.geteuid() == 0)} "{runtime_case.TOOL}" "$@"\n')
+            tool.chmod(0o755)
+            with mock.patch.object(runtime_case, "TOOL", str(tool)):
+                tool = world.commands(f"--process-home={world.home}")
+            self.assertIn("checked ok", tool.ask("check v2", "checked"))
+            tool.ask("aim v2", "aimed")
+            for step in ("stop", "reinit", "start"):
+                self.assertIn(f"ended {step} ok", tool.step(step))
+            self.assertEqual(list(world.home.rglob("data-backup-*")), [])
+            for folder in (world.home, world.home / "data"):
+                folder.chmod(0o755)
+
+    def test_the_end_of_a_long_output_is_kept(self):
+        with World() as world:
+            hook = world.script("talks", "yes 'one more file' | head -c 8388600; echo; echo the disk is full; exit 3")
+            tool = world.commands(f"--pre-stop={hook}")
+            self.assertIn("the disk is full", tool.step("stop"))
+            log = (world.agent / "commands.log").read_text()
+            self.assertTrue(log.endswith("the disk is full\n") and len(log) < 1 << 20, len(log))
 
     def test_the_data_of_before_the_trial_come_back(self):
         """A version on trial is replaced, and so is the next one: the data are those of the one before both. Unless the first has signed.

@@ -67,13 +67,30 @@ class Preupgrade(unittest.TestCase):
         self.assertEqual(json.loads((self.home.tree / "current/upgrade-info.json").read_text())["height"], 51)
 
     def test_statuses(self):
-        for status, ok in {0: True, 1: True, 7: True, 30: False, 31: False}.items():
+        for status, ok in {0: True, 1: True, 7: True, 30: False, 31: False, 127: False}.items():
             with self.subTest(status):
                 self.ran.unlink(missing_ok=True)
-                self.program("v2", [status])
+                self.program("v2", [status, status])
                 (self.home.tree / "current").unlink(missing_ok=True)
                 self.assertIn(f"reinit {'ok' if ok else 'failed'}", self.reinit("v2"))
                 self.assertEqual(os.readlink(self.home.tree / "current").endswith("v2"), ok)
+
+    def test_it_runs_with_its_own_library(self):
+        """A variable that leads through `current` is enough. A wrapper that names that link itself gets it for a second run."""
+        library = f"{self.home.tree}/current/lib"
+        (self.home.tree / "upgrades/v2/lib").mkdir()
+        (self.home.tree / "upgrades/v2/lib/vm").write_text("v2's library\n")
+        binary = self.home.tree / "upgrades/v2/bin/noded"
+        binary.unlink()
+        for folder, current in (("$LD_LIBRARY_PATH", "genesis"), (library, "v2")):
+            with self.subTest(folder):
+                self.ran.unlink(missing_ok=True)
+                (self.home.tree / "current").unlink(missing_ok=True)
+                binary.write_text(f'#!/bin/sh\n[ "$1" = pre-upgrade ] || exit 0\ncat "{folder}/vm" >>"{self.ran}" || exit 127\n'
+                                  f'basename "$(readlink "{self.home.tree}/current")" >>"{self.ran}"\n')
+                binary.chmod(0o755)
+                self.assertIn("reinit ok current is v2", self.reinit("v2", LD_LIBRARY_PATH=library))
+                self.assertEqual(self.lines(), ["v2's library", current])
 
     def test_it_is_tried_again_as_often_as_wished(self):
         self.program("v2", [31, 31, 0])
