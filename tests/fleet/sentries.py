@@ -1,11 +1,11 @@
 """Tests that sentries go through every kind of KIRA's upgrades, although they hear no agents: a rolling one, a switch, a fork, and a fork
 that the validators give up. One sentry sees that in chain.others; the other has none, and its operator types what `status` says.
 
-    STAGGER=build/dev/stagger python3 -m tests.fleet.sentries
+    STAGGER=build/dev/stagger python3 -m tests.fleet.sentries [--rolling]
 """
 from __future__ import annotations
 
-import time
+import argparse
 from collections.abc import Callable
 from contextlib import ExitStack
 from typing import Any
@@ -57,18 +57,20 @@ def await_upgrade(fleet: ForkFleet, sentries: list[Sentry], chain_id: str, versi
     print(f"the sentries follow {chain_id} with {version}", flush=True)
 
 
-def play_upgrades(fleet: ForkFleet, sentries: list[Sentry]) -> None:
-    due = fleet.propose(ROLLING, 1, "fork-1", "--instate", "--skip-handler", ahead_s=150)
+def play_rolling(fleet: ForkFleet, sentries: list[Sentry]) -> None:
+    fleet.propose(ROLLING, 1, "fork-1", "--instate", "--skip-handler", ahead_s=150)
     for sentry in sentries:
         sentry.await_sync("fork-1", ROLLING)
         sentry.await_status(lambda status: all(one["level"] == "info" for one in status["concerns"]), "misses no vote")
     fleet.each(Host.wait_done)
-    poll(lambda: time.time() > due + 5, "the plan is over", fleet.patience_s, 1)
-    fleet.plan(SWITCH, 2, "fork-1", "--instate")
+
+
+def play_halts(fleet: ForkFleet, sentries: list[Sentry]) -> None:
+    fleet.plan(SWITCH, 1, "fork-1", "--instate")
     await_upgrade(fleet, sentries, "fork-1", SWITCH, fleet.hosts[0].seen()[1] + TRIAL + 5)
-    fleet.plan(FORK, 3, "fork-2")
+    fleet.plan(FORK, 2, "fork-2")
     await_upgrade(fleet, sentries, "fork-2", FORK, TRIAL + 5)
-    fleet.plan(BAD, 4, "fork-3")
+    fleet.plan(BAD, 3, "fork-3")
     back = wait_for_attempt(fleet.hosts[0], 1)
     alone = sentries[1]
     alone.await_status(lambda status: "`stagger upgrade give-up` follows them" in str(status["concerns"]), "says what to do")
@@ -77,6 +79,9 @@ def play_upgrades(fleet: ForkFleet, sentries: list[Sentry]) -> None:
 
 
 def main() -> None:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--rolling", action="store_true")
+    play = play_rolling if parser.parse_args().rolling else play_halts
     need_stagger()
     own_world()
     options = ["--proposal-time", "15s", "--chain-id", "fork-1", "--sentries", "2"]
@@ -84,7 +89,7 @@ def main() -> None:
         fleet = stack.enter_context(ForkFleet(place, "500ms", [ROLLING, SWITCH, FORK, BAD], limits={"window_margin": "10s"}, net=options))
         fleet.wait_all_sign()
         sentries = [start_sentry(fleet, VALIDATORS + i, i == 0, stack) for i in range(2)]
-        play_upgrades(fleet, sentries)
+        play(fleet, sentries)
 
 
 if __name__ == "__main__":

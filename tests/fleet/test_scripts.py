@@ -30,6 +30,7 @@ SCRIPTS = {
     "fleet_rolling": "tests.fleet.fork --rolling",
     "fleet_rolling_building": "tests.fleet.fork --rolling --driver building",
     "fleet_sentries": "tests.fleet.sentries",
+    "fleet_sentries_rolling": "tests.fleet.sentries --rolling",
     "fleet_services": "tests.fleet.services",
     "fleet_services_hard": "tests.fleet.services --hard",
     "fleet_services_late": "tests.fleet.services --no-turns",
