@@ -39,6 +39,7 @@ struct errand {
     struct wake *deadline;
     pid_t pid;
     int process, output, news; /* news: inotify, -1 without */
+    int news_watch;
     bool waiting;              /* for the errand that was left behind */
     bool late;
     bool cancelled; /* it is late by errand_end(), not by its time */
@@ -48,6 +49,10 @@ struct errand {
     size_t line_length;
     bool line_cut;
 };
+
+/* An inotify instance without a watch, or -1. Closing one blocks for 10 ms and more, during which
+ * the next step would wait with the node down. */
+static int spare_news = -1;
 
 /* A hook can have started processes of other users. */
 static void signal_group(const struct errand *errand, int number)
@@ -157,9 +162,13 @@ static bool output_open(struct errand *errand, struct fault *fault)
         return fault_set(fault, "%.200s: cannot be read: %s", path, strerror(errno));
     errand->read_to = about.st_size;
     bool awaited = errand->config.line || errand->config.last;
-    errand->news = awaited ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
+    if (!awaited)
+        return true;
+    errand->news = spare_news >= 0 ? spare_news : inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    spare_news = -1;
+    errand->news_watch = inotify_add_watch(errand->news, path, IN_MODIFY);
     zmq_pollitem_t item = {.fd = errand->news, .events = ZMQ_POLLIN};
-    if (errand->news >= 0 && (inotify_add_watch(errand->news, path, IN_MODIFY) < 0 ||
+    if (errand->news >= 0 && (errand->news_watch < 0 ||
                               zloop_poller(errand->config.loop, &item, on_news, errand) != 0)) {
         (void)close(errand->news);
         errand->news = -1;
@@ -179,10 +188,23 @@ static void watch_end(struct errand *errand, int *fd)
     *fd = -1;
 }
 
+/* Stops watching the output, and keeps the inotify instance for the next errand if none is spare. */
+static void release_news(struct errand *errand)
+{
+    zmq_pollitem_t item = {.fd = errand->news};
+    if (errand->news < 0 || spare_news >= 0) {
+        watch_end(errand, &errand->news);
+        return;
+    }
+    zloop_poller_end(errand->config.loop, &item);
+    (void)inotify_rm_watch(errand->news, errand->news_watch);
+    spare_news = errand->news;
+}
+
 static void errand_free(struct errand *errand)
 {
     watch_end(errand, &errand->process);
-    watch_end(errand, &errand->news);
+    release_news(errand);
     if (errand->output >= 0)
         (void)close(errand->output);
     wake_destroy(&errand->deadline);

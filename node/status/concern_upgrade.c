@@ -391,7 +391,7 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
     bool stands = agent->follow.halted;
     bool there = summary->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
     concern_mark_known(all, MESSAGE_UNREADY, stands && there);
-    if (stands && (agent->node.fails || is_node_unready(plan))) {
+    if (stands && (agent->node.fails || is_node_unready(plan) || in_bool(plan, "risks_jail"))) {
         report_node_stuck_in_upgrade(agent, plan, all);
     } else if (stands) {
         if (!has_attempt_concern(all)) /* how far it is */

@@ -1,8 +1,13 @@
 /* Says how far the upgrade at a height is, and what it lacks. */
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "node/home/places.h"
 #include "node/upgrade/internal.h"
+
+#define OPENS_MS 120000   /* a node that has nothing to convert answers by then */
+#define UNHEARD_MS 300000 /* half of the ten minutes that the SDK's default forgives */
 
 /* Returns whether the upgrade that is reported has been installed, and has not succeeded yet. */
 static bool is_on_trial(const struct upgrade_at_height *at_height)
@@ -61,6 +66,40 @@ bool at_height_lacks_version(const struct agent *agent)
     if (program->images && !image_watch_get(program->images)->is_container_fit)
         return false;
     return state == READY_ABSENT || state == READY_UNFIT;
+}
+
+/* Returns whether any RPC other than the node's own answers. */
+static bool does_other_node_answer(const struct agent *agent)
+{
+    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
+    for (uint32_t i = 1; all && i < all->count; i++)
+        if (all->witnesses[i].answered)
+            return true;
+    return false;
+}
+
+/* Returns how long the node has not answered. The time of its last signature covers what an agent
+ * that has restarted since did not see. */
+static int64_t measure_silence_ms(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const char *home = agent->upgrade->program.tree.home;
+    char path[PLACE_MAX];
+    struct stat about;
+    place_signed(home, path);
+    if (at_height->facts.silent_ms < OPENS_MS || agent->feed ||
+        place_signed_height(home) + 1 < at_height->plan.height || stat(path, &about) != 0)
+        return at_height->facts.silent_ms;
+    return agent_now().ms - (int64_t)about.st_mtime * 1000;
+}
+
+bool at_height_risks_jail(const struct agent *agent)
+{
+    int64_t tolerated_ms = agent_tolerated_downtime_ms(agent);
+    if (!is_on_trial(&agent->upgrade->at_height) || !settings_watches_only(agent->settings) ||
+        agent_is_follower(agent) || agent->node.halted || does_other_node_answer(agent))
+        return false;
+    return measure_silence_ms(agent) >= (tolerated_ms > 0 ? tolerated_ms / 2 : UNHEARD_MS);
 }
 
 /* --- the sentence --- */
@@ -160,6 +199,12 @@ bool at_height_describe(const struct agent *agent, char *text, size_t size)
                  plan->name, plan->height);
     else if (at_height_has_failed(at_height))
         describe_failure(agent, text, size);
+    else if (at_height_risks_jail(agent))
+        snprintf(text, size,
+                 "upgrade %.60s at height %" PRIu64 ": its version has not opened its RPC, and "
+                 "might still be converting the data; without chain.others the agent cannot tell "
+                 "whether the chain continues, and this validator would be jailed then",
+                 plan->name, plan->height);
     else if (is_on_trial(at_height) && !height_is_switching(&at_height->machine))
         snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
                  readiness);

@@ -277,6 +277,9 @@ const char *at_height_get_failing_name(const struct agent *agent);
 enum ready_state at_height_get_readiness(const struct agent *agent, const char **text);
 /* Returns whether the operator has to bring a version: it is missing, unfit, or has failed. */
 bool at_height_lacks_version(const struct agent *agent);
+/* Returns whether the new version has been silent for half of the time after which the validator is
+ * jailed, while no other node shows that the chain is still halted. */
+bool at_height_risks_jail(const struct agent *agent);
 /* Writes the state of the upgrade at a height as one sentence for the operator. Returns false if
  * there is no such upgrade. */
 MUST_CHECK bool at_height_describe(const struct agent *agent, char *text, size_t size);
