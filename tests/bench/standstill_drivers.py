@@ -7,8 +7,8 @@ prepared, makes no backup, and only stops and starts the node as soon as upgrade
 Status 1 when the agent takes more than 1.2 times as long with any driver.
 """
 import argparse
-import os
 import statistics
+import subprocess
 import sys
 from datetime import UTC, datetime
 
@@ -16,6 +16,7 @@ from tests.bench.cosmovisor import fill
 from tests.real.driver_hosts import HOSTS, PATIENCE_S, DriverHost, Supervisors, VotingNet, start_hosts, start_supervisors
 from tests.support.net import need_stagger, poll
 
+DRIVERS = ("docker", "compose", "systemd", "command")
 LIMIT = 1.2
 AHEAD = 20  # blocks from the proposal: the vote, the agent's start, and its early backup
 LOOK_S = 0.005  # of the baseline, for the file
@@ -42,7 +43,7 @@ def measure_standstill(host: DriverHost, name: str, by_agent: bool) -> float:
     """Returns the halt in seconds. A header's time is when the previous block was signed."""
     net, file = host.net, host.home / "data/upgrade-info.json"
     (host.bring if by_agent else host.prepare_restart)(name)
-    os.sync()
+    subprocess.run(["sync", "--file-system", host.home], check=True)
     height, before = schedule_upgrade(net, name), set(host.list_backups())
     if by_agent:
         host.start_agent()
@@ -78,10 +79,10 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--gb", type=float, default=0.1)
-    parser.add_argument("drivers", nargs="*", help=f"of {', '.join(HOSTS)}; default all")
+    parser.add_argument("drivers", nargs="*", help=f"of {', '.join(DRIVERS)}; default all")
     options = parser.parse_args()
     need_stagger()
-    names, ratios = options.drivers or list(HOSTS), []
+    names, ratios = options.drivers or list(DRIVERS), []
     with start_supervisors([HOSTS[name] for name in names]) as supervisors:
         print("|driver|stop and start alone|stagger|ratio|\n|---|---|---|---|", flush=True)
         for name in names:

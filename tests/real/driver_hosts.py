@@ -24,7 +24,7 @@ from tests.real.peers import peer
 from tests.support.docker_engine import Engine, Missing
 from tests.support.net import GONE, STAGGER, dies_with_me, poll, skip
 
-FIRST = "first"
+FIRST, SECOND = "first", "v2"
 PATIENCE_S = 300
 GOVERNANCE = "cosmos10d07y265gmmuvt4z0w9aw880jnsr700j6zn9kn"
 INSTALL = '#!/bin/sh\n[ "$STAGGER_TURN_TARGET" ] || exit 0\ncd "$(dirname "$0")" && [ -d "$STAGGER_TURN_TARGET" ] && ln -sfn "$STAGGER_TURN_TARGET" current\n'
@@ -75,7 +75,7 @@ def start_supervisors(kinds: list[type["DriverHost"]]) -> Iterator[Supervisors]:
     with contextlib.ExitStack() as stack:
         supervisors = Supervisors(Engine(), Machine("systemd-sysv", "dbus"))
         stack.callback(supervisors.engine.close)
-        if SystemdHost in kinds:
+        if any(issubclass(kind, SystemdHost) for kind in kinds):
             stack.enter_context(supervisors.machine)
             install_stagger(supervisors.machine.root)
         enter_new_network_namespace()
@@ -336,18 +336,22 @@ class SystemdHost(ScriptedHost):
     def inside(self, path: Path) -> str:
         return str(Path("/srv/net") / path.relative_to(self.net.dir))
 
-    def start_first_version(self) -> None:
+    def start_unit(self, lines: str) -> None:
         machine = self.supervisors.machine
+        if not machine.first:
+            machine.boot(shared=self.net.dir)
+        (machine.root / f"etc/systemd/system/node{self.number}.service").write_text(f"[Service]\n{lines}\nRestart=always\nRestartSec=3\n")
+        self.run("systemctl", "start", f"node{self.number}")
+
+    def start_first_version(self) -> None:
         self.write_scripts()
-        machine.boot(shared=self.net.dir)
-        (machine.root / "etc/systemd/system/node.service").write_text(f"[Service]\nExecStart={self.format_start()}\nRestart=always\nRestartSec=3\n")
-        self.run("systemctl", "start", "node")
+        self.start_unit(f"ExecStart={self.format_start()}")
 
     def restart_node(self) -> None:
-        self.run("systemctl", "restart", "node")
+        self.run("systemctl", "restart", f"node{self.number}")
 
     def check_supervisor(self, version: str) -> None:
-        assert self.run("systemctl", "is-active", "node") == "active\n"
+        assert self.run("systemctl", "is-active", f"node{self.number}") == "active\n"
 
     def stop_agent(self) -> None:
         """nsenter passes no signal on to its child."""
@@ -359,6 +363,25 @@ class SystemdHost(ScriptedHost):
 
     def stop_node(self) -> None:
         self.supervisors.machine.halt()
+
+
+class LinkedSystemdHost(SystemdHost):
+    """Its unit starts what the link `current` in cosmovisor's folders points to, and it has no script."""
+
+    def start_first_version(self) -> None:
+        """The folder of a binary is always `bin` there, so the unit names the upgrade."""
+        tree = self.home / "cosmovisor"
+        (tree / "genesis/bin").mkdir(parents=True)
+        shutil.copy(get_binary(FIRST), tree / "genesis/bin/simd")
+        (tree / "current").symlink_to("genesis")
+        self.start_unit(f"ExecStart={self.inside(tree)}/current/bin/simd start --home {self.inside(self.home)}\nEnvironment=UPGRADE={SECOND}")
+
+    def list_setup_options(self) -> list[str]:
+        return []
+
+    def bring(self, version: str) -> None:
+        super().bring(version)
+        self.run(*self.format_command("upgrade", "prepare", "--name", version, "--file", self.inside(self.folder / version / "simd")))
 
 
 class CommandHost(ScriptedHost):
@@ -385,7 +408,8 @@ class CommandHost(ScriptedHost):
         self.run(str(self.folder / "stop"))
 
 
-HOSTS: dict[str, type[DriverHost]] = {"docker": DockerHost, "compose": ComposeHost, "systemd": SystemdHost, "command": CommandHost}
+HOSTS: dict[str, type[DriverHost]] = {"docker": DockerHost, "compose": ComposeHost, "systemd": SystemdHost, "link": LinkedSystemdHost,
+                                      "command": CommandHost}
 
 
 @contextlib.contextmanager
