@@ -212,7 +212,9 @@ static const char *find_doubt_about_stop(const struct settings *settings,
     if (!driver->starts)
         return "runtime.driver is none, so `stagger pause` is refused: in a group the agent stops "
                "the node itself";
-    if (driver->is_parent && strcmp(settings_text(settings, SETTING_PROCESS_ON_STOP), "stop") == 0)
+    uint32_t on_stop = settings_choice(settings, SETTING_PROCESS_ON_STOP);
+    if (driver->is_parent &&
+        strcmp(setting_row(SETTING_PROCESS_ON_STOP)->choices[on_stop], "stop") == 0)
         return "process.on_stop = stop takes the node down with its agent, without a turn";
     if (driver->runs_commands && !fits_slot(terms, command_ms))
         return describe_short_slot(terms, "hooks.timeout, the limit of command.stop,", command_ms,
