@@ -21,7 +21,17 @@ import time
 from pathlib import Path
 
 from tests.support.agent_case import CLEAN
-from tests.support.mock_agents import ENDLESS, HANGS, TRICKLES, Json, MockAgents, answer, concern, format_time, upgrade
+from tests.support.mock_agents import (
+    ENDLESS,
+    HANGS,
+    TRICKLES,
+    Json,
+    MockAgents,
+    answer,
+    concern,
+    format_time,
+    upgrade,
+)
 from tests.support.net import STAGGER, claim_ports, need_stagger
 
 AGENTS, FILES = 1000, 1024

@@ -19,7 +19,15 @@ from pathlib import Path
 
 from tests.support.agent_case import CLEAN
 from tests.support.browser import Browser, find_chromium
-from tests.support.mock_agents import ENDLESS, HANGS, TRICKLES, MockAgents, answer, concern, upgrade
+from tests.support.mock_agents import (
+    ENDLESS,
+    HANGS,
+    TRICKLES,
+    MockAgents,
+    answer,
+    concern,
+    upgrade,
+)
 from tests.support.net import PATIENCE_S, STAGGER, claim_ports, poll
 
 PATIENT = ("--timeout", "50s")  # where all answer, the machine's speed must not matter
