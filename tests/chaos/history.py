@@ -87,6 +87,7 @@ class Run:
     asked_to_stop_at: float = FOREVER
     ended_at: float = FOREVER
     panic: str = ""  # why it has exited by itself
+    last_block: int = 0  # that it has executed
 
 
 @dataclass(frozen=True)
@@ -146,6 +147,7 @@ class History:
     chain: str = ""  # "sentry": the node is not a validator, so no chain's rules for missed blocks apply
     knows_home: bool = True  # the configuration has process.home
     switches_at_height: bool = True  # otherwise the operator does
+    sdk: str = ""  # of a story with an agreed height: what the node does at its halt-height
     makes_backups: bool = True
     has_other_rpcs: bool = False
     has_little_room: bool = False

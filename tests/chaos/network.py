@@ -78,6 +78,8 @@ class Network:
         self.height = int(json.loads((FOLDER / "node/0/data/priv_validator_state.json").read_text())["height"])
         self.software = chain.software
         self.upgrade_height = 0
+        self.sdk = ""  # the part of the node's version that selects what it does at its halt-height
+        self.upgrade_halt_s = 0.0  # for which the chain halts at an agreed height
         self.full_power = 0
         self.halts = 0
         self.nodes: dict[int, Process] = {}
@@ -174,6 +176,8 @@ class Network:
 
     async def upgrade_nodes(self) -> None:
         self.recorder.note(Event.UPGRADE_HEIGHT_REACHED)
+        if self.upgrade_halt_s:
+            self.processes.start_task(self.halt(self.upgrade_halt_s))
         await asyncio.sleep(20)
         self.software = UPGRADE_NAME
         await self.kill_nodes(tuple(self.nodes))

@@ -53,7 +53,10 @@ def is_at_rest(host: Host) -> bool:
 
 async def wait_for_moment(host: Host, step: dict[str, Any]) -> None:
     """It waits for the node's stop or start only as long as one can be expected."""
-    if step["after"] != "time":
+    if step["after"] == "last blocks":
+        await asyncio.sleep(0.001)  # in which an earlier step sets the height
+        await wait_until(lambda: host.network.height + 1 >= host.network.upgrade_height, 2 * MOMENT_PATIENCE_S)
+    elif step["after"] != "time":
         event = asyncio.create_task((host.nodes.stopping if step["after"] == "stop" else host.nodes.started).wait())
         end = now() + MOMENT_PATIENCE_S
         while not (await asyncio.wait([event], timeout=2 * OBSERVE_S))[0] and now() < end and not is_at_rest(host):

@@ -181,14 +181,20 @@ async def halt_chain(host: Host, seconds: float) -> None:
     await host.network.halt(seconds)
 
 
-async def prepare_upgrade(host: Host, version: Version) -> bool:
-    """Returns whether the version is where the agent needs it. The operator's script finds it by the plan's name."""
+def offer_version(host: Host, version: Version) -> str:
+    """Returns the option that gives a version to `upgrade prepare`; "" where the operator's script finds it by its name."""
     if host.history.driver == "docker":
-        option = f"--image {host.stage_image(version)}"
-    elif host.driver.agent_runs_node:
-        option = f"--file {host.download(version)}"
-    else:
-        return host.stage(version) == UPGRADE_NAME
+        return f"--image {host.stage_image(version)}"
+    if host.driver.agent_runs_node:
+        return f"--file {host.download(version)}"
+    host.stage(version)
+    return ""
+
+
+async def prepare_upgrade(host: Host, version: Version) -> bool:
+    """Returns whether the version is where the agent needs it."""
+    if not (option := offer_version(host, version)):
+        return version.name == UPGRADE_NAME
     return (await host.type(f"stagger upgrade prepare --name {UPGRADE_NAME} {option}")).status == 0
 
 
@@ -208,6 +214,35 @@ async def upgrade_chain(host: Host, version: Drawn, blocks: int, prepared: bool)
             host.recorder.note(Event.BINARY_CHANGED_BY_HAND)
             host.driver.switch_by_hand(target)
         await host.start_node_by_hand()
+
+
+async def insist(host: Host, line: str) -> None:
+    """Types a command until it has ended by itself, and does what its refusal asks for. UPGRADE.md, "At an agreed height"."""
+    for _ in range(5):
+        command = await host.type(line)
+        if command.refused and re.search(r"Restart=|--stays-down", command.output):
+            host.driver.switch_restarts_off()
+            line += " --stays-down" * ("--stays-down" in command.output)
+        elif command.status == 0 or command.refused:
+            return
+        await asyncio.sleep(5)
+
+
+async def agree_on_height(host: Host, version: Drawn, blocks: int, prepared: bool, halt_s: float) -> None:
+    """Without a halt the chain continues at once, so every block after the height is there to be executed."""
+    host.network.upgrade_height, host.network.upgrade_halt_s = host.network.height + blocks, halt_s
+    host.recorder.note(Event.UPGRADE_PLANNED, f"for block {host.network.upgrade_height}, without a plan on the chain")
+    option = offer_version(host, host.create_version(version, for_upgrade=True)) if prepared else ""
+    await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {host.network.upgrade_height} {option}".strip())
+
+
+async def change_agreed_height(host: Host, blocks: int) -> None:
+    """Moves the height by so many blocks, or with 0 cancels it, unless that would be at the last moment."""
+    network = host.network
+    if network.height + 3 >= network.upgrade_height + min(blocks, 0):
+        return
+    network.upgrade_height = blocks and network.upgrade_height + blocks
+    await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {network.upgrade_height}" if blocks else "stagger upgrade cancel")
 
 
 async def jail_validator(host: Host) -> None:
@@ -246,4 +281,8 @@ STEPS = {
     "upgrade the chain": StepKind(upgrade_chain, 6, {"blocks": (15, 40), "prepared": (True, True, True, False)}, draws_version=True,
                                   chains=("dcl", "cosmos")),
     "jail the validator": StepKind(jail_validator, 3, chains=("cosmos",)),
+    # Without a weight, a step is never drawn for a general story.
+    "agree on a height": StepKind(agree_on_height, 0, {"blocks": (70, 70, 70, 20), "prepared": (True, True, True, True, False),
+                                                       "halt_s": (0, 0, 45, 200)}),
+    "change the agreed height": StepKind(change_agreed_height, 0, {"blocks": (0, 30, -10)}),
 }

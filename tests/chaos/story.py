@@ -41,6 +41,11 @@ SWITCH_ACCIDENTS = {"kill the agent": 6, "crash the host": 3, "kill the node": 2
 SWITCH_WAITS = (0, 0, 0, 0, 1, 2, 3, 6)  # the old node takes a second to stop, and the rest of the switch takes no time
 SWITCH_KILL_SHARE = 0.7
 SWITCH_COUNTDOWNS = range(1, 60)
+# What comes between the agreement on a height and the halt there, and what the node does at that height.
+ARMING_ACCIDENTS = SWITCH_ACCIDENTS | {"change the agreed height": 8, "install": 4, "maintain": 2, "work without the agent": 2,
+                                       "edit the node's settings": 1}
+AGREED_KILL_SHARE = 0.4
+SDKS = ("0.47", "0.47", "0.50.9", "0.50.10")
 SENTRY_BEHAVIOURS = {"signs nothing": "hangs", "signs a third": "busy and stuck"}
 
 
@@ -50,7 +55,7 @@ class Story:
     steps: list[dict[str, Any]]  # "do": the kind; "after" and "wait": the moment; "kill"; the rest are its arguments
 
     def complete_host(self) -> dict[str, str]:
-        return {name: self.host.get(name, next(iter(values))) for name, values in HOST_DIMENSIONS.items()}
+        return {name: next(iter(values)) for name, values in HOST_DIMENSIONS.items()} | self.host
 
     def to_json(self) -> str:
         return json.dumps({"host": self.host, "steps": self.steps})
@@ -121,8 +126,28 @@ def draw_sentry_story(seed: int) -> Story:
     return Story(story.host | {"chain": f"{story.complete_host()['chain']}, sentry"}, steps)
 
 
+def draw_agreed_story(seed: int) -> Story:
+    """Draws an upgrade at an agreed height, and what falls into its arming, its halt and its switch."""
+    def draw(name: str, after: str, wait: int) -> dict[str, Any]:
+        step = {"do": name, "after": after, "wait": wait} | {argument: chance.choice(values) for argument, values in STEPS[name].choices.items()}
+        if STEPS[name].draws_version:
+            step["version"] = draw_version(chance)
+        if chance.random() < AGREED_KILL_SHARE:
+            step["kill"] = {"changes": chance.choice(SWITCH_COUNTDOWNS), "whole_host": chance.random() < KILLS_HOST_SHARE}
+        return step
+    chance = random.Random(f"{seed} agreed")
+    host = {name: value for name, value in draw_general_story(seed).host.items() if name != "configuration"}
+    host |= {"chain": chance.choice(("dcl", "cosmos")), "driver": tuple(HOST_DIMENSIONS["driver"])[seed % 4], "sdk": chance.choice(SDKS)}
+    steps = [draw("agree on a height", "time", 0) | {"version": draw_version(chance) if chance.random() < 0.3 else {"behaviour": "good"}}]
+    steps += [draw(pick(chance, ARMING_ACCIDENTS), chance.choice(tuple(MOMENTS)), chance.choice((0, 1, 3, 20, 60))) for _ in range(chance.randrange(3))]
+    for after in ("last blocks", "stop")[:chance.randrange(3)]:
+        steps.append(draw(pick(chance, SWITCH_ACCIDENTS), after, chance.choice((0, 1, 3, 6, 7, 12))))
+    return Story(host, steps)
+
+
 # Seeds whose stories concentrate on one subject. All others get a general story.
 SUBJECTS: dict[range, Callable[[int], Story]] = {
+    range(2001, 2101): draw_agreed_story,
     range(2101, 2201): draw_switch_story,
     range(2201, 2301): draw_sentry_story,
 }

@@ -65,6 +65,9 @@ class ScriptedDriver(Driver):
     async def start_by_hand(self) -> None:
         self.service.start(Actor.OPERATOR)
 
+    def switch_restarts_off(self) -> None:
+        self.service.restarts_itself = False
+
     def power_off(self) -> None:
         self.service.give_up()
 

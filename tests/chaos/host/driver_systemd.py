@@ -56,6 +56,7 @@ class SystemdDriver(ScriptedDriver):
         binary, pid = str(self.find_binary()), service.process.pid if service.process else 0
         return {
             "LoadState": ("s", "loaded"), "ActiveState": ("s", active), "SubState": ("s", sub), "Result": ("s", result),
+            "Restart": ("s", "always" if service.restarts_itself else "no"),
             "Job": ("(uo)", (job, f"{ROOT}/job/{job}" if job else "/")), "NeedDaemonReload": ("b", False),
             "ActiveEnterTimestampMonotonic": ("t", int(service.started_at * 1e6)), "NRestarts": ("u", service.restarts),
             "MainPID": ("u", pid), "ExecMainPID": ("u", pid), "ExecMainStatus": ("i", abs(service.exit_status)), "ControlGroup": ("s", GROUP),

@@ -64,6 +64,8 @@ class Host:
         self.puppets = Puppets()
         self.user = NodeUser(is_root=drawn["node_user"] == "root")
         self.network = Network(CHAINS[drawn["chain"]], processes, recorder, self.user)
+        self.history.sdk = drawn.get("sdk", "")
+        self.network.sdk = f"-sdk-{self.history.sdk}" if self.history.sdk else ""
         self.disks = Disks(Layout(drawn["data"], drawn["database"], drawn["wasm"], drawn["state_file"], drawn["agent_dir"]), self.user)
         self.nodes = Nodes(self.disks, self.network, clock, processes, recorder)
         self.driver = DRIVERS[drawn["driver"]](self.nodes, self.puppets, recorder)

@@ -24,6 +24,7 @@ from .node_user import NodeUser
 ACTOR_VARIABLE = "CHAOS_ACTOR"  # who has started a process; stagger's processes do not have it
 APP_SETTINGS = HOME / "config/app.toml"
 SHUTDOWN_S = 1
+HALTED_STATUS = 130  # with which Cosmos SDK 0.47 exits at its halt-height
 TABLES_MAX = 8
 FAR_FUTURE_S = 1e7
 
@@ -107,6 +108,7 @@ class Node:
         self.answers: asyncio.Queue[str] = asyncio.Queue()
         self.folders: dict[str, Path] = {}  # the places as the process holds them, even if they are renamed
         self.copied: dict[str, str] = {}
+        self.settings = APP_SETTINGS.read_text() if APP_SETTINGS.exists() else ""  # as they were at its start
         self.mark = Mark(0, "", 0, 0)
         self.ignores_sigterm = False
         self.is_serving = False
@@ -132,6 +134,9 @@ class Node:
             pulse(self.nodes.stopping)
             if not self.ignores_sigterm:
                 asyncio.get_running_loop().call_later(SHUTDOWN_S, self.puppet.tell, "exit 0")
+        elif line == f"!ended {HALTED_STATUS}":
+            self.puppet.tell(f"exit {HALTED_STATUS}")
+            pulse(self.nodes.stopping)
         elif line.startswith("!ended"):
             if line != "!ended 0":  # otherwise the SIGTERM has reached the child too
                 self.panic(Panic("the application has halted"), quietly=True)
@@ -208,10 +213,14 @@ class Node:
         (self.private_home / "data/priv_validator_state.json").write_text(self.copied["priv_validator_state.json"])
         (self.private_home / "data/chain.json").write_text(
             json.dumps({"chain": "0" * 64, "upgraded": self.find_executed_upgrade(), "spoilt": self.mark.ruined_at}))
+        if self.nodes.network.sdk:
+            (self.private_home / "config/app.toml").write_text(self.settings)
+            (self.private_home / "data/halted").write_text(json.dumps({"executed": self.mark.height}))
         self.disks.user.give_tree(self.private_home / "data")
         self.is_serving = True
+        software = self.version.software + self.nodes.network.sdk + fault
         self.puppet.tell("run " + "\t".join([DEVNET, "devnet", "node", "run", str(self.nodes.network.own_number), "--dir", str(FOLDER),
-                                             "--software", self.version.software + fault]))
+                                             "--software", software]))
 
     def copy_file(self, name: str, to: Path) -> None:
         try:
@@ -226,8 +235,9 @@ class Node:
     def copy_output(self, line: str) -> None:
         """The file of an upgrade exists before the node says that it needs one."""
         self.copy_file("priv_validator_state.json", self.disks.state_file)
-        if block := re.search(r"block (\d+): |replayed blocks \d+ to (\d+)", line):
-            self.write_data(height=int(block[1] or block[2]))
+        if block := re.search(r"block (\d+): |(?:replayed blocks \d+ to|halting node .* after block) (\d+)", line):
+            self.run.last_block = int(block[1] or block[2])
+            self.write_data(height=self.run.last_block)
             self.nodes.network.record_own_block(self.mark.height)
         elif "UPGRADE" in line:
             self.copy_file("upgrade-info.json", HOME / "data/upgrade-info.json")

@@ -107,6 +107,9 @@ class Driver:
     async def start_by_hand(self) -> None:
         raise NotImplementedError
 
+    def switch_restarts_off(self) -> None:
+        """Tells the supervisor to leave a node down that has exited."""
+
     def power_off(self) -> None:
         """Forgets all restarts that are due; the processes are killed next."""
 
