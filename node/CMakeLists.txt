@@ -437,6 +437,8 @@ add_library(stagger_node STATIC
     web/web_exchange.c
     web/web_gate.c
     upgrade/agreed.c
+    upgrade/agreed_commit.c
+    upgrade/agreed_host.c
     upgrade/agreed_node.c
     upgrade/agreed_record.c
     upgrade/agreed_report.c

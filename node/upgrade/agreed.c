@@ -18,25 +18,6 @@
 
 /* --- the record --- */
 
-bool agreed_commit(struct agent *agent, const struct agreed_record *next)
-{
-    struct agreed *agreed = agent->upgrade->agreed;
-    const struct agreed_record before = agreed->record;
-    struct fault fault;
-    if (!agreed->is_unsaved && agreed_record_equals(&before, next))
-        return true;
-    agreed->record = *next;
-    if (before.stage == AGREED_NONE && next->stage == AGREED_NONE && !agreed->is_unsaved)
-        return true;
-    agreed_report_change(agent, &before);
-    agent_mark_crash_point(agent);
-    agreed->is_unsaved = !agreed_record_save(agent_dir(agent), next, &fault);
-    if (agreed->is_unsaved)
-        agreed->trouble = fault;
-    agent_mark_crash_point(agent);
-    return !agreed->is_unsaved;
-}
-
 /* Returns why the plan is not needed any more, or NULL. */
 static const char *find_reason_to_drop(const struct agent *agent,
                                        const struct agreed_record *record)
@@ -191,7 +172,7 @@ static void withdraw_turn(struct agent *agent)
 /* Returns how long to wait before a turn is requested again, which is less as the height comes near. */
 static int64_t choose_turn_pause_ms(const struct agent *agent)
 {
-    uint64_t head = at_height_estimate_head(agent), height = agent->node.agreed.restart_by;
+    uint64_t head = node_height_estimate_head(agent), height = agent->node.agreed.restart_by;
     uint64_t blocks = height > head ? (height - head) / TURN_TRIES : 0;
     int64_t pace_ms = agent_pace_ms(agent);
     return blocks < (uint64_t)(TURN_AGAIN_MS / pace_ms) ? (int64_t)blocks * pace_ms : TURN_AGAIN_MS;
@@ -257,7 +238,7 @@ static void finish_if_over(struct agent *agent)
     bool is_clean = agreed->is_file_set || (record->written == 0 && !record->is_stale);
     if ((!has_succeeded && !is_disarmed) || !is_clean || *record->policy)
         return;
-    agreed_report_history(agent, has_succeeded);
+    agreed_update_history(agent, has_succeeded);
     agreed->is_trial_seen = false;
     agreed->trouble.text[0] = agreed->refusal.text[0] = '\0';
     (void)agreed_commit(agent, &(struct agreed_record){.stage = AGREED_NONE});
@@ -371,7 +352,7 @@ void agreed_open(struct agent *agent)
     if (!agreed_record_load(agent_dir(agent), &agreed->record, &fault))
         agreed->damage = fault;
     else if (agreed->record.stage != AGREED_NONE)
-        agreed_report_history(agent, false); /* a command might have changed it without an agent */
+        agreed_update_history(agent, false); /* a command might have changed it without an agent */
     publish_heights(agent);
 }
 

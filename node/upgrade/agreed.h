@@ -9,11 +9,15 @@
  *     it signs <-- START <-- app.toml as before <-- backup, install <-- STOP <-- the node halts <+
  *                  \________________________ at_height.c, as for a voted plan ______________/
  *
- *     agreed_record.h    what is stored, the rules, and their invariants
+ * Each file calls only those below it:
+ *
+ *     agreed_request.c   the operator's commands, and the plans that are refused
  *     agreed.c           keeps app.toml, the supervisor and the turn in line with the record
+ *     agreed_host.c      what on this host stands against arming
  *     agreed_node.c      watches the node: its heights, its output, the height that it reports
- *     agreed_request.c   the operator's commands, and what stands against a plan
+ *     agreed_commit.c    takes each change into the file, the log and the history
  *     agreed_report.c    the status
+ *     agreed_record.h    what is stored, the rules, and their invariants
  *
  * Every poll compares what is with what should be, and so does every start of the node. So it does
  * not matter where an agent was killed, or whether a restore or a new version has replaced app.toml. */

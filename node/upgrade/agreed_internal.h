@@ -42,9 +42,6 @@ void agreed_open(struct agent *agent);
 void agreed_close(struct agent *agent);
 /* Does the periodic work. `ours` means that no turn is using the node. */
 void agreed_poll(struct agent *agent, bool ours);
-/* Makes `next` the record, logs what has changed, and saves it. Returns false if it is not saved; the
- * polls then try again. */
-bool agreed_commit(struct agent *agent, const struct agreed_record *next);
 
 /* Returns the plan if the node has halted for it; otherwise its height is 0. */
 struct height_plan agreed_get_due_plan(const struct agent *agent);
@@ -68,7 +65,7 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
 /* Returns the node's process, or 0 if it is not known. */
 int agreed_node_get_pid(const struct agent *agent);
 
-/* --- agreed_request.c --- */
+/* --- agreed_host.c --- */
 
 /* Returns whether the supervisor's restarts have to be off: a start could take the node past the
  * height. */
@@ -77,14 +74,18 @@ bool agreed_fears_restarts(const struct agreed_record *record, const struct keep
 MUST_CHECK bool agreed_check_host(const struct agent *agent, const struct agreed_record *record,
                                   struct fault *fault);
 
+/* --- agreed_commit.c --- */
+
+/* Makes `next` the record, logs what has changed, and saves it. Returns false if it is not saved; the
+ * polls then try again. */
+bool agreed_commit(struct agent *agent, const struct agreed_record *next);
+/* Writes the plan's state to the history. `has_succeeded`: the validator signs with its version. */
+void agreed_update_history(struct agent *agent, bool has_succeeded);
+
 /* --- agreed_report.c --- */
 
 /* Writes the state of the plan as a sentence. */
 void agreed_report_describe(const struct agent *agent, char *text, size_t size);
-/* Logs a change from the record `before` to the present one, and writes it to the history. */
-void agreed_report_change(struct agent *agent, const struct agreed_record *before);
-/* Writes the plan's state to the history. `has_succeeded`: the validator signs with its version. */
-void agreed_report_history(struct agent *agent, bool has_succeeded);
 /* Adds the plan to `upgrade`, which describes the present upgrade or is JSON null. Takes ownership
  * of it, and returns the result. */
 json_t *agreed_report_json(const struct agent *agent, json_t *upgrade);

@@ -123,7 +123,7 @@ static void follow_log(struct agent *agent, bool answers, bool is_urgent)
 {
     struct agreed *agreed = agent->upgrade->agreed;
     struct agreed_watch *watch = &agreed->watch;
-    uint64_t height = find_next_halt(&agreed->record), head = at_height_estimate_head(agent);
+    uint64_t height = find_next_halt(&agreed->record), head = node_height_estimate_head(agent);
     bool is_far =
         answers ? watch->stored + HASTE_BLOCKS < height : head > 0 && head + NEAR_BLOCKS < height;
     if (height == 0 || is_far) {

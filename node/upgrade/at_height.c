@@ -47,26 +47,6 @@ static struct height_plan get_scheduled_plan(const struct agent *agent)
     return plan;
 }
 
-/* Estimates by the clock how many blocks have followed `head`, if that is still the last block from
- * the journal; otherwise returns 0. The node might have reached the upgrade's height unobserved. */
-static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height head)
-{
-    const struct view_pulse *pulse = head.n > 0 ? view_pulse(agent_view(agent), head) : NULL;
-    int64_t block_ms = agent_block_ms(agent);
-    if (!pulse || head.n != agent->found.head.n || block_ms <= 0)
-        return 0;
-    int64_t since_ms = instant_since(agent_now(), pulse->time);
-    return since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0;
-}
-
-uint64_t at_height_estimate_head(const struct agent *agent)
-{
-    struct height read = agent->feed ? feed_head(agent->feed) : HEIGHT_NONE;
-    uint64_t head = read.n + estimate_unseen_blocks(agent, read),
-             stored = agent->upgrade->node.stored;
-    return head > 0 && head < stored ? stored : head;
-}
-
 /* Returns whether the validator set has exactly one member. Returns false while no blocks are
  * known. */
 static bool is_only_validator(const struct agent *agent)
@@ -100,7 +80,7 @@ static void track_withdrawn_plan(const struct agent *agent, const struct height_
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct chain_facts *facts = agent_facts(agent);
     const struct height_plan *named = &at_height->named;
-    uint64_t told = (uint64_t)facts->plan_at.height, head = at_height_estimate_head(agent);
+    uint64_t told = (uint64_t)facts->plan_at.height, head = node_height_estimate_head(agent);
     if (told == 0) /* not every node says of which height its answer is */
         told = head > 0 ? head : agent->upgrade->node.stored;
     if (next->height > 0)
@@ -260,7 +240,7 @@ static void gather_facts(struct agent *agent, bool ours)
                                    .elsewhere =
                                        !at_height->is_supervised && upgrade_info_is_elsewhere(tree),
                                    .node = classify_node(agent, ours),
-                                   .head = at_height_estimate_head(agent),
+                                   .head = node_height_estimate_head(agent),
                                    .alone = is_only_validator(agent),
                                    .silent_ms = zclock_mono() - at_height->heard_ms,
                                    .stored = agent->upgrade->node.stored,
@@ -466,7 +446,7 @@ void at_height_poll(void *owner)
     agreed_poll(agent, ours);
     if (!at_height->manages) {
         at_height->plan = get_scheduled_plan(agent);
-        at_height->facts.head = at_height_estimate_head(agent);
+        at_height->facts.head = node_height_estimate_head(agent);
         check_halt_settings(agent, ours);
         upgrade_update_halted(agent);
         return;

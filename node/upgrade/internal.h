@@ -106,6 +106,9 @@ void node_height_close(struct agent *agent);
 /* Asks the node which blocks it has stored and executed. The answer goes to at_height_poll() or to
  * the halt's state machine. */
 void node_height_request(struct agent *agent);
+/* Returns the best known height of the chain, or 0. Before it exited, the node might have reported a
+ * later block than the feed has read. */
+uint64_t node_height_estimate_head(const struct agent *agent);
 /* Sets the timer for the next poll of the node. */
 void node_height_schedule_poll(struct agent *agent);
 /* Discards the node's last answer about its heights, and any open request. */
@@ -251,9 +254,6 @@ void at_height_close(struct agent *agent);
  * that binary. If the agent does not install it, it only tracks the plan and the halt. It runs
  * each second and when the timer `soon` fires. */
 void at_height_poll(void *agent);
-/* Returns the best known height of the chain, or 0. Before it exited, the node might have reported a
- * later block than the feed has read. */
-uint64_t at_height_estimate_head(const struct agent *agent);
 /* Handles the end of a step of the switch: begins the next one, or schedules a retry. */
 void at_height_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok,
                              const char *text);

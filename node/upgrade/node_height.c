@@ -312,6 +312,28 @@ void node_height_record_exit(struct agent *agent)
         halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
 }
 
+/* --- the chain's height --- */
+
+/* Estimates by the clock how many blocks have followed `head`, if that is still the last block from
+ * the journal; otherwise returns 0. The node might have reached the upgrade's height unobserved. */
+static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height head)
+{
+    const struct view_pulse *pulse = head.n > 0 ? view_pulse(agent_view(agent), head) : NULL;
+    int64_t block_ms = agent_block_ms(agent);
+    if (!pulse || head.n != agent->found.head.n || block_ms <= 0)
+        return 0;
+    int64_t since_ms = instant_since(agent_now(), pulse->time);
+    return since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0;
+}
+
+uint64_t node_height_estimate_head(const struct agent *agent)
+{
+    struct height read = agent->feed ? feed_head(agent->feed) : HEIGHT_NONE;
+    uint64_t head = read.n + estimate_unseen_blocks(agent, read),
+             stored = agent->upgrade->node.stored;
+    return head > 0 && head < stored ? stored : head;
+}
+
 /* --- opening and closing --- */
 
 bool node_height_open(struct agent *agent, struct fault *fault)

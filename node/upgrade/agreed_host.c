@@ -1,0 +1,67 @@
+/* Finds what on this host keeps the agent from arming the node for an agreed height. */
+#include "node/base/node_options.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
+#include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/internal.h"
+#include "node/upgrade/versions.h"
+
+#define ONE_MORE                                                                                   \
+    "a node of Cosmos SDK 0.47 executes one more block each time it is started at its halt height"
+
+bool agreed_fears_restarts(const struct agreed_record *record, const struct keeper_facts *keeper)
+{
+    bool is_vouched_for = record->stays_down && !*keeper->policy;
+    return record->sdk != SDK_STAYS && keeper->restarts && !is_vouched_for;
+}
+
+/* Says who would restart the node after its halt, and how to prevent that. */
+static bool refuse_restarts(const struct agent *agent, const struct agreed_record *record,
+                            struct fault *fault)
+{
+    const struct keeper_facts *keeper = keeper_get_facts(agent->upgrade->agreed->keeper);
+    const struct runtime_driver *driver = runtime_driver(agent->settings);
+    const char *doubt = record->sdk == SDK_EXITS ? "" : " (this one does not tell its SDK)";
+    char unit[SHELL_TEXT_MAX];
+    if (*keeper->trouble.text)
+        return fault_set(fault, "%s%s, and its restarts cannot be switched off: %.200s", ONE_MORE,
+                         doubt, keeper->trouble.text);
+    if (driver->keeper == KEEPER_UNIT && *keeper->policy)
+        return fault_set(
+            fault,
+            "%s%s, and its unit has Restart=%s: set Restart=on-abnormal under [Service] with "
+            "`sudo systemctl edit %.60s` until the upgrade is over",
+            ONE_MORE, doubt, keeper->policy,
+            shell_quote_word(settings_text(agent->settings, SETTING_SYSTEMD_UNIT), unit));
+    return fault_set(fault,
+                     "%s%s, and the agent cannot see what restarts it: switch that off until the "
+                     "upgrade is over, and pass --stays-down",
+                     ONE_MORE, doubt);
+}
+
+bool agreed_check_host(const struct agent *agent, const struct agreed_record *record,
+                       struct fault *fault)
+{
+    const struct keeper_facts *keeper = keeper_get_facts(agent->upgrade->agreed->keeper);
+    const char *home = place_home(agent->settings);
+    char value[NODE_CONFIG_VALUE_MAX];
+    struct fault why;
+    uint64_t found;
+    if (!versions_are_switched(agent->settings, &why))
+        return fault_set(fault, "this agent does not install a version at a height: %.300s",
+                         why.text);
+    if (!halt_settings_read_file(home, &found, &why))
+        return fault_set(fault, "the agent cannot set the node's halt-height: %.300s", why.text);
+    if (keeper->sets_halt_height || node_options_find_override(home, "halt-height", value))
+        return fault_set(fault,
+                         "the node's flag --halt-height or its variable ending in _HALT_HEIGHT "
+                         "overrules app.toml, and the agent can neither set nor remove it: take it "
+                         "out of what starts the node, and restart that");
+    if (!keeper->is_known || keeper->can_change || !agreed_fears_restarts(record, keeper))
+        return true;
+    if (record->sdk == SDK_NOT_ASKED)
+        return agent->upgrade->agreed->watch.heard_ms == 0 ||
+               fault_set(fault, "the node does not answer, so it is not known what it does at its "
+                                "halt height: start it");
+    return refuse_restarts(agent, record, fault);
+}
