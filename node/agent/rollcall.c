@@ -108,5 +108,9 @@ void agent_rollcall_write_metrics(const struct agent *agent, struct metrics *met
         return;
     for (size_t i = 0; i < sizeof sums / sizeof sums[0]; i++)
         metrics_write_gauge(metrics, sums[i][1], sums[i][2], in_number(report, sums[i][0]));
+    if (json_object_get(report, "own_vote"))
+        metrics_write_gauge(metrics, "stagger_roll_call_own_vote",
+                            "1: this validator has voted for the next block.",
+                            in_bool(report, "own_vote"));
     write_missing_validators(metrics, json_object_get(report, "missing"));
 }

@@ -90,6 +90,30 @@ groups:
           summary: The upgrade comes within a day, and too few validators are ready for it
           description: The page of any agent says who is missing.
 
+      - alert: StaggerThirdNotReady
+        expr: stagger_upgrade_not_ready_power > stagger_upgrade_power - stagger_upgrade_needed_power
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: Validators with a third of the voting power report that they are not ready for the upgrade
+          description: The chain will stay halted at its height until they are. `stagger upgrade status` lists them.
+
+      - alert: StaggerChainHalted
+        expr: stagger_halted == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} sees no new blocks"
+          description: "`stagger status` says why, how much voting power is back, and whom to call."
+
+      - alert: StaggerMissingInHalt
+        expr: stagger_roll_call_own_vote == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The chain has halted, and the validator of {{ $labels.instance }} is among the missing
+          description: "`stagger status` says what its node lacks."
+
       - alert: StaggerCannotPay
         expr: stagger_funded == 0
         for: 10m

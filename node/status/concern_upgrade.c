@@ -314,14 +314,15 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
     return true;
 }
 
-/* Returns how a halt goes that shows no trouble here. Without the agents' reports, that depends on
- * the other validators' votes, and nothing is promised while they cannot be seen. */
-static const char *describe_calm_halt(const struct agent *agent, const struct halt_summary *summary)
+/* Returns what a halt waits for that shows no trouble here, or NULL if it goes as planned. Without
+ * the agents' reports, nothing is promised while the other validators' votes cannot be seen. */
+static const char *describe_wait_for_votes(const struct agent *agent,
+                                           const struct halt_summary *summary)
 {
     const json_t *votes = rollcall_get(agent->rollcall);
     if (in_number(votes, "lacking") > 0)
         return "waits for more validators";
-    return votes && !summary->ladder ? "is in progress" : "goes as planned";
+    return votes && !summary->ladder ? "is in progress" : NULL;
 }
 
 /* Reports how the halt for an upgrade goes: as planned, too slowly, with too little voting power,
@@ -342,7 +343,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         list_awaited_validators(agent, plan, who, sizeof who);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), stops || is_long ? "!" : "");
     enum message_level level = MESSAGE_INFO;
-    const char *trouble = NULL, *advice = *who ? "; call " : "";
+    const char *trouble = describe_wait_for_votes(agent, summary), *advice = *who ? "; call " : "";
     if (stops) {
         level = MESSAGE_CRITICAL;
         trouble = "is stuck";
@@ -356,7 +357,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
     struct concern *concern = concern_add(all, MESSAGE_HALTED, level, about,
                                           stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
                                           "upgrade %.60s %s%s: %.500s%s%s", in_text(plan, "name"),
-                                          trouble ? trouble : describe_calm_halt(agent, summary),
+                                          trouble ? trouble : "goes as planned",
                                           is_long ? concern_format_duration(stood_ms, stood) : "",
                                           skip_to_after_colon(in_text(plan, "text")), advice, who);
     concern_set_remedy(agent, concern, summary->remedy);

@@ -24,6 +24,9 @@ RULES, BOARD = SOURCE / "node/monitoring/alerts.yml", SOURCE / "node/monitoring/
 OPEN = "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"
 NAME = re.compile(r"\b(?:stagger|process)_[a-z_]+\b")
 UPGRADE = {"stagger_upgrade_timestamp_seconds", "stagger_upgrade_ready_power", "stagger_upgrade_needed_power", "stagger_upgrade_enrolled_power"}
+# These exist only around a halt; test_roll_call_agent.py reads them there.
+HALT = {"stagger_upgrade_power", "stagger_upgrade_not_ready_power", "stagger_roll_call_back_power", "stagger_roll_call_needed_power",
+        "stagger_roll_call_missing_power", "stagger_roll_call_own_vote"}
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
 
 net: Devnet
@@ -88,7 +91,7 @@ class Metrics(unittest.TestCase):
 
     def test_what_is_made_of_them(self) -> None:
         """Every metric in the rules and the dashboard is one that an agent exports."""
-        known = set(NAME.findall(fetch_metrics()[1])) | UPGRADE
+        known = set(NAME.findall(fetch_metrics()[1])) | UPGRADE | HALT
         expressions = re.findall(r"expr: (?:>-\n)?((?:.+\n?)(?: {10}.+\n)*)", RULES.read_text())
         board = json.loads(BOARD.read_text())
         expressions += [target["expr"] for panel in board["panels"] for target in panel["targets"]]

@@ -71,9 +71,9 @@ class Night(unittest.TestCase):
 
     def schedule_upgrade(self) -> int:
         height: int = self.net.height(3) + AHEAD_BLOCKS
-        for number, what in ((2, "submit"), (3, "approve")):
+        for number, what in ((1, "submit"), (2, "approve")):
             account = Account(self.net, number)
-            account.run(upgrade(account, what, NAME, height), node=3)
+            self.assertEqual(account.run(upgrade(account, what, NAME, height), node=3)["tx_result"]["code"], 0)
         return height
 
     def check_readiness(self, agent: Agent) -> None:
@@ -87,6 +87,7 @@ class Night(unittest.TestCase):
         self.assertRegex(agent.command("upgrade", "status")[1], r"25 % is not, and 50 % is unknown.*\n  not ready +25 %  validator-1 ")
         metrics = self.read_metrics()
         self.assertEqual([metrics[f"stagger_upgrade_{name}_power"] for name in ("ready", "not_ready", "unknown")], ["10", "10", "20"])
+        self.assertEqual(metrics["stagger_upgrade_power"], "40")
         self.read_page("#steps", r"not ready\s+25 %\s+validator-1", "before")
 
     def test_an_upgrade_from_readiness_to_the_first_block(self) -> None:
@@ -113,6 +114,7 @@ class Night(unittest.TestCase):
         self.assertRegex(text, r"roll call  50 % of the voting power is back \(20 of 40\); 17.5 % \(7\) is lacking")
         metrics = self.read_metrics()
         self.assertEqual([metrics[f"stagger_roll_call_{name}_power"] for name in ("back", "needed", "lacking")], ["20", "27", "7"])
+        self.assertEqual(metrics["stagger_roll_call_own_vote"], "1")
         self.assertEqual(metrics[f'stagger_roll_call_missing_power{{moniker="validator-2",address="{self.net.address(2)}"}}'], "10")
         text += self.read_page("#call", "50 %[^]*its vote counts[^]*validator-[23]", "halt")
         self.assertNotRegex(text, "as planned|100 % live")

@@ -44,7 +44,7 @@ def halted(net: Devnet) -> Acts:
     return {"contact the other operators": lambda: [net.node("start", node) for node in (1, 2)]}
 
 
-@scene("report_no_blocks", "the chain has stopped for everyone", chains=("kira", "cosmos"))
+@scene("report_stopped_chain", "the chain has stopped for everyone", chains=("kira", "cosmos"))
 def chain_halted(world: World) -> Acts:
     """Too many are down, and a node of chain.others has no new blocks either."""
     net = world.devnet()
@@ -52,7 +52,7 @@ def chain_halted(world: World) -> Acts:
     return halted(net)
 
 
-@scene("report_no_blocks", "the chain has stopped for everyone")
+@scene("report_stopped_chain", "the chain has stopped for everyone")
 def peers_halted(world: World) -> Acts:
     """The same, and only the node's peers show it."""
     net = world.devnet()
