@@ -109,6 +109,7 @@ add_library(stagger_sim STATIC
     cosmos/world.c
     demo/child.c
     demo/demo.c
+    demo/emergency.c
     demo/end.c
     demo/judge.c
     demo/options.c

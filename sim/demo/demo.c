@@ -65,7 +65,8 @@ static bool network_start(struct demo *demo)
     (void)snprintf(floor, sizeof floor, "%" PRIu64, demo->charter.min_validators);
     (void)snprintf(port, sizeof port, "%u", demo->base_port);
     input_duration_text(block_ms, block);
-    input_duration_text(dcl ? 3 * block_ms : block_ms, empty); /* DCL's ten minutes are long */
+    bool idles = dcl && !options->given[DEMO_EMERGENCY];
+    input_duration_text(idles ? 3 * block_ms : block_ms, empty); /* DCL's ten minutes are long */
     demo->phase = DEMO_NETWORK;
     return demo_child_start(&demo->devnet, words, log, &demo->fault) || demo_fail(demo);
 }
@@ -111,6 +112,8 @@ static void agents_step(struct demo *demo)
     judge_begin(demo->judge);
     if (demo->options.given[DEMO_UPGRADE])
         (void)demo_upgrade_begin(demo);
+    else if (demo->options.given[DEMO_EMERGENCY])
+        demo_emergency_begin(demo);
     else
         demo->phase = DEMO_ASKING;
 }
@@ -164,10 +167,14 @@ static void turns_step(struct demo *demo)
 
 static void phase_step(struct demo *demo)
 {
-    static void (*const steps[])(struct demo *) = {
-        [DEMO_NETWORK] = network_step,     [DEMO_AGENTS] = agents_step,
-        [DEMO_ASKING] = asking_step,       [DEMO_TURNS] = turns_step,
-        [DEMO_VOTING] = demo_upgrade_vote, [DEMO_CROSSING] = demo_upgrade_cross};
+    static void (*const steps[])(struct demo *) = {[DEMO_NETWORK] = network_step,
+                                                   [DEMO_AGENTS] = agents_step,
+                                                   [DEMO_ASKING] = asking_step,
+                                                   [DEMO_TURNS] = turns_step,
+                                                   [DEMO_AGREEING] = demo_emergency_agree,
+                                                   [DEMO_CALLING] = demo_emergency_call,
+                                                   [DEMO_VOTING] = demo_upgrade_vote,
+                                                   [DEMO_CROSSING] = demo_upgrade_cross};
     if (!demo->failed && demo->phase != DEMO_OVER)
         steps[demo->phase](demo);
 }
@@ -295,6 +302,7 @@ static void close_all(struct demo *demo)
     }
     demo_place_remove(demo);
     demo_upgrade_clear(demo);
+    json_decref(demo->emergency.roll_call);
     judge_destroy(&demo->judge);
     if (demo->store)
         store_close(&demo->store);
@@ -314,6 +322,8 @@ static int demo_run(struct demo *demo)
     demo_table_clear(demo);
     if (demo->signal > 0)
         status = 128 + demo->signal;
+    else if (!demo->failed && demo->options.given[DEMO_EMERGENCY])
+        status = demo_emergency_end(demo) ? 0 : STATUS_UNTRUE;
     else if (!demo->failed)
         status = demo_end(demo) ? 0 : STATUS_UNTRUE;
     close_all(demo);

@@ -8,6 +8,7 @@
  *     demo/judge.c      what the blocks say (demo/judge.h)
  *     demo/table.c      the table in a terminal, or lines
  *     demo/upgrade.c    --upgrade: two upgrades for which the chain stops
+ *     demo/emergency.c  --emergency: an upgrade at an agreed height, with its roll call
  *     demo/end.c        the summary and the page
  *
  *     DIR/net/            the devnet's own directory
@@ -34,6 +35,7 @@ enum demo_option {
     DEMO_BLOCK_TIME,
     DEMO_REBOOT,
     DEMO_UPGRADE,
+    DEMO_EMERGENCY,
     DEMO_DIR,
     DEMO_KEEP,
     DEMO_HTML,
@@ -82,6 +84,8 @@ enum demo_phase {
     DEMO_AGENTS,   /* agents start their nodes; until everybody signs */
     DEMO_ASKING,   /* each agent is told to reboot its node */
     DEMO_TURNS,    /* they go, and come back */
+    DEMO_AGREEING, /* with --emergency: each agent arms its node in a turn */
+    DEMO_CALLING,  /* the chain has halted, and the missing operators are called */
     DEMO_VOTING,   /* with --upgrade: a plan is submitted and voted upon */
     DEMO_CROSSING, /* its time comes, and the network is on another chain, or back */
     DEMO_OVER,
@@ -120,6 +124,17 @@ struct demo_upgrade {
     uint32_t stage_count, stage_room;
 };
 
+struct demo_emergency {
+    int64_t height; /* that is agreed; 0: not yet */
+    bool has_binary[DEMO_VALIDATORS_MAX];
+    struct demo_child onlooker; /* `stagger upgrade status --watch` */
+    long read_bytes;            /* of its output */
+    json_t *roll_call;          /* its latest; NULL: that has no sums */
+    int64_t call_ms;            /* monotonic: when the next operator answers; 0: none is called */
+    uint32_t calls;
+    uint32_t resumed_with; /* validators that had the binary at the first block after the halt */
+};
+
 struct demo {
     struct demo_options options;
     uint32_t count;
@@ -140,6 +155,7 @@ struct demo {
     struct store *store;
     struct judge *judge;
     struct demo_node nodes[DEMO_VALIDATORS_MAX];
+    struct demo_emergency emergency;
     struct demo_chain chains[DEMO_CHAINS_MAX];
     struct demo_upgrade upgrades[DEMO_UPGRADES];
     uint32_t chain_count, upgrade; /* the one that is under way */
@@ -173,13 +189,28 @@ void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX]);
 bool demo_upgrade_judge(const struct demo *demo, struct result rows[DEMO_UPGRADES]);
 void demo_upgrade_findings(const struct demo *demo, const struct result rows[DEMO_UPGRADES]);
 
+/* --- emergency.c --- */
+
+void demo_emergency_begin(struct demo *demo); /* into DEMO_AGREEING */
+void demo_emergency_agree(struct demo *demo);
+void demo_emergency_call(struct demo *demo); /* into DEMO_OVER when all sign again */
+
+/* Writes the agreed height, or the roll call as a bar; "" if there is nothing to tell. */
+void demo_emergency_describe(const struct demo *demo, char text[DEMO_DOING_MAX]);
+void demo_emergency_describe_node(const struct demo *demo, uint32_t validator,
+                                  char text[DEMO_DOING_MAX]);
+/* Prints the summary, and returns whether all is as it should be. */
+bool demo_emergency_end(struct demo *demo);
+
 /* --- the directory --- */
 
 MUST_CHECK bool demo_place_make(struct demo *demo); /* dir, and what the devnet does not make */
 #define DEMO_WEB_MAX 40
 const char *demo_web(const struct demo *demo, char text[DEMO_WEB_MAX]); /* of the live page */
 MUST_CHECK bool demo_place_agents(struct demo *demo); /* settings; the devnet is up */
-void demo_place_remove(struct demo *demo);            /* when it is ours to remove */
+/* Puts DEMO_VERSION_NEW where this validator's agent finds it. */
+MUST_CHECK bool demo_place_new_version(struct demo *demo, uint32_t validator);
+void demo_place_remove(struct demo *demo); /* when it is ours to remove */
 
 MUST_CHECK bool demo_keys_make(struct demo *demo); /* of gossip: starts who makes them */
 bool demo_keys_ready(const struct demo *demo);

@@ -20,6 +20,10 @@ static const struct flag_row rows[DEMO_OPTION_COUNT] = {
         {"upgrade", NULL, VALUE_BOOL, 0, 0, NULL,
          "the chain halts for a new version, and again for one that does\nnot start; KIRA only, "
          "three minutes, blocks every 500ms"},
+    [DEMO_EMERGENCY] =
+        {"emergency", NULL, VALUE_BOOL, 0, 0, NULL,
+         "the chain halts at an agreed height until the roll call\npasses two thirds; DCL only, "
+         "three minutes, blocks every 500ms"},
     [DEMO_DIR] =
         {"dir", "DIR", VALUE_PLAIN_PATH, 0, 0, NULL,
          "a new or empty folder for everything, which is kept;\ndefault: a temporary one, removed "
@@ -36,6 +40,23 @@ static struct flags flags_of(struct demo_options *options)
                           options->text, chains};
 }
 
+/* Refuses what does not go with --emergency, and sets its defaults. */
+static bool settle_emergency_options(struct demo_options *options, struct fault *fault)
+{
+    if (options->given[DEMO_UPGRADE])
+        return fault_set(fault, "--emergency: that is a different demo; leave out --upgrade");
+    if (options->given[DEMO_CHAIN] && options->number[DEMO_CHAIN] != CHAIN_DCL)
+        return fault_set(fault, "--emergency: it is shown on DCL; leave out --chain");
+    if (options->given[DEMO_REBOOT])
+        return fault_set(fault, "--emergency: restarts take no time there; leave out --reboot");
+    if (options->given[DEMO_HTML])
+        return fault_set(fault, "--emergency: it has only the live page; leave out --html");
+    options->number[DEMO_CHAIN] = CHAIN_DCL;
+    if (!options->given[DEMO_BLOCK_TIME])
+        options->number[DEMO_BLOCK_TIME] = UPGRADE_BLOCK_MS;
+    return true;
+}
+
 bool demo_options_read(int argc, char **argv, struct demo_options *options, struct fault *fault)
 {
     const char *word;
@@ -43,6 +64,8 @@ bool demo_options_read(int argc, char **argv, struct demo_options *options, stru
     const struct flags flags = flags_of(options);
     if (!flags_read(&flags, argc, argv, &word, 0, &count, fault))
         return false;
+    if (options->given[DEMO_EMERGENCY])
+        return settle_emergency_options(options, fault);
     if (!options->given[DEMO_UPGRADE])
         return true;
     if (options->number[DEMO_CHAIN] != CHAIN_KIRA)

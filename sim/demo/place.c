@@ -115,12 +115,17 @@ static bool version_make(struct demo *demo, uint32_t validator, const char *fold
             fault_set(&demo->fault, "%.200s: it cannot be written to", path));
 }
 
+bool demo_place_new_version(struct demo *demo, uint32_t validator)
+{
+    return version_make(demo, validator, "upgrades/", DEMO_VERSION_NEW);
+}
+
 static bool tree_make(struct demo *demo, uint32_t validator)
 {
     if (!version_make(demo, validator, "genesis", NULL))
         return false;
     if (!demo->options.given[DEMO_UPGRADE])
-        return version_make(demo, validator, "upgrades/", DEMO_VERSION_NEW);
+        return demo->options.given[DEMO_EMERGENCY] || demo_place_new_version(demo, validator);
     for (uint32_t i = 0; i < DEMO_UPGRADES; i++)
         if (!version_make(demo, validator, "upgrades/", demo_plans[i].version))
             return false;
@@ -148,8 +153,9 @@ bool demo_place_make(struct demo *demo)
 {
     char path[DEVNET_PATH_MAX];
     const char *given = demo->options.text[DEMO_DIR];
-    if (!page_check(demo) || !(given ? given_make(demo, given) : temporary_make(demo)) ||
-        !name_check(demo))
+    bool has_page = !demo->options.given[DEMO_EMERGENCY];
+    if ((has_page && !page_check(demo)) ||
+        !(given ? given_make(demo, given) : temporary_make(demo)) || !name_check(demo))
         return false;
     (void)snprintf(path, sizeof path, "%.800s/agent", demo->dir);
     if (!devnet_make_folder(path, &demo->fault))
@@ -247,6 +253,8 @@ static void settings_put(const struct demo *demo, uint32_t validator, FILE *out)
     devnet_quote_print(path, out);
     if (demo->options.given[DEMO_UPGRADE])
         fputs("\n[upgrade]\nmode = auto\nquiet = no\n", out);
+    else if (demo->options.given[DEMO_EMERGENCY])
+        fputc('\n', out);
     else
         fprintf(out,
                 "\n[hooks]\n; the work that takes its time\npre_reinit = sleep %" PRIu64

@@ -20,6 +20,8 @@ static const char *phase_words(const struct demo *demo)
         [DEMO_AGENTS] = "the agents are starting their nodes",
         [DEMO_ASKING] = "every agent is asked to install " DEMO_VERSION_NEW,
         [DEMO_TURNS] = "the validators take turns",
+        [DEMO_AGREEING] = "all agree on a height for " DEMO_VERSION_NEW ", without a vote",
+        [DEMO_CALLING] = "the chain has halted at the agreed height",
         [DEMO_VOTING] = "the council votes on a new version",
         [DEMO_CROSSING] = "the upgrade is accepted, and its time comes",
         [DEMO_OVER] = "over",
@@ -45,6 +47,8 @@ __attribute__((format(printf, 2, 3))) static void line(const struct demo *demo, 
     if (demo->chain_count > 0) {
         demo_upgrade_head(demo, upgrade);
         printf("%s  ", upgrade);
+    } else if (demo->emergency.height > 0) {
+        printf("block %-4" PRId64 " ", judge_head(demo->judge));
     } else if (demo->judge && judge_head(demo->judge) > 0)
         printf("block %-4" PRId64 " live %u/%u floor %u  ", judge_head(demo->judge),
                judge_live(demo->judge), demo->count, judge_floor(demo->judge));
@@ -80,7 +84,10 @@ static void turns_put(struct demo *demo)
 static void upgrade_put(struct demo *demo)
 {
     char news[DEMO_DOING_MAX];
-    demo_upgrade_news(demo, news);
+    if (demo->emergency.height > 0)
+        demo_emergency_describe(demo, news);
+    else
+        demo_upgrade_news(demo, news);
     if (news[0] && strcmp(news, demo->said) != 0)
         line(demo, "%s", news);
     memcpy(demo->said, news, sizeof news);
@@ -89,10 +96,10 @@ static void upgrade_put(struct demo *demo)
 static void lines_put(struct demo *demo)
 {
     char page[DEMO_WEB_MAX];
-    if (demo->chain_count > 0)
-        upgrade_put(demo);
-    else
+    if (demo->chain_count == 0)
         turns_put(demo);
+    if (demo->chain_count > 0 || demo->emergency.height > 0)
+        upgrade_put(demo);
     if (demo->phase != demo->phase_said)
         line(demo, "%s", phase_words(demo));
     if (demo->phase != demo->phase_said && demo->phase == DEMO_AGENTS)
@@ -134,7 +141,7 @@ static void upgrade_head_put(struct demo *demo)
 
 static void head_put(struct demo *demo)
 {
-    char elapsed[WORDS_MAX], bar[DEMO_VALIDATORS_MAX + 1];
+    char elapsed[WORDS_MAX], bar[DEMO_VALIDATORS_MAX + 1], news[DEMO_DOING_MAX];
     uint32_t live = demo->judge ? judge_live(demo->judge) : 0;
     uint32_t floor = demo->judge ? judge_floor(demo->judge) : 0;
     for (uint32_t i = 0; i < demo->count; i++)
@@ -142,7 +149,12 @@ static void head_put(struct demo *demo)
     bar[demo->count] = '\0';
     row(demo, "stagger demo  %s  %s  block %" PRId64 "  %s", elapsed_text(demo, elapsed),
         demo->charter.chain_id, demo->judge ? judge_head(demo->judge) : 0, phase_words(demo));
-    row(demo, "live %u of %u  [%s]  floor %u", live, demo->count, bar, floor);
+    if (demo->emergency.height > 0) {
+        demo_emergency_describe(demo, news);
+        row(demo, "%s", news);
+    } else {
+        row(demo, "live %u of %u  [%s]  floor %u", live, demo->count, bar, floor);
+    }
 }
 
 static void validator_put(struct demo *demo, uint32_t validator)

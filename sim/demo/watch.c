@@ -111,7 +111,9 @@ void demo_doing(const struct demo *demo, uint32_t validator, char text[DEMO_DOIN
 {
     const struct demo_node *node = &demo->nodes[validator];
     struct judge_turn turn = judge_turn(demo->judge, validator);
-    if (turn.back)
+    if (demo->emergency.height > 0)
+        demo_emergency_describe_node(demo, validator, text);
+    else if (turn.back)
         (void)snprintf(text, DEMO_DOING_MAX, "done");
     else if (turn.out)
         doing_away(node, &turn, text);

@@ -236,6 +236,21 @@ class Upgrade(Case):
             self.assertRegex(done.stderr, r"^stagger demo: --upgrade: [^\n]*leave out " + words[0] + r"\n$")
 
 
+class Emergency(Case):
+    def test_the_chain_resumes_when_the_roll_call_passes_two_thirds(self):
+        done = subprocess.run([STAGGER, "demo", "--emergency", "--validators", "4"], cwd=self.folder, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout[-6000:])
+        self.assertRegex(done.stdout, r"(?s)roll call \S+ 25 % back; call validator-[123].*roll call \S+ 50 % back")
+        self.assertRegex(done.stdout, r"ok  resumed +block \d+ came when 3 of 4 had v2")
+
+    def test_what_does_not_go_with_it(self):
+        for words in (("--chain", "kira"), ("--reboot", "3s"), ("--upgrade",)):
+            done = self.done("--emergency", *words)
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
+            self.assertRegex(done.stderr, r"^stagger demo: --emergency: [^\n]*leave out " + words[0] + r"\n$")
+
+
 # --- what goes wrong ---
 
 
