@@ -62,6 +62,7 @@ void agent_rollcall_poll(struct agent *agent)
     }
     struct rollcall_hints hints = {
         .may_idle = agent_may_idle(agent) || !settings_chain(agent->settings)->empty_blocks,
+        .raises_alarm = true,
         .block_seen_ms = agent->follow.block_seen_ms,
         .halt_block = find_last_block(agent),
         .has_halted = agent->follow.halted,

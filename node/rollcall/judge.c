@@ -23,11 +23,21 @@ static enum judgement judge_by_duration(int64_t lasted_ms)
     return lasted_ms >= STEP_STUCK_MS ? JUDGED_HALTED : JUDGED_UNSURE;
 }
 
-/* Judges a node that has votes to count, and whose latest block is late. */
-static enum judgement judge_votes(const struct look *look, bool may_idle, int64_t age_ms)
+/* Returns whether the votes show that a chain which can idle wants a block. A few nodes that are
+ * set to make empty blocks can vote alone while the others idle, so it takes a third of the power,
+ * or the node's own wish for a block and some vote. */
+static bool is_block_wanted(const struct look *look, const struct rollcall_hints *hints)
 {
-    /* A few nodes that are set to make empty blocks vote alone while the others idle. */
-    if (may_idle && look->tally.back <= look->tally.total / 3 && age_ms < IDLE_STALL_MS)
+    if (look->tally.back > look->tally.total / 3)
+        return true;
+    return !hints->raises_alarm && look->tally.back > 0 && look->step >= CONSENSUS_PREVOTE;
+}
+
+/* Judges a node that has votes to count, and whose latest block is late. */
+static enum judgement judge_votes(const struct look *look, const struct rollcall_hints *hints,
+                                  int64_t age_ms)
+{
+    if (hints->may_idle && age_ms < IDLE_STALL_MS && !is_block_wanted(look, hints))
         return JUDGED_RUNNING;
     if (look->round >= MANY_ROUNDS && age_ms >= MANY_ROUNDS_MS)
         return JUDGED_HALTED;
@@ -51,7 +61,7 @@ enum judgement judge_look(const struct look *look, const struct rollcall_hints *
         return JUDGED_RUNNING;
     switch (look->kind) {
     case LOOK_COUNTED:
-        return judge_votes(look, hints->may_idle, age_ms);
+        return judge_votes(look, hints, age_ms);
     case LOOK_NOT_EXECUTED:
         return judge_by_duration(look->looked_ms - look->step_ms);
     case LOOK_CATCHING_UP:

@@ -43,6 +43,7 @@ struct rollcall_hints {
     char chain_id[CHAIN_ID_MAX]; /* other chains' nodes are ignored, except the own one */
     uint8_t self[ADDRESS_SIZE];  /* the own validator */
     bool may_idle;               /* the chain makes blocks only for transactions */
+    bool raises_alarm;           /* a halt wakes someone, so one node's setting must not fake it */
     int64_t block_seen_ms;       /* zclock_mono() when the latest block arrived */
     int64_t halt_block;          /* the chain halts after this block, or has */
     bool has_halted;             /* it has, even if no node answers */

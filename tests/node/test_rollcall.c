@@ -231,7 +231,7 @@ static void a_share_is_never_rounded_up_or_to_nothing(void **state)
 
 static void a_halt_is_told_from_a_slow_or_idle_chain(void **state)
 {
-    enum { MAY_IDLE = 1, IS_EXPECTED = 2, WAS_HALTED = 4 };
+    enum { MAY_IDLE = 1, IS_EXPECTED = 2, WAS_HALTED = 4, RAISES_ALARM = 8 };
     static const struct {
         int64_t age_s, step_s, back;
         enum look_kind kind;
@@ -248,8 +248,10 @@ static void a_halt_is_told_from_a_slow_or_idle_chain(void **state)
         {9000, 9000, 0, LOOK_IDLE, JUDGED_RUNNING, MAY_IDLE | WAS_HALTED},
         {9000, 9000, 0, LOOK_WAITING, JUDGED_RUNNING, MAY_IDLE},
         {300, 200, 50, LOOK_COUNTED, JUDGED_HALTED, MAY_IDLE},
-        {300, 200, 10, LOOK_COUNTED, JUDGED_RUNNING, MAY_IDLE}, /* one node votes alone */
-        {700, 200, 10, LOOK_COUNTED, JUDGED_HALTED, MAY_IDLE},
+        {300, 200, 10, LOOK_COUNTED, JUDGED_HALTED, MAY_IDLE},
+        {300, 200, 0, LOOK_COUNTED, JUDGED_RUNNING, MAY_IDLE}, /* it is set to make empty blocks */
+        {300, 200, 10, LOOK_COUNTED, JUDGED_RUNNING, MAY_IDLE | RAISES_ALARM},
+        {700, 200, 10, LOOK_COUNTED, JUDGED_HALTED, MAY_IDLE | RAISES_ALARM},
         {30, 0, 0, LOOK_UNREADABLE, JUDGED_RUNNING, 0},
         {90, 0, 0, LOOK_UNREADABLE, JUDGED_HALTED, 0},
         {90, 0, 0, LOOK_UNREADABLE, JUDGED_RUNNING, MAY_IDLE},
@@ -265,6 +267,7 @@ static void a_halt_is_told_from_a_slow_or_idle_chain(void **state)
                                   .step_ms = -1000 * cases[i].step_s,
                                   .tally = {.total = 100, .back = cases[i].back}};
         const struct rollcall_hints hints = {.may_idle = (cases[i].flags & MAY_IDLE) != 0,
+                                             .raises_alarm = (cases[i].flags & RAISES_ALARM) != 0,
                                              .halt_block =
                                                  cases[i].flags & IS_EXPECTED ? HEIGHT - 1 : 0};
         if (judge_look(&look, &hints, (cases[i].flags & WAS_HALTED) != 0) != cases[i].expected)
