@@ -87,6 +87,7 @@ foreach(name IN ITEMS test_agent_jail test_agent_open test_agent_operator test_a
     stagger_test(${name} SOURCES ${name}.c desk_world.c control_probe.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
 endforeach()
 stagger_test(test_node_options SOURCES test_node_options.c LIBS stagger_node)
+stagger_test(test_agreed SOURCES test_agreed.c LIBS stagger_node)
 stagger_test(test_halted SOURCES test_halted.c LIBS stagger_node)
 stagger_test(test_mempool SOURCES test_mempool.c LIBS stagger_node)
 stagger_test(test_upgrade_store SOURCES test_upgrade_store.c journal_sim.c LIBS stagger_node)
