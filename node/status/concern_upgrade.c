@@ -350,7 +350,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
     } else if (is_long) {
         level = MESSAGE_WARNING;
         trouble = "has taken ";
-        advice = "; `stagger upgrade status` shows who is missing";
+        advice = hears_others ? "; `stagger upgrade status` shows who is missing" : "";
     }
     if (!stops && *rollcall_summarize(rollcall_get(agent->rollcall), who))
         advice = "; ";

@@ -201,7 +201,7 @@ static void describe_closed_mempool(const struct halt *halt, struct height proof
 {
     const struct halt_power count = halt_sum_power(halt);
     size_t used = (size_t)snprintf(text, size, "refused until block %" PRIu64, proof.n);
-    if (count.heard < count.total && used < size)
+    if (count.heard < count.total && used < size && !agent_is_follower(halt->agent))
         snprintf(text + used, size - used,
                  ", but perhaps not by validators without an agent, with "
                  "%" PRId64 " of %" PRId64 " voting power",

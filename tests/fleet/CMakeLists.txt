@@ -10,7 +10,8 @@ set(serial PROPERTIES RUN_SERIAL ON)
 foreach(name IN ITEMS reboot kills effects height)
     stagger_script(fleet_${name} fleet 900 ${serial})
 endforeach()
-foreach(name IN ITEMS open kills_all height_all effects_all fork fork_docker fork_command pool sentries sentries_rolling)
+foreach(name IN ITEMS open kills_all height_all effects_all fork fork_docker fork_command pool
+        sentries_halts sentries_return sentries_rolling)
     stagger_script(fleet_${name} long 1800 ${serial})
 endforeach()
 foreach(name IN ITEMS switch switch_docker switch_command switch_building rolling rolling_building quiet rehearse

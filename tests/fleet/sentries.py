@@ -1,7 +1,7 @@
 """Tests that sentries go through every kind of KIRA's upgrades, although they hear no agents: a rolling one, a switch, a fork, and a fork
 that the validators give up. One sentry sees that in chain.others; the other has none, and its operator types what `status` says.
 
-    STAGGER=build/dev/stagger python3 -m tests.fleet.sentries [--rolling]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.sentries rolling|halts|return
 """
 from __future__ import annotations
 
@@ -70,18 +70,23 @@ def play_halts(fleet: ForkFleet, sentries: list[Sentry]) -> None:
     await_upgrade(fleet, sentries, "fork-1", SWITCH, fleet.hosts[0].seen()[1] + TRIAL + 5)
     fleet.plan(FORK, 2, "fork-2")
     await_upgrade(fleet, sentries, "fork-2", FORK, TRIAL + 5)
-    fleet.plan(BAD, 3, "fork-3")
+
+
+def play_return(fleet: ForkFleet, sentries: list[Sentry]) -> None:
+    previous = fleet.hosts[0].version()
+    fleet.plan(BAD, 1, "fork-2")
     back = wait_for_attempt(fleet.hosts[0], 1)
     alone = sentries[1]
     alone.await_status(lambda status: "`stagger upgrade give-up` follows them" in str(status["concerns"]), "says what to do")
     alone.tell({"command": "upgrade", "do": "give-up"})
-    await_upgrade(fleet, sentries, "fork-2", FORK, back["proof"] + 5)
+    await_upgrade(fleet, sentries, "fork-1", previous, back["proof"] + 5)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser()
-    parser.add_argument("--rolling", action="store_true")
-    play = play_rolling if parser.parse_args().rolling else play_halts
+    plays = {"rolling": play_rolling, "halts": play_halts, "return": play_return}
+    parser.add_argument("play", choices=plays)
+    play = plays[parser.parse_args().play]
     need_stagger()
     own_world()
     options = ["--proposal-time", "15s", "--chain-id", "fork-1", "--sentries", "2"]
