@@ -58,9 +58,9 @@ static bool is_variable_copied(const struct service_plan *plan, const char *name
 {
     static const char *const of_cosmovisor[] = {"DAEMON_*", "COSMOVISOR_*", "UNSAFE_SKIP_BACKUP",
                                                 NULL};
-    static const char *const of_runtime[] = {
-        "GOGC",     "GOMEMLIMIT", "GOMAXPROCS",      "GODEBUG",    "GOTRACEBACK",
-        "MALLOC_*", "RUST_*",     "LD_LIBRARY_PATH", "LD_PRELOAD", NULL};
+    static const char *const of_runtime[] = {"GOGC",    "GOMEMLIMIT",      "GOMAXPROCS",
+                                             "GODEBUG", "GOTRACEBACK",     "MALLOC_*",
+                                             "RUST_*",  "LD_LIBRARY_PATH", NULL};
     return environment_is_of_binary(plan->node, name) || words_match_pattern(name, of_cosmovisor) ||
            (words_match_pattern(name, of_runtime) && !old_unit_is_below_agent(plan));
 }

@@ -150,7 +150,7 @@ class Notify(Case):
             self.assertIn(said, done.err)
         done = self.notify("", slack=slack, rules="vote: none, ALL: slack, few_ready: none")
         self.assertEqual(done.out.split()[2:], ["unready", "failed", "away", "frozen", "halted", "digest", "trial", "verdict", "node", "signing",
-                                               "network", "care"])
+                                               "network", "care", "proposal"])
         self.assertIn("quiet", self.notify("", slack=slack, quiet="22:00-7:000").err)
         self.assertIn("not a kind of alert", self.notify("", slack=slack, urgent="fire").err)
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/base/encoding.h"
+#include "proto/query/proposals.h"
 
 static const char own_records[] =
     "CuwBCitraXJhMXp5ZzN6eWczenlnM3p5ZzN6eWczenlnM3p5ZzN6eWczM2phdm56EjJraXJhdmFsb3BlcjF6"
@@ -37,6 +38,12 @@ static const char own_slashing[] = "ChYIkE4SETUwMDAwMDAwMDAwMDAwMDAw";
 static const char own_missed[] =
     "CkAKMm9zbW92YWxjb25zMXp5ZzN6eWczenlnM3p5ZzN6eWczenlnM3p5ZzN6eWczOHpsZGxtEAUiBgiApKfa"
     "BjAH";
+static const char own_proposals[] = /* a message, legacy content, and a cancellation */
+    "CkwIARI7CiovY29zbW9zLnVwZ3JhZGUudjFiZXRhMS5Nc2dTb2Z0d2FyZVVwZ3JhZGUSDRILCgJ2MhiEByIC"
+    "e30YAkoGCICkp9oGWgF0Cn8IAhJuCiMvY29zbW9zLmdvdi52MS5Nc2dFeGVjTGVnYWN5Q29udGVudBJHCkUK"
+    "Ly9jb3Ntb3MudXBncmFkZS52MWJldGExLlNvZnR3YXJlVXBncmFkZVByb3Bvc2FsEhIKA29sZBoLCgJ2MhiE"
+    "ByICe30YAkoGCICkp9oGWgF0Cj0IAxIsCigvY29zbW9zLnVwZ3JhZGUudjFiZXRhMS5Nc2dDYW5jZWxVcGdy"
+    "YWRlEgAYAkoGCICkp9oGWgF0EgQKAgAE";
 static const char own_operators[] =
     "CoIBCjJvc21vdmFsb3BlcjF6eWczenlnM3p5ZzN6eWczenlnM3p5ZzN6eWczenlnM24zdjNuNhJDCh0vY29z"
     "bW9zLmNyeXB0by5lZDI1NTE5LlB1YktleRIiCiBvb29vb29vb29vb29vb29vb29vb29vb29vb29vb29vbzoH"
@@ -337,6 +344,18 @@ static bool read_applied(const uint8_t *bytes, size_t size, struct fault *fault)
     return true;
 }
 
+static void check_proposal(void *owner, const struct query_proposal *proposal)
+{
+    (void)owner;
+    assert(proposal->cancels || proposal->height > 0);
+}
+
+static bool read_proposals(const uint8_t *bytes, size_t size, struct fault *fault)
+{
+    struct query_proposals_page page = {.gov = QUERY_GOV_V1};
+    return query_proposals_read(bytes, size, &page, check_proposal, NULL, fault);
+}
+
 const struct query_reader query_readers[] = {
     {"records", own_records, read_records_kira},
     {"records_dcl", own_records_dcl, read_records_dcl},
@@ -358,6 +377,7 @@ const struct query_reader query_readers[] = {
     {"slashing", own_slashing, read_slashing},
     {"missed", own_missed, read_missed},
     {"operators", own_operators, read_operators},
+    {"proposals", own_proposals, read_proposals},
 };
 const size_t query_reader_count = sizeof query_readers / sizeof query_readers[0];
 
