@@ -142,6 +142,15 @@ class Inventory:
 
 
 @dataclass
+class Ailment:
+    """What was wrong with another member of the host's group."""
+    member: int
+    kind: str
+    since: float
+    until: float
+
+
+@dataclass
 class History:
     driver: str = ""
     chain: str = ""  # "sentry": the node is not a validator, so no chain's rules for missed blocks apply
@@ -152,6 +161,9 @@ class History:
     has_other_rpcs: bool = False
     has_little_room: bool = False
     runs_as_root: list[tuple[float, str]] = field(default_factory=list)  # of binaries that the node's user can replace
+    group_keep: int = 0  # 0: the host is in no group
+    group_sentries: tuple[int, ...] = ()  # the members that count for it
+    ailments: list[Ailment] = field(default_factory=list)
     began_at: float = 0
     ended_at: float = 0
     recovered: bool = False

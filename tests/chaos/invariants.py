@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import Any
 
+from .group_invariant import list_broken_promises
 from .history import (
     FOREVER,
     MISSING_STATE,
@@ -471,6 +472,10 @@ def has_missed_upgrade(history: History) -> bool:
     return was_signing and not hindered and not any(run.version.software == UPGRADE_NAME and run.at < ending for run in history.runs)
 
 
+def check_group_keeps(history: History) -> Violations:
+    return (Violation(*broken) for broken in list_broken_promises(history))
+
+
 def check_recovers(history: History) -> Violations:
     if has_missed_upgrade(history):
         yield Violation(history.ended_at, "a prepared upgrade was not installed at its height")
@@ -505,6 +510,7 @@ INVARIANTS = {
     "safe-advice": Invariant(check_safe_advice),
     "no-more-rights": Invariant(check_no_more_rights),
     "halts-at-height": Invariant(check_halts_at_height),
+    "group-keeps": Invariant(check_group_keeps, depends_on_speed=True),
     "recovers": Invariant(check_recovers, depends_on_speed=True),
     "no-crash": Invariant(check_no_crash),
 }

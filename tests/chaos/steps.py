@@ -250,6 +250,11 @@ async def jail_validator(host: Host) -> None:
     await host.network.set_jailed(True)
 
 
+async def afflict_member(host: Host, member: int, ailment: str, seconds: float) -> None:
+    if host.members:
+        await host.members[member].suffer(ailment, seconds)
+
+
 @dataclass(frozen=True)
 class StepKind:
     run: Callable[..., Coroutine[Any, Any, None]]
@@ -280,6 +285,8 @@ STEPS = {
     "halt the chain": StepKind(halt_chain, 4, {"seconds": (45, 200, 700)}),
     "upgrade the chain": StepKind(upgrade_chain, 6, {"blocks": (15, 40), "prepared": (True, True, True, False)}, draws_version=True,
                                   chains=("dcl", "cosmos")),
+    "afflict a member": StepKind(afflict_member, 0, {"member": (1, 0), "seconds": (8, 60, 400, 850), "ailment": (
+        "is down", "is down", "hangs", "is stuck", "lags", "catches up", "has a wrong clock", "is not connected")}),
     "jail the validator": StepKind(jail_validator, 3, chains=("cosmos",)),
     # Without a weight, a step is never drawn for a general story.
     "agree on a height": StepKind(agree_on_height, 0, {"blocks": (70, 70, 70, 20), "prepared": (True, True, True, True, False),

@@ -27,6 +27,7 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "room": {"plenty": 8, "little": 1, "very little": 1},
     "agent_dir": {"own disk": 3, "main disk": 1},
     "node_user": {"root": 3, "its own": 1},
+    "group": {"none": 1, "keeps one": 0, "keeps two": 0},  # only draw_group_story() has one
 }
 # When a step begins: so many seconds after the previous one began, or after the node's next stop or start.
 MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2, 6, 15), "start": (0, 2, 10, 45, 120)}
@@ -47,6 +48,10 @@ ARMING_ACCIDENTS = SWITCH_ACCIDENTS | {"change the agreed height": 8, "install":
 AGREED_KILL_SHARE = 0.4
 SDKS = ("0.47", "0.47", "0.50.9", "0.50.10")
 SENTRY_BEHAVIOURS = {"signs nothing": "hangs", "signs a third": "busy and stuck"}
+# What happens while a request waits for its group, with its weight, and after how many seconds.
+GROUP_STEPS = {"afflict a member": 10, "install": 3, "type": 3, "maintain": 2, "kill the agent": 2, "restart the agent": 1, "kill the node": 1,
+               "crash the host": 1, "halt the chain": 1, "upgrade the chain": 1}
+GROUP_WAITS = (0, 5, 30, 60, 120, 200, 280, 420)
 
 
 @dataclass(frozen=True)
@@ -80,8 +85,9 @@ def draw_version(chance: random.Random) -> dict[str, Any]:
     return {name: value for name, value in drawn.items() if value}
 
 
-def draw_step(chance: random.Random, chain: str, is_first: bool) -> dict[str, Any]:
-    name = pick(chance, {name: kind.weight for name, kind in STEPS.items() if not kind.chains or chain in kind.chains})
+def draw_step(chance: random.Random, chain: str, is_first: bool, weights: dict[str, int] | None = None) -> dict[str, Any]:
+    weights = weights or {name: kind.weight for name, kind in STEPS.items()}
+    name = pick(chance, {name: weight for name, weight in weights.items() if not STEPS[name].chains or chain in STEPS[name].chains})
     after = "time" if is_first else chance.choices(list(MOMENTS), MOMENT_WEIGHTS)[0]
     step = {"do": name, "after": after, "wait": 0 if is_first else chance.choice(MOMENTS[after])}
     step |= {argument: chance.choice(values) for argument, values in STEPS[name].choices.items()}
@@ -117,9 +123,8 @@ def draw_switch_story(seed: int) -> Story:
     return Story(host, steps)
 
 
-def draw_sentry_story(seed: int) -> Story:
-    """Draws a general story for a node that is not a validator. It cannot be jailed, and a version cannot fail by not signing."""
-    story = draw_general_story(seed)
+def move_to_sentry(story: Story) -> Story:
+    """Returns the story for a node that is not a validator. It cannot be jailed, and a version cannot fail by not signing."""
     steps: list[dict[str, Any]] = [step | {"do": "kill the node"} if step["do"] == "jail the validator" else step for step in story.steps]
     for version in (step["version"] for step in steps if "version" in step):
         version["behaviour"] = SENTRY_BEHAVIOURS.get(version["behaviour"], version["behaviour"])
@@ -145,11 +150,28 @@ def draw_agreed_story(seed: int) -> Story:
     return Story(host, steps)
 
 
+def draw_sentry_story(seed: int) -> Story:
+    return move_to_sentry(draw_general_story(seed))
+
+
+def draw_group_story(seed: int) -> Story:
+    """Draws a request to a member of a group, and what happens to it and to the other members while it waits. Every third host has a sentry."""
+    chance, general = random.Random(f"{seed} group"), draw_general_story(seed)
+    chain = general.complete_host()["chain"]
+    steps = [draw_step(chance, chain, True, {"install": 3, "maintain": 1})]
+    for _ in range(chance.choice((2, 3, 4, 5))):
+        step = draw_step(chance, chain, False, GROUP_STEPS)
+        steps.append(step | {"after": "time", "wait": chance.choice(GROUP_WAITS)} if chance.random() < 0.8 else step)
+    story = Story(general.host | {"group": chance.choice(("keeps one", "keeps two"))}, steps)
+    return move_to_sentry(story) if seed % 3 == 0 else story
+
+
 # Seeds whose stories concentrate on one subject. All others get a general story.
 SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2001, 2101): draw_agreed_story,
     range(2101, 2201): draw_switch_story,
     range(2201, 2301): draw_sentry_story,
+    range(2301, 2401): draw_group_story,
 }
 
 

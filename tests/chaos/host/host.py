@@ -17,6 +17,7 @@ from ..machine.clock import Clock, now
 from ..machine.processes import Output, Process, Processes, list_processes, send_signal
 from ..machine.puppets import Puppet, Puppets, write_puppet
 from ..machine.sandbox import bind
+from ..members import Member, start_members
 from ..network import CHAINS, UPGRADE_NAME, Network, format_url
 from ..recorder import Recorder
 from .agent import CONFIG, STAGGER, Agent
@@ -74,6 +75,7 @@ class Host:
         self.hands = asyncio.Lock()  # the operator does one piece of manual work at a time
         self.running_commands: list[Process] = []
         self.snapshots = 0
+        self.members: list[Member] = []
 
     # --- before the story ---
 
@@ -148,6 +150,9 @@ class Host:
             options += ["--process-backup-dir", str(BACKUP_DISK)]
         if self.drawn["backups"] == "off":
             options += ["--process-backups", "0"]
+        if self.drawn["group"] != "none":
+            self.members, group_options = await start_members(self.drawn["group"], self.network, self.recorder)
+            options += group_options
         status, text = await self.processes.try_run([STAGGER, "setup", "--yes", *options])
         for line in text.splitlines():
             self.recorder.log("setup", line)
