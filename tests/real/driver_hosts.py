@@ -33,7 +33,7 @@ PROGRAM = '#!/bin/sh\nexec "$(dirname "$0")/$STAGGER_TURN_TARGET/simd" "$@"\n'
 
 class VotingNet(OpenNet):  # type: ignore[misc]
     peer_name = "simd-0.50"
-    vote_s = 15
+    vote_s = 25  # enough for all votes on a busy machine
 
     def change_genesis(self, state: dict[str, Any], genesis: dict[str, Any]) -> None:
         super().change_genesis(state, genesis)
@@ -331,7 +331,7 @@ class SystemdHost(ScriptedHost):
 
     def enter(self) -> list[str]:
         return ["nsenter", "--target", str(self.supervisors.machine.first), "--mount", "--pid", "--root", "--wd", "env", "-i",
-                "PATH=/usr/local/bin:/usr/bin"]
+                "PATH=/usr/local/bin:/usr/bin", "HOME=/root"]
 
     def inside(self, path: Path) -> str:
         return str(Path("/srv/net") / path.relative_to(self.net.dir))
@@ -340,7 +340,7 @@ class SystemdHost(ScriptedHost):
         machine = self.supervisors.machine
         if not machine.first:
             machine.boot(shared=self.net.dir)
-        (machine.root / f"etc/systemd/system/node{self.number}.service").write_text(f"[Service]\n{lines}\nRestart=always\nRestartSec=3\n")
+        (machine.root / f"etc/systemd/system/node{self.number}.service").write_text(f"[Service]\nUser=root\n{lines}\nRestart=always\nRestartSec=3\n")
         self.run("systemctl", "start", f"node{self.number}")
 
     def start_first_version(self) -> None:

@@ -19,7 +19,7 @@ from tests.real.peers import peer
 from tests.support.net import need_stagger, poll
 
 UPGRADE = SECOND
-AHEAD = 70  # blocks from the proposal: the vote, a check of the plan, and the test of its version
+AHEAD = 80  # blocks from the proposal: the vote, a check of the plan, and the test of its version
 SIGNED = 2  # block_id_flag
 KILLED_AT = {"docker": "post-stop", "compose": "pre-start", "systemd": "post-reinit", "link": "pre-stop", "command": "pre-reinit"}
 
