@@ -13,7 +13,15 @@ import sys
 from datetime import UTC, datetime
 
 from tests.bench.cosmovisor import fill
-from tests.real.driver_hosts import HOSTS, PATIENCE_S, DriverHost, Supervisors, VotingNet, start_hosts, start_supervisors
+from tests.real.driver_hosts import (
+    HOSTS,
+    PATIENCE_S,
+    DriverHost,
+    Supervisors,
+    VotingNet,
+    start_hosts,
+    start_supervisors,
+)
 from tests.support.net import need_stagger, poll
 
 DRIVERS = ("docker", "compose", "systemd", "command")

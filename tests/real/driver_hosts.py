@@ -22,7 +22,7 @@ from tests.real.host_lifecycle import enter_new_network_namespace
 from tests.real.open import OpenNet
 from tests.real.peers import peer
 from tests.support.docker_engine import Engine, Missing
-from tests.support.net import GONE, STAGGER, dies_with_me, poll, skip
+from tests.support.net import GONE, STAGGER, poll, skip
 
 FIRST, SECOND = "first", "v2"
 PATIENCE_S = 300
@@ -168,8 +168,8 @@ class DriverHost:
 
     def start_agent(self) -> None:
         with open(self.folder / "agent.log", "ab") as log:
-            self.agent = subprocess.Popen([*self.enter(), *self.format_command("run")], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                          preexec_fn=dies_with_me)
+            self.agent = subprocess.Popen(["setpriv", "--pdeathsig", "TERM", *self.enter(), *self.format_command("run")], stdin=subprocess.DEVNULL,
+                                          stdout=log, stderr=log)
 
     def stop_agent(self) -> None:
         if self.agent:

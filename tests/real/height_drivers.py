@@ -13,9 +13,17 @@ import argparse
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.real.driver_hosts import HOSTS, PATIENCE_S, SECOND, DriverHost, VotingNet, start_hosts, start_supervisors
-from tests.support.docker_registry import serve_image
+from tests.real.driver_hosts import (
+    HOSTS,
+    PATIENCE_S,
+    SECOND,
+    DriverHost,
+    VotingNet,
+    start_hosts,
+    start_supervisors,
+)
 from tests.real.peers import peer
+from tests.support.docker_registry import serve_image
 from tests.support.net import need_stagger, poll
 
 UPGRADE = SECOND
