@@ -476,7 +476,8 @@ const struct command upgrade_status = {
 const struct command upgrade_go = {
     "upgrade go",
     "Confirms the scheduled upgrade: it starts when its time has come, or now if the chain "
-    "has\nalready halted for it. Needed once for each upgrade if upgrade.mode is ask.",
+    "has\nalready halted for it. Needed once for each upgrade if upgrade.mode is ask.\n"
+    "It also confirms that the node has halted at an agreed height, if the status asks for that.",
     run_upgrade_request, &order, .bit = ORDER};
 
 const struct command upgrade_cancel = {

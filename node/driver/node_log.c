@@ -30,6 +30,13 @@ static bool find_log_file(const struct node_log *log, char path[PATH_MAX])
     return *path != '\0';
 }
 
+bool node_log_is_available(const struct node_log *log)
+{
+    enum runtime_keeper keeper = runtime_driver(log->settings)->keeper;
+    char path[PATH_MAX];
+    return find_log_file(log, path) || keeper == KEEPER_UNIT || keeper == KEEPER_CONTAINER;
+}
+
 struct log_position node_log_find_end(const struct node_log *log)
 {
     char path[PATH_MAX];

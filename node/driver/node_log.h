@@ -35,6 +35,9 @@ struct node_log {
     struct failure_line found;
 };
 
+/* Returns whether the agent knows where the node's output goes. */
+bool node_log_is_available(const struct node_log *log);
+
 /* Returns the present end of the node's output, from which node_log_read() can search later. */
 struct log_position node_log_find_end(const struct node_log *log);
 

@@ -137,6 +137,11 @@ static void keep_setting(struct agent *agent)
     else if (!*trouble.text && *record->policy && !keeper->can_change && *keeper->trouble.text)
         (void)fault_set(&trouble, "the container's restart policy %s cannot be put back: %.250s",
                         record->policy, keeper->trouble.text);
+    else if (!*trouble.text && agreed_might_have_halted(agent))
+        (void)fault_set(&trouble,
+                        "the node does not answer, and might have halted at that height unseen, "
+                        "since process.log is not set; if its log says \"halt per configuration\" "
+                        "or \"halting node\", `stagger upgrade go` installs the new version");
     if (*trouble.text && strcmp(trouble.text, agreed->trouble.text) != 0)
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: %s", record->plan.name, trouble.text);
     if (!agreed->is_unsaved)

@@ -38,6 +38,11 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
 json_t *agreed_cancel(struct agent *agent);
 /* Returns why there is nothing to cancel, or NULL if there is. */
 json_t *agreed_refuse_cancel(const struct agent *agent);
+/* Returns whether only the operator can tell that the node has halted: it is silent, the height has
+ * probably come, and the agent cannot read its output. A node that catches up can halt that way. */
+bool agreed_might_have_halted(const struct agent *agent);
+/* Takes the operator's word that it has halted, so that the new version is installed. */
+json_t *agreed_confirm_halt(struct agent *agent);
 
 /* --- the question before each start of the node (coord/start.h) --- */
 

@@ -19,6 +19,7 @@
 #define REFUSALS_MAX 3     /* the RPC opens a moment before the application has all its queries */
 #define GONE_MS 3000       /* in which a node that runs answers */
 #define JUST_NOW_MS 10000
+#define UNSEEN_MS 30000 /* of silence, by which a halt that left any trace has been found */
 
 /* --- the query Config --- */
 
@@ -206,6 +207,21 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
                                  .silent_ms = silent_ms,
                                  .signed_to = is_down && home ? place_signed_height(home) : 0,
                                  .logged = watch->logged};
+}
+
+bool agreed_might_have_halted(const struct agent *agent)
+{
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
+    const struct agreed_watch *watch = &agent->upgrade->agreed->watch;
+    int64_t silent_ms = zclock_mono() - watch->latest_ms;
+    if (record->stage != AGREED_PLANNED || record->loaded != record->plan.height ||
+        silent_ms < UNSEEN_MS || node_log_is_available(&watch->log))
+        return false;
+    uint64_t stored = agent->upgrade->node.stored, journaled = agent->found.head.n;
+    uint64_t by_clock =
+        (stored > journaled ? stored : journaled) + (uint64_t)(silent_ms / agent_pace_ms(agent));
+    return by_clock >= record->plan.height ||
+           node_height_estimate_head(agent) >= record->plan.height;
 }
 
 static void cancel_query(struct agent *agent)

@@ -137,6 +137,14 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
     return apply_change(agent, &next);
 }
 
+json_t *agreed_confirm_halt(struct agent *agent)
+{
+    struct agreed_record next = agent->upgrade->agreed->record;
+    next.stage = AGREED_HALTED;
+    next.is_stuck = false;
+    return apply_change(agent, &next);
+}
+
 /* --- cancelling --- */
 
 json_t *agreed_refuse_cancel(const struct agent *agent)

@@ -176,12 +176,21 @@ static const char *dispatch_operator_command(struct agent *agent, enum ladder_co
                : "an attempt can be abandoned only in the first half of its trial";
 }
 
+/* Returns whether `word` confirms the halt at an agreed height, and no upgrade of the chain's. */
+static bool confirms_agreed_halt(const struct agent *agent, const char *word)
+{
+    return strcmp(word, "go") == 0 && agreed_might_have_halted(agent) &&
+           !rolling_is_pending(agent) && !halt_is_active(&agent->upgrade->halt);
+}
+
 json_t *upgrade_refusal(const struct agent *agent, const char *word)
 {
     const struct halt *halt = &agent->upgrade->halt;
     bool go = strcmp(word, "go") == 0, turn = strcmp(word, "turn") == 0;
     if (strcmp(word, "cancel") == 0)
         return agreed_refuse_cancel(agent);
+    if (confirms_agreed_halt(agent, word))
+        return NULL;
     json_t *barred =
         turn || !halt_is_active(&agent->upgrade->halt) ? report_refuse_turn(agent) : NULL;
     if (turn || barred)
@@ -199,6 +208,8 @@ json_t *upgrade_command(struct agent *agent, const char *word)
     struct fault fault;
     if (strcmp(word, "cancel") == 0)
         return agreed_cancel(agent);
+    if (confirms_agreed_halt(agent, word))
+        return agreed_confirm_halt(agent);
     json_t *refusal = upgrade_refusal(agent, word);
     if (refusal)
         return refusal;

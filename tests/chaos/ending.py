@@ -91,6 +91,13 @@ async def repair_by_hand(host: Host, replaces_binary: bool) -> None:
     await host.start_agent()
 
 
+def has_halted_unseen(host: Host, status: dict[str, Any] | None) -> bool:
+    """Returns whether the agent asks if the node has halted at the agreed height, and its log would tell him that it has."""
+    plan = ((status or {}).get("upgrade") or {}).get("agreed") or {}
+    mark = host.disks.read_marks()["application.db"]
+    return bool("`stagger upgrade go`" in plan.get("text", "") and mark and mark.height >= plan["height"] - (host.history.sdk == "0.50.10"))
+
+
 async def ask_for_good_version(host: Host) -> None:
     """OPERATOR.md, "An upgrade fails" and "A turn has failed"."""
     if host.driver.agent_runs_node and host.network.is_upgraded and host.history.statuses[-1].answer.get("upgrade"):
@@ -107,7 +114,9 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         host.recorder.log("operator", f"finds that {data_problem or version_problem}")
     if status and status.get("held"):
         await host.type("stagger unhold")
-    if version_problem and attempts[-1:] != ["asked"]:
+    if has_halted_unseen(host, status):
+        await host.type("stagger upgrade go")
+    elif version_problem and attempts[-1:] != ["asked"]:
         attempts.append("asked")
         await ask_for_good_version(host)
     elif version_problem or data_problem:
