@@ -95,8 +95,10 @@ add_library(stagger_sim STATIC
     base/output.c
     base/queue.c
     base/random.c
+    base/zone.c
     config/check.c
     config/config.c
+    config/effect.c
     config/fault_sets.c
     config/people.c
     config/scenario.c
@@ -190,8 +192,12 @@ add_library(stagger_sim STATIC
     devnet/supervisor.c
     devnet/watch.c
     devnet/wire.c
+    genesis/answers.c
+    genesis/columns.c
     genesis/network_file.c
     genesis/network_node.c
+    genesis/numbers.c
+    genesis/reading.c
     genesis/rows.c
     genesis/synthetic.c
     genesis/table.c
@@ -201,21 +207,30 @@ add_library(stagger_sim STATIC
     model/kira.c
     model/model.c
     model/valset.c
+    report/answer.c
+    report/basis.c
     report/csv.c
+    report/grid.c
     report/history.c
+    report/jail.c
     report/json.c
     report/missing.c
     report/page.c
     report/progress.c
+    report/sheet.c
     report/summary.c
     report/table.c
     report/trace.c
     report/words.c
+    run/assumptions.c
+    run/job.c
     run/merge.c
     run/merge_read.c
     run/network.c
     run/open_run.c
+    run/operators.c
     run/options.c
+    run/reading.c
     run/reboots.c
     run/run.c
     run/shrink.c

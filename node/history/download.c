@@ -15,6 +15,7 @@
 #define DEFAULT_RANGE 1000 /* blocks, unless the request gives a number */
 #define SET_SMALL 20       /* a set up to this size is fetched at every change */
 #define SET_INTERVAL 50    /* a larger set is fetched at most once in this many blocks */
+#define PRUNED_TRIES 4     /* to begin above the blocks that a node is pruning */
 #define NAME_PAGES 40      /* most pages of validator names */
 
 struct fetcher {
@@ -225,7 +226,27 @@ static void fetch_min_validators(struct fetcher *fetcher)
     json_decref(result);
 }
 
-/* Fetches the kind of chain, the validators' monikers and min_validators. Errors are ignored:
+/* Stores the Cosmos SDK's slashing window in the history, if the node reports it. */
+static void fetch_slashing_window(struct fetcher *fetcher)
+{
+    struct query query;
+    struct query_slashing slashing;
+    struct reply_query reply;
+    struct fault unused;
+    query_slashing(&query);
+    json_t *params = json_pack("{s:s, s:s}", "path", query.path, "data", "");
+    json_t *result = call_rpc(fetcher, "abci_query", params, RPC_ANY, &unused);
+    if (result && reply_query(result, &reply, &unused)) {
+        if (query_slashing_read(reply.value, reply.value_size, &slashing, &unused)) {
+            fetcher->import->history->slashing_window = slashing.window;
+            fetcher->import->history->slashing_must = slashing.must;
+        }
+        reply_query_destroy(&reply);
+    }
+    json_decref(result);
+}
+
+/* Fetches the kind of chain, the validators' monikers and the chain's rules. Errors are ignored:
  * without names, validators are shown by address. */
 static void fetch_names_and_properties(struct fetcher *fetcher)
 {
@@ -244,9 +265,11 @@ static void fetch_names_and_properties(struct fetcher *fetcher)
             break;
     if (driver->topics & CHAIN_PROPERTIES)
         fetch_min_validators(fetcher);
+    if (driver->watches_only)
+        fetch_slashing_window(fetcher);
 }
 
-/* Appends the kind of chain and the validators' monikers to the file of saved answers, if there is
+/* Appends the kind of chain, the validators' monikers and what else no block shows to the file of saved answers, if there is
  * one. */
 static void save_names(const struct fetcher *fetcher)
 {
@@ -258,7 +281,10 @@ static void save_names(const struct fetcher *fetcher)
         if (history->validators[i].name[0])
             json_object_set_new(names, address, json_string(history->validators[i].name));
     }
-    json_t *line = json_pack("{s:s, s:o}", "kind", history->kind, "names", names);
+    json_t *line = json_pack(
+        "{s:s, s:o, s:I, s:I, s:I, s:I}", "kind", history->kind, "names", names, "slashing_window",
+        (json_int_t)history->slashing_window, "slashing_must", (json_int_t)history->slashing_must,
+        "seen_height", (json_int_t)history->seen_height, "seen_ms", (json_int_t)history->seen_ms);
     save_answer(fetcher, line);
     json_decref(line);
 }
@@ -277,7 +303,7 @@ static bool fetch_node_status(struct fetcher *fetcher, struct reply_status *stat
 }
 
 /* Sets the first and last height to fetch, from the request and the blocks that the node has. If
- * the request cannot be met, the fault suggests options that work. */
+ * it has none of them, the fault suggests options that work. */
 static bool choose_range(const struct history_request *wanted, const struct reply_status *status,
                          int64_t *from, int64_t *to, struct fault *fault)
 {
@@ -302,20 +328,68 @@ static bool choose_range(const struct history_request *wanted, const struct repl
     if (*from > latest)
         return fault_set(fault, "--from: the latest block is %" PRId64 "; use --from %" PRId64,
                          latest, latest > DEFAULT_RANGE ? latest - DEFAULT_RANGE : 1);
+    if (*to < earliest && (*from <= *to || !wanted->from))
+        return fault_set(fault,
+                         "this node has pruned all blocks below %" PRId64 "; use --from %" PRId64
+                         "%s, or ask one that keeps all blocks",
+                         earliest, earliest, wanted->to ? " without --to" : "");
     if (*from > *to)
         return fault_set(fault, "--from is above --to; use --from %" PRId64 " --to %" PRId64, *to,
                          *from);
-    if (*from < earliest)
-        return fault_set(fault,
-                         "--from: this node has pruned all blocks below %" PRId64
-                         "; use --from %" PRId64 ", or ask one that keeps all blocks",
-                         earliest, earliest);
+    *from = *from > earliest ? *from : earliest;
     if (*to - *from >= BLOCK_HISTORY_MAX)
         return fault_set(fault,
                          "%" PRId64
                          " blocks are too many for a public node; at most %d, use --from %" PRId64,
                          *to - *from + 1, BLOCK_HISTORY_MAX, *to - BLOCK_HISTORY_MAX + 1);
     return true;
+}
+
+/* Returns the node's latest status in *status, and whether it has pruned this height by now. */
+static bool has_pruned_height(struct fetcher *fetcher, int64_t height, struct reply_status *status)
+{
+    struct fault unused;
+    return !fetcher->interrupted && fetch_node_status(fetcher, status, &unused) &&
+           status->earliest_height > height;
+}
+
+/* Fetches the first batch of blocks. A node that prunes at every block can lose *from while it is
+ * asked; then the batch begins again, further above its lowest block each time. */
+static bool fetch_first_commits(struct fetcher *fetcher, int64_t *from, int64_t to,
+                                struct fault *fault)
+{
+    struct block_history *history = fetcher->import->history;
+    struct reply_status status;
+    for (int64_t tries = 1, margin = 1;; tries++, margin *= 8) {
+        if (fetch_commits(fetcher, *from, to - *from < BATCH ? (uint32_t)(to - *from + 1) : BATCH,
+                          fault))
+            return true;
+        if (history->settled > 0 || tries == PRUNED_TRIES ||
+            !has_pruned_height(fetcher, *from, &status) || status.earliest_height + margin > to)
+            return false;
+        history_drop_unresolved(history);
+        *from = status.earliest_height + margin;
+    }
+}
+
+/* Notes in the history that the node has no block after the last one that was read, if it has none
+ * even now. A node that is catching up does not know. */
+static void note_latest_block(struct fetcher *fetcher)
+{
+    struct block_history *history = fetcher->import->history;
+    struct reply_status status;
+    struct fault unused;
+    int64_t now_ms = zclock_time();
+    if (!fetch_node_status(fetcher, &status, &unused) ||
+        status.latest_height != history->blocks[history->block_count - 1].height)
+        return;
+    if (status.catching_up) {
+        (void)snprintf(history->remark, sizeof history->remark,
+                       "this node is catching up, so the chain might have later blocks");
+        return;
+    }
+    history->seen_height = status.latest_height;
+    history->seen_ms = now_ms;
 }
 
 /* Fetches the requested blocks in batches. Succeeds if at least one was read; history->ended then
@@ -330,8 +404,8 @@ static bool fetch_block_range(struct fetcher *fetcher, struct fault *fault)
         !choose_range(wanted, &status, &from, &to, fault))
         return false;
     fetch_names_and_properties(fetcher);
-    bool ok = true;
-    for (int64_t at = from; at <= to && ok; at += BATCH) {
+    bool ok = fetch_first_commits(fetcher, &from, to, fault) && !fetcher->interrupted;
+    for (int64_t at = from + BATCH; at <= to && ok; at += BATCH) {
         uint32_t count = to - at < BATCH ? (uint32_t)(to - at + 1) : BATCH;
         ok = fetch_commits(fetcher, at, count, fault) && !fetcher->interrupted;
         if (ok && wanted->progress)
@@ -345,6 +419,13 @@ static bool fetch_block_range(struct fetcher *fetcher, struct fault *fault)
         return fault_within(fault, "no block was read");
     if (!ok)
         (void)snprintf(history->ended, sizeof history->ended, "%s", fault->text);
+    if (wanted->from && from > wanted->from)
+        (void)snprintf(history->remark, sizeof history->remark,
+                       "this node has pruned the blocks from %" PRId64 " to %" PRId64
+                       "; ask one that keeps all blocks to see them",
+                       wanted->from, from - 1);
+    if (ok && to == status.latest_height)
+        note_latest_block(fetcher);
     save_names(fetcher);
     return true;
 }

@@ -21,10 +21,10 @@ static bool add_header_if_requested(struct history_import *import, const struct 
 }
 
 static bool add_commit_if_requested(struct history_import *import, const struct commit *commit,
-                                    struct fault *fault)
+                                    bool canonical, struct fault *fault)
 {
     return !is_height_requested(import, commit->height) ||
-           history_add_commit(import->history, commit, fault);
+           history_add_commit(import->history, commit, canonical, fault);
 }
 
 /* Adds the header and the commit in a result of /commit. */
@@ -35,7 +35,7 @@ static bool import_commit_answer(struct history_import *import, const json_t *re
     if (!reply_commit(result, &reply, fault))
         return false;
     bool ok = add_header_if_requested(import, &reply.header, fault) &&
-              add_commit_if_requested(import, &reply.commit, fault);
+              add_commit_if_requested(import, &reply.commit, reply.canonical, fault);
     reply_commit_destroy(&reply);
     return ok;
 }
@@ -48,7 +48,7 @@ static bool import_block_answer(struct history_import *import, const json_t *res
     if (!reply_block(result, &reply, fault))
         return false;
     bool ok = add_header_if_requested(import, &reply.header, fault) &&
-              add_commit_if_requested(import, &reply.last_commit, fault);
+              add_commit_if_requested(import, &reply.last_commit, true, fault);
     reply_block_destroy(&reply);
     return ok;
 }
@@ -132,6 +132,28 @@ static void import_staking_names(struct history_import *import, const json_t *li
     }
 }
 
+/* Returns the member of an object as a number from 0 to `most`, or 0. */
+static int64_t read_bounded(const json_t *object, const char *key, int64_t most)
+{
+    int64_t number = json_integer_value(json_object_get(object, key));
+    return number > 0 && number <= most ? number : 0;
+}
+
+/* Adds what stagger saves next to the names: the slashing window, and when the node had no later
+ * block. */
+static void import_saved_facts(struct block_history *history, const json_t *saved)
+{
+    int64_t window = read_bounded(saved, "slashing_window", UINT32_MAX);
+    if (window) {
+        history->slashing_window = (uint64_t)window;
+        history->slashing_must = (uint64_t)read_bounded(saved, "slashing_must", window);
+    }
+    if (read_bounded(saved, "seen_height", INT64_MAX) > history->seen_height) {
+        history->seen_height = read_bounded(saved, "seen_height", INT64_MAX);
+        history->seen_ms = read_bounded(saved, "seen_ms", INT64_MAX / 2);
+    }
+}
+
 /* Keeps the text of a JSON-RPC error, unless an earlier one is already kept. */
 static void remember_first_error(struct history_import *import, const json_t *error)
 {
@@ -160,6 +182,7 @@ bool history_import_answer(struct history_import *import, const json_t *answer, 
         import_staking_names(import, validators);
     if (json_is_object(json_object_get(result, "names")))
         import_saved_names(import, json_object_get(result, "names"));
+    import_saved_facts(import->history, result);
     const char *kind = json_string_value(json_object_get(result, "kind"));
     if (kind)
         (void)snprintf(import->history->kind, sizeof import->history->kind, "%s", kind);

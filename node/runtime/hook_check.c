@@ -59,9 +59,12 @@ static bool check_command(const struct settings *settings, enum setting setting,
                                "the agent as root (`stagger setup --user root`) and leave out %s",
                                sudo.program, sudo.program);
     else if (words && !can_come_later && !is_executable(words[0]))
-        good = settings_refuse(settings, setting, fault, "\"%s\" is not an executable file%s",
+        good = settings_refuse(settings, setting, fault, "\"%s\" is not an executable file%s%s",
                                input_quote(words[0], quoted),
-                               strchr(words[0], '/') ? "" : ", nor is one of that name in PATH");
+                               strchr(words[0], '/') ? "" : ", nor is one of that name in PATH",
+                               !words[1] && strchr(words[0], ' ')
+                                   ? "; if it has arguments, remove the quotation marks around it"
+                                   : "");
     free(words);
     return good;
 }

@@ -10,6 +10,11 @@
 
 #include "proto/base/account.h"
 
+#define HALT_BLOCKS 3
+/* A proposer that is down costs about so much. Even on a fast chain a shorter gap is not a halt. */
+#define ROUND_MS 5000
+#define OPEN_ROUNDS 2 /* allowed for after the latest block, and for clocks that differ */
+
 /* --- memory --- */
 
 /* Returns the array, reallocated if needed so that it holds one more element. *room is its
@@ -86,7 +91,7 @@ bool history_add_header(struct block_history *history, const struct header *head
     return true;
 }
 
-bool history_add_commit(struct block_history *history, const struct commit *commit,
+bool history_add_commit(struct block_history *history, const struct commit *commit, bool canonical,
                         struct fault *fault)
 {
     if (commit->height == 0) /* the first block carries no commit */
@@ -94,8 +99,11 @@ bool history_add_commit(struct block_history *history, const struct commit *comm
     struct history_block *block = find_or_add_block(history, commit->height, fault);
     if (!block)
         return false;
+    if (block->has_commit && !canonical)
+        return true;
     free(block->votes);
     block->has_commit = true;
+    block->provisional = !canonical;
     block->round = commit->round;
     block->members = commit->count;
     block->vote_count = 0;
@@ -183,9 +191,12 @@ static void merge_blocks(struct history_block *into, struct history_block *other
         memcpy(into->hash, other->hash, HASH_SIZE);
         memcpy(into->set_hash, other->set_hash, HASH_SIZE);
     }
-    if (other->has_commit) {
+    if (into->has_commit && other->provisional) {
+        free(other->votes);
+    } else if (other->has_commit) {
         free(into->votes);
         into->has_commit = true;
+        into->provisional = other->provisional;
         into->votes = other->votes;
         into->vote_count = other->vote_count;
         into->members = other->members;
@@ -274,6 +285,16 @@ static int64_t median_vote_time_ms(const struct history_block *block, struct wei
     return made_ms > block->header_ms ? made_ms : block->header_ms;
 }
 
+/* Marks the votes that a provisional commit lacks as not known. */
+static void forget_missing_votes(struct history_block *block)
+{
+    for (uint32_t v = 0; v < block->mark_count; v++)
+        if (block->marks[v] == HISTORY_MISSED)
+            block->marks[v] = HISTORY_NOT_KNOWN;
+    block->missed = 0;
+    block->missed_power = 0;
+}
+
 /* Records for each validator whether it signed the block, voted nil or missed it, and frees the
  * votes. */
 static void mark_block_signers(struct block_history *history, struct history_block *block,
@@ -301,6 +322,8 @@ static void mark_block_signers(struct block_history *history, struct history_blo
         block->missed--;
         block->missed_power -= member->power;
     }
+    if (block->provisional)
+        forget_missing_votes(block);
     block->made_ms = median_vote_time_ms(block, votes, block->vote_count);
     free(votes);
     free(block->votes);
@@ -357,4 +380,44 @@ enum history_participation history_get_participation(const struct history_block 
 {
     return validator < block->mark_count ? (enum history_participation)block->marks[validator]
                                          : HISTORY_NOT_IN_SET;
+}
+
+/* --- times between blocks --- */
+
+static int64_t get_gap_ms(const struct block_history *history, uint32_t i)
+{
+    return history->blocks[i].made_ms - history->blocks[i - 1].made_ms;
+}
+
+struct block_times history_measure_block_times(const struct block_history *history)
+{
+    int64_t *gaps = calloc(history->block_count, sizeof *gaps);
+    uint32_t count = 0;
+    assert(gaps);
+    for (uint32_t i = 1; i < history->block_count; i++)
+        if (history->blocks[i].round == 0) /* the others waited for a proposer */
+            gaps[count++] = get_gap_ms(history, i);
+    for (bool none = count == 0; none && count + 1 < history->block_count; count++)
+        gaps[count] = get_gap_ms(history, count + 1);
+    qsort(gaps, count, sizeof *gaps, compare_leading_int64);
+    uint32_t tenth = count / 10 ? count / 10 : 1;
+    struct block_times times = {.usual_ms = gaps[count / 2] > 0 ? gaps[count / 2] : 1};
+    times.slow_ms = count > tenth ? gaps[count - tenth - 1] : 0;
+    times.slow_ms = times.slow_ms > times.usual_ms ? times.slow_ms : times.usual_ms;
+    free(gaps);
+    return times;
+}
+
+bool history_follows_halt(const struct block_history *history, uint32_t i, struct block_times times)
+{
+    int64_t rounds = 1 + (int64_t)history->blocks[i].round;
+    return i > 0 && get_gap_ms(history, i) > HALT_BLOCKS * times.slow_ms + ROUND_MS * rounds;
+}
+
+int64_t history_measure_lasting_halt_ms(const struct block_history *history,
+                                        struct block_times times)
+{
+    const struct history_block *last = &history->blocks[history->block_count - 1];
+    int64_t since_ms = history->seen_height == last->height ? history->seen_ms - last->made_ms : 0;
+    return since_ms > HALT_BLOCKS * times.slow_ms + ROUND_MS * (1 + OPEN_ROUNDS) ? since_ms : 0;
 }

@@ -10,6 +10,9 @@
  * 9 shows the gap between headers 10 and 11. The time at which a block was made, `made_ms`, is the
  * median by power of the votes in its own commit.
  *
+ * Provisional commits. For its latest block a node has only the votes that it had seen at two
+ * thirds. The block counts, but a vote that is not among those is HISTORY_NOT_KNOWN, not missed.
+ *
  * Sets. A commit lists its signers, and the other members of the set are absent. One matching set
  * is enough until a validator joins or leaves, so sets of other heights need not be fetched. Powers
  * are those of the latest known set.
@@ -27,7 +30,13 @@
 #define BLOCK_HISTORY_VALIDATORS_MAX 16384
 #define BLOCK_HISTORY_NAME_MAX 80
 
-enum history_participation { HISTORY_NOT_IN_SET, HISTORY_MISSED, HISTORY_SIGNED, HISTORY_NIL };
+enum history_participation {
+    HISTORY_NOT_IN_SET,
+    HISTORY_MISSED,
+    HISTORY_SIGNED,
+    HISTORY_NIL,
+    HISTORY_NOT_KNOWN
+};
 
 struct history_validator {
     uint8_t address[ADDRESS_SIZE];
@@ -44,6 +53,7 @@ struct history_vote {
 struct history_block {
     int64_t height;
     bool has_header, has_commit;
+    bool provisional; /* its commit is not the canonical one */
     int64_t header_ms;
     uint8_t hash[HASH_SIZE], set_hash[HASH_SIZE];
     int32_t round;
@@ -64,8 +74,11 @@ struct history_set {
 
 struct block_history {
     char chain_id[HEADER_CHAIN_ID_MAX];
-    char kind[8];                 /* "kira", "dcl", "cosmos"; "": not known */
-    uint64_t min_validators;      /* KIRA's property; 0: not known */
+    char kind[8];                            /* "kira", "dcl", "cosmos"; "": not known */
+    uint64_t min_validators;                 /* KIRA's property; 0: not known */
+    uint64_t slashing_window, slashing_must; /* of the Cosmos SDK; 0: not known */
+    /* At seen_ms (Unix) the node had no block after seen_height; 0: that is not known. */
+    int64_t seen_height, seen_ms;
     struct history_block *blocks; /* ascending, without a gap, once settled */
     uint32_t block_count, block_room, settled;
     struct history_validator *validators; /* in order of first appearance */
@@ -74,8 +87,9 @@ struct block_history {
     uint32_t set_count, set_room, set_now;
     struct history_validator *names; /* all known names, even of validators in no set */
     uint32_t name_count, name_room;
-    int64_t missing;       /* the height of a gap that stopped the settling; 0: none */
-    char ended[FAULT_MAX]; /* why there are fewer blocks than requested; "": all are there */
+    int64_t missing;        /* the height of a gap that stopped the settling; 0: none */
+    char ended[FAULT_MAX];  /* why there are fewer blocks than requested; "": all are there */
+    char remark[FAULT_MAX]; /* what else differs from what was asked for; "": nothing */
 };
 
 /* Which blocks to read, and from where. */
@@ -97,7 +111,7 @@ void history_destroy(struct block_history *history); /* a struct block_history s
 MUST_CHECK bool history_add_header(struct block_history *history, const struct header *header,
                                    struct fault *fault);
 MUST_CHECK bool history_add_commit(struct block_history *history, const struct commit *commit,
-                                   struct fault *fault);
+                                   bool canonical, struct fault *fault);
 MUST_CHECK bool history_add_set(struct block_history *history, int64_t height,
                                 const struct member *members, uint32_t count, struct fault *fault);
 void history_add_name(struct block_history *history, const uint8_t address[ADDRESS_SIZE],
@@ -111,6 +125,25 @@ MUST_CHECK bool history_resolve_signers(struct block_history *history, int64_t *
 
 /* Drops the blocks whose signers have not been resolved. */
 void history_drop_unresolved(struct block_history *history);
+
+struct block_times {
+    int64_t usual_ms; /* the median time between blocks */
+    /* Nine in ten take no longer. Without empty blocks, it is the wait for a transaction. */
+    int64_t slow_ms;
+};
+
+/* Measures the times between the settled blocks, of which there must be at least one. */
+struct block_times history_measure_block_times(const struct block_history *history);
+
+/* Returns whether the time before blocks[i] is a halt: longer than slow blocks and the rounds of
+ * absent proposers explain. */
+bool history_follows_halt(const struct block_history *history, uint32_t i,
+                          struct block_times times);
+
+/* Returns how long the chain had been without a block after the last one when the node was asked,
+ * or 0 if that is no halt or is not known. */
+int64_t history_measure_lasting_halt_ms(const struct block_history *history,
+                                        struct block_times times);
 
 /* Returns whether the validator with this index signed the block, voted nil, missed it or was
  * out of the set. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/input.h"
 #include "proto/base/shown.h"
 #include "proto/genesis/reader.h"
 #include "proto/genesis/value.h"
@@ -104,6 +105,22 @@ static bool slashing_take(struct genesis_reader *r, const json_t *from)
                          &r->genesis->properties.downtime_inactive_s);
 }
 
+/* Nothing depends on it but a forecast, so what cannot be read is left out. */
+static bool jail_window_take(struct genesis_reader *r, const json_t *from)
+{
+    const struct genesis_text blocks = genesis_text(json_object_get(from, "signed_blocks_window"));
+    struct genesis_text part = genesis_text(json_object_get(from, "min_signed_per_window"));
+    uint64_t window;
+    double share;
+    part.text[12] = '\0'; /* it has 18 decimals */
+    if (input_whole(blocks.text, &window) && window <= UINT32_MAX &&
+        input_fraction(part.text, &share)) {
+        r->genesis->slashing.window = window;
+        r->genesis->slashing.must = (uint64_t)((double)window * share + 0.5);
+    }
+    return true;
+}
+
 static bool properties_take(struct genesis_reader *r, const json_t *from)
 {
     struct genesis_properties *p = &r->genesis->properties;
@@ -191,6 +208,7 @@ static const struct genesis_section chain[] = {
     {"customgov", "execution_fees", 0, .take = fees_take},
     {"customgov", "default_denom", 0, .take = denom_take},
     {"customslashing", "params", '{', .take = slashing_take},
+    {"slashing", "params", 0, .take = jail_window_take},
     {"upgrade", "next_plan", '{', .take = plan_take},
     {0}};
 
@@ -213,10 +231,8 @@ static bool all_read(struct genesis_reader *r)
     return state_write(r->state, state_root(r->state), NULL, r->fault) && /* only a check */
            genesis_sections(r, chain) && genesis_records(r) &&
            (*r->genesis->chain_id ||
-            fault_set(
-                r->fault,
-                "%s: chain_id: missing; 1 to 63 printable characters expected; " GENESIS_REMEDY,
-                text_brief(state_name(r->state)).text)) &&
+            fault_set(r->fault, "%s: chain_id: missing; 1 to 63 printable characters expected; %s",
+                      text_brief(state_name(r->state)).text, genesis_remedy(r))) &&
            (r->genesis->plain || genesis_details(r));
 }
 

@@ -6,11 +6,12 @@
  *     the chain     chain_id, initial_height, genesis_time, and of app_state:
  *                   customgov.network_properties, poor_network_messages, execution_fees, default_denom
  *                   customslashing.params           downtime_inactive_duration
+ *                   slashing.params                 the Cosmos SDK's window for jailing, if it can be read
  *                   upgrade.next_plan               the pending upgrade, if any
  *     the records   the first of these lists that has any, in its order:
  *                   customstaking.validators        KIRA's
  *                   validators                      CometBFT's; consensus.validators in newer Cosmos SDKs
- *                   genutil.gen_txs                 who asked for a place in a new Cosmos chain
+ *                   genutil.gen_txs                 who asked for a place in a new Cosmos chain; gentxs in the oldest
  *     for KIRA      identity_records (monikers), signing_infos (counters), votes on the pending plan,
  *                   auth.accounts (sequence), bank.balances: matched to the records, then dropped
  *
@@ -97,6 +98,9 @@ struct genesis {
     struct genesis_properties properties;
     struct genesis_plan plan; /* of app_state.upgrade.next_plan, if any */
     char plan_name[128];
+    struct { /* a Cosmos chain jails who signs fewer than `must` of `window` blocks; 0: not known */
+        uint64_t window, must;
+    } slashing;
     struct genesis_record *records;
     uint32_t record_count; /* 1 .. VIEW_VALIDATORS_MAX */
 };

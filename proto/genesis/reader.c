@@ -25,14 +25,26 @@ bool genesis_fail(const struct genesis_reader *r, const char *field, const char 
                      *place && *field ? "." : "", field, text);
 }
 
+bool genesis_is_of_kira(const struct genesis_reader *r)
+{
+    const struct state_part *app = state_find(state_root(r->state), "app_state");
+    return state_find(app, "customstaking") || state_find(app, "customgov");
+}
+
+const char *genesis_remedy(const struct genesis_reader *r)
+{
+    return genesis_is_of_kira(r) ? "export the file again with `sekaid export`"
+                                 : "export the file again with the chain's binary";
+}
+
 bool genesis_refuse(const struct genesis_reader *r, const char *field, const json_t *value,
                     const char *expected)
 {
     char shown[SHOWN_MAX], *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
     text_shown(text ? text : "", shown, sizeof shown);
     free(text);
-    return genesis_fail(r, field, "%s%s; %s expected; " GENESIS_REMEDY, shown,
-                        value ? " is given" : "missing", expected);
+    return genesis_fail(r, field, "%s%s; %s expected; %s", shown, value ? " is given" : "missing",
+                        expected, genesis_remedy(r));
 }
 
 /* --- parts --- */
@@ -44,7 +56,8 @@ static bool value_take(struct genesis_reader *r, const char *text, size_t size)
     json_t *value = json_loadb(text, size, JSON_DECODE_ANY | JSON_ALLOW_NUL, &wrong);
     bool good = false;
     if (!value)
-        (void)genesis_fail(r, "", "%s; numbers of 64 bits expected; " GENESIS_REMEDY, wrong.text);
+        (void)genesis_fail(r, "", "%s; numbers of 64 bits expected; %s", wrong.text,
+                           genesis_remedy(r));
     else if (kind == '[' && r->index < 0)
         (void)genesis_refuse(r, "", value, "a list");
     else if (kind && !json_is_object(value))
@@ -70,8 +83,8 @@ static bool owner_find(struct genesis_reader *r, const char *text)
     if (!wrong && decoded.size == ADDRESS_SIZE)
         r->record = genesis_find(r, tail && *tail, decoded.bytes);
     return !wrong || !tail || !at ||
-           genesis_fail(r, r->section->owner, "%s; an address in bech32 expected; " GENESIS_REMEDY,
-                        wrong);
+           genesis_fail(r, r->section->owner, "%s; an address in bech32 expected; %s", wrong,
+                        genesis_remedy(r));
 }
 
 static bool record_take(void *owner, uint64_t index, const char *text, size_t size)

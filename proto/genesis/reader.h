@@ -8,7 +8,6 @@
 
 #include "proto/genesis/genesis.h"
 
-#define GENESIS_REMEDY "export the file again with `sekaid export`"
 #define GENESIS_DENOM_MAX 132 /* Cosmos allows 128 characters */
 
 struct genesis_key { /* for finding a record by one of its addresses */
@@ -73,6 +72,10 @@ struct genesis_text genesis_text(const json_t *value);
 /* "FILE: app_state.customstaking.validators[17].FIELD: ...". Returns false. */
 bool genesis_fail(const struct genesis_reader *reader, const char *field, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Whether the file has one of KIRA's own modules; and what to do about a wrong value in it. */
+bool genesis_is_of_kira(const struct genesis_reader *reader);
+const char *genesis_remedy(const struct genesis_reader *reader);
 
 /* The same for a value that is missing (NULL) or is not what is expected. */
 bool genesis_refuse(const struct genesis_reader *reader, const char *field, const json_t *value,

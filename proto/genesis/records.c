@@ -145,11 +145,12 @@ static bool kira_take(struct genesis_reader *r, const json_t *from)
     struct bech32 address;
     const char *wrong = bech32_decode(account.text, strlen(account.text), &address);
     if (wrong || !bech32_prefix_ends(&address, "valoper") || address.size != ADDRESS_SIZE)
-        return genesis_fail(r, "val_key",
-                            "%s; a ...valoper1... address of 20 bytes expected; " GENESIS_REMEDY,
-                            !*account.text ? "missing"
-                            : wrong        ? wrong
-                                           : "it is an address of another kind");
+        return genesis_fail(
+            r, "val_key",
+            "%s; a ...valoper1... address of 20 bytes expected; export the file again with `sekaid export`",
+            !*account.text ? "missing"
+            : wrong        ? wrong
+                           : "it is an address of another kind");
     if (!key.text || key.foreign ||
         !genesis_key_address(key.text, strlen(key.text), record.address))
         return genesis_refuse(r, "pub_key", pub_key, KEY_EXPECTED);
@@ -290,11 +291,13 @@ bool genesis_records(struct genesis_reader *r)
     cosmos |= genesis->record_count == 0;
     genesis->told = cosmos || dcl;
     genesis->kind = cosmos ? CHAIN_OPEN : dcl ? CHAIN_DCL : CHAIN_KIRA;
-    return list_read(r, asked, gentx_take) &&
+    const char *command = genesis_is_of_kira(r) ? "`sekaid export`" : "`export` of its binary";
+    return list_read(r, asked, gentx_take) && list_read(r, state_find(app, "gentxs"), gentx_take) &&
            (genesis->record_count > 0 ||
             fault_set(r->fault,
                       "%s: no validators: app_state.customstaking.validators is %s, validators is "
-                      "%s; one of them expected; export a running network (`%s export`)",
+                      "%s; one of them expected; export a running network (%s)",
                       text_brief(state_name(r->state)).text, is_list(kira) ? "empty" : "missing",
-                      is_list(old) || is_list(new) ? "empty" : "missing", dcl ? "dcld" : "sekaid"));
+                      is_list(old) || is_list(new) ? "empty" : "missing",
+                      dcl ? "`dcld export`" : command));
 }

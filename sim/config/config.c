@@ -1,6 +1,7 @@
 #include "sim/config/config.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,16 +34,13 @@ enum {
     KIND_OTHER,                   /* `set` reads it, `expected` says what it reads */
 };
 
-/* Where a key means something, if not everywhere; bits. */
-enum scope {
-    OF_TURNS = 1,
-    OF_UPGRADES = 2,
-    OF_PAUSES = 4, /* on chains that can pause a validator */
-};
+/* Restarts by agents on a chain with pauses, and their charter, which a central coordinator uses too. */
+#define OF_CHARTER (OF_TURNS | OF_PAUSES | NOT_COSMOS_TURNS)
+#define OF_CORE (OF_CHARTER | OF_AGENTS)
 
 struct entry {
     struct config_key key;
-    uint32_t of;
+    uint32_t of; /* bits of enum config_scope */
     uint32_t kind;
     size_t offset, size;      /* of its field */
     uint64_t low, high;       /* inclusive */
@@ -65,6 +63,15 @@ static const struct entry table[] = {
              "validators`, or a table of voting powers; synthetic: an invented one with 400 "
              "records, 263 of them active"},
      .kind = KIND_FILE, FIELD(genesis)},
+    {.key = {"power-column", "TITLE|N", "Stake", SECTION_WORLD, PAIR_NONE, false,
+             "the table's column with the voting power, by its title or its number from 1 "
+             "(default: what the titles suggest)"},
+     .kind = KIND_FILE, FIELD(power_column), .of = OF_TABLES},
+    {.key = {"decimal-mark", "point|comma", "point", SECTION_WORLD, PAIR_NONE, false,
+             "what comes before the decimals in the table: with point, 950.125 is less than "
+             "1200 (default: what its numbers show)"},
+     .kind = VALUE_CHOICE, FIELD(decimal_mark), .words = WORDS("auto", "point", "comma"),
+     .of = OF_TABLES},
     {.key = {"node", "URL", "http://localhost:26657", SECTION_WORLD, PAIR_NETWORK, true,
              "simulate the network of this node, as it is now"},
      .kind = KIND_OTHER, .set = config_set_node, .expected = "the address of an RPC with its port"},
@@ -80,18 +87,23 @@ static const struct entry table[] = {
              "whose rules to use (default: those that the genesis or the powers suggest, or "
              "kira)"},
      .kind = VALUE_CHOICE, FIELD(chain), .words = chain_names},
+    {.key = {"slashing", "WINDOW,SHARE", "10000,5%", SECTION_WORLD, PAIR_NONE, false,
+             "a Cosmos chain jails a validator that signs less than this share of so many "
+             "blocks (default: from the node, the genesis or the known chain)"},
+     .kind = KIND_OTHER, .set = config_set_slashing, .of = OF_COSMOS,
+     .expected = "the chain's signed_blocks_window and min_signed_per_window, with a comma between them"},
     {.key = {"min-validators", "M", "67", SECTION_WORLD, PAIR_NONE, false,
              "the chain's min_validators (default: from the genesis, or 2/3 + 1)"},
-     .kind = VALUE_WHOLE, FIELD(min_validators), .low = 1, .high = AMOUNT_MAX, .of = OF_PAUSES,
+     .kind = VALUE_WHOLE, FIELD(min_validators), .low = 1, .high = AMOUNT_MAX, .of = OF_CHARTER,
      .words = WORDS("default")},
     {.key = {"seats", "N|all", "60", SECTION_WORLD, PAIR_NONE, false,
              "KIRA: validators that have a seat at the start; the others have to `claim` "
              "theirs (default all)"},
-     .kind = VALUE_WHOLE, FIELD(seats), .low = 1, .high = VIEW_VALIDATORS_MAX, .of = OF_PAUSES,
+     .kind = VALUE_WHOLE, FIELD(seats), .low = 1, .high = VIEW_VALIDATORS_MAX, .of = OF_KIRA | NOT_COSMOS_TURNS,
      .words = WORDS("all")},
     {.key = {"floor-fraction", "2/3", "2/3", SECTION_WORLD, PAIR_NONE, false,
              "phi of the charter: this part of the network must stay live (default 2/3)"},
-     .kind = VALUE_FRACTION, FIELD(phi_num), .low = 2, .high = 3, .of = OF_PAUSES},
+     .kind = VALUE_FRACTION, FIELD(phi_num), .low = 2, .high = 3, .of = OF_CHARTER},
     {.key = {"block-time", "6s", "6s", SECTION_WORLD, PAIR_NONE, false,
              "time between blocks (default 6s)"},
      .kind = VALUE_DURATION, FIELD(block_time_ms), .low = 100, .high = 600000},
@@ -99,46 +111,46 @@ static const struct entry table[] = {
              "time between empty blocks (default always: at every block time)"},
      .kind = VALUE_DURATION, FIELD(empty_block_ms), .low = 1000, .high = DAY_MS,
      .words = WORDS("always"),
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CHARTER},
     {.key = {"epoch-blocks", "3", "3", SECTION_WORLD, PAIR_NONE, false,
              "W of the charter: blocks of an epoch (default 3, more with a high latency)"},
-     .kind = VALUE_WHOLE, FIELD(epoch_blocks), .low = 2, .high = 114, .of = OF_TURNS | OF_PAUSES},
+     .kind = VALUE_WHOLE, FIELD(epoch_blocks), .low = 2, .high = 114, .of = OF_CHARTER},
     {.key = {"live-blocks", "3", "3", SECTION_WORLD, PAIR_NONE, false,
              "k of the charter: a validator is live if it signed one of the last k blocks "
              "(default 3)"},
-     .kind = VALUE_WHOLE, FIELD(live_blocks), .low = 1, .high = 10, .of = OF_TURNS | OF_PAUSES,
+     .kind = VALUE_WHOLE, FIELD(live_blocks), .low = 1, .high = 10, .of = OF_CHARTER,
      .words = WORDS("default")},
     {.key = {"round-blocks", "1200", "1200", SECTION_WORLD, PAIR_NONE, false,
              "L of the charter: blocks of a round (default 1200)"},
      .kind = VALUE_WHOLE, FIELD(round_blocks), .low = 40, .high = FOREIGN_BLOCKS - 2,
      .words = WORDS("default"),
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CHARTER},
     {.key = {"joins-max", "8", "8", SECTION_WORLD, PAIR_NONE, false,
              "J of the charter: how often one validator can join in a round (default 8)"},
      .kind = VALUE_WHOLE, FIELD(joins_max), .low = 3, .high = 20, .words = WORDS("default"),
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CORE},
     {.key = {"reference-blocks", "7200", "7200", SECTION_WORLD, PAIR_NONE, false,
              "M of the charter: how many blocks the reference size looks back (default 7200, "
              "or 12 hours)"},
      .kind = VALUE_WHOLE, FIELD(reference_blocks), .low = 80, .high = 1000000,
      .words = WORDS("default"),
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CHARTER},
     {.key = {"reserve", "R", "4", SECTION_WORLD, PAIR_NONE, false,
              "sudden failures to allow for in one epoch (default: a 25th of the set)"},
-     .kind = VALUE_WHOLE, FIELD(reserve), .low = 0, .high = AMOUNT_MAX, .of = OF_TURNS | OF_PAUSES,
+     .kind = VALUE_WHOLE, FIELD(reserve), .low = 0, .high = AMOUNT_MAX, .of = OF_CHARTER,
      .words = WORDS("default"), .meant = {RESERVE_DEFAULT}},
     {.key = {"order", "long-first|plain", "plain", SECTION_WORLD, PAIR_NONE, false,
              "who is first in the draw (default long-first)"},
      .kind = VALUE_CHOICE, FIELD(order), .words = WORDS("long-first", "plain"),
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CORE},
     {.key = {"ramp", "A,B", "1,2", SECTION_WORLD, PAIR_NONE, false,
              "start with few: A turns at first, and B more for each validator that has "
              "returned (default off)"},
-     .kind = KIND_OTHER, .set = config_set_ramp, .of = OF_TURNS | OF_PAUSES,
+     .kind = KIND_OTHER, .set = config_set_ramp, .of = OF_CORE,
      .expected = "two whole numbers A,B with A from 1 and B from 0 to 131072, or off"},
     {.key = {"guard", NULL, NULL, SECTION_WORLD, PAIR_NONE, false,
              "KIRA: the guard counts active validators, as KIP_54 says, not records"},
-     .kind = VALUE_BOOL, FIELD(guard), .of = OF_TURNS | OF_PAUSES},
+     .kind = VALUE_BOOL, FIELD(guard), .of = OF_CHARTER | OF_KIRA},
 
     {.key = {"agents", "N|all", "50", SECTION_PEOPLE, PAIR_AGENTS, false,
              "validators with an agent that wants a turn (default all)"},
@@ -146,7 +158,8 @@ static const struct entry table[] = {
      .words = WORDS("all"), .meant = {-1}},
     {.key = {"no-agent", "0.1", "0.1", SECTION_PEOPLE, PAIR_AGENTS, false,
              "fraction of the validators without an agent (default 0)"},
-     .kind = VALUE_PART, FIELD(no_agent)},
+     .kind = VALUE_PART, FIELD(no_agent),
+     .of = OF_SOMEBODY},
     {.key = {"want", "N", "20", SECTION_PEOPLE, PAIR_AGENTS, false, "the same as --agents"},
      .kind = VALUE_WHOLE, FIELD(agents), .low = 1, .high = VIEW_VALIDATORS_MAX},
     {.key = {"people", "TIME|within:TIME|night|day|never", "lognormal:2h,0.5", SECTION_PEOPLE, PAIR_NONE, false,
@@ -154,80 +167,98 @@ static const struct entry table[] = {
              " and day are those of the operator's time zone (default never; in an upgrade "
              "lognormal:136m,0.5)"},
      .kind = KIND_OTHER, .set = config_set_people,
-     .expected = "a duration from 1s to 7d, lognormal:MEDIAN,SIGMA, within:TIME, night, day or never"},
+     .expected = "a duration from 1s to 7d, lognormal:MEDIAN,SIGMA, within:TIME, night, day or never",
+     .of = OF_BY_HAND},
     {.key = {"hours", "FROM-TO|any", "22-6", SECTION_PEOPLE, PAIR_NONE, false,
              "maintenance hours, in each operator's time zone: agents take turns only then "
              "(default any)"},
      .kind = KIND_OTHER, .set = config_set_hours, .expected = "hours of the day such as 22-6 or 22:30-6:00, or any",
      .of = OF_TURNS},
+    {.key = {"zones", "ZONE=SHARE,...", "UTC+1=50%,UTC-5=30%,UTC+8", SECTION_PEOPLE, PAIR_NONE, false,
+             "the operators' time zones; NAME@ZONE is that of one validator (default: from a "
+             "table's column \"time zone\", or evenly around the world)"},
+     .kind = KIND_OTHER, .set = config_set_zones, .of = OF_CLOCK,
+     .expected = "time zones such as UTC+1, CET or Europe/Berlin, each alone, as ZONE=SHARE or as NAME@ZONE"},
+    {.key = {"utc-hour", "HOUR|best", "14:00", SECTION_PEOPLE, PAIR_NONE, false,
+             "the time of day in UTC at which the chain halts or the restarts begin; best: try "
+             "every hour (default any)"},
+     .kind = KIND_OTHER, .set = config_set_utc_hour, .of = OF_CLOCK | OF_ZONES,
+     .expected = "a time of day such as 14 or 14:30, best or any"},
+    {.key = {"sleep", "FROM-TO|never", "23-7", SECTION_PEOPLE, PAIR_NONE, false,
+             "hours of their own day in which operators do nothing by hand (default 23-7 if "
+             "their time zones are known, otherwise never)"},
+     .kind = KIND_OTHER, .set = config_set_sleep, .of = OF_BY_HAND,
+     .expected = "hours of the day such as 23-7 or 22:30-6:00, or never"},
     {.key = {"late", "WHO:TIME", "top1:24h", SECTION_PEOPLE, PAIR_NONE, false,
-             "these validators start later than the others; WHO is 3, 3,5,7, top2 (the two "
-             "heaviest), 2nd (by power) or 10%"},
+             "these validators start later than the others; WHO is a name, several with "
+             "commas, 3, 3,5,7, top2 (the two heaviest), 2nd (by power) or 10%"},
      .kind = KIND_OTHER, .set = config_set_late, .expected = "WHO:TIME with a time from 1s to 7d"},
     {.key = {"lost", "N", "5", SECTION_PEOPLE, PAIR_NONE, false,
              "validators that are down from the start and never return (default 0)"},
      .kind = VALUE_WHOLE, FIELD(lost), .low = 0, .high = VIEW_VALIDATORS_MAX},
     {.key = {"reboot", "300s|lognormal:300s,0.4|list:300s,200s|list:@FILE",
              "lognormal:300s,0.4", SECTION_PEOPLE, PAIR_NONE, false,
-             "how long a restart takes (default 300s)"},
+             "how long a restart takes; on a Cosmos chain a single time is the median of a spread, "
+             "and lognormal:300s,0 is exact (default 300s)"},
      .kind = KIND_OTHER, .set = config_set_reboot, .of = OF_TURNS,
      .expected = "a duration from 1s to 7d, lognormal:MEDIAN,SIGMA with a sigma from 0 to 2, "
                  "list:D,D,... or list:@FILE"},
     {.key = {"forecast", "0.2", "0.2", SECTION_PEOPLE, PAIR_NONE, false,
              "relative error of the downtime that agents expect (default 0)"},
-     .kind = VALUE_PART, FIELD(forecast), .of = OF_TURNS | OF_PAUSES},
+     .kind = VALUE_PART, FIELD(forecast), .of = OF_CORE},
     {.key = {"fail", "0.02", "0.02", SECTION_PEOPLE, PAIR_NONE, false,
              "fraction of the restarts that fail (default 0)"},
      .kind = VALUE_PART, FIELD(fail), .of = OF_TURNS},
     {.key = {"bad-version", "0.1", "0.1", SECTION_PEOPLE, PAIR_NONE, false,
              "fraction of the restarts that install a version which exits, hangs or does not "
              "sign (default 0)"},
-     .kind = VALUE_PART, FIELD(bad_version), .of = OF_TURNS | OF_PAUSES},
+     .kind = VALUE_PART, FIELD(bad_version), .of = OF_CHARTER},
     {.key = {"hostile", "0.05", "0.05", SECTION_PEOPLE, PAIR_NONE, false,
              "fraction of the validators that are hostile (default 0)"},
-     .kind = VALUE_PART, FIELD(hostile), .of = OF_PAUSES},
+     .kind = VALUE_PART, FIELD(hostile), .of = OF_MESSAGES | OF_SOMEBODY | NOT_COSMOS_TURNS},
     {.key = {"hostile-kinds", "A,B", "pause,greedy", SECTION_PEOPLE, PAIR_NONE, false,
              "what they do: pause, charter, class, no-show, greedy, gossip, proposer "
              "or all (default all)"},
      .kind = KIND_OTHER, .set = config_set_hostile_kinds,
      .expected = "a list, with commas, of pause, charter, class, no-show, greedy, gossip, "
-                 "proposer, or all"},
+                 "proposer, or all",
+     .of = OF_TURNS | OF_PAUSES | OF_HOSTILE},
     {.key = {"other-charter", "0.1", "0.1", SECTION_PEOPLE, PAIR_NONE, false,
              "fraction of the agents that start with a different charter (default 0)"},
-     .kind = VALUE_PART, FIELD(other_charter), .of = OF_TURNS | OF_PAUSES},
+     .kind = VALUE_PART, FIELD(other_charter), .of = OF_CORE},
     {.key = {"freeze", "Z|off|default", "2", SECTION_PEOPLE, PAIR_NONE, false,
              "with so many validators overdue, agents start no turns (default max(2, n/20))"},
      .kind = VALUE_WHOLE, FIELD(freeze), .low = 1, .high = VIEW_VALIDATORS_MAX,
      .words = WORDS("off", "default"), .meant = {COORD_FREEZE_OFF, COORD_FREEZE_DEFAULT},
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CORE},
     {.key = {"max-offline", "K|off", "10", SECTION_PEOPLE, PAIR_NONE, false,
              "each operator's own limit for validators that are out (default off)"},
      .kind = VALUE_WHOLE, FIELD(max_offline), .low = 1, .high = AMOUNT_MAX,
      .words = WORDS("off"),
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CORE},
     {.key = {"own-floor", "F|off", "80", SECTION_PEOPLE, PAIR_NONE, false,
              "each operator's own, higher floor (default off)"},
      .kind = VALUE_WHOLE, FIELD(own_floor), .low = 1, .high = AMOUNT_MAX,
      .words = WORDS("off"),
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CORE},
 
     {.key = {"loss", "0.1", "0.1", SECTION_NETWORK, PAIR_NONE, false,
              "fraction of the gossip that is lost; 1: all of it (default 0)"},
-     .kind = VALUE_PART, FIELD(loss), .of = OF_PAUSES},
+     .kind = VALUE_PART, FIELD(loss), .of = OF_MESSAGES | NOT_COSMOS_TURNS},
     {.key = {"missing", "N", "10", SECTION_NETWORK, PAIR_NONE, false,
              "cosmos: how many of 1,000 signatures are missing from the commits (default 10)"},
-     .kind = VALUE_WHOLE, FIELD(missing), .low = 0, .high = 500, .of = OF_TURNS},
+     .kind = VALUE_WHOLE, FIELD(missing), .low = 0, .high = 500, .of = OF_TURNS | OF_COSMOS | OF_AGENTS},
     {.key = {"latency", "80ms", "80ms", SECTION_NETWORK, PAIR_NONE, false,
              "median latency between two hosts, one way (default 80ms)"},
-     .kind = VALUE_DURATION, FIELD(latency_ms), .low = 0, .high = 60000, .of = OF_TURNS},
+     .kind = VALUE_DURATION, FIELD(latency_ms), .low = 0, .high = 60000, .of = OF_TURNS | OF_PAUSES},
     {.key = {"gossip", "N", "100", SECTION_NETWORK, PAIR_NONE, false,
              "agents whose gossip is simulated frame by frame (default 8); the others hear no "
              "one"},
      .kind = VALUE_WHOLE, FIELD(gossip), .low = 0, .high = GOSSIP_SPEAKERS_MAX,
-     .of = OF_TURNS | OF_PAUSES},
+     .of = OF_CORE},
     {.key = {"faults", "NAME", "mixed", SECTION_NETWORK, PAIR_NONE, false,
              "random faults from a named set; see --list-faults (default none)"},
-     .kind = VALUE_CHOICE, FIELD(fault_set), .words = fault_set_names, .of = OF_PAUSES},
+     .kind = VALUE_CHOICE, FIELD(fault_set), .words = fault_set_names, .of = OF_MESSAGES | NOT_COSMOS_TURNS},
 
     {.key = {"upgrade", "KIND", "fork", SECTION_UPGRADE, PAIR_NONE, false,
              "simulate an upgrade instead of restarts: switch (a new version continues the "
@@ -243,11 +274,11 @@ static const struct entry table[] = {
              "many runs"},
      .kind = VALUE_DURATION, FIELD(upgrade.enrolment_ms), .low = 1000, .high = DAY_MS,
      .words = WORDS("default", "advise"), .meant = {0, ENROLMENT_ADVISE},
-     .of = OF_UPGRADES},
+     .of = OF_UPGRADES | OF_PAUSES | OF_AGENTS},
     {.key = {"no-vote", "0.1", "0.1", SECTION_UPGRADE, PAIR_NONE, false,
              "fraction of the validators that have not voted YES, which KIRA pauses at the "
              "halt (default 0)"},
-     .kind = VALUE_PART, FIELD(upgrade.no_vote), .of = OF_UPGRADES},
+     .kind = VALUE_PART, FIELD(upgrade.no_vote), .of = OF_UPGRADES | OF_KIRA | OF_SOMEBODY},
     {.key = {"prepare", "TIME", "lognormal:5m,0.5", SECTION_UPGRADE, PAIR_NONE, false,
              "time to download and verify the new binary (default lognormal:5m,0.5)"},
      .kind = KIND_SPREAD, FIELD(upgrade.prepare), .of = OF_UPGRADES},
@@ -256,13 +287,13 @@ static const struct entry table[] = {
      .kind = KIND_SPREAD, FIELD(upgrade.backup), .of = OF_UPGRADES},
     {.key = {"export", "TIME", "lognormal:10m,0.4", SECTION_UPGRADE, PAIR_NONE, false,
              "time to create the genesis (default lognormal:4m,0.4)"},
-     .kind = KIND_SPREAD, FIELD(upgrade.export), .of = OF_UPGRADES},
+     .kind = KIND_SPREAD, FIELD(upgrade.export), .of = OF_UPGRADES | OF_FORKS},
     {.key = {"start", "TIME", "10s", SECTION_UPGRADE, PAIR_NONE, false,
              "time until a started node answers (default lognormal:20s,0.3)"},
      .kind = KIND_SPREAD, FIELD(upgrade.start), .of = OF_UPGRADES},
     {.key = {"then-reboot", NULL, NULL, SECTION_UPGRADE, PAIR_NONE, false,
              "after the upgrade, all nodes restart in turns"},
-     .kind = VALUE_BOOL, FIELD(upgrade.then_reboot), .of = OF_UPGRADES},
+     .kind = VALUE_BOOL, FIELD(upgrade.then_reboot), .of = OF_UPGRADES | OF_AGENTS},
 
     {.key = {"scenario", "NAME|FILE", "lossy", SECTION_RUN, PAIR_NONE, true,
              "a scenario file, or a built-in scenario from --list-scenarios"},
@@ -278,7 +309,8 @@ static const struct entry table[] = {
              "N runs with consecutive seeds, to see how likely each result is"},
      .kind = VALUE_WHOLE, FIELD(runs), .low = 1, .high = SEEDS_MAX},
     {.key = {"vary", "KEY=A,B,C", "no-agent=0,20%,40%", SECTION_RUN, PAIR_NONE, true,
-             "repeat the runs for each of these values; passed twice, for each pair of values"},
+             "repeat the runs for each of these values; passed twice, for each pair of values; "
+             "without --runs, 100 to 400 runs each"},
      .kind = KIND_OTHER, .set = config_set_vary, .expected = "KEY=VALUE,VALUE,... with a key of this list"},
     {.key = {"shard", "I/N", "1/8", SECTION_RUN, PAIR_NONE, true,
              "run only every N-th of these seeds, starting with the I-th; --merge combines the"
@@ -290,7 +322,8 @@ static const struct entry table[] = {
      .kind = VALUE_BOOL, FIELD(mpi)},
     {.key = {"jobs", "J", "4", SECTION_RUN, PAIR_NONE, true,
              "how many runs at the same time (default: one for each core)"},
-     .kind = VALUE_WHOLE, FIELD(jobs), .low = 1, .high = 1024},
+     .kind = VALUE_WHOLE, FIELD(jobs), .low = 1, .high = 1024,
+     .of = OF_SEEDS},
     {.key = {"merge", "FILE", "s1.json s2.json", SECTION_RUN, PAIR_NONE, true,
              "instead of a run: combine the results of shards, in this file and all files "
              "after it"},
@@ -313,8 +346,8 @@ static const struct entry table[] = {
 
     {.key = {"replay", "URL|FILE", "http://localhost:26657", SECTION_REPLAY, PAIR_NONE, true,
              "a node of the chain, or a file or folder of saved answers; --reboot (default: as on "
-             "the chain), --seed, --json, --trace, --html and --quiet can be added; Ctrl-C ends "
-             "the reading and shows what has been read"},
+             "the chain), --slashing, --seed, --json, --trace, --html and --quiet can be added; "
+             "Ctrl-C ends the reading and shows what has been read"},
      .kind = KIND_FILE, FIELD(replay)},
     {.key = {"from", "HEIGHT", "1000", SECTION_REPLAY, PAIR_NONE, true,
              "the first block (default: 1000 before the last one, or all that were saved)"},
@@ -340,7 +373,8 @@ static const struct entry table[] = {
      .kind = KIND_FILE, FIELD(trace)},
     {.key = {"digest", NULL, NULL, SECTION_OUTPUT, PAIR_NONE, true,
              "compute the trace's SHA-256 without writing it"},
-     .kind = VALUE_BOOL, FIELD(digest)},
+     .kind = VALUE_BOOL, FIELD(digest),
+     .of = OF_ROWS},
     {.key = {"html", "FILE", "reboot.html", SECTION_OUTPUT, PAIR_NONE, true,
              "write a page with pictures: who was live, who was down and when, the comparison"},
      .kind = KIND_FILE, FIELD(html)},
@@ -377,6 +411,7 @@ void config_default(struct sim_config *config)
                     .start = {DURATION_LOGNORMAL, 20000, 0.3, NULL, 0}},
         .people = {DURATION_LOGNORMAL, 8160000, 0.5, NULL, 0},
         .missing = 10,
+        .utc_minute = UTC_HOUR_ANY,
         .strategy = STRATEGY_DRAW,
         .seed_first = 1,
     };
@@ -389,6 +424,7 @@ void config_clear(struct sim_config *config)
     free(config->expectations);
     free(config->versions);
     free(config->merge);
+    free(config->operators);
     for (size_t i = 0; i < KEYS_MAX; i++)
         free(config->given[i]);
     *config = (struct sim_config){0};
@@ -442,17 +478,22 @@ const char *config_given(const struct sim_config *config, const char *key)
     return config->given[entry - table];
 }
 
-bool config_is_idle(const struct sim_config *config, const char *key)
+void config_mark_measured(struct sim_config *config, const char *key)
 {
     const struct entry *entry = entry_find(key);
-    uint32_t idle = config->upgrade.kind ? OF_TURNS : OF_UPGRADES;
-    return entry && (entry->of & idle) && !config->upgrade.then_reboot;
+    assert(entry);
+    config->measured[entry - table] = !config->given[entry - table];
+}
+
+uint32_t config_get_scope(const struct config_key *key)
+{
+    return entry_find(key->name)->of;
 }
 
 const char *config_foreign(const struct sim_config *config)
 {
     for (size_t i = 0; i < TABLE_COUNT; i++)
-        if (config->given[i] && (table[i].of & OF_PAUSES))
+        if (config->given[i] && (table[i].of & NOT_COSMOS_TURNS))
             return table[i].key.name;
     return NULL;
 }
@@ -528,6 +569,8 @@ bool config_set(struct sim_config *config, const char *where, const char *key, c
     if (entry_set(config, entry, value, wrong)) {
         char **given = &config->given[entry - table], *text = strdup(value);
         assert(text);
+        for (char *at = text; entry->kind == VALUE_CHOICE && *at; at++)
+            *at = (char)tolower((unsigned char)*at); /* results repeat it */
         free(*given);
         *given = text;
         return true;

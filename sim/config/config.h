@@ -17,14 +17,21 @@
 #include "coord/coord.h"
 #include "proto/base/input.h"
 #include "sim/model/model.h"
+#include "sim/report/report.h"
 
 #define CONFIG_ERROR_MAX INPUT_ERROR_MAX
-#define CONFIG_COMMAND_MAX 2000
+#define CONFIG_COMMAND_MAX 8192
 #define FAULT_WHO_MAX 16
 #define KEYS_MAX 96
 #define GOSSIP_SPEAKERS 8
 #define ENROLMENT_ADVISE (-1) /* as long as it takes, to learn how long that is */
 #define GOSSIP_SPEAKERS_MAX 1024
+#define ZONES_MAX 40
+#define UTC_HOUR_ANY (-1)
+#define UTC_HOUR_BEST (-2)
+/* Without --runs, --vary plays so many runs for each value, and as many again until each probability is known to five points. */
+#define RUNS_STEP 100
+#define RUNS_ENOUGH 400
 
 enum strategy {
     STRATEGY_DRAW,
@@ -165,10 +172,28 @@ struct config_version {
     char network[32], from[32], to[32], scenario[96];
 };
 
+/* What is known about the operator of one validator. */
+struct config_operator {
+    bool has_zone;
+    int32_t zone_minutes; /* east of UTC */
+    bool singled_out;     /* an option, a fault or the node names it: its fate is not chance */
+};
+
 struct sim_config {
     /* world */
-    char genesis[512]; /* file; empty: a synthetic network */
-    char node[512];    /* URL of one that tells the network; empty: none */
+    char genesis[512];     /* file; empty: a synthetic network */
+    char node[512];        /* URL of one that tells the network; empty: none */
+    char power_column[64]; /* of a table: its title or number; empty: by the titles */
+    uint32_t decimal_mark; /* of a table: 0 as its numbers show, 1 a point, 2 a comma */
+    /* a Cosmos chain jails a validator that signs fewer than `must` of `window` blocks; window 0: not known */
+    struct {
+        uint64_t window, must;
+    } slashing;
+    uint32_t members;        /* of the network, once it is chosen */
+    bool from_table;         /* it was read from a table */
+    bool table_has_marks;    /* its powers have points or commas */
+    bool chain_is_overruled; /* by --network */
+    bool takes_pauses; /* KIRA's rules apply to a Cosmos genesis, since the options need them */
     uint32_t
         network; /* of cosmos_networks: the one that is made up where the chain is a Cosmos chain */
     enum chain_kind chain;
@@ -196,10 +221,21 @@ struct sim_config {
     int32_t hours
         [2]; /* minutes of the operator's day in which agents may begin; both the same: always */
     struct { /* these come so much later; who is empty: nobody does */
-        char who[FAULT_WHO_MAX * 6];
+        char who[512];                   /* as in a fault, or names with commas between them */
+        char numbers[FAULT_WHO_MAX * 6]; /* the same as in a fault, once the network is known */
         int64_t ms;
     } late;
-    uint32_t lost; /* are down from the beginning, and stay so */
+    struct config_zones { /* where operators live; what the shares leave is spread evenly */
+        uint32_t count;
+        int32_t minutes[ZONES_MAX];
+        double shares[ZONES_MAX];
+    } zones;
+    struct config_operator *operators; /* owned, one for each record; NULL: nothing is known */
+    bool has_own_zones;                /* some of them have a zone */
+    int32_t utc_minute;                /* of the day, at clock_origin_ms; or UTC_HOUR_* */
+    int64_t clock_origin_ms;           /* the halt, or the start of restarts, on the run's clock */
+    int32_t sleep[2];                  /* like `hours`, when operators do nothing by hand */
+    uint32_t lost;                     /* are down from the beginning, and stay so */
     uint32_t
         missing; /* on chains without pauses: of 1,000 signatures, those that commits leave out */
     double no_agent;
@@ -225,12 +261,14 @@ struct sim_config {
     enum strategy strategy;
     bool compare;
     uint64_t seed_first, seed_last;
-    bool many_seeds; /* --seeds was given; otherwise the first is the only one */
-    uint64_t runs;   /* so many from the first seed on; 0: as --seeds says */
+    bool many_seeds;      /* --seeds was given; otherwise the first is the only one */
+    uint64_t runs;        /* so many from the first seed on; 0: as --seeds says */
+    bool runs_as_needed;  /* `runs` is a limit: see RUNS_STEP */
+    bool runs_by_default; /* the same options give several runs, unless --runs is passed */
     struct config_vary {
-        char key[32], values[256]; /* "no-agent", "0,10%,20%" */
-    } vary[2];                     /* the first is empty: none */
-    uint32_t shard, shards;        /* of the seeds, part `shard` of `shards`, from 1; 0: all */
+        char key[32], values[1024]; /* "no-agent", "0,10%,20%" */
+    } vary[2];                      /* the first is empty: none */
+    uint32_t shard, shards;         /* of the seeds, part `shard` of `shards`, from 1; 0: all */
     bool mpi;
     /* results to put together instead of a run; an owned list of borrowed names */
     const char **merge;
@@ -247,10 +285,12 @@ struct sim_config {
     uint32_t version_count;
     char scenario[512]; /* name or file it came from; empty: none */
 
-    char command[CONFIG_COMMAND_MAX]; /* that repeats the run, without its seeds */
-    char varied[2][80];               /* this run's values of those: "no-agent=20%" */
+    char command[CONFIG_COMMAND_MAX]; /* that repeats the run, without its seeds and files */
+    char varied[2][VARIED_MAX];       /* this run's values of those: "no-agent=20%" */
     char
         *given[KEYS_MAX]; /* by number, the text that the key was set to; owned, NULL: it was not */
+    bool in_scenario[KEYS_MAX]; /* it was given by a line of the scenario */
+    bool measured[KEYS_MAX];    /* its value was read from the network */
 
     /* files; empty: none, "-": standard output */
     char json[512], csv[512], trace[512], html[512], shrink[512];
@@ -278,6 +318,9 @@ static inline uint32_t config_part(double fraction, uint32_t count)
 
 /* The text that this key was set to; NULL: it was not. */
 const char *config_given(const struct sim_config *config, const char *key);
+
+/* Notes that the key's value was read from the network, unless it was given. */
+void config_mark_measured(struct sim_config *config, const char *key);
 
 /* The table of keys, which the command line, scenario files and the usage text share. A section is
  * a heading of the usage text; of the keys of one pair only one is given. */
@@ -310,6 +353,30 @@ struct config_key {
     const char *about;
 };
 
+/* What a key needs to have an effect; bits, all of which must hold. effect.c explains each. */
+enum config_scope {
+    OF_TURNS = 1 << 0,          /* restarts, also those after an upgrade */
+    OF_UPGRADES = 1 << 1,       /* an upgrade with a halt */
+    OF_PAUSES = 1 << 2,         /* a chain that can pause a validator */
+    OF_KIRA = 1 << 3,           /* KIRA's rules */
+    OF_COSMOS = 1 << 4,         /* a Cosmos chain */
+    OF_AGENTS = 1 << 5,         /* the strategy `draw` */
+    OF_FORKS = 1 << 6,          /* an upgrade with a new genesis */
+    OF_BY_HAND = 1 << 7,        /* operators who work by hand */
+    OF_CLOCK = 1 << 8,          /* those, or maintenance hours */
+    OF_ZONES = 1 << 9,          /* operators' time zones that are known */
+    OF_HOSTILE = 1 << 10,       /* hostile validators */
+    OF_TABLES = 1 << 11,        /* a network from a table */
+    OF_SEEDS = 1 << 12,         /* several runs */
+    OF_ROWS = 1 << 13,          /* --json or --csv */
+    OF_MESSAGES = 1 << 14,      /* simulated messages: all but restarts on a Cosmos chain */
+    OF_SOMEBODY = 1 << 15,      /* a fraction that amounts to at least one validator */
+    NOT_COSMOS_TURNS = 1 << 16, /* restarts on a Cosmos chain refuse it, instead of a note */
+};
+
+/* Returns the bits of enum config_scope that the key has. */
+uint32_t config_get_scope(const struct config_key *key);
+
 /* Whether only one of them can be given, or both are one. */
 static inline bool config_excludes(const struct config_key *a, const struct config_key *b)
 {
@@ -335,8 +402,12 @@ bool config_check_network(const struct sim_config *config, uint32_t records, uin
                           char error[CONFIG_ERROR_MAX]);
 bool config_check_late(const struct sim_config *config, uint32_t records,
                        char error[CONFIG_ERROR_MAX]);
-/* It changes nothing in this run: one of turns in an upgrade, or one of upgrades where there is none. */
-bool config_is_idle(const struct sim_config *config, const char *key);
+/* Returns why the key changes nothing in this run, in words that go on after "without effect"; NULL if it can. It is
+ * due once the network is chosen. */
+const char *config_explain_no_effect(const struct sim_config *config, const struct config_key *key);
+/* The same, but only for a key of restarts in an upgrade, and one of upgrades where there is none. */
+const char *config_explain_wrong_kind(const struct sim_config *config,
+                                      const struct config_key *key);
 /* The first given key that a chain without pauses has no use for; NULL: there is none. */
 const char *config_foreign(const struct sim_config *config);
 

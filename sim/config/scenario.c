@@ -262,6 +262,8 @@ static bool world_line_read(struct reader *r, char *line)
     snprintf(where, sizeof where, "%s: %s", r->where, key->name);
     if (is_fixed(r, key))
         return value_check(r, where, key->name, line);
+    for (uint32_t i = 0; config_key(i); i++)
+        r->config->in_scenario[i] |= config_key(i) == key;
     return config_set(r->config, where, key->name, line, r->error);
 }
 

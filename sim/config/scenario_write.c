@@ -24,6 +24,12 @@ void scenario_write(FILE *out, const struct sim_config *config)
     write_faults(out, config);
 }
 
+/* What only follows from the network, and was not there in earlier versions, must not change the name. */
+static bool is_part_of_name(const struct sim_config *config, uint32_t key)
+{
+    return config->given[key] || strcmp(config_key(key)->name, "slashing") != 0;
+}
+
 void scenario_world_name(const struct sim_config *config, char name[WORLD_NAME_MAX])
 {
     uint8_t hash[HASH_SIZE];
@@ -35,7 +41,8 @@ void scenario_world_name(const struct sim_config *config, char name[WORLD_NAME_M
     assert(out && digest);
     for (uint32_t i = 0; (key = config_key(i)) != NULL; i++)
         if (!key->command_line && strcmp(key->name, "seed") != 0 &&
-            strcmp(key->name, "want") != 0 && config_text(config, key, value))
+            strcmp(key->name, "want") != 0 && is_part_of_name(config, i) &&
+            config_text(config, key, value))
             fprintf(out, "%s %s\n", key->name, value);
     for (uint32_t i = 0; i < config->reboot.list_count; i++)
         fprintf(out, "%" PRId64 "\n", config->reboot.list_ms[i]);

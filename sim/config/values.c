@@ -7,10 +7,13 @@
 #include <strings.h>
 
 #include "proto/base/input.h"
+#include "proto/base/text.h"
 #include "sim/base/common.h"
+#include "sim/base/zone.h"
 
 #define LIST_FILE_MAX 1048576 /* bytes */
 #define LIST_ENTRY_MAX 32     /* characters */
+#define WINDOW_MAX 100000000  /* blocks */
 #define SEPARATORS ",; \t\n"
 
 /* Copies the text up to the first of `ends`; false when it does not fit. Returns the rest in *rest.
@@ -166,33 +169,123 @@ static bool hour_read(const char *text, int32_t *minutes)
     return good && part[0] <= 24 && part[1] < 60;
 }
 
-bool config_set_hours(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX])
+/* "22-6", or the word that stands for no such hours. */
+static bool read_daily_hours(const char *value, const char *none, int32_t into[2])
 {
     char from[LIST_ENTRY_MAX];
     int32_t hours[2] = {0, 0};
     const char *rest;
-    (void)error;
-    bool any = strcasecmp(value, "any") == 0;
-    if (!any &&
+    if (strcasecmp(value, none) != 0 &&
         (!part_read(value, "-", from, sizeof from, &rest) || *rest != '-' ||
          !hour_read(from, &hours[0]) || !hour_read(rest + 1, &hours[1]) || hours[0] == hours[1]))
         return false;
-    memcpy(config->hours, hours, sizeof hours);
+    memcpy(into, hours, sizeof hours);
     return true;
 }
 
+bool config_set_hours(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX])
+{
+    (void)error;
+    return read_daily_hours(value, "any", config->hours);
+}
+
+bool config_set_sleep(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX])
+{
+    (void)error;
+    return read_daily_hours(value, "never", config->sleep);
+}
+
+bool config_set_utc_hour(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX])
+{
+    int32_t minute = UTC_HOUR_ANY;
+    (void)error;
+    if (strcasecmp(value, "best") == 0)
+        minute = UTC_HOUR_BEST;
+    else if (strcasecmp(value, "any") != 0 && !hour_read(value, &minute))
+        return false;
+    config->utc_minute = minute;
+    return true;
+}
+
+bool config_read_zone_item(const char **text, struct zone_item *item)
+{
+    char part[2 * GENESIS_MONIKER_MAX];
+    *item = (struct zone_item){.share = -1};
+    if (!part_read(*text, ",", part, sizeof part, text))
+        return false;
+    *text += **text == ',';
+    char *at = strrchr(part, '@'), *zone = at ? at + 1 : part, *share = strchr(zone, '=');
+    if (share)
+        *share++ = '\0';
+    if (at) {
+        *at = '\0';
+        snprintf(item->name, sizeof item->name, "%s", text_trim(part));
+    }
+    if (at ? share || !item->name[0] : share && !input_fraction(text_trim(share), &item->share))
+        return false;
+    return zone_parse(text_trim(zone), &item->minutes);
+}
+
+/* Zones without a share divide what the others leave. */
+bool config_set_zones(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX])
+{
+    struct config_zones zones = {.count = 0};
+    struct zone_item item;
+    uint32_t without = 0;
+    double sum = 0;
+    /* a number alone, as in a table, is more likely a mistake here */
+    if (!value[strspn(value, "+-0123456789 ")])
+        return false;
+    while (*value) {
+        if (zones.count == ZONES_MAX || !config_read_zone_item(&value, &item))
+            return false;
+        if (item.name[0])
+            continue;
+        zones.minutes[zones.count] = item.minutes;
+        zones.shares[zones.count++] = item.share;
+        without += item.share < 0;
+        sum += item.share < 0 ? 0 : item.share;
+    }
+    if (sum > 1.001)
+        return input_fail(error, "the shares add up to %.0f %%; give at most 100 %%", 100 * sum);
+    for (uint32_t i = 0; i < zones.count; i++)
+        if (zones.shares[i] < 0)
+            zones.shares[i] = sum < 1 ? (1 - sum) / without : 0;
+    config->zones = zones;
+    return true;
+}
+
+bool config_set_slashing(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX])
+{
+    char blocks[LIST_ENTRY_MAX], part[LIST_ENTRY_MAX];
+    const char *rest;
+    uint64_t window;
+    double share;
+    (void)error;
+    if (!part_read(value, ",:", blocks, sizeof blocks, &rest) || !*rest ||
+        !part_read(rest + 1, "", part, sizeof part, &rest))
+        return false;
+    /* chains write 0.050000000000000000 */
+    for (size_t end = strlen(part); end > 3 && part[1] == '.' && part[end - 1] == '0';)
+        part[--end] = '\0';
+    if (!input_whole(blocks, &window) || window < 1 || window > WINDOW_MAX ||
+        !input_fraction(text_trim(part), &share))
+        return false;
+    config->slashing.window = window;
+    config->slashing.must = (uint64_t)((double)window * share + 0.5);
+    return true;
+}
+
+/* A name can contain colons. Whether a validator has it is known only with the network. */
 bool config_set_late(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX])
 {
-    char who[sizeof config->late.who];
-    const char *rest;
+    const char *colon = strrchr(value, ':');
     int64_t ms;
-    if (!part_read(value, ":", who, sizeof who, &rest) || *rest != ':' ||
-        !reboot_read(rest + 1, &ms))
+    (void)error;
+    if (!colon || colon == value || (size_t)(colon - value) >= sizeof config->late.who ||
+        !reboot_read(colon + 1 + strspn(colon + 1, " "), &ms))
         return false;
-    if (!config_who_is_good(who))
-        return input_fail(
-            error, "WHO is 3, up to 16 numbers such as 3,5,7, top2, 2nd or 10%%, not '%.40s'", who);
-    strcpy(config->late.who, who);
+    snprintf(config->late.who, sizeof config->late.who, "%.*s", (int)(colon - value), value);
     config->late.ms = ms;
     return true;
 }
@@ -211,6 +304,7 @@ bool config_set_vary(struct sim_config *config, const char *value, char error[CO
         return input_fail(
             error, "'%.30s' is not a key of scenario files; expected one such as no-agent=0,20%%",
             vary.key);
+    snprintf(vary.key, sizeof vary.key, "%s", key->name);
     strcpy(vary.values, rest + 1);
     *to = vary;
     return true;
@@ -340,16 +434,53 @@ static void hostile_kinds_text(uint32_t bits, char text[CONFIG_TEXT_MAX])
                                      hostile_words[i]);
 }
 
+static void write_daily_hours(const int32_t hours[2], const char *none, char text[CONFIG_TEXT_MAX])
+{
+    if (hours[0] == hours[1])
+        snprintf(text, CONFIG_TEXT_MAX, "%s", none);
+    else
+        snprintf(text, CONFIG_TEXT_MAX, "%d:%02d-%d:%02d", hours[0] / 60, hours[0] % 60,
+                 hours[1] / 60, hours[1] % 60);
+}
+
+/* With the fewest decimals that give the same number of blocks. */
+void config_slashing_text(uint64_t window, uint64_t must, char text[CONFIG_TEXT_MAX])
+{
+    char percent[WORDS_MAX];
+    double back = 0;
+    snprintf(text, CONFIG_TEXT_MAX, "unknown");
+    for (unsigned decimals = 0; window && decimals <= 6; decimals++) {
+        words_fixed(percent, 100 * (double)must / (double)window, decimals);
+        snprintf(text, CONFIG_TEXT_MAX, "%" PRIu64 ",%s%%", window, percent);
+        if (input_number(percent, &back) && (uint64_t)((double)window * back / 100 + 0.5) == must)
+            return;
+    }
+}
+
 void config_value_text(const struct sim_config *config, const char *key, char text[CONFIG_TEXT_MAX])
 {
-    const int32_t *hours = config->hours;
+    const char *zones = config_given(config, "zones");
+    int32_t minute = config->utc_minute;
     if (strcmp(key, "people") == 0 || strcmp(key, "reboot") == 0)
         config_duration_text(*key == 'p' ? &config->people : &config->reboot, text);
     else if (strcmp(key, "hours") == 0)
-        snprintf(text, CONFIG_TEXT_MAX, "%d:%02d-%d:%02d", hours[0] / 60, hours[0] % 60,
-                 hours[1] / 60, hours[1] % 60);
+        write_daily_hours(config->hours, "any", text);
+    else if (strcmp(key, "sleep") == 0)
+        write_daily_hours(config->sleep, "never", text);
+    else if (strcmp(key, "zones") == 0)
+        snprintf(text, CONFIG_TEXT_MAX, "%s", zones ? zones : "evenly around the world");
+    else if (strcmp(key, "utc-hour") == 0 && minute < 0)
+        snprintf(text, CONFIG_TEXT_MAX, "any");
+    else if (strcmp(key, "utc-hour") == 0)
+        snprintf(text, CONFIG_TEXT_MAX, "%d:%02d", minute / 60, minute % 60);
+    else if (strcmp(key, "slashing") == 0)
+        config_slashing_text(config->slashing.window, config->slashing.must, text);
+    else if (strcmp(key, "late") == 0 && !config->late.ms)
+        snprintf(text, CONFIG_TEXT_MAX, "nobody");
     else if (strcmp(key, "late") == 0)
         input_duration_text(config->late.ms, text + sprintf(text, "%s:", config->late.who));
+    else if (strcmp(key, "ramp") == 0 && !config->ramp)
+        snprintf(text, CONFIG_TEXT_MAX, "off");
     else if (strcmp(key, "ramp") == 0)
         snprintf(text, CONFIG_TEXT_MAX, "%" PRIu32 ",%" PRIu32, config->ramp_a, config->ramp_b);
     else

@@ -21,6 +21,12 @@ bool config_set_reboot(struct sim_config *config, const char *value, char error[
 bool config_set_node(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
 bool config_set_people(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
 bool config_set_hours(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
+bool config_set_sleep(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
+bool config_set_zones(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
+bool config_set_utc_hour(struct sim_config *config, const char *value,
+                         char error[CONFIG_ERROR_MAX]);
+bool config_set_slashing(struct sim_config *config, const char *value,
+                         char error[CONFIG_ERROR_MAX]);
 bool config_set_late(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
 bool config_set_vary(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
 bool config_set_hostile_kinds(struct sim_config *config, const char *value,
@@ -29,9 +35,20 @@ bool config_set_seeds(struct sim_config *config, const char *value, char error[C
 bool config_set_shard(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
 bool config_set_merge(struct sim_config *config, const char *value, char error[CONFIG_ERROR_MAX]);
 
+/* One item of --zones: ZONE, ZONE=SHARE or NAME@ZONE. */
+struct zone_item {
+    char name[GENESIS_MONIKER_MAX]; /* empty: it is not about one validator */
+    int32_t minutes;
+    double share; /* below 0: not given */
+};
+
+/* Reads the item at *text, and moves *text to the next one or to the end. */
+bool config_read_zone_item(const char **text, struct zone_item *item);
+
 /* The way back, for config_text(): one text for each value, whatever words it was given in. */
 void config_fraction_text(double value, char text[CONFIG_TEXT_MAX]);
 void config_duration_text(const struct duration *duration, char text[CONFIG_TEXT_MAX]);
+void config_slashing_text(uint64_t window, uint64_t must, char text[CONFIG_TEXT_MAX]);
 void config_value_text(const struct sim_config *config, const char *key,
                        char text[CONFIG_TEXT_MAX]);
 

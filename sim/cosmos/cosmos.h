@@ -22,17 +22,20 @@
 #include "proto/genesis/genesis.h"
 #include "sim/base/random.h"
 #include "sim/config/config.h"
-#include "sim/report/report.h"
+#include "sim/report/jail.h"
 
 #define COSMOS_VALIDATORS_MAX OPEN_MEMBERS_MAX
-#define COSMOS_WHOLE 1000                 /* powers are shown as thousandths */
+#define COSMOS_WHOLE 1000        /* powers are shown as thousandths */
+#define COSMOS_ROUND_MS 4000     /* what a proposer that is down costs, with CometBFT's defaults */
+#define COSMOS_RESTART_SIGMA 0.4 /* of restart times, if only one time is given */
 #define COSMOS_FOREVER_MS (INT64_MAX / 4) /* a restart that loses the host */
 
 struct cosmos_network { /* a synthetic network */
     const char *name;
     uint32_t validators;
     int64_t block_ms;
-    double offset, slope; /* power of validator i: 1 / (i + offset) ^ slope */
+    double offset, slope;  /* power of validator i: 1 / (i + offset) ^ slope */
+    uint64_t window, must; /* its published rule for jailing; 0: it has none */
 };
 extern const struct cosmos_network cosmos_networks[];
 
@@ -62,6 +65,7 @@ struct cosmos_config {
     bool together;    /* STRATEGY_ALL_AT_ONCE: at one block, as at an upgrade's height */
     uint32_t missing; /* of 1,000 signatures, those that commits leave out */
     uint64_t seed;
+    struct jail_watch *jail; /* NULL: none */
     /* Called with `owner` after each block. */
     void (*watch)(void *owner, const struct cosmos_world *world);
     void *owner;
@@ -90,6 +94,8 @@ struct cosmos_world {
     struct view *view;
     struct boundaries *boundaries;
     struct boundary latest; /* its terms are NULL before the first */
+    /* The halt before the latest block, if there was one: its start, and the least signing power. */
+    int64_t halt_from, halt_to, halt_signing;
     /* The statistics so far. */
     int64_t most_silent; /* the most power that was down at once */
     uint64_t missed;
@@ -100,6 +106,10 @@ struct cosmos_world {
 /* Simulates one run and adds its statistics to the result. The caller fills in who takes part and
  * the lower bound. */
 void cosmos_simulate(const struct cosmos_config *config, struct result *result);
+
+/* Adds the halt before the latest block to the history, if there was one, with a point for the
+ * least power that signed in it. */
+void cosmos_record_halt(const struct cosmos_world *world, struct report_history *history);
 
 /* Decides by the configured strategy which validators stop their nodes. Called after each block. */
 void cosmos_schedule_stops(struct cosmos_world *world);

@@ -1,5 +1,5 @@
-/* Synthetic networks that are modelled on real chains. The numbers of validators and the block
- * times are known, and for the Hub and Osmosis roughly what the heaviest hold. The curve of the
+/* Synthetic networks that are modelled on real chains. The numbers of validators, the block times
+ * and the slashing windows were published at some time, and for the Hub and Osmosis roughly what the heaviest hold. The curve of the
  * other powers is invented. */
 #include <stddef.h>
 
@@ -8,12 +8,12 @@
 #define UNIT 1e12
 
 const struct cosmos_network cosmos_networks[] = {
-    {"hub", 180, 5900, 8, 1.35},     /* the heaviest has 6 % */
-    {"osmosis", 150, 1500, 14, 1.4}, /* nine hold a third */
-    {"celestia", 100, 2600, 9, 1.2},
-    {"dydx", 60, 1100, 9, 1.0},
-    {"sei", 40, 400, 9, 1.0},
-    {"equal", 100, 6000, 1, 0},
+    {"hub", 180, 5900, 8, 1.35, 10000, 500},       /* the heaviest has 6 % */
+    {"osmosis", 150, 1500, 14, 1.4, 80000, 64000}, /* nine hold a third */
+    {"celestia", 100, 2600, 9, 1.2, 10000, 7500},
+    {"dydx", 60, 1100, 9, 1.0, 8192, 1638},
+    {"sei", 40, 400, 9, 1.0, 108000, 5400},
+    {"equal", 100, 6000, 1, 0, 0, 0},
     {.name = NULL},
 };
 

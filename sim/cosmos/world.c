@@ -177,6 +177,20 @@ static int64_t measure_signing_power(struct cosmos_world *world)
     return signing;
 }
 
+/* Returns whether the validator's node is down and never returns. */
+static bool is_lost(const struct cosmos_world *world, const struct cosmos_validator *v)
+{
+    return v->lost || (v->plan->up == INT64_MAX && is_in_outage(world, v));
+}
+
+static int64_t sum_lost_power(const struct cosmos_world *world)
+{
+    int64_t lost = 0;
+    for (uint32_t i = 0; i < world->count; i++)
+        lost += is_lost(world, &world->v[i]) ? world->v[i].power : 0;
+    return lost;
+}
+
 /* Draws proposers by power until one is running. Returns the time that the failed rounds take. */
 static int64_t draw_failed_rounds_ms(struct cosmos_world *world)
 {
@@ -199,12 +213,18 @@ static void produce_block(struct cosmos_world *world)
     world->height++;
     world->time += world->config->block_ms;
     update_nodes(world);
-    while (3 * measure_signing_power(world) <= 2 * world->total && world->time < world->last) {
-        int64_t next = find_next_return_ms(world);
+    world->halt_from = world->time;
+    world->halt_signing = world->total;
+    for (int64_t signing; 3 * (signing = measure_signing_power(world)) <= 2 * world->total &&
+                          world->time < world->last;) {
+        bool for_good = 3 * sum_lost_power(world) >= world->total;
+        int64_t next = for_good ? world->last : find_next_return_ms(world);
+        world->halt_signing = signing < world->halt_signing ? signing : world->halt_signing;
         world->halted += next - world->time;
         world->time = next;
         update_nodes(world);
     }
+    world->halt_to = world->time;
     world->time += world->time < world->last ? draw_failed_rounds_ms(world) : 0;
     if (world->view)
         feed_block_to_view(world, world->height, world->time);
@@ -219,6 +239,8 @@ static void record_commit(struct cosmos_world *world)
         struct cosmos_validator *v = &world->v[i];
         v->missed += !v->signs;
         world->missed += v->back > 0;
+        if (!v->signs)
+            jail_note_miss(world->config->jail, i, world->height);
         if (!v->signs || random_below(&world->commits, 1000) < world->config->missing)
             add_missing_signature(world, i);
     }
@@ -232,6 +254,75 @@ static bool is_too_heavy_for_turn(const struct cosmos_world *world, uint32_t i)
            open_answer(world->latest.draw, world->latest.at, i, true).reason == OPEN_TOO_HEAVY;
 }
 
+/* Returns whether the validator still wants its restart, and can have one. */
+static bool is_waiting(const struct cosmos_world *world, const struct cosmos_validator *v)
+{
+    return v->wants && v->waited < 0 && !is_lost(world, v);
+}
+
+/* Returns whether nobody is away and nobody waits who can ever get a turn. One cannot if, with the lost power and
+ * the reserve for one more loss, a third would be down. */
+static bool is_at_rest(const struct cosmos_world *world)
+{
+    int64_t heaviest = 0, second = 0;
+    if (world->away)
+        return false;
+    int64_t lost = sum_lost_power(world);
+    for (const struct cosmos_validator *v = world->v; v < world->v + world->count; v++) {
+        int64_t power = is_lost(world, v) ? 0 : v->power;
+        int64_t lighter = power < heaviest ? power : heaviest;
+        second = lighter > second ? lighter : second;
+        heaviest = power > heaviest ? power : heaviest;
+    }
+    for (const struct cosmos_validator *v = world->v; v < world->v + world->count; v++) {
+        int64_t reserve = v->power == heaviest ? second : heaviest;
+        reserve = reserve > world->total / 20 ? reserve : world->total / 20;
+        if (is_waiting(world, v) && (!world->latest.draw || v->stop != INT64_MAX ||
+                                     3 * (lost + v->power + reserve) < world->total))
+            return false;
+    }
+    return true;
+}
+
+/* Notes in the result who is lost or has had no turn, and why. */
+static void count_unfinished(const struct cosmos_world *world, struct result *r)
+{
+    uint32_t without_turn = 0;
+    bool at_rest = is_at_rest(world);
+    for (uint32_t i = 0; i < world->count; i++) {
+        const struct cosmos_validator *v = &world->v[i];
+        bool waits = is_waiting(world, v);
+        without_turn += waits;
+        r->undone |= waits && has_agent(v) && !is_too_heavy_for_turn(world, i);
+        r->failed += v->wants && v->waited < 0 && !waits && has_agent(v);
+        if (is_lost(world, v) && !r->chain_stopped_for_good)
+            jail_note_lost(world->config->jail, i);
+    }
+    bool for_good = 3 * sum_lost_power(world) >= world->total;
+    r->cut_short =
+        !at_rest && !for_good && !world->violated && (world->config->until || world->away);
+    if (!without_turn || r->cut_short || r->chain_stopped_for_good)
+        return;
+    snprintf(
+        r->undone_why, sizeof r->undone_why, "%s",
+        sum_lost_power(world) > 0
+            ? "the lost validators, a turn and one more loss would be a third of the voting power"
+            : "a turn and one more loss would be a third of the voting power");
+}
+
+void cosmos_record_halt(const struct cosmos_world *world, struct report_history *history)
+{
+    if (world->halt_to == world->halt_from)
+        return;
+    bool lasts = 3 * sum_lost_power(world) >= world->total;
+    if (!lasts)
+        history_halt(history,
+                     (struct report_halt){.from_ms = world->halt_from, .to_ms = world->halt_to});
+    history_point(history, (struct report_point){world->height - world->first - 1, world->halt_from,
+                                                 report_share(world->halt_signing, world->total),
+                                                 2 * COSMOS_WHOLE / 3 + 1, COSMOS_WHOLE});
+}
+
 /* Writes the run's statistics and any violation to the result. */
 static void fill_result(struct cosmos_world *world, struct result *r)
 {
@@ -240,23 +331,22 @@ static void fill_result(struct cosmos_world *world, struct result *r)
     r->chain_stopped_for_good = 3 * measure_signing_power(world) <= 2 * world->total;
     if (r->chain_stopped_for_good)
         snprintf(r->stopped_why, sizeof r->stopped_why, "a third of the voting power is lost");
-    int64_t silent = (int64_t)((double)world->most_silent * COSMOS_WHOLE / (double)world->total);
     r->floor = 2 * COSMOS_WHOLE / 3 + 1;
-    r->min_live = (uint64_t)(COSMOS_WHOLE - silent);
+    r->min_live = report_share(world->total - world->most_silent, world->total);
     r->blocks = world->height - world->first;
     r->halted_s = (double)world->halted / 1000;
     r->done = world->done;
     r->failed = world->failed;
     r->missed_blocks_in_set = world->missed;
-    r->makespan_s = world->done ? (double)(world->time - world->begin) / 1000 : -1;
+    count_unfinished(world, r);
     for (uint32_t i = 0; i < world->count; i++) {
         const struct cosmos_validator *v = &world->v[i];
         r->permits += v->by_permit;
-        r->undone |= v->wants && v->waited < 0 && has_agent(v) && !is_too_heavy_for_turn(world, i);
         if (v->waited >= 0)
             waits[count++] = v->waited;
     }
     qsort(waits, count, sizeof *waits, by_number);
+    r->makespan_s = count ? (double)(world->time - world->begin) / 1000 : -1;
     if (count)
         r->wait_s = (double)waits[(count - 1) / 2] / 1000;
     if (!world->violated)
@@ -271,14 +361,14 @@ void cosmos_simulate(const struct cosmos_config *config, struct result *result)
 {
     struct cosmos_world *world = array_new(1, sizeof *world);
     init_world(world, config);
-    while ((world->waiting || world->away) && world->time < world->last && !world->violated) {
+    do {
         produce_block(world);
         config->watch(config->owner, world);
         if (world->view)
             cosmos_check_guarantees(world);
         cosmos_schedule_stops(world);
         record_commit(world);
-    }
+    } while (!is_at_rest(world) && world->time < world->last && !world->violated);
     fill_result(world, result);
     view_destroy(&world->view);
     boundaries_destroy(&world->boundaries);

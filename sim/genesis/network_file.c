@@ -1,4 +1,5 @@
 /* Detects the format of a file that describes a network, and passes it to the right reader. */
+#define _GNU_SOURCE /* memmem */
 #include "sim/genesis/network_file.h"
 
 #include <stdlib.h>
@@ -14,6 +15,14 @@
 #define ROWS_FILE_MAX ((size_t)16 << 20) /* for any file but a genesis */
 #define SNIFF_SIZE 65536
 #define FILE_SIZE_MAX (INT64_C(16) << 30)
+
+/* One reading of a file. */
+struct file_job {
+    const char *path;
+    const struct table_hints *hints;
+    struct genesis *genesis;
+    struct network_reading *reading;
+};
 
 /* --- detecting the format --- */
 
@@ -39,13 +48,14 @@ static const char *skip_preamble(const char *text)
  * goes to the genesis reader, which has the better error messages. */
 static bool looks_like_validator_list(const char *text)
 {
-    static const char *const genesis[] = {"\"chain_id\"", "\"app_state\"", "\"genesis\"",
-                                          "\"genesis_time\"", NULL};
+    static const char *const genesis[] = {"\"app_state\"", "\"genesis\"", "\"genesis_time\"", NULL};
+    static const char *const stakes[] = {"\"tokens\"", "\"voting_power\"", "\"votingPower\"", NULL};
     static const char *const powers[] = {
         "\"valkey\"", "\"val_key\"",     "\"power\"", "\"voting_power\"",
         "\"tokens\"", "\"votingPower\"", NULL};
     const char *first = skip_preamble(text), *end = strchr(first, '\n');
-    if (contains_any(text, genesis))
+    if (contains_any(text, genesis) ||
+        (strstr(text, "\"chain_id\"") && !contains_any(text, stakes)))
         return false;
     if (*first == '{')
         return contains_any(text, powers);
@@ -75,10 +85,32 @@ static char *convert_to_utf8(char *text, size_t *size)
     return wide;
 }
 
+/* Returns an upper estimate of the memory that the values of a JSON text take. */
+static size_t estimate_json_memory(const char *text)
+{
+    size_t bytes = 0;
+    bool in_string = false;
+    for (; *text; text++) {
+        if (in_string && *text == '\\' && text[1])
+            text++;
+        else if (*text == '"')
+            in_string = !in_string;
+        else if (!in_string && (*text == '{' || *text == '['))
+            bytes += ROWS_OBJECT_COST + ROWS_VALUE_COST;
+        else if (!in_string && *text == ',')
+            bytes += ROWS_VALUE_COST;
+    }
+    return bytes;
+}
+
 /* Parses one or more JSON documents, such as pages that were saved one after another, into an
  * array. Returns NULL with a line in `error`. */
 static json_t *parse_json_documents(const char *text, size_t size, char error[INPUT_ERROR_MAX])
 {
+    if (estimate_json_memory(text) > ROWS_MEMORY_MAX) {
+        (void)input_fail(error, ROWS_TOO_MANY_VALUES);
+        return NULL;
+    }
     json_t *documents = json_array();
     json_error_t wrong;
     const char *end = text + size;
@@ -97,22 +129,24 @@ static json_t *parse_json_documents(const char *text, size_t size, char error[IN
     return documents;
 }
 
-/* Parses a list of validators in JSON, YAML or a table into `genesis`. It can modify the text. */
-static bool parse_validator_list(char *text, size_t size, struct genesis *genesis,
+/* Parses a list of validators in JSON, YAML or a table. It can modify the text. */
+static bool parse_validator_list(char *text, size_t size, const struct file_job *job,
                                  char error[INPUT_ERROR_MAX])
 {
     const char *first = skip_preamble(text);
     bool json = *first == '{' || *first == '[';
     bool yaml = !json && (strstr(text, "\n  tokens:") || strstr(text, "voting_power:") ||
                           strstr(text, "val_key:"));
-    json_t *documents;
+    struct validator_rows rows = {.count = 0};
+    json_t *documents = NULL;
     if (json)
         documents = parse_json_documents(text, size, error);
     else if (yaml)
         documents = rows_parse_yaml(text, size, error);
-    else
-        documents = rows_parse_table(text, error);
-    bool good = documents && rows_read(documents, !json && !yaml, genesis, error);
+    bool good = json || yaml ? documents && rows_read_answers(documents, &rows, job->reading, error)
+                             : rows_read_table(text, job->hints, &rows, job->reading, error);
+    good = good && rows_build_network(&rows, job->genesis, job->reading, error);
+    free(rows.list);
     json_decref(documents);
     return good;
 }
@@ -133,9 +167,25 @@ static bool file_is_validator_list(int descriptor)
     return rows;
 }
 
-/* Reads the open file as a list of validators into `genesis`. `name` is for the error message. */
-static bool read_validator_list(const char *name, int descriptor, struct genesis *genesis,
-                                struct fault *fault)
+/* Returns whether the open file is a spreadsheet's own: Excel's old format, or a ZIP archive with the
+ * parts of a workbook. */
+static bool file_is_workbook(int descriptor)
+{
+    static const char *const parts[] = {
+        "[Content_Types].xml", "xl/", "docProps/", "_rels/", "opendocument.spreadsheet",
+        "Index/Document.iwa"};
+    char head[4096];
+    ssize_t got = pread(descriptor, head, sizeof head, 0);
+    if (got < 4 || memcmp(head, "PK\3\4", 4) != 0)
+        return got >= 4 && memcmp(head, "\xD0\xCF\x11\xE0", 4) == 0;
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        if (memmem(head, (size_t)got, parts[i], strlen(parts[i])))
+            return true;
+    return false;
+}
+
+/* Reads the open file as a list of validators. */
+static bool read_validator_list(const struct file_job *job, int descriptor, struct fault *fault)
 {
     char path[32], why[INPUT_ERROR_MAX], *text;
     size_t size;
@@ -143,10 +193,10 @@ static bool read_validator_list(const char *name, int descriptor, struct genesis
     bool good = input_text(path, ROWS_FILE_MAX, false, &text, &size, why);
     if (good) {
         text = convert_to_utf8(text, &size);
-        good = parse_validator_list(text, size, genesis, why);
+        good = parse_validator_list(text, size, job, why);
         free(text);
     }
-    return good || fault_set(fault, "%s: %s", text_brief(name).text, why);
+    return good || fault_set(fault, "%s: %s", text_brief(job->path).text, why);
 }
 
 /* Returns whether the path is standard input or what a shell makes of <(...). Those pipes have a
@@ -157,10 +207,11 @@ static bool is_shell_pipe(const char *path)
            strcmp(path, "/dev/stdin") == 0;
 }
 
-/* Reads a genesis or a list of validators into `genesis`. Refuses special files and files above
+/* Reads a genesis or a list of validators. Refuses special files and files above
  * FILE_SIZE_MAX. */
-static bool read_network_file(const char *path, struct genesis *genesis, struct fault *fault)
+static bool read_network_file(const struct file_job *job, struct fault *fault)
 {
+    const char *path = job->path;
     struct stat about = {0};
     if (!is_shell_pipe(path) && stat(path, &about) == 0 && !S_ISREG(about.st_mode) &&
         !S_ISDIR(about.st_mode))
@@ -170,9 +221,17 @@ static bool read_network_file(const char *path, struct genesis *genesis, struct 
         return fault_set(fault, "%s: it has more than 16 GB; is this an exported state?",
                          text_brief(path).text);
     int file = state_file(path, fault);
-    if (file < 0 || !file_is_validator_list(file))
-        return file >= 0 && genesis_read(state_open_file(path, file, fault), genesis, fault);
-    bool good = read_validator_list(path, file, genesis, fault);
+    if (file < 0)
+        return false;
+    bool workbook = file_is_workbook(file);
+    job->reading->is_genesis = !workbook && !file_is_validator_list(file);
+    if (job->reading->is_genesis)
+        return genesis_read(state_open_file(path, file, fault), job->genesis, fault);
+    bool good = workbook ? fault_set(fault,
+                                     "%s: it is a spreadsheet's workbook; save the sheet with the "
+                                     "validators as CSV, and pass that file",
+                                     text_brief(path).text)
+                         : read_validator_list(job, file, fault);
     (void)close(file);
     return good;
 }
@@ -192,10 +251,11 @@ void rows_guess_chain_kind(struct genesis *genesis)
         genesis->kind = dcl ? CHAIN_DCL : CHAIN_OPEN;
 }
 
-bool network_from_file(const char *path, struct genesis *genesis, char error[INPUT_ERROR_MAX])
+bool network_from_file(const char *path, const struct table_hints *hints, struct genesis *genesis,
+                       struct network_reading *reading, char error[INPUT_ERROR_MAX])
 {
     struct fault fault;
-    if (!read_network_file(path, genesis, &fault))
+    if (!read_network_file(&(struct file_job){path, hints, genesis, reading}, &fault))
         return input_fail(error, "%s", fault.text);
     rows_guess_chain_kind(genesis);
     return true;

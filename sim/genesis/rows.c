@@ -1,5 +1,5 @@
-/* Turns rows of named cells into a validator set: finds the rows and their power column, parses
- * numbers as people write them, and drops inactive validators and a row of totals. */
+/* Turns rows into a validator set. Every row that is left out, because it is inactive, has no power
+ * or is a total, goes into the reading with its reason. */
 #include "sim/genesis/rows.h"
 
 #include <ctype.h>
@@ -14,528 +14,347 @@
 #include "proto/base/encoding.h"
 #include "proto/genesis/value.h"
 #include "sim/base/common.h"
+#include "sim/base/zone.h"
 
-#define NAME_MAX_SIZE 64
-#define POWER_BOUND 1e40 /* no chain writes more */
-#define CELLS_MAX 200    /* of a row */
-#define SURE_ROWS 5      /* with fewer, a real validator might hold exactly half */
-#define NO_POINT '\1'
-#define POWER_MOST 1e15 /* of one validator, so that a set stays far below GENESIS_POWER_MAX */
+#define POWER_BOUND 1e40    /* no chain writes more */
+#define SURE_ROWS 5         /* with fewer, a real validator might hold exactly half */
+#define POWER_MOST 1e15     /* of one validator */
+#define POWER_SUM_MOST 1e18 /* of all, which stays below GENESIS_POWER_MAX */
+#define TOTAL "a total"
 
-/* --- the names of cells --- */
-
-/* Copies only the letters of a name, in lower case: "Voting Power (%)" becomes "votingpower". */
-static void normalize_name(const char *name, char plain[NAME_MAX_SIZE])
+void rows_normalize_name(const char *name, char plain[ROWS_TITLE_MAX])
 {
     size_t used = 0;
-    for (; *name && used + 1 < NAME_MAX_SIZE; name++)
+    for (; *name && used + 1 < ROWS_TITLE_MAX; name++)
         if (isalpha((unsigned char)*name))
             plain[used++] = (char)tolower((unsigned char)*name);
     plain[used] = '\0';
 }
 
-uint32_t rows_rank_power_column(const char *name)
+struct validator_row *rows_append(struct validator_rows *rows)
 {
-    static const char *const others[] = {"cumul",  "rank",   "commission", "prior",
-                                         "change", "self",   "unbond",     "delegator",
-                                         "reward", "uptime", "missed",     "min"};
-    static const char *const whole[] = {"votingpower", "power", "tokens", "bondedtokens", "stake"};
-    static const char *const parts[] = {"power",   "token",  "stake", "bonded",
-                                        "delegat", "weight", "share", "amount"};
-    char plain[NAME_MAX_SIZE];
-    uint32_t rank = 0;
-    normalize_name(name, plain);
-    for (size_t i = 0; i < sizeof whole / sizeof *whole; i++, rank += 2)
-        if (strcmp(plain, whole[i]) == 0)
-            return rank + (strchr(name, '%') != NULL);
-    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
-        if (strstr(plain, others[i]))
-            return ROWS_NO_POWER;
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++, rank += 2)
-        if (strstr(plain, parts[i]))
-            return rank + (strchr(name, '%') != NULL);
-    return strcmp(name, "%") == 0 ? rank : ROWS_NO_POWER;
+    rows->list = list_room(rows->list, rows->count, &rows->room, sizeof *rows->list);
+    rows->list[rows->count] = (struct validator_row){.name = "",
+                                                     .address = "",
+                                                     .key = "",
+                                                     .status = "",
+                                                     .jailed = "",
+                                                     .active = "",
+                                                     .zone = "",
+                                                     .power_text = ""};
+    return &rows->list[rows->count++];
 }
 
-/* Returns the key of the row's cell that most surely holds the voting power, or NULL. */
-static const char *find_power_key(json_t *row)
+bool rows_refuse_count(char error[INPUT_ERROR_MAX])
 {
-    uint32_t best = ROWS_NO_POWER;
-    const char *key, *found = NULL;
-    json_t *cell;
-    if (json_object_size(row) > CELLS_MAX)
-        return NULL;
-    json_object_foreach(row, key, cell)
-    {
-        uint32_t rank = json_is_object(cell) || json_is_array(cell) ? ROWS_NO_POWER
-                                                                    : rows_rank_power_column(key);
-        found = rank < best ? key : found;
-        best = rank < best ? rank : best;
+    return input_fail(error, "it has more than %d rows; a validator each expected",
+                      VIEW_VALIDATORS_MAX);
+}
+
+/* --- validators that are not in the set --- */
+
+static bool is_one_of(const char *text, const char *const *words)
+{
+    for (; *words; words++)
+        if (strcasecmp(text, *words) == 0)
+            return true;
+    return false;
+}
+
+/* Returns the row's status as a number of the Cosmos SDK's enumeration, or -1 if it is not one. */
+static int read_numeric_status(const struct validator_row *row)
+{
+    return isdigit((unsigned char)row->status[0]) && !row->status[1] ? row->status[0] - '0' : -1;
+}
+
+/* Returns whether the status has the word, and not after a "not", "non", "never" or "un". */
+static bool affirms_word(const char *plain, const char *word)
+{
+    static const char *const denials[] = {"not", "non", "never", "un"};
+    const char *at = strstr(plain, word);
+    for (size_t i = 0; at && i < sizeof denials / sizeof *denials; i++) {
+        size_t length = strlen(denials[i]);
+        if ((size_t)(at - plain) >= length && strncmp(at - length, denials[i], length) == 0)
+            return false;
     }
-    return found;
+    return at != NULL;
 }
 
-/* Returns the text of the cell that has the first of these names, or "". The row's keys are
- * normalized before the comparison. */
-static const char *find_cell_text(json_t *row, const char *const *names)
+/* Returns why the row's validator is not in the set, or NULL. `bonded` is the highest numeric
+ * status, which in the SDK's enumeration means that it is. */
+static const char *explain_inactive(const struct validator_row *row, int bonded)
 {
-    const char *key;
-    char plain[NAME_MAX_SIZE];
-    json_t *cell;
-    for (; *names; names++)
-        json_object_foreach(row, key, cell)
-        {
-            normalize_name(key, plain);
-            if (strcmp(plain, *names) == 0 && json_is_string(cell))
-                return json_string_value(cell);
-        }
-    return "";
+    static const char *const reasons[][2] = {
+        {"jail", "jailed"},         {"tombstone", "tombstoned"}, {"paused", "paused"},
+        {"inactive", "inactive"},   {"notactive", "inactive"},   {"unbond", "not bonded"},
+        {"notbonded", "not bonded"}};
+    char plain[ROWS_TITLE_MAX];
+    rows_normalize_name(row->status, plain);
+    if (is_one_of(row->jailed, (const char *const[]){"true", "yes", "y", "1", "x", "jailed", NULL}))
+        return "jailed";
+    if (is_one_of(row->active, (const char *const[]){"false", "no", "n", "0", "inactive", NULL}))
+        return "inactive";
+    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
+        if (affirms_word(plain, reasons[i][0]))
+            return reasons[i][1];
+    int status = read_numeric_status(row);
+    return status >= 0 && status < bonded ? "not bonded" : NULL;
 }
 
-/* --- numbers as people write them --- */
-
-/* Returns the length in bytes of the blank or apostrophe at `text` that can group digits, or 0. */
-static size_t measure_digit_separator(const char *text)
+/* Leaves out the rows that are inactive or have no power. Fails for a power such as "#REF!" or
+ * "-5", which is an error; "-" and "n/a" only mean that there is none. */
+static bool leave_out_inactive(struct validator_rows *rows, char error[INPUT_ERROR_MAX])
 {
-    static const char *const gaps[] = {
-        " ", "'", "\xc2\xa0", "\xe2\x80\x89", "\xe2\x80\xaf", "\xe2\x80\x99"};
-    for (size_t i = 0; i < sizeof gaps / sizeof *gaps; i++)
-        if (strncmp(text, gaps[i], strlen(gaps[i])) == 0)
-            return strlen(gaps[i]);
-    return 0;
-}
-
-/* Returns whether the text begins with exactly three digits. */
-static bool starts_with_three_digits(const char *text)
-{
-    return strspn(text, "0123456789") == 3;
-}
-
-static const char *skip_to_digit(const char *text)
-{
-    return text + strcspn(text, "0123456789");
-}
-
-/* Returns '.' or ',' if only that can be the decimal point of this number, or 0 if the text does
- * not show it. */
-static char infer_decimal_point(const char *text)
-{
-    const char *from = skip_to_digit(text), *last = NULL;
-    size_t length = strspn(from, "0123456789.,"), marks[2] = {0};
-    for (const char *c = from; c < from + length; c++)
-        if (!isdigit((unsigned char)*c)) {
-            marks[*c == ',']++;
-            last = c;
-        }
-    if (!last)
-        return 0;
-    char other = *last == ',' ? '.' : ',';
-    if (marks[*last == ','] > 1)
-        return other;
-    bool sure = marks[*last != ','] > 0 || !starts_with_three_digits(last + 1) || last - from > 3 ||
-                *from == '0' || strchr(text, '%');
-    return sure ? *last : 0;
-}
-
-/* Returns the factor of a suffix k, m, b or t at the start of the text, from a thousand to a
- * trillion, or 1. */
-static double parse_magnitude_suffix(const char *text)
-{
-    static const char units[] = "kmbt";
-    text += strspn(text, " ");
-    const char *unit = *text ? strchr(units, tolower((unsigned char)*text)) : NULL;
-    double factor = 1;
-    for (const char *u = units; unit && !isalpha((unsigned char)text[1]) && u <= unit; u++)
-        factor *= 1000;
-    return factor;
-}
-
-/* Returns whether the text begins with '.' or ',' before a digit. The size of the group is not
- * checked, because it differs between countries. */
-static bool is_grouping_mark(const char *text)
-{
-    return (*text == '.' || *text == ',') && isdigit((unsigned char)text[1]);
-}
-
-/* Parses the number at the start of a cell, with `point` as the decimal point. It accepts a
- * currency sign, grouped digits, an exponent and a suffix such as k. Returns -1 if there is no
- * number or it is negative. */
-static double parse_human_number(const char *text, char point)
-{
-    double value = 0, part = 1;
-    bool after_point = false;
-    while (*text && *text != '-' && !isalnum((unsigned char)*text) &&
-           !(*text == point && isdigit((unsigned char)text[1])))
-        text++; /* a currency's sign */
-    if (!isdigit((unsigned char)*text) && (*text != point || !*text))
-        return -1;
-    for (;;) {
-        size_t gap = measure_digit_separator(text);
-        if (isdigit((unsigned char)*text)) {
-            value = value * 10 + (*text - '0');
-            part *= after_point ? 10 : 1;
-            text++;
-        } else if (*text == point && !after_point) {
-            after_point = true;
-            text++;
-        } else if (!after_point &&
-                   (gap ? starts_with_three_digits(text + gap) : is_grouping_mark(text))) {
-            text += gap ? gap : 1;
-        } else {
-            break;
-        }
+    char name[INPUT_QUOTE_MAX], text[INPUT_QUOTE_MAX];
+    int bonded = -1;
+    for (uint32_t i = 0; i < rows->count; i++)
+        if (read_numeric_status(&rows->list[i]) > bonded)
+            bonded = read_numeric_status(&rows->list[i]);
+    for (struct validator_row *row = rows->list; row < rows->list + rows->count; row++) {
+        row->left_out = row->left_out ? row->left_out : explain_inactive(row, bonded);
+        if (row->left_out)
+            continue;
+        bool wrong = *row->power_text == '#' || strpbrk(row->power_text, "0123456789");
+        if (row->power < 0 && wrong && *row->power_text && row->name != row->power_text)
+            return input_fail(error, "the power of %s is not a number, or is below 0: '%s'",
+                              input_quote(*row->name ? row->name : "a validator", name),
+                              input_quote(row->power_text, text));
+        if (!(row->power < POWER_BOUND))
+            return input_fail(error, "the power of %s is out of bounds; less than 10^40 expected",
+                              input_quote(*row->name ? row->name : "a validator", name));
+        if (row->power <= 0)
+            row->left_out = "without a power";
     }
-    value /= part;
-    long exponent = (*text | 0x20) == 'e' ? strtol(text + 1, NULL, 10) : 0;
-    for (long i = exponent < 0 ? -exponent : exponent; i > 0 && value > 0 && value < POWER_BOUND;
-         i--)
-        value = exponent < 0 ? value / 10 : value * 10;
-    return value * parse_magnitude_suffix(text);
+    return true;
 }
 
-/* --- the rows --- */
+/* --- totals --- */
 
-/* The rows of all documents, and what the last page reports about further ones. */
-struct found_rows {
-    json_t *rows;
-    uint64_t total; /* the number of validators; 0: not reported */
-    bool more;      /* more pages follow */
+/* Returns whether the name begins with a word such as "total", which a real validator's name can do
+ * too. With `exactly`, the name must be just that word. */
+static bool is_named_like_total(const char *name, bool exactly)
+{
+    static const char *const words[] = {"total", "totals", "grandtotal", "subtotal", "sum",
+                                        "summe", "gesamt", "average",    "median"};
+    char plain[ROWS_TITLE_MAX];
+    rows_normalize_name(name, plain);
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strncmp(plain, words[i], exactly ? sizeof plain : strlen(words[i])) == 0)
+            return true;
+    return !exactly && strncmp(plain, "all", 3) == 0;
+}
+
+/* The powers of the rows that count, and of all that have one but are no totals. */
+struct power_sums {
+    double active, all;
+    uint32_t count, last;
 };
 
-/* Notes the total count that this answer reports, and whether more pages follow. */
-static void read_pagination(json_t *object, struct found_rows *found)
+static struct power_sums sum_powers(const struct validator_rows *rows)
 {
-    json_t *pagination = json_object_get(object, "pagination");
-    json_t *total = json_object_get(object, "total");
-    total = total ? total : json_object_get(pagination, "total");
-    const char *next = json_string_value(json_object_get(pagination, "next_key"));
-    found->total = json_is_string(total) ? strtoull(json_string_value(total), NULL, 10)
-                                         : (uint64_t)json_number_value(total);
-    found->more = next && *next && strcmp(next, "null") != 0;
-}
-
-/* Returns whether the row is from one of KIRA's lists. They have no powers, because every validator
- * has 1. */
-static bool is_kira_row(json_t *row)
-{
-    return json_object_get(row, "val_key") || json_object_get(row, "valkey");
-}
-
-/* Searches the JSON value recursively for arrays of validators, and appends their rows to `found`.
- * It does not search inside those rows. */
-static void collect_rows(json_t *value, struct found_rows *found)
-{
-    const char *key;
-    json_t *inner;
-    size_t i;
-    if (json_is_array(value) &&
-        (find_power_key(json_array_get(value, 0)) || is_kira_row(json_array_get(value, 0)))) {
-        json_array_extend(found->rows, value);
-        return;
+    struct power_sums sums = {.count = 0};
+    for (uint32_t i = 0; i < rows->count; i++) {
+        const struct validator_row *row = &rows->list[i];
+        if (row->power > 0 && (!row->left_out || strcmp(row->left_out, TOTAL) != 0))
+            sums.all += row->power;
+        if (row->left_out)
+            continue;
+        sums.active += row->power;
+        sums.count++;
+        sums.last = i;
     }
-    json_array_foreach(value, i, inner) collect_rows(inner, found);
-    json_object_foreach(value, key, inner)
-    {
-        size_t before = json_array_size(found->rows);
-        collect_rows(inner, found);
-        if (json_is_array(inner) && json_array_size(found->rows) > before)
-            read_pagination(value, found);
+    return sums;
+}
+
+/* Returns whether the power is that of all other rows together, to this share. */
+static bool equals_all_others(double power, const struct power_sums *sums, double slack)
+{
+    return fabs(sums->active - 2 * power) < slack * power ||
+           fabs(sums->all - 2 * power) < slack * power;
+}
+
+/* Leaves out the rows of a table that are called "Total", and the one whose power is that of all
+ * others together, if its name or its place suggests a total too. */
+static void leave_out_totals(struct validator_rows *rows)
+{
+    for (struct validator_row *row = rows->list; row < rows->list + rows->count; row++)
+        if (!row->left_out && row->line && rows->count > 1 && is_named_like_total(row->name, true))
+            row->left_out = TOTAL;
+    struct power_sums sums = sum_powers(rows);
+    for (uint32_t i = 0; i < rows->count; i++) {
+        struct validator_row *row = &rows->list[i];
+        bool has_names = *rows->list[0].name || *rows->list[sums.last].name;
+        bool suspect =
+            is_named_like_total(row->name, false) || (!*row->name && (has_names || i == sums.last));
+        bool is_total = suspect ? sums.count > 2 && equals_all_others(row->power, &sums, 0.005)
+                                : i == sums.last && sums.count > SURE_ROWS &&
+                                      equals_all_others(row->power, &sums, 1e-9);
+        if (!row->left_out && is_total) {
+            row->left_out = TOTAL;
+            return;
+        }
     }
 }
 
-/* Returns the row's status as a number of the Cosmos SDK's enumeration, or -1 if it is not a
- * number. */
-static long read_numeric_status(json_t *row)
+/* Fails if some powers are percentages and others are not. */
+static bool check_one_unit(const struct validator_rows *rows, char error[INPUT_ERROR_MAX])
 {
-    json_t *cell = json_object_get(row, "status");
-    const char *text = json_is_string(cell) ? json_string_value(cell) : "";
-    if (json_is_number(cell))
-        return (long)json_number_value(cell);
-    return *text >= '0' && *text <= '9' && text[1] == '\0' ? *text - '0' : -1;
+    char a[INPUT_QUOTE_MAX], b[INPUT_QUOTE_MAX];
+    const struct validator_row *of_kind[2] = {NULL, NULL};
+    for (const struct validator_row *row = rows->list; row < rows->list + rows->count; row++)
+        if (!row->left_out && row->line)
+            of_kind[numbers_is_percent(row->power_text)] = row;
+    return !of_kind[0] || !of_kind[1] ||
+           input_fail(error,
+                      "'%s' in line %u is a percentage, and '%s' in line %u is not; write all "
+                      "powers alike",
+                      input_quote(of_kind[1]->power_text, a), of_kind[1]->line,
+                      input_quote(of_kind[0]->power_text, b), of_kind[0]->line);
 }
 
-/* Returns the highest numeric status of the rows, or -1. In the SDK's enumeration the highest means
- * bonded. */
-static long find_bonded_status(json_t *rows)
-{
-    long highest = -1;
-    json_t *row;
-    size_t i;
-    json_array_foreach(rows, i, row)
-    {
-        long status = read_numeric_status(row);
-        highest = status > highest ? status : highest;
-    }
-    return highest;
-}
-
-/* Returns whether the row describes a validator as inactive, unbonded, jailed or paused. */
-static bool is_out_of_set(json_t *row)
-{
-    static const char *const words[] = {"inactive", "unbond", "jail", "tombstone", "paused"};
-    const char *status = find_cell_text(row, (const char *const[]){"status", "state", NULL});
-    const char *jailed = find_cell_text(row, (const char *const[]){"jailed", NULL});
-    char plain[NAME_MAX_SIZE];
-    normalize_name(status, plain);
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strstr(plain, words[i]))
-            return true;
-    return json_is_true(json_object_get(row, "jailed")) || strcasecmp(jailed, "true") == 0 ||
-           strcasecmp(jailed, "yes") == 0;
-}
+/* --- records --- */
 
 /* Writes the row's consensus address, from an address cell or its public key. Without either, it
  * makes one up from a hash of those cells or of the row's number. */
-static void derive_address(json_t *row, size_t number, uint8_t address[ADDRESS_SIZE])
+static void derive_address(const struct validator_row *row, uint32_t number,
+                           uint8_t address[ADDRESS_SIZE])
 {
-    json_t *key =
-        json_object_get(row, json_object_get(row, "pub_key") ? "pub_key" : "consensus_pubkey");
-    const char *text =
-        find_cell_text(row, (const char *const[]){"address", "consensusaddress", NULL});
-    const char *key_text = find_cell_text(key, (const char *const[]){"value", "key", NULL});
     struct bech32 decoded;
     uint8_t hash[SHA256_DIGEST_LENGTH];
     char named[256];
-    if (hex_decode(text, strlen(text), address, ADDRESS_SIZE) ||
-        genesis_key_address(key_text, strlen(key_text), address))
+    if (hex_decode(row->address, strlen(row->address), address, ADDRESS_SIZE) ||
+        genesis_key_address(row->key, strlen(row->key), address))
         return;
-    if (!bech32_decode(text, strlen(text), &decoded) && decoded.size == ADDRESS_SIZE) {
+    if (!bech32_decode(row->address, strlen(row->address), &decoded) &&
+        decoded.size == ADDRESS_SIZE) {
         memcpy(address, decoded.bytes, ADDRESS_SIZE);
         return;
     }
-    snprintf(named, sizeof named, "%s%s", text, key_text);
+    (void)snprintf(named, sizeof named, "%s%s", row->address, row->key);
     if (!*named)
-        snprintf(named, sizeof named, "row %zu", number);
+        (void)snprintf(named, sizeof named, "row %u", number);
     SHA256((const uint8_t *)named, strlen(named), hash);
     memcpy(address, hash, ADDRESS_SIZE);
 }
 
-/* Writes the validator's name from the row. If it has none, writes "validator N" and returns
- * false. */
-static bool read_moniker(json_t *row, size_t number, char *moniker)
-{
-    static const char *const names[] = {"moniker",  "name",    "validator", "validatorname",
-                                        "operator", "address", NULL};
-    const char *name = find_cell_text(json_object_get(row, "description"), names);
-    name = *name ? name : find_cell_text(row, names);
-    genesis_moniker(name, strlen(name), moniker, GENESIS_MONIKER_MAX);
-    if (*moniker)
-        return true;
-    snprintf(moniker, GENESIS_MONIKER_MAX, "validator %zu", number);
-    return false;
-}
-
-/* Returns whether the name begins with a word such as "total", which a real validator's name can do
- * too. With `last`, the name must be just that word, which is sure enough in the last row. */
-static bool is_named_like_total(const char *moniker, bool last)
-{
-    static const char *const words[] = {"total", "grandtotal", "sum", "summe", "gesamt", "all"};
-    char plain[NAME_MAX_SIZE];
-    normalize_name(moniker, plain);
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (last ? strcmp(plain, words[i]) == 0 && strcmp(plain, "all") != 0
-                 : strncmp(plain, words[i], strlen(words[i])) == 0)
-            return true;
-    return false;
-}
-
-/* Returns whether row i is the table's total, judging by its name and by whether its power is that
- * of all others together. The last of many rows can have any name, or none. */
-static bool is_total_row(const struct genesis *genesis, const double *powers, uint32_t i,
-                         double sum, bool nameless)
-{
-    const char *moniker = genesis->records[i].moniker;
-    uint32_t count = genesis->record_count;
-    bool last = i + 1 == count;
-    double others = sum - powers[i], off = fabs(powers[i] - others);
-    if (last && count > 1 && is_named_like_total(moniker, true))
-        return true;
-    if (is_named_like_total(moniker, false) || (last && nameless))
-        return count > 2 && off < 0.001 * others;
-    return last && count > SURE_ROWS && off < 1e-9 * others;
-}
-
-/* Removes the first row that is a total from the records and from `powers`. `nameless` means that
- * the last row has no name. */
-static void remove_total_row(struct genesis *genesis, double *powers, bool nameless)
-{
-    double sum = 0;
-    uint32_t count = genesis->record_count, i = 0;
-    for (uint32_t v = 0; v < count; v++)
-        sum += powers[v];
-    while (i < count && !is_total_row(genesis, powers, i, sum, nameless))
-        i++;
-    if (i == count)
-        return;
-    genesis->record_count--;
-    memmove(&genesis->records[i], &genesis->records[i + 1],
-            (count - i - 1) * sizeof *genesis->records);
-    memmove(&powers[i], &powers[i + 1], (count - i - 1) * sizeof *powers);
-}
-
-/* Returns the number in the row's cell `key`, which is a JSON number or a text. Below 0 if it holds
- * no valid power. */
-static double read_power(json_t *row, const char *key, char point)
-{
-    json_t *cell = json_object_get(row, key);
-    if (json_is_number(cell))
-        return json_number_value(cell);
-    return json_is_string(cell) ? parse_human_number(json_string_value(cell), point) : -1;
-}
-
-/* Returns the decimal point that the column `key` uses. If no cell shows it, a column with both 900
- * and 1.234 has none (NO_POINT), and any other has '.'. */
-static char find_decimal_point(json_t *rows, const char *key)
-{
-    char point = 0;
-    bool marked = false, whole = false;
-    json_t *row;
-    size_t i;
-    json_array_foreach(rows, i, row)
-    {
-        const char *text = json_string_value(json_object_get(row, key));
-        point = point || !text ? point : infer_decimal_point(text);
-        marked |= text && strpbrk(text, ".,");
-        whole |= text && !strpbrk(text, ".,") && strspn(text, "0123456789") >= 2;
-    }
-    if (point)
-        return point;
-    return marked && whole ? NO_POINT : '.';
-}
-
-/* Stores the powers in the records as integers of at least 1. They are multiplied by a million if
- * any has a fraction, and scaled down if the largest exceeds POWER_MOST. */
-static void store_scaled_powers(struct genesis *genesis, const double *powers)
+/* Returns the factor that makes integers of the powers: a million if any has a fraction, and less
+ * if they would be too large. */
+static double find_scale(const struct validator_rows *rows, double sum)
 {
     double most = 0, scale = 1;
-    for (uint32_t i = 0; i < genesis->record_count; i++) {
-        most = powers[i] > most ? powers[i] : most;
-        if (powers[i] < POWER_MOST && powers[i] != (double)(int64_t)powers[i])
+    for (const struct validator_row *row = rows->list; row < rows->list + rows->count; row++) {
+        if (row->left_out)
+            continue;
+        most = row->power > most ? row->power : most;
+        if (row->power < POWER_MOST && row->power > (double)(int64_t)row->power)
             scale = 1e6;
     }
-    while (most * scale > POWER_MOST)
+    while (most * scale > POWER_MOST || sum * scale > POWER_SUM_MOST)
         scale /= 10;
-    for (uint32_t i = 0; i < genesis->record_count; i++) {
-        double power = powers[i] * scale;
-        genesis->records[i].power = power < 1 ? 1 : (int64_t)(power + 0.5);
+    return scale;
+}
+
+/* Adds the row's time zone to the reading, as that of record v. */
+static void read_zone(const struct validator_row *row, uint32_t v, uint32_t count,
+                      struct network_reading *reading)
+{
+    int32_t minutes;
+    if (!*row->zone)
+        return;
+    if (!zone_parse(row->zone, &minutes)) {
+        if (reading->unknown_zones++ == 0)
+            (void)input_quote(row->zone, reading->unknown_zone);
+        return;
+    }
+    if (!reading->zones)
+        reading->zones = array_new(count, sizeof *reading->zones);
+    reading->zones[v] = (struct known_zone){true, minutes};
+}
+
+/* Adds a record for each row that counts, and the others to the reading. */
+static void add_records(const struct validator_rows *rows, const struct power_sums *sums,
+                        struct genesis *genesis, struct network_reading *reading)
+{
+    double scale = find_scale(rows, sums->active);
+    genesis->records = array_new(sums->count, sizeof *genesis->records);
+    for (uint32_t i = 0; i < rows->count; i++) {
+        const struct validator_row *row = &rows->list[i];
+        if (row->left_out) {
+            reading_leave_out(reading, row->line, row->name, row->left_out);
+            continue;
+        }
+        uint32_t v = genesis->record_count++;
+        struct genesis_record *record = &genesis->records[v];
+        double power = row->power * scale;
+        *record = (struct genesis_record){.status = STATUS_ACTIVE,
+                                          .balance = GENESIS_BALANCE_DEFAULT,
+                                          .power = power < 1 ? 1 : (int64_t)(power + 0.5)};
+        derive_address(row, i, record->address);
+        genesis_moniker(row->name, strlen(row->name), record->moniker, GENESIS_MONIKER_MAX);
+        if (!*record->moniker)
+            (void)snprintf(record->moniker, GENESIS_MONIKER_MAX, "validator %u", v);
+        read_zone(row, v, sums->count, reading);
+        if (row->line && sums->count > SURE_ROWS && equals_all_others(row->power, sums, 0.005))
+            reading->possible_total = row->line;
     }
 }
 
 static int compare_addresses(const void *a, const void *b)
 {
-    return memcmp(a, b, ADDRESS_SIZE);
+    return memcmp(((const struct genesis_record *const *)a)[0]->address,
+                  ((const struct genesis_record *const *)b)[0]->address, ADDRESS_SIZE);
 }
 
-static bool has_duplicate_address(const struct genesis *genesis)
+static int compare_names_and_powers(const void *a, const void *b)
 {
-    bool same = false;
-    uint8_t(*all)[ADDRESS_SIZE] = array_new(genesis->record_count, sizeof *all);
+    const struct genesis_record *x = *(const struct genesis_record *const *)a;
+    const struct genesis_record *y = *(const struct genesis_record *const *)b;
+    int by_name = strcmp(x->moniker, y->moniker);
+    return by_name ? by_name : (x->power > y->power) - (x->power < y->power);
+}
+
+/* Returns how many records are equal to an earlier one by this comparison of pointers to them. */
+static uint32_t count_repeats(const struct genesis *genesis,
+                              int (*compare)(const void *, const void *))
+{
+    uint32_t repeats = 0;
+    const void **all = array_new(genesis->record_count, sizeof *all);
     for (uint32_t i = 0; i < genesis->record_count; i++)
-        memcpy(all[i], genesis->records[i].address, ADDRESS_SIZE);
-    qsort(all, genesis->record_count, sizeof *all, compare_addresses);
+        all[i] = &genesis->records[i];
+    qsort(all, genesis->record_count, sizeof *all, compare);
     for (uint32_t i = 1; i < genesis->record_count; i++)
-        same |= compare_addresses(all[i - 1], all[i]) == 0;
+        repeats += compare(&all[i - 1], &all[i]) == 0;
     free(all);
-    return same;
+    return repeats;
 }
 
-/* Returns whether a cell without a valid power is an error, such as "#REF!" or "-5", which would
- * silently leave a validator out. "-" and "n/a" only mean that there is no power. */
-static bool is_invalid_power(json_t *cell)
+bool rows_build_network(struct validator_rows *rows, struct genesis *genesis,
+                        struct network_reading *reading, char error[INPUT_ERROR_MAX])
 {
-    const char *text = json_is_string(cell) ? json_string_value(cell) : "";
-    return (json_is_number(cell) && json_number_value(cell) < 0) || *text == '#' ||
-           strpbrk(text, "0123456789");
-}
-
-/* Adds a record and a power for each row that is an active validator, without a row of totals. If
- * `key` is NULL, every power is 1. Fails if a power is invalid while others are valid. */
-static bool add_active_validators(json_t *rows, const char *key, char point,
-                                  struct genesis *genesis, double *powers,
-                                  char error[INPUT_ERROR_MAX])
-{
-    char mistaken[GENESIS_MONIKER_MAX] = "";
-    long bonded = find_bonded_status(rows);
-    bool nameless = false;
-    json_t *row;
-    size_t i;
-    json_array_foreach(rows, i, row)
-    {
-        double power = key ? read_power(row, key, point) : 1;
-        struct genesis_record *record = &genesis->records[genesis->record_count];
-        if (power == 0 || is_out_of_set(row) || read_numeric_status(row) < bonded)
-            continue;
-        if (power < 0 && !is_invalid_power(json_object_get(row, key)))
-            continue;
-        *record =
-            (struct genesis_record){.status = STATUS_ACTIVE, .balance = GENESIS_BALANCE_DEFAULT};
-        derive_address(row, i, record->address);
-        nameless = !read_moniker(row, genesis->record_count, record->moniker);
-        if (power < 0)
-            snprintf(mistaken, sizeof mistaken, "%s", record->moniker);
-        else
-            powers[genesis->record_count++] = power;
-    }
-    remove_total_row(genesis, powers, nameless);
-    return !*mistaken || genesis->record_count == 0 ||
-           input_fail(error, "the power of %s is not a number, or is below 0", mistaken);
-}
-
-/* Fails with advice if the answer reports more validators than the rows that were found. */
-static bool check_all_pages_present(const struct found_rows *found, size_t rows,
-                                    char error[INPUT_ERROR_MAX])
-{
-    if (found->total <= rows && !found->more)
-        return true;
-    char of[32] = "";
-    if (found->total > rows)
-        snprintf(of, sizeof of, " of %llu", (unsigned long long)found->total);
-    return input_fail(
-        error,
-        "it holds the first %zu%s validators only; add the other pages to this one (page=2 with "
-        "per_page=100, or --page-limit 500), or give --node URL",
-        rows, of);
-}
-
-bool rows_read(json_t *documents, bool people, struct genesis *genesis, char error[INPUT_ERROR_MAX])
-{
-    struct found_rows found = {.rows = json_array()};
-    collect_rows(documents, &found);
-    size_t count = json_array_size(found.rows);
-    const char *key = find_power_key(json_array_get(found.rows, 0));
-    double *powers = array_new(count, sizeof *powers);
-    *genesis = (struct genesis){.initial_height = 1, .plain = true, .chain_id = "network"};
-    genesis->properties = genesis_properties_default(1);
-    genesis->records = array_new(count, sizeof *genesis->records);
-    bool good = true;
-    if (count > VIEW_VALIDATORS_MAX)
-        good = input_fail(error, "it has more than %d rows; a validator each expected",
-                          VIEW_VALIDATORS_MAX);
-    else if (count && (good = check_all_pages_present(&found, count, error)))
-        good = add_active_validators(found.rows, key,
-                                     people && key ? find_decimal_point(found.rows, key) : '.',
-                                     genesis, powers, error);
-    if (good && genesis->record_count == 0)
-        good = input_fail(
+    if (rows->count > VIEW_VALIDATORS_MAX)
+        return rows_refuse_count(error);
+    if (rows->count && !leave_out_inactive(rows, error))
+        return false;
+    if (rows->count)
+        leave_out_totals(rows);
+    struct power_sums sums = sum_powers(rows);
+    if (sums.count == 0)
+        return input_fail(
             error,
             "no validator with a voting power is in it; a genesis, an answer of /validators or "
             "`query staking validators`, or a table with a column 'power' expected");
-    for (uint32_t i = 0; good && i < genesis->record_count; i++)
-        if (!(powers[i] < POWER_BOUND))
-            good =
-                input_fail(error, "the power of %.80s is out of bounds; less than 10^40 expected",
-                           genesis->records[i].moniker);
-    if (good) {
-        store_scaled_powers(genesis, powers);
-        bool staked = key && strcmp(key, "tokens") == 0; /* the Cosmos SDK's name */
-        genesis->told = staked || !key;
-        genesis->kind = staked ? CHAIN_OPEN : CHAIN_KIRA;
-        good = !has_duplicate_address(genesis) ||
-               input_fail(error, "a validator is in it twice; save each page once");
-    }
-    json_decref(found.rows);
-    free(powers);
-    if (!good)
-        genesis_clear(genesis);
-    return good;
+    if (!check_one_unit(rows, error))
+        return false;
+    *genesis = (struct genesis){.initial_height = 1,
+                                .plain = true,
+                                .chain_id = "network",
+                                .told = rows->is_staked || rows->is_kira,
+                                .kind = rows->is_staked ? CHAIN_OPEN : CHAIN_KIRA,
+                                .properties = genesis_properties_default(1)};
+    add_records(rows, &sums, genesis, reading);
+    reading->repeats = count_repeats(genesis, compare_names_and_powers);
+    if (count_repeats(genesis, compare_addresses) == 0)
+        return true;
+    genesis_clear(genesis);
+    return input_fail(error, "a validator is in it twice; save each page once");
 }

@@ -1,64 +1,82 @@
-/* Converts a table, as explorers and spreadsheets save it, to JSON: an array of objects whose keys
- * are the titles of the columns.
+/* Reads a table, as explorers and spreadsheets save it. The text is split in place, so a table takes
+ * little more memory than its file.
  *
- *     Cosmos Hub, 3 March                      lines before the titles are ignored
- *     "Rank";"Validator";"Voting power";"%"    titles: the first line with a name for power
+ *     Cosmos Hub, 3 March                      lines before the titles are no validators
+ *     "Rank";"Validator";"Voting power";"%"    titles: a line with a name for power
  *     1;"Binance ""Staking""";1.234.567;6,02   separators: tab, semicolon, bar, comma, wide gap
- *
- * A table without titles must have exactly one column of numbers, apart from a numbering from 1.
  */
 #define _GNU_SOURCE /* memmem */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "proto/base/text.h"
 #include "sim/base/common.h"
 #include "sim/genesis/rows.h"
 
-#define CELLS_MAX 64
-#define TITLE_MAX 40
+#define TITLE_MAX 60
 #define ONE_COLUMN '\1' /* as the separator: no text contains it */
-#define SAMPLE_LINES 50 /* the lines in which separators are counted */
+#define SAMPLE_LINES 50 /* the lines in which separators and titles are looked for */
+#define NO_COLUMN UINT32_MAX
 
-/* The cells of one line. A quoted cell can contain line breaks. */
-struct line {
-    char *cells[CELLS_MAX];
-    uint32_t count;
+/* --- lines and cells --- */
+
+/* Splits a text into cells, which it writes over what it has read. */
+struct splitter {
+    char *from, *to;
+    char separator;
+    uint32_t line;
+    bool runs_on; /* a quotation mark is not closed, or by that of a later line */
 };
 
-/* Cuts the next cell off the text in place, and returns it unquoted and trimmed. Sets *end if it is
- * the last of its line. */
-static char *split_next_cell(char **text, char separator, bool *end)
+/* Moves the next cell to its place, unquoted and trimmed. Returns whether its line has more. */
+static bool split_next_cell(struct splitter *s)
 {
-    char *from = *text + strspn(*text, separator == '\t' ? " " : " \t"), *to = from, *cell = from;
+    char *from = s->from + strspn(s->from, s->separator == '\t' ? " " : " \t"), *to = s->to;
+    uint32_t first_line = s->line;
     bool quoted = *from == '"';
-    for (from += quoted; *from && (quoted || (*from != separator && *from != '\n')); from++) {
-        if (quoted && *from == '"' && from[1] != '"')
+    for (from += quoted; *from && (quoted || (*from != s->separator && *from != '\n')); from++) {
+        s->line += *from == '\n';
+        if (quoted && *from == '"' && from[1] != '"') {
+            const char *next = from + 1 + strspn(from + 1, " ");
             quoted = false;
-        else
-            *to++ = *(from += quoted && *from == '"');
+            s->runs_on |= s->line > first_line && *next && *next != s->separator && *next != '\n';
+        } else {
+            from += quoted && *from == '"';
+            *to++ = *from;
+        }
     }
-    *end = *from != separator;
-    *text = *from ? from + 1 : from;
+    bool more = *from == s->separator;
+    s->runs_on |= quoted;
+    s->line += *from == '\n';
+    s->from = *from ? from + 1 : from;
     *to = '\0';
-    return text_trim(cell);
+    const char *cell = text_trim(s->to);
+    size_t size = strlen(cell) + 1;
+    memmove(s->to, cell, size);
+    s->to += size;
+    return more;
 }
 
-/* Cuts the next line off the text in place, and splits it into cells. Returns false at the end of
- * the text. */
-static bool split_next_line(char **text, char separator, struct line *line)
+const char *table_get_cell(const struct table_line *line, uint32_t column)
 {
-    bool end = **text == '\0';
-    line->count = 0;
-    if (end)
-        return false;
-    while (!end) {
-        char *cell = split_next_cell(text, separator, &end);
-        if (line->count < CELLS_MAX)
-            line->cells[line->count++] = cell;
-    }
-    return true;
+    if (!line || column >= line->count)
+        return "";
+    const char *cell = line->cells;
+    while (column-- > 0)
+        cell += strlen(cell) + 1;
+    return cell;
+}
+
+/* Returns how many cells have more than the dashes and colons of a ruled line. */
+static uint32_t count_filled_cells(const struct table_line *line)
+{
+    uint32_t filled = 0;
+    const char *cell = line->cells;
+    for (uint32_t i = 0; i < line->count; i++, cell += strlen(cell) + 1)
+        filled += cell[strspn(cell, "-:=+ ")] != '\0';
+    return filled;
 }
 
 /* Returns the first of the known separators that occurs in most lines, or ONE_COLUMN. If wide gaps
@@ -84,135 +102,207 @@ static char detect_separator(char *text)
     return ONE_COLUMN;
 }
 
-/* Returns whether a cell names the voting power and none is a number. The row of a validator that
- * is called "Power" has a number. */
-static bool is_title_line(const struct line *line)
+/* Splits the text into the lines that are not blank. The caller frees *lines in any case. */
+static bool split_lines(char *text, struct table_line **lines, uint32_t *count,
+                        char error[INPUT_ERROR_MAX])
 {
-    bool named = false;
-    for (uint32_t i = 0; i < line->count; i++) {
-        named |= strlen(line->cells[i]) < TITLE_MAX &&
-                 rows_rank_power_column(line->cells[i]) < ROWS_NO_POWER;
-        const char *cell = line->cells[i];
-        if (isdigit((unsigned char)*cell) && !cell[strspn(cell, "0123456789.,'% ")])
-            return false;
-    }
-    return named;
-}
-
-/* Returns the line as a JSON object with the titles as keys. A cell without a title gets the key
- * "column N". */
-static json_t *make_row_object(const struct line *titles, const struct line *line)
-{
-    json_t *row = json_object();
-    char name[24];
-    for (uint32_t i = 0; i < line->count; i++) {
-        snprintf(name, sizeof name, "column %u", i + 1);
-        const char *key = i < titles->count && *titles->cells[i] ? titles->cells[i] : name;
-        if (!json_object_get(row, key))
-            (void)json_object_set_new(row, key, json_string(line->cells[i]));
-    }
-    return row;
-}
-
-/* Fails with advice if the line has more filled cells than there are titles. An unquoted "1,234" is
- * two cells, and would silently give a wrong power. */
-static bool check_cell_count(const struct line *titles, const struct line *line,
-                             char error[INPUT_ERROR_MAX])
-{
-    for (uint32_t i = titles->count; titles->count && i < line->count; i++)
-        if (*line->cells[i])
+    struct splitter s = {.from = text, .to = text, .separator = detect_separator(text), .line = 1};
+    uint32_t room = 0;
+    while (*s.from) {
+        struct table_line line = {.cells = s.to, .number = s.line};
+        for (bool more = true; more; line.count += line.count < TABLE_COLUMNS_MAX)
+            more = split_next_cell(&s);
+        if (s.runs_on)
             return input_fail(error,
-                              "the row of '%.60s' has %u cells below %u titles; put names and "
-                              "numbers that contain the separator between quotes, or leave out "
-                              "the separators of thousands",
-                              line->cells[0], line->count, titles->count);
+                              "line %u: a quotation mark is not closed, so the lines after it "
+                              "would be lost; close or remove it",
+                              line.number);
+        if (count_filled_cells(&line) == 0)
+            continue;
+        if (*count > VIEW_VALIDATORS_MAX + SAMPLE_LINES)
+            return rows_refuse_count(error);
+        *lines = list_room(*lines, *count, &room, sizeof line);
+        (*lines)[(*count)++] = line;
+    }
     return true;
 }
 
-enum column { COLUMN_OTHER, COLUMN_SHARES, COLUMN_POWERS };
+/* --- the titles --- */
 
-/* Returns whether the column `key` holds powers, percentages or something else, in the rows from
- * `first`. A numbering of the rows is something else. */
-static enum column classify_column(json_t *rows, size_t first, const char *key)
+static bool has_plain_number(const struct table_line *line)
 {
-    size_t places = 0, count = json_array_size(rows);
-    bool shares = false;
-    for (size_t i = first; i < count; i++) {
-        const char *cell = json_string_value(json_object_get(json_array_get(rows, i), key));
-        if (!cell || !isdigit((unsigned char)*cell) ||
-            strlen(cell) != strspn(cell, "0123456789., '%"))
-            return COLUMN_OTHER;
-        places += strtoul(cell, NULL, 10) == i - first + 1;
-        shares |= strchr(cell, '%') != NULL;
+    for (uint32_t i = 0; i < line->count; i++) {
+        const char *cell = table_get_cell(line, i);
+        if (isdigit((unsigned char)*cell) && !cell[strspn(cell, "0123456789.,'% ")])
+            return true;
     }
-    if (places == count - first && places > 1)
-        return COLUMN_OTHER;
-    return shares ? COLUMN_SHARES : COLUMN_POWERS;
-}
-
-static bool row_has_digits(json_t *row)
-{
-    const char *key;
-    json_t *cell;
-    json_object_foreach(row, key,
-                        cell) if (strpbrk(json_string_value(cell), "0123456789")) return true;
     return false;
 }
 
-/* Names the columns of a table whose titles are missing or in a different language: the only
- * numeric column becomes "power", and the first with words becomes "name". Fails unless exactly one
- * column can be the power. */
-static bool guess_column_titles(json_t *rows, char error[INPUT_ERROR_MAX])
+static bool has_any_number(const struct table_line *line)
 {
-    char power[24] = "", name[24] = "";
-    const char *key;
-    json_t *cell, *row;
-    size_t i, counts[COLUMN_POWERS + 1] = {0},
-                                     first = json_array_size(rows) > 1 &&
-                                             !row_has_digits(json_array_get(rows, 0));
-    json_object_foreach(json_array_get(rows, first), key, cell)
-    {
-        enum column column = classify_column(rows, first, key);
-        counts[column]++;
-        if (column == COLUMN_POWERS || (column == COLUMN_SHARES && !counts[COLUMN_POWERS]))
-            snprintf(power, sizeof power, "%s", key);
-        else if (isalpha((unsigned char)*json_string_value(cell)) && !*name)
-            snprintf(name, sizeof name, "%s", key);
+    for (uint32_t i = 0; i < line->count; i++)
+        if (numbers_parse(table_get_cell(line, i), '.') >= 0)
+            return true;
+    return false;
+}
+
+/* Returns whether a cell names the voting power and none is a number. The row of a validator that
+ * is called "Power" has a number. */
+static bool is_title_line(const struct table_line *line, const struct table_hints *hints)
+{
+    bool named = false;
+    for (uint32_t i = 0; i < line->count; i++) {
+        const char *cell = table_get_cell(line, i);
+        named |= strlen(cell) < TITLE_MAX && columns_rank_title(cell) < TITLE_UNKNOWN;
+        named |= *cell && hints->power_column && strcasecmp(cell, hints->power_column) == 0;
     }
-    size_t found = counts[COLUMN_POWERS] ? counts[COLUMN_POWERS] : counts[COLUMN_SHARES];
-    if (found != 1)
-        return input_fail(error,
-                          "no column is named as a voting power, and %zu could be one; put commas "
-                          "between the columns, and a line with titles above them, such as "
-                          "'name,power'",
-                          found);
-    json_array_foreach(rows, i, row)
-    {
-        (void)json_object_set(row, "power", json_object_get(row, power));
-        if (json_object_get(row, name))
-            (void)json_object_set(row, "name", json_object_get(row, name));
+    return named && !has_plain_number(line);
+}
+
+/* Returns the line with the titles, or NULL. A heading such as "Voting power in March" has fewer
+ * cells than they have. If no title is a known one, it is the fullest line before the numbers. */
+static const struct table_line *find_titles(const struct table_line *lines, uint32_t count,
+                                            const struct table_hints *hints)
+{
+    const struct table_line *known = NULL, *unknown = NULL;
+    bool above_numbers = true;
+    for (const struct table_line *l = lines; l < lines + count && l < lines + SAMPLE_LINES; l++) {
+        if (known && has_plain_number(l))
+            break;
+        if (is_title_line(l, hints) &&
+            (!known || count_filled_cells(l) > count_filled_cells(known)))
+            known = l;
+        above_numbers &= !has_plain_number(l) && (count_filled_cells(l) < 2 || !has_any_number(l));
+        if (above_numbers && (!unknown || count_filled_cells(l) > count_filled_cells(unknown)))
+            unknown = l;
     }
+    if (known && unknown > known && count_filled_cells(known) == 1 &&
+        count_filled_cells(unknown) > 1)
+        return unknown;
+    return known ? known : unknown;
+}
+
+/* Returns the column that has the first of these titles, or NO_COLUMN. */
+static uint32_t find_column(const struct table *table, const char *const *names)
+{
+    char plain[ROWS_TITLE_MAX];
+    for (; table->titles && *names; names++)
+        for (uint32_t c = 0; c < table->titles->count; c++) {
+            rows_normalize_name(table_get_cell(table->titles, c), plain);
+            if (strcmp(plain, *names) == 0)
+                return c;
+        }
+    return NO_COLUMN;
+}
+
+/* Returns the column with the validators' names: by its title, or else the first with words. */
+static uint32_t find_name_column(const struct table *table, uint32_t power, uint32_t status)
+{
+    uint32_t column = find_column(table, (const char *const[]){"moniker", "name", "validator",
+                                                               "validatorname", "operator", NULL});
+    for (uint32_t c = 0; column == NO_COLUMN && c < table->lines[0].count; c++) {
+        const char *cell = table_get_cell(&table->lines[0], c);
+        if (c != power && c != status && *cell && numbers_parse(cell, '.') < 0)
+            column = c;
+    }
+    return column;
+}
+
+/* --- the rows --- */
+
+/* Fails with advice if the line has more filled cells than there are titles. An unquoted "1,234" is
+ * two cells, and would silently give a wrong power. */
+static bool check_cell_count(const struct table *table, const struct table_line *line,
+                             char error[INPUT_ERROR_MAX])
+{
+    char quoted[INPUT_QUOTE_MAX];
+    const struct table_line *titles = table->titles;
+    for (uint32_t i = titles ? titles->count : line->count; i < line->count; i++)
+        if (*table_get_cell(line, i))
+            return input_fail(error,
+                              "line %u: the row of '%s' has %u cells below %u titles; put names "
+                              "and numbers that contain the separator between quotes, or leave "
+                              "out the separators of thousands",
+                              line->number, input_quote(line->cells, quoted), line->count,
+                              titles->count);
     return true;
 }
 
-json_t *rows_parse_table(char *text, char error[INPUT_ERROR_MAX])
+/* Adds a row for each line below the titles. */
+static void add_rows(const struct table *table, uint32_t power, char mark,
+                     struct validator_rows *rows)
 {
-    char separator = detect_separator(text), *rest = text;
-    struct line *titles = array_new(2, sizeof *titles), *line = titles + 1;
-    json_t *rows = json_array();
-    bool good = true;
-    while (good && split_next_line(&rest, separator, line)) {
-        if (!titles->count && is_title_line(line)) {
-            *titles = *line;
-            (void)json_array_clear(rows);
-        } else if (line->count > 1 || separator == ONE_COLUMN) {
-            good = check_cell_count(titles, line, error);
-            (void)json_array_append_new(rows, make_row_object(titles, line));
-        }
+    uint32_t status = find_column(table, (const char *const[]){"status", "state", NULL});
+    uint32_t jailed = find_column(table, (const char *const[]){"jailed", "isjailed", NULL});
+    uint32_t active = find_column(table, (const char *const[]){"active", "isactive", NULL});
+    uint32_t address =
+        find_column(table, (const char *const[]){"address", "consensusaddress", NULL});
+    uint32_t zone = find_column(
+        table, (const char *const[]){"timezone", "tz", "utcoffset", "utc", "zone", NULL});
+    uint32_t name = find_name_column(table, power, status);
+    const char *title = table_get_cell(table->titles, power);
+    for (const struct table_line *line = table->lines; line < table->lines + table->count; line++) {
+        struct validator_row *row = rows_append(rows);
+        row->line = line->number;
+        row->name = table_get_cell(line, name);
+        row->address = table_get_cell(line, address);
+        row->status = table_get_cell(line, status);
+        row->jailed = table_get_cell(line, jailed);
+        row->active = table_get_cell(line, active);
+        row->zone = table_get_cell(line, zone);
+        row->power_text = table_get_cell(line, power);
+        row->power = numbers_parse(row->power_text, mark);
+        if (*title && strcmp(row->power_text, title) == 0)
+            row->left_out = "the titles again";
+        if (!*row->name && row->power < 0)
+            row->name = line->cells;
     }
-    good = good && (titles->count || guess_column_titles(rows, error));
-    free(titles);
-    if (!good)
-        json_decref(rows);
-    return good ? rows : NULL;
+    rows->is_staked = strcmp(title, "tokens") == 0;
+}
+
+/* Notes which column has the power, and the lines above the titles. */
+static void describe_table(const struct table *table, const struct table_line *first,
+                           uint32_t column, struct network_reading *reading)
+{
+    const char *title = table_get_cell(table->titles, column);
+    reading->is_table = true;
+    reading->column = column + 1;
+    (void)snprintf(reading->title, sizeof reading->title, "%s", title);
+    for (const struct table_line *line = first; table->titles && line < table->titles; line++)
+        reading_leave_out(reading, line->number, line->cells, "above the titles");
+}
+
+static bool read_lines(const struct table_line *lines, uint32_t count,
+                       const struct table_hints *hints, struct validator_rows *rows,
+                       struct network_reading *reading, char error[INPUT_ERROR_MAX])
+{
+    struct table table = {.titles = find_titles(lines, count, hints)};
+    uint32_t column = 0;
+    char mark = hints->decimal_mark;
+    table.lines = table.titles ? table.titles + 1 : lines;
+    table.count = count - (uint32_t)(table.lines - lines);
+    for (uint32_t i = 0; i < table.count; i++)
+        if (!check_cell_count(&table, &table.lines[i], error))
+            return false;
+    if (!columns_find_power(&table, hints, &column, error) ||
+        (!mark && !columns_find_decimal_mark(&table, column, &mark, &reading->mark_is_open, error)))
+        return false;
+    for (uint32_t i = 0; i < table.count && !reading->decimal_mark; i++)
+        if (numbers_infer_mark(table_get_cell(&table.lines[i], column)) != MARK_NONE)
+            reading->decimal_mark = mark;
+    describe_table(&table, lines, column, reading);
+    add_rows(&table, column, mark, rows);
+    return true;
+}
+
+bool rows_read_table(char *text, const struct table_hints *hints, struct validator_rows *rows,
+                     struct network_reading *reading, char error[INPUT_ERROR_MAX])
+{
+    struct table_line *lines = NULL;
+    uint32_t count = 0;
+    bool good = split_lines(text, &lines, &count, error) &&
+                (count == 0 || read_lines(lines, count, hints, rows, reading, error));
+    free(lines);
+    return good;
 }

@@ -1,4 +1,4 @@
-/* Analyses the blocks of a real chain: the block time, the halt, and who was down for how long. */
+/* Analyses the blocks of a real chain: the block time, the halts, and who was down for how long. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,11 +7,10 @@
 #include "sim/report/words.h"
 #include "sim/history/internal.h"
 
-#define HALT_BLOCKS 3 /* as in a simulated run */
-/* A proposer that is down costs about so much. Even on a fast chain a shorter gap is not a halt. */
-#define ROUND_MS 5000
-#define DOWN_BLOCKS 2
-#define WHOLE 1000 /* power is shown in thousandths */
+#define HALT_BLOCKS 3    /* as in a simulated run */
+#define LATE_SHARE 0.01  /* of the votes are late even on a good network */
+#define FALSE_ALARM 0.01 /* how often late votes can be taken for a restart, in a whole replay */
+#define WHOLE 1000       /* power is shown in thousandths */
 /* The blocks for which a paused validator is out of the set before its node stops and after it
  * starts. */
 #define LEAVING_BLOCKS 4
@@ -24,51 +23,43 @@ static int64_t get_block_gap_ms(const struct block_history *history, uint32_t i)
     return history->blocks[i].made_ms - history->blocks[i - 1].made_ms;
 }
 
-/* Sets block_ms to the median gap between blocks, and slow_ms to the gap that nine in ten do not
- * exceed. On a chain without empty blocks, slow_ms is how long it waits for a transaction. */
-static void measure_block_times(const struct block_history *history,
-                                struct replay_analysis *analysis)
+static bool follows_halt(const struct block_history *history,
+                         const struct replay_analysis *analysis, uint32_t i)
 {
-    uint32_t count = history->block_count - 1, tenth;
-    int64_t *gaps = array_new(count, sizeof *gaps);
-    uint32_t first = 0; /* counts blocks of round 0; the others waited for a proposer */
-    for (uint32_t i = 0; i < count; i++)
-        if (history->blocks[i + 1].round == 0)
-            gaps[first++] = get_block_gap_ms(history, i + 1);
-    for (uint32_t i = 0; i < count && first == 0; i++)
-        gaps[i] = get_block_gap_ms(history, i + 1);
-    count = first ? first : count;
-    tenth = count / 10 ? count / 10 : 1;
-    qsort(gaps, count, sizeof *gaps, by_number);
-    analysis->block_ms = gaps[count / 2] > 0 ? gaps[count / 2] : 1;
-    analysis->slow_ms = count > tenth ? gaps[count - tenth - 1] : analysis->block_ms;
-    analysis->slow_ms =
-        analysis->slow_ms > analysis->block_ms ? analysis->slow_ms : analysis->block_ms;
-    free(gaps);
+    return history_follows_halt(history, i,
+                                (struct block_times){analysis->block_ms, analysis->slow_ms});
 }
 
-/* Returns the index of the block after the longest gap that slow blocks and failed rounds do not
- * explain, or 0 if there is no such gap. */
-static uint32_t find_halt(const struct block_history *history, int64_t slow_ms)
+/* Adds every halt to the history, and notes the longest one that has ended. */
+static void find_halts(const struct block_history *history, struct replay_analysis *analysis)
 {
-    uint32_t halt = 0;
+    const struct history_block *last = &history->blocks[history->block_count - 1];
     for (uint32_t i = 1; i < history->block_count; i++) {
-        int64_t explained = HALT_BLOCKS * slow_ms + ROUND_MS * (1 + history->blocks[i].round);
-        if (get_block_gap_ms(history, i) > explained &&
-            (!halt || get_block_gap_ms(history, i) > get_block_gap_ms(history, halt)))
-            halt = i;
+        const struct history_block *b = &history->blocks[i];
+        if (!follows_halt(history, analysis, i))
+            continue;
+        history_halt(&analysis->history, (struct report_halt){b[-1].made_ms, b->made_ms,
+                                                              (uint64_t)b[-1].height, false});
+        if (!analysis->halt ||
+            get_block_gap_ms(history, i) > get_block_gap_ms(history, analysis->halt))
+            analysis->halt = i;
     }
-    return halt;
+    if (analysis->lasting_ms)
+        history_halt(&analysis->history,
+                     (struct report_halt){last->made_ms, last->made_ms + analysis->lasting_ms,
+                                          (uint64_t)last->height, true});
 }
 
-double history_sum_halted_s(const struct report_history *h, int64_t slow_ms)
+int64_t history_measure_round_ms(const struct block_history *history,
+                                 const struct replay_analysis *analysis)
 {
-    int64_t halted_ms = 0;
-    for (uint32_t i = 1; i < h->point_count; i++) {
-        int64_t over = h->points[i].time_ms - h->points[i - 1].time_ms - HALT_BLOCKS * slow_ms;
-        halted_ms += over > 0 ? over : 0;
-    }
-    return (double)halted_ms / 1000;
+    int64_t sum = 0, rounds = 0;
+    for (uint32_t i = 1; i < history->block_count; i++)
+        if (history->blocks[i].round > 0 && !follows_halt(history, analysis, i)) {
+            sum += get_block_gap_ms(history, i) - analysis->block_ms;
+            rounds += history->blocks[i].round;
+        }
+    return rounds > 0 && sum > 0 ? sum / rounds : 0;
 }
 
 /* Returns whether the validators in the set at the first block have different voting powers. */
@@ -86,22 +77,25 @@ static bool has_unequal_powers(const struct block_history *history)
 }
 
 struct report_point history_make_chart_point(bool by_power, uint32_t members, uint32_t live,
-                                             double live_power)
+                                             int64_t live_power, int64_t power)
 {
     struct report_point counted = {.live = live, .floor = 2 * members / 3 + 1, .set = members};
     struct report_point weighed = {
-        .live = (uint32_t)(live_power * WHOLE), .floor = 2 * WHOLE / 3 + 1, .set = WHOLE};
+        .live = report_share(live_power, power), .floor = 2 * WHOLE / 3 + 1, .set = WHOLE};
     return by_power ? weighed : counted;
 }
 
-/* Adds a point for each block to the history, with how much of the set has signed it. */
+/* Adds a point for each block with a canonical commit, with how much of the set has signed it. */
 static void add_chart_points(const struct block_history *history, struct replay_analysis *analysis)
 {
     for (uint32_t i = 0; i < history->block_count; i++) {
         const struct history_block *b = &history->blocks[i];
-        double live_power = 1 - (double)b->missed_power / (double)b->power;
-        struct report_point point = history_make_chart_point(analysis->row.by_power, b->members,
-                                                             b->members - b->missed, live_power);
+        analysis->provisional += b->provisional;
+        if (b->provisional)
+            continue;
+        struct report_point point =
+            history_make_chart_point(analysis->row.by_power, b->members, b->members - b->missed,
+                                     b->power - b->missed_power, b->power);
         point.height = (uint64_t)b->height;
         point.time_ms = b->made_ms;
         history_point(&analysis->history, point);
@@ -110,23 +104,68 @@ static void add_chart_points(const struct block_history *history, struct replay_
 
 /* --- validators --- */
 
-/* Records the absence of validator v that begins at block `first`, and returns the index of the
- * block after it. A single missed block is ignored, unless it is the first after the halt. */
-static uint32_t record_absence(const struct block_history *history,
-                               struct replay_analysis *analysis, uint32_t v, uint32_t first)
+static enum history_participation get_mark(const struct block_history *history, uint32_t i,
+                                           uint32_t v)
 {
-    enum history_participation mark = history_get_participation(&history->blocks[first], v);
+    return history_get_participation(&history->blocks[i], v);
+}
+
+/* How often a validator that had signed a block was missing from the next one. */
+struct lapses {
+    uint64_t count, chances;
+};
+
+static struct lapses count_lapses(const struct block_history *history, uint32_t v)
+{
+    struct lapses lapses = {0, 0};
+    for (uint32_t i = 1; i < history->block_count; i++) {
+        enum history_participation before = get_mark(history, i - 1, v);
+        if (before != HISTORY_SIGNED && before != HISTORY_NIL)
+            continue;
+        lapses.chances++;
+        lapses.count += get_mark(history, i, v) == HISTORY_MISSED;
+    }
+    return lapses;
+}
+
+/* Returns the share of late votes, from all lapses but the one that is to be judged. */
+static double estimate_late_share(struct lapses lapses)
+{
+    double share = lapses.count > 1 ? (double)(lapses.count - 1) / (double)lapses.chances : 0;
+    return share > LATE_SHARE ? share : LATE_SHARE;
+}
+
+/* Returns how many missed blocks in a row late votes hardly ever cause, among `votes` votes of which
+ * this share is late. */
+static uint32_t find_least_absence(double share, uint64_t votes)
+{
+    uint32_t blocks = 2;
+    for (double expected = (double)votes * share * share; expected > FALSE_ALARM; blocks++)
+        expected *= share;
+    return blocks;
+}
+
+/* Records the absence of validator v that begins at block `first`, and returns the index of the
+ * block after it. Fewer than `least` missed blocks are late votes, unless they follow a halt. */
+static uint32_t record_absence(const struct block_history *history,
+                               struct replay_analysis *analysis, uint32_t v, uint32_t first,
+                               uint32_t least)
+{
+    enum history_participation mark = get_mark(history, first, v);
     struct absence one = {.validator = v, .out = mark == HISTORY_NOT_IN_SET, .before = first == 0};
     uint32_t end = first;
-    while (end < history->block_count &&
-           history_get_participation(&history->blocks[end], v) == mark)
-        end++;
+    for (; end < history->block_count; end++) {
+        enum history_participation next = get_mark(history, end, v);
+        if (next != mark && (one.out || next != HISTORY_NOT_KNOWN))
+            break;
+        one.missed += next == HISTORY_MISSED;
+    }
     one.from_ms = history->blocks[first > 0 ? first - 1 : 0].made_ms;
     one.to_ms = end < history->block_count ? history->blocks[end].made_ms : INT64_MAX;
-    one.missed = one.out ? 0 : end - first;
-    bool after_halt = analysis->halt && first == analysis->halt;
-    if (one.out ? first == 0 : end - first < DOWN_BLOCKS && !after_halt)
+    if (!one.out && one.missed < least && !follows_halt(history, analysis, first)) {
+        analysis->late_votes += one.missed;
         return end;
+    }
     analysis->absences =
         list_room(analysis->absences, analysis->absence_count, &analysis->absence_room, sizeof one);
     analysis->absences[analysis->absence_count++] = one;
@@ -135,21 +174,30 @@ static uint32_t record_absence(const struct block_history *history,
     return end;
 }
 
-/* Records every period in which a validator missed blocks, or was out of the set after having been
- * in it. */
+/* Records every period in which a validator was down, or was out of the set after having been in it.
+ * What late votes explain depends on the network, and on the validator if it is late more often. */
 static void find_absences(const struct block_history *history, struct replay_analysis *analysis)
 {
+    struct lapses all = {0, 0}, *own = array_new(history->validator_count, sizeof *own);
     for (uint32_t v = 0; v < history->validator_count; v++) {
+        own[v] = count_lapses(history, v);
+        all.count += own[v].count;
+        all.chances += own[v].chances;
+    }
+    for (uint32_t v = 0; v < history->validator_count; v++) {
+        double common = estimate_late_share(all), its = estimate_late_share(own[v]);
+        uint32_t least = find_least_absence(its > common ? its : common, all.chances);
         bool met = false;
         for (uint32_t i = 0; i < history->block_count;) {
-            enum history_participation mark = history_get_participation(&history->blocks[i], v);
+            enum history_participation mark = get_mark(history, i, v);
             met |= mark != HISTORY_NOT_IN_SET;
             if (mark == HISTORY_MISSED || (mark == HISTORY_NOT_IN_SET && met))
-                i = record_absence(history, analysis, v, i);
+                i = record_absence(history, analysis, v, i, least);
             else
                 i++;
         }
     }
+    free(own);
 }
 
 /* Sets each validator's restart time to its longest absence, and counts those that restarted and
@@ -168,6 +216,8 @@ static void estimate_restart_times(const struct block_history *history,
         const struct absence *a = &analysis->absences[i];
         int64_t away_ms =
             a->to_ms - a->from_ms - (a->out ? LEAVING_BLOCKS * analysis->block_ms : 0);
+        if (a->out && a->to_ms == INT64_MAX && history_find_chain_kind(history) == CHAIN_OPEN)
+            continue; /* it was outranked or jailed: such a chain has no pauses */
         if (a->before && a->to_ms == INT64_MAX)
             analysis->restart_ms[a->validator] = RESTART_LOST;
         else if (a->to_ms == INT64_MAX)
@@ -184,21 +234,22 @@ static void estimate_restart_times(const struct block_history *history,
     free(gone);
 }
 
-/* Returns the seconds from the halt, or else the first departure, to the last return; -1 if there
- * was none. A validator that was down when blocks resumed might have missed the last ones before
- * the halt too. */
-static double measure_makespan_s(const struct block_history *history,
-                                 const struct replay_analysis *analysis)
+/* Returns the seconds from the first halt, or else the first departure, to the last return; -1 if
+ * there was none. A validator that was down when blocks resumed might have missed the last ones
+ * before the halt too. */
+static double measure_makespan_s(const struct replay_analysis *analysis)
 {
-    int64_t from_ms = analysis->halt ? history->blocks[analysis->halt - 1].made_ms : INT64_MAX;
-    int64_t to_ms = analysis->halt ? history->blocks[analysis->halt].made_ms : INT64_MIN;
+    const struct report_history *h = &analysis->history;
+    uint32_t halts = h->halt_count - (analysis->lasting_ms > 0);
+    int64_t from_ms = halts ? h->halts[0].from_ms : INT64_MAX;
+    int64_t resumed_ms = halts ? h->halts[halts - 1].to_ms : INT64_MIN, to_ms = resumed_ms;
     for (uint32_t i = 0; i < analysis->absence_count; i++) {
         const struct absence *a = &analysis->absences[i];
-        bool halted = analysis->halt && a->from_ms < history->blocks[analysis->halt].made_ms &&
+        bool halted = halts && a->from_ms < resumed_ms &&
                       a->from_ms + LEAVING_BLOCKS * analysis->block_ms >= from_ms;
-        if (a->before || a->to_ms == INT64_MAX || (analysis->halt && !halted))
+        if (a->before || a->to_ms == INT64_MAX || (halts && !halted))
             continue;
-        from_ms = analysis->halt || a->from_ms > from_ms ? from_ms : a->from_ms;
+        from_ms = halts || a->from_ms > from_ms ? from_ms : a->from_ms;
         to_ms = a->to_ms > to_ms ? a->to_ms : to_ms;
     }
     return to_ms > from_ms && from_ms != INT64_MAX ? (double)(to_ms - from_ms) / 1000 : -1;
@@ -219,14 +270,21 @@ static void fill_real_result(const struct block_history *history, struct replay_
                            .blocks = history->block_count,
                            .floor = UINT64_MAX,
                            .min_live = UINT64_MAX};
-    for (uint32_t i = 0; i < history->block_count; i++) {
-        const struct report_point *p = &analysis->history.points[i];
+    const struct report_history *h = &analysis->history;
+    for (uint32_t i = 0; i < history->block_count; i++)
         row->missed_blocks_in_set += history->blocks[i].missed;
+    for (const struct report_point *p = h->points; p < h->points + h->point_count; p++) {
         row->min_live = p->live < row->min_live ? p->live : row->min_live;
         row->floor = p->floor < row->floor ? p->floor : row->floor;
     }
-    row->halted_s = history_sum_halted_s(&analysis->history, analysis->slow_ms);
-    row->makespan_s = measure_makespan_s(history, analysis);
+    for (uint32_t i = 0; i < h->halt_count; i++)
+        row->halted_s +=
+            (double)(h->halts[i].to_ms - h->halts[i].from_ms - HALT_BLOCKS * analysis->slow_ms) /
+            1000;
+    row->real_halts = h->halts;
+    row->real_halt_count = h->halt_count;
+    row->cut_short = row->undone || analysis->lasting_ms;
+    row->makespan_s = row->cut_short ? -1 : measure_makespan_s(analysis);
     row->upgrade.standstill_s =
         analysis->halt ? (double)get_block_gap_ms(history, analysis->halt) / 1000 : 0;
     (void)snprintf(row->chain, sizeof row->chain, "%s",
@@ -243,9 +301,12 @@ enum chain_kind history_find_chain_kind(const struct block_history *history)
 
 void history_analyse_blocks(const struct block_history *history, struct replay_analysis *analysis)
 {
-    *analysis = (struct replay_analysis){.halt = 0};
-    measure_block_times(history, analysis);
-    analysis->halt = find_halt(history, analysis->slow_ms);
+    struct block_times times = history_measure_block_times(history);
+    *analysis =
+        (struct replay_analysis){.block_ms = times.usual_ms,
+                                 .slow_ms = times.slow_ms,
+                                 .lasting_ms = history_measure_lasting_halt_ms(history, times)};
+    find_halts(history, analysis);
     analysis->row.by_power = has_unequal_powers(history);
     add_chart_points(history, analysis);
     find_absences(history, analysis);

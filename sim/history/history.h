@@ -1,19 +1,20 @@
 /* `stagger sim --replay`: shows a range of a real chain's blocks like a simulated run,
  * next to a simulation of the same restarts with agents.
  *
- *     history_reader --> block_history --> analyse.c   finds who was down when, and any halt
+ *     history_reader --> block_history --> analyse.c   finds who was down when, and the halts
  *                                      --> simulate.c  simulates the same network with agents
  *                                      --> report.c    writes the trace and the list of absences
  *                                      --> run.c       runs these, and writes table, rows and page
  *
  * The terms:
  *
- *     halted     the summed time beyond three block times without a block, as in a simulated run.
- *                The time of slow blocks counts here, because some chains produce none without a
+ *     a halt     a time without a block that slow blocks and the rounds of absent proposers do not
+ *                explain. It lasts if the node still had no later block when it was asked
+ *     halted     the sum of what the halts exceed three block times by, as in a simulated run. The
+ *                time of slow blocks counts here, because some chains produce none without a
  *                transaction
- *     the halt   the longest such gap, if rounds that waited for a proposer do not explain it
- *     down       missing from two or more blocks in a row, or from the first one after a halt. A
- *                vote for nil counts as a signature
+ *     down       missing from more blocks in a row than late votes explain, or from the first one
+ *                after a halt. A vote for nil counts as a signature
  *     restart    how long a validator was down. At a halt it lasts at most until the chain
  *                continued, because an operator who came later had to be called
  */
@@ -26,7 +27,6 @@
 struct replay {
     const struct sim_config *config;
     history_reader *read;
-    const char *command;                       /* the command that repeats it */
     FILE *people, *save, *json, *trace, *html; /* NULL: not wanted; people: the text report */
 };
 

@@ -2,11 +2,12 @@
 #ifndef STAGGER_SIM_HISTORY_INTERNAL_H
 #define STAGGER_SIM_HISTORY_INTERNAL_H
 
-#include "sim/report/report.h"
+#include "sim/report/jail.h"
 #include "sim/history/history.h"
 
 #define REPLAY_ROWS 3
 #define RESTART_LOST (-1)
+#define REPLAY_MISSING 10 /* of 1,000 signatures, those that simulated commits leave out */
 
 /* A period in which a validator did not sign, or was out of the set. */
 struct absence {
@@ -20,7 +21,10 @@ struct absence {
 /* What the real blocks show. */
 struct replay_analysis {
     int64_t block_ms, slow_ms; /* the median time between blocks; one that few exceed */
-    uint32_t halt;             /* the index of the first block after the halt; 0: none */
+    uint32_t halt; /* the index of the first block after the longest halt that has ended; 0: none */
+    int64_t lasting_ms;   /* how long there has been no block after the last; 0: no halt */
+    uint32_t provisional; /* blocks whose commit is not the canonical one */
+    uint64_t late_votes;  /* missing signatures that are not part of an absence */
     struct absence *absences;
     uint32_t absence_count, absence_room;
     int64_t *restart_ms; /* by validator; 0: it did not restart, RESTART_LOST: it never signed */
@@ -43,12 +47,13 @@ void history_analyse_blocks(const struct block_history *history, struct replay_a
 void history_clear_analysis(struct replay_analysis *analysis);
 
 /* Returns a chart point with the live, the required and the total amount: in members, or with
- * by_power in thousandths of the power. live_power is a fraction from 0 to 1. */
+ * by_power in thousandths of the power. */
 struct report_point history_make_chart_point(bool by_power, uint32_t members, uint32_t live,
-                                             double live_power);
+                                             int64_t live_power, int64_t power);
 
-/* Returns the seconds by which the gaps between blocks exceed three times slow_ms, summed. */
-double history_sum_halted_s(const struct report_history *history, int64_t slow_ms);
+/* Returns the mean time that a failed round has cost on this chain, or 0 if there was none. */
+int64_t history_measure_round_ms(const struct block_history *history,
+                                 const struct replay_analysis *analysis);
 
 /* Simulates the same network with agents. If `together`, all stop at one block, as for an upgrade
  * at a height; otherwise they take turns. With restart_ms 0, each restart takes as long as it
@@ -58,11 +63,15 @@ const char *history_simulate_restarts(const struct block_history *history,
                                       int64_t restart_ms, uint64_t seed,
                                       struct simulated_run *played);
 
+/* Fills in the record's address, power and name. One without a name gets the start of its address. */
+void history_describe_validator(const struct block_history *history, uint32_t v,
+                                struct genesis_record *record);
+
 /* Writes the real blocks as a trace in the simulator's format. Returns false if writing fails. */
 bool history_write_trace(const struct block_history *history,
                          const struct replay_analysis *analysis, FILE *out);
 
-/* Prints the halt, if there was one, and the longest absences. */
+/* Prints every halt, and the longest absences. */
 void history_print_absences(FILE *out, const struct block_history *history,
                             const struct replay_analysis *analysis);
 

@@ -14,6 +14,18 @@
 
 #define LISTED_MAX 12 /* absences in the text report */
 #define NAME_COLUMNS 24
+#define ADDRESS_SHOWN 6 /* bytes */
+
+void history_describe_validator(const struct block_history *history, uint32_t v,
+                                struct genesis_record *record)
+{
+    const struct history_validator *validator = &history->validators[v];
+    *record = (struct genesis_record){.power = validator->power};
+    memcpy(record->address, validator->address, ADDRESS_SIZE);
+    hex_encode_upper(validator->address, ADDRESS_SHOWN, record->moniker);
+    if (validator->name[0])
+        memcpy(record->moniker, validator->name, sizeof record->moniker);
+}
 
 /* --- the trace --- */
 
@@ -127,11 +139,10 @@ static int compare_absences_longest_first(const void *a, const void *b)
 /* Prints the validator's name, or else the start of its address, in a column of fixed width. */
 static void print_validator_name(FILE *out, const struct block_history *history, uint32_t v)
 {
-    char address[HEX_TEXT(ADDRESS_SIZE)], name[4 * NAME_COLUMNS + 1];
-    hex_encode_upper(history->validators[v].address, ADDRESS_SIZE, address);
-    address[12] = '\0';
-    const char *shown = history->validators[v].name[0] ? history->validators[v].name : address;
-    int width = (int)text_columns(shown, NAME_COLUMNS, name, sizeof name);
+    char name[4 * NAME_COLUMNS + 1];
+    struct genesis_record record;
+    history_describe_validator(history, v, &record);
+    int width = (int)text_columns(record.moniker, NAME_COLUMNS, name, sizeof name);
     fprintf(out, "%s%*s", name, NAME_COLUMNS - width, "");
 }
 
@@ -151,22 +162,36 @@ static void print_absence(FILE *out, const struct block_history *history, const 
         fprintf(out, "%s missed\n", words_number(missed, a->missed));
 }
 
+static void print_halt(FILE *out, const struct report_halt *halt)
+{
+    char time[UTC_TEXT_MAX], length[WORDS_MAX];
+    words_duration(length, halt->to_ms - halt->from_ms);
+    utc_text_whole(halt->from_ms, time);
+    if (halt->lasts)
+        fprintf(out,
+                "No block has come in the %s since block %" PRIu64 ", of %s.\n"
+                "Blocks cannot show who is down now, or whether only this node is cut off.\n",
+                length, halt->height, time);
+    else
+        fprintf(out, "Block %" PRIu64 " came %s after block %" PRIu64 ", of %s.\n",
+                halt->height + 1, length, halt->height, time);
+}
+
 void history_print_absences(FILE *out, const struct block_history *history,
                             const struct replay_analysis *analysis)
 {
-    char time[UTC_TEXT_MAX], length[WORDS_MAX], count[WORDS_MAX];
+    char count[WORDS_MAX];
     struct absence *list = array_new(analysis->absence_count, sizeof *list);
-    if (analysis->halt) {
-        const struct history_block *next = &history->blocks[analysis->halt];
-        fprintf(out, "\nBlock %" PRId64 " came %s after block %" PRId64 ", of %s.\n", next->height,
-                words_duration(length, next->made_ms - next[-1].made_ms), next[-1].height,
-                utc_text_whole(next[-1].made_ms, time));
-    }
+    fputs(analysis->history.halt_count ? "\n" : "", out);
+    for (uint32_t i = 0; i < analysis->history.halt_count; i++)
+        print_halt(out, &analysis->history.halts[i]);
     if (analysis->absence_count > 0)
         memcpy(list, analysis->absences, analysis->absence_count * sizeof *list);
     qsort(list, analysis->absence_count, sizeof *list, compare_absences_longest_first);
     if (analysis->absence_count)
         fputs("\nDown or out of the set, the longest first:\n", out);
+    else if (analysis->lasting_ms)
+        fputs("\nUntil then, no validator was down while blocks came.\n", out);
     else if (analysis->halt)
         fputs("\nNo validator was down for longer.\n", out);
     else

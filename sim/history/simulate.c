@@ -8,12 +8,10 @@
 #include "sim/history/internal.h"
 #include "sim/world/world.h"
 
-#define ROUND_MS 4000 /* a failed round with CometBFT's defaults */
 #define SLOWEST_MS 55000
 #define FASTEST_MS 100
 #define POWER_LOW 1000000
 #define POWER_HIGH INT64_C(1000000000000000)
-#define MISSING 10 /* of 1,000 signatures, those that commits leave out */
 
 /* The members at the start of the replay, as input for the simulator. */
 struct participants {
@@ -21,6 +19,7 @@ struct participants {
     struct cosmos_plan plans[COSMOS_VALIDATORS_MAX];
     uint32_t count;
     struct simulated_run *played;
+    struct jail_watch *jail;
     bool has_bar[COSMOS_VALIDATORS_MAX]; /* its restart is in the history */
 };
 
@@ -72,20 +71,6 @@ static bool list_participants(struct participants *participants,
     return true;
 }
 
-/* Returns the mean time that a failed round has cost on this chain, or a default if there was
- * none. */
-static int64_t measure_round_cost_ms(const struct block_history *history,
-                                     const struct replay_analysis *analysis)
-{
-    int64_t sum = 0, rounds = 0;
-    for (uint32_t i = 1; i < history->block_count; i++)
-        if (history->blocks[i].round > 0 && i != analysis->halt) {
-            sum += history->blocks[i].made_ms - history->blocks[i - 1].made_ms - analysis->block_ms;
-            rounds += history->blocks[i].round;
-        }
-    return rounds > 0 && sum > 0 ? sum / rounds : ROUND_MS;
-}
-
 /* --- a chain without pauses --- */
 
 /* Records a simulated block in the history and the result row, and a bar for each restart that has
@@ -108,13 +93,18 @@ static void on_block_simulated(void *owner, const struct cosmos_world *w)
         participants->has_bar[i] = true;
     }
     struct report_point point =
-        history_make_chart_point(p->row.by_power, w->count, live, (double)power / (double)w->total);
+        history_make_chart_point(p->row.by_power, w->count, live, power, w->total);
     point.height = w->height;
     point.time_ms = w->time;
     p->row.missed_blocks_in_set += w->count - live;
     p->row.floor = point.floor;
     p->row.min_live = point.live < p->row.min_live ? point.live : p->row.min_live;
     p->row.blocks++;
+    if (w->halt_to > w->halt_from && p->history.point_count > 0)
+        history_halt(
+            &p->history,
+            (struct report_halt){.from_ms = p->history.points[p->history.point_count - 1].time_ms,
+                                 .to_ms = w->time});
     history_point(&p->history, point);
 }
 
@@ -137,15 +127,24 @@ static void init_simulated_row(struct result *row, const struct block_history *h
     }
 }
 
-/* Returns the longest time between two consecutive blocks of the history. */
-static int64_t find_longest_gap_ms(const struct report_history *h)
+/* Adds to the row who would be jailed. It is chance only when a validator is down, not for how
+ * long, so each is named. */
+static void count_jailed(const struct participants *participants,
+                         const struct block_history *history)
 {
-    int64_t longest = 0;
-    for (uint32_t i = 1; i < h->point_count; i++) {
-        int64_t gap = h->points[i].time_ms - h->points[i - 1].time_ms;
-        longest = gap > longest ? gap : longest;
+    struct simulated_run *played = participants->played;
+    struct genesis_record *records = array_new(participants->count, sizeof *records);
+    bool *named = array_new(participants->count, sizeof *named);
+    for (uint32_t i = 0; i < participants->count; i++) {
+        history_describe_validator(history, participants->numbers[i], &records[i]);
+        named[i] = true;
     }
-    return longest;
+    jail_fill_result(participants->jail, records, named, &played->row.jail);
+    for (uint32_t i = 0; i < played->row.jail.named_count; i++)
+        played->row.jail.named[i].validator =
+            participants->numbers[played->row.jail.named[i].validator];
+    free(named);
+    free(records);
 }
 
 /* Simulates the restarts with no validator paused: all at one block if `together`, otherwise in the
@@ -155,15 +154,20 @@ static void simulate_without_pauses(struct participants *participants,
                                     const struct replay_analysis *analysis, bool together,
                                     uint64_t seed)
 {
+    if (history_find_chain_kind(history) == CHAIN_OPEN)
+        participants->jail =
+            jail_create(history->slashing_window, history->slashing_must, participants->count);
+    int64_t round_ms = history_measure_round_ms(history, analysis);
     const struct cosmos_config config = {.name = history->chain_id,
                                          .validators = participants->count,
                                          .block_ms = analysis->block_ms,
-                                         .round_ms = measure_round_cost_ms(history, analysis),
+                                         .round_ms = round_ms ? round_ms : COSMOS_ROUND_MS,
                                          .strategy =
                                              together ? STRATEGY_ALL_AT_ONCE : STRATEGY_DRAW,
                                          .plans = participants->plans,
                                          .together = together,
-                                         .missing = MISSING,
+                                         .missing = REPLAY_MISSING,
+                                         .jail = participants->jail,
                                          .seed = seed,
                                          .watch = on_block_simulated,
                                          .owner = participants};
@@ -173,9 +177,17 @@ static void simulate_without_pauses(struct participants *participants,
     cosmos_simulate(&config, &result);
     row->done = chart->bar_count;
     row->undone = result.undone;
-    row->halted_s = history_sum_halted_s(chart, analysis->slow_ms);
-    if (together)
-        row->upgrade.standstill_s = (double)find_longest_gap_ms(chart) / 1000;
+    row->cut_short = result.cut_short;
+    memcpy(row->undone_why, result.undone_why, sizeof row->undone_why);
+    for (uint32_t i = 0; i < chart->halt_count; i++) {
+        double seconds = (double)(chart->halts[i].to_ms - chart->halts[i].from_ms) / 1000;
+        double over = seconds - 3 * (double)analysis->slow_ms / 1000;
+        row->halted_s += over > 0 ? over : 0;
+        if (together && seconds > row->upgrade.standstill_s)
+            row->upgrade.standstill_s = seconds;
+    }
+    count_jailed(participants, history);
+    jail_destroy(&participants->jail);
 }
 
 /* --- a chain that pauses validators --- */
@@ -262,7 +274,8 @@ const char *history_simulate_restarts(const struct block_history *history,
         why = "blocks are too rare for turns";
     else if (!why)
         simulate_without_pauses(participants, history, analysis, together, seed);
-    played->row.makespan_s = played->row.undone ? -1 : measure_makespan_s(&played->history);
+    played->row.makespan_s = measure_makespan_s(&played->history);
+    report_drop_open_durations(&played->row);
     free(participants);
     return why;
 }

@@ -45,10 +45,11 @@ void report_csv(FILE *out, const struct result *row, bool first)
     FILE *line = open_memstream(&text, &size);
     if (!line)
         return;
-    struct result small = *row;
-    small.seed = 0; /* a seed can be too large for jansson's integers */
-    report_json(line, &small);
+    report_json(line, row);
     (void)fclose(line);
+    /* a seed can be too large for jansson's integers */
+    char *seed = strstr(text, "\"seed\":") + strlen("\"seed\":");
+    memset(seed + 1, ' ', strspn(seed + 1, "0123456789"));
     json_t *json = json_loadb(text, size, 0, NULL);
     json_object_foreach(json, key, value) if (first) fprintf(out, "%s%s", column++ ? "," : "", key);
     if (first)

@@ -27,10 +27,18 @@ void history_stage(struct report_history *h, struct report_stage stage)
     h->stages[h->stage_count++] = stage;
 }
 
+/* Appends a time without blocks. */
+void history_halt(struct report_history *h, struct report_halt halt)
+{
+    h->halts = list_room(h->halts, h->halt_count, &h->halt_room, sizeof halt);
+    h->halts[h->halt_count++] = halt;
+}
+
 void history_clear(struct report_history *h)
 {
     free(h->points);
     free(h->bars);
     free(h->stages);
+    free(h->halts);
     *h = (struct report_history){0};
 }

@@ -1,10 +1,12 @@
 #include <inttypes.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/base/text.h"
-#include "sim/report/report.h"
-#include "sim/report/words.h"
+#include "proto/base/utc.h"
+#include "sim/base/common.h"
+#include "sim/report/summary.h"
 
 void report_json_string(FILE *out, const char *text)
 {
@@ -26,7 +28,7 @@ void report_json_string(FILE *out, const char *text)
     fputc('"', out);
 }
 
-static void put_string(FILE *out, const char *key, const char *text)
+void report_json_member(FILE *out, const char *key, const char *text)
 {
     fprintf(out, ",\"%s\":", key);
     if (text && text[0])
@@ -40,7 +42,7 @@ static void put_count(FILE *out, const char *key, uint64_t value)
     fprintf(out, ",\"%s\":%" PRIu64, key, value);
 }
 
-/* Below 0 is "never". */
+/* Null below 0, and for REPORT_NEVER. */
 static const char *number_text(char text[WORDS_MAX], double value, unsigned decimals)
 {
     bool whole = decimals == 1 && value < 1e12 && (double)(int64_t)value == value;
@@ -125,6 +127,10 @@ static const struct field {
     {"wait_s", FIELD(KIND_SECONDS, wait_s), false},
     {"vary_1", FIELD(KIND_TEXT, vary[0]), false},
     {"vary_2", FIELD(KIND_TEXT, vary[1]), false},
+    {"cut_short", FIELD(KIND_BOOL, cut_short), false},
+    {"jailed", FIELD(KIND_COUNT, jail.count), true},
+    {"jailed_power", FIELD(KIND_COUNT, jail.power), true},
+    {"jailed_by_chance", FIELD(KIND_COUNT, jail.by_chance), false},
 };
 
 #define FIELD_COUNT (sizeof fields / sizeof *fields)
@@ -156,7 +162,41 @@ double report_value(const struct result *row, const char *key)
     size_t i = 0;
     while (strcmp(fields[i].key, key) != 0)
         i++;
-    return value_of(row, &fields[i]);
+    double value = value_of(row, &fields[i]);
+    return fields[i].kind == KIND_SECONDS && value < 0 ? REPORT_NEVER : value;
+}
+
+static const struct field *find_field(const char *key)
+{
+    for (size_t i = 0; i < FIELD_COUNT; i++)
+        if (strcmp(fields[i].key, key) == 0)
+            return &fields[i];
+    return NULL;
+}
+
+void report_set_number(struct result *row, const char *key, double value)
+{
+    const struct field *f = find_field(key);
+    if (!f)
+        return;
+    void *at = (char *)row + f->offset;
+    if (f->kind == KIND_SECONDS)
+        *(double *)at = value;
+    else if (f->kind == KIND_BOOL)
+        *(bool *)at = value > 0;
+    else if (f->kind == KIND_SIGNED && value >= INT32_MIN && value <= INT32_MAX)
+        *(int32_t *)at = (int32_t)value;
+    else if (f->kind == KIND_COUNT && f->size == sizeof(uint64_t) && value >= 0 && value < 1e19)
+        *(uint64_t *)at = (uint64_t)value;
+    else if (f->kind == KIND_COUNT && f->size == sizeof(uint32_t) && value >= 0)
+        *(uint32_t *)at = value < UINT32_MAX ? (uint32_t)value : UINT32_MAX;
+}
+
+void report_set_text(struct result *row, const char *key, const char *text)
+{
+    const struct field *f = find_field(key);
+    if (f && f->kind == KIND_TEXT)
+        snprintf((char *)row + f->offset, f->size, "%s", text);
 }
 
 static void put_violations(FILE *out, const struct result *row)
@@ -199,6 +239,8 @@ static void put_remedies(FILE *out, const struct report_upgrade *u)
 static bool is_null(const struct result *row, const struct field *f)
 {
     bool upgrade = row->upgrade.kind[0] != '\0';
+    if (f->offset >= offsetof(struct result, jail))
+        return !row->jail.known;
     if (f->offset == offsetof(struct result, wait_s) ||
         (f->offset == offsetof(struct result, upgrade.standstill_s) && !upgrade))
         return value_of(row, f) <= 0;
@@ -210,13 +252,13 @@ static void put_field(FILE *out, const struct result *row, const struct field *f
 {
     const char *text = (const char *)row + f->offset;
     if (is_null(row, f))
-        put_string(out, f->key, NULL);
+        report_json_member(out, f->key, NULL);
     else if (f->kind == KIND_VIOLATIONS)
         put_violations(out, row);
     else if (f->kind == KIND_MISSING)
         put_remedies(out, &row->upgrade);
     else if (f->kind == KIND_TEXT)
-        put_string(out, f->key, text);
+        report_json_member(out, f->key, text);
     else if (f->kind == KIND_BOOL)
         fprintf(out, ",\"%s\":%s", f->key, *(const bool *)text ? "true" : "false");
     else if (f->kind == KIND_SECONDS)
@@ -227,12 +269,63 @@ static void put_field(FILE *out, const struct result *row, const struct field *f
         fprintf(out, ",\"%s\":%.0f", f->key, value_of(row, f));
 }
 
+static void put_name(FILE *out, bool first, uint32_t validator, const char *moniker)
+{
+    fprintf(out, "%s{\"validator\":%" PRIu32 ",\"moniker\":", first ? "" : ",", validator);
+    report_json_string(out, moniker);
+}
+
+static void put_jailed_names(FILE *out, const struct report_jail *jail)
+{
+    fputs(jail->known ? ",\"jailed_named\":[" : ",\"jailed_named\":null", out);
+    for (uint32_t i = 0; i < jail->named_count; i++) {
+        put_name(out, i == 0, jail->named[i].validator, jail->named[i].moniker);
+        fputc('}', out);
+    }
+    fputs(jail->known ? "]" : "", out);
+}
+
+static void put_real_halts(FILE *out, const struct result *row)
+{
+    char time[UTC_TEXT_MAX];
+    bool real = strcmp(row->strategy, "real") == 0;
+    fputs(real ? ",\"real_halts\":[" : ",\"real_halts\":null", out);
+    for (uint32_t i = 0; i < row->real_halt_count; i++) {
+        const struct report_halt *halt = &row->real_halts[i];
+        fprintf(out, "%s{\"after\":%" PRIu64, i ? "," : "", halt->height);
+        report_json_member(out, "since", utc_text_whole(halt->from_ms, time));
+        put_number(out, "seconds", (double)(halt->to_ms - halt->from_ms) / 1000, 3);
+        fprintf(out, ",\"lasts\":%s}", halt->lasts ? "true" : "false");
+    }
+    fputs(real ? "]" : "", out);
+}
+
+static void put_command(FILE *out, const struct result *row)
+{
+    const struct basis *basis = row->basis;
+    if (!basis || !basis->run_command) {
+        report_json_member(out, "command", basis ? basis->command : NULL);
+        return;
+    }
+    size_t size = strlen(basis->run_command) + 32;
+    char *command = array_new(size, 1);
+    snprintf(command, size, "%s --seed %" PRIu64, basis->run_command, row->seed);
+    report_json_member(out, "command", command);
+    free(command);
+}
+
 void report_json(FILE *out, const struct result *row)
 {
     fputs("{\"strategy\":", out);
     report_json_string(out, row->strategy);
     for (size_t i = 0; i < FIELD_COUNT; i++)
         put_field(out, row, &fields[i]);
+    put_jailed_names(out, &row->jail);
+    fprintf(out, ",\"finished\":%s", report_is_finished(row) ? "true" : "false");
+    report_json_member(out, "unfinished_why", report_explain_unfinished(row));
+    put_real_halts(out, row);
+    put_command(out, row);
+    basis_write_json(out, row->summarised ? NULL : row->basis, false);
     fputs("}\n", out);
 }
 
@@ -250,13 +343,46 @@ static void put_spread(FILE *out, const char *key, const struct report_spread *s
 static void put_missed(FILE *out, const struct summary *s)
 {
     fputs(",\"missed_blocks\":[", out);
-    for (uint32_t i = 0; i < s->missed_count; i++) {
-        const struct report_missed *m = &s->missed[i];
-        const struct genesis_record *record = &s->records[m->validator];
-        fprintf(out, "%s{\"validator\":%" PRIu32 ",\"moniker\":", i ? "," : "", m->validator);
-        report_json_string(out, record->moniker);
+    for (uint32_t v = 0; v < s->missed_count; v++) {
+        put_name(out, v == 0, v, s->records[v].moniker);
         fprintf(out, ",\"power\":%" PRId64 ",\"median\":%" PRIu32 ",\"p95\":%" PRIu32 "}",
-                record->power, m->median, m->most);
+                s->records[v].power, s->missed[v].median, s->missed[v].most);
+    }
+    fputc(']', out);
+}
+
+/* NAME_probability and NAME_interval. */
+static void put_chance(FILE *out, const char *name, uint64_t count, uint64_t runs)
+{
+    char share[WORDS_MAX], low[WORDS_MAX], high[WORDS_MAX];
+    struct report_chance c = summary_estimate_chance(count, runs);
+    fprintf(out, ",\"%s_probability\":%s,\"%s_interval\":[%s,%s]", name,
+            number_text(share, runs ? c.share : -1, 6), name, number_text(low, c.low, 6),
+            number_text(high, c.high, 6));
+}
+
+static void put_jails(FILE *out, const struct summary *s)
+{
+    put_count(out, "jails", s->jails);
+    put_chance(out, "jail", s->jails, s->runs);
+    put_spread(out, "jailed", &s->spreads[SPREAD_JAILED], 1);
+    put_number(out, "jailed_p95", s->spreads[SPREAD_JAILED].most, 1);
+    fputs(",\"jailed_named\":[", out);
+    for (uint32_t i = 0; i < s->jailed.count; i++) {
+        put_name(out, i == 0, s->jailed.list[i].validator, s->jailed.list[i].text);
+        put_count(out, "runs", s->jailed.list[i].runs);
+        fputc('}', out);
+    }
+    fputc(']', out);
+}
+
+static void put_reasons(FILE *out, const struct summary *s)
+{
+    fputs(",\"unfinished_why\":[", out);
+    for (uint32_t i = 0; i < s->reasons.count; i++) {
+        fprintf(out, "%s{\"runs\":%" PRIu64, i ? "," : "", s->reasons.list[i].runs);
+        report_json_member(out, "why", s->reasons.list[i].text);
+        fputc('}', out);
     }
     fputc(']', out);
 }
@@ -267,7 +393,7 @@ static void put_shard(FILE *out, const struct summary_shard *part)
     put_count(out, "of", part->shards);
     put_count(out, "seed_first", part->seed_first);
     put_count(out, "seed_last", part->seed_last);
-    put_string(out, "world", part->world);
+    report_json_member(out, "world", part->world);
     put_count(out, "exit", (uint64_t)part->status);
     fputc('}', out);
 }
@@ -284,24 +410,31 @@ void report_json_summary(FILE *out, const struct summary *s)
     put_spread(out, "makespan_s", &s->spreads[SPREAD_MAKESPAN], 3);
     put_spread(out, "min_live", &s->spreads[SPREAD_LIVE], 1);
     put_spread(out, "wall_s", &s->spreads[SPREAD_WALL], 6);
-    put_count(out, "finished", s->spreads[SPREAD_MAKESPAN].count);
+    put_count(out, "finished", s->finished);
     put_count(out, "halts", s->halts);
-    put_number(out, "halt_probability", s->runs ? (double)s->halts / (double)s->runs : -1, 4);
+    put_chance(out, "halt", s->halts, s->runs);
+    put_chance(out, "finish", s->finished, s->runs);
+    put_count(out, "cut_short", s->cut_short);
+    put_reasons(out, s);
     put_number(out, "makespan_p95_s", s->spreads[SPREAD_MAKESPAN].most, 3);
     for (int i = SPREAD_HALTED; i <= SPREAD_WAIT; i++)
         if (i == SPREAD_HALTED || s->spreads[i].count) {
             put_spread(out, later[i][0], &s->spreads[i], 3);
             put_number(out, later[i][1], s->spreads[i].most, 3);
         }
+    if (s->spreads[SPREAD_JAILED].count)
+        put_jails(out, s);
     if (s->enrolment)
-        put_number(out, "max_enrolment_duration_s", report_enrolment_s(s), 0);
+        put_number(out, "max_enrolment_duration_s", summary_advise_enrolment_s(s), 0);
     if (s->missed)
         put_missed(out, s);
     if (s->vary[0][0]) {
-        put_string(out, "vary_1", s->vary[0]);
-        put_string(out, "vary_2", s->vary[1]);
+        report_json_member(out, "vary_1", s->vary[0]);
+        report_json_member(out, "vary_2", s->vary[1]);
     }
     if (s->part.shards)
         put_shard(out, &s->part);
+    report_json_member(out, "command", s->basis ? s->basis->command : NULL);
+    basis_write_json(out, s->basis, false);
     fputs("}\n", out);
 }

@@ -8,7 +8,8 @@
 #include <openssl/evp.h>
 
 #include "proto/base/encoding.h"
-#include "sim/report/report.h"
+#include "sim/report/answer.h"
+#include "sim/report/jail.h"
 
 /* --- the data --- */
 
@@ -20,7 +21,15 @@ static void write_string_member(FILE *out, const char *key, const char *text)
     fputc(',', out);
 }
 
-/* Writes the JSON members "rows" and "verdicts", with one entry for each result. */
+/* Writes a duration as a JSON number, or null if there is none or it has no end. */
+static void write_seconds(FILE *out, double seconds)
+{
+    char text[WORDS_MAX];
+    fputs(seconds >= 0 && seconds < REPORT_NEVER ? words_fixed(text, seconds, 3) : "null", out);
+}
+
+/* Writes the JSON members "rows", "verdicts" and "halts_s", with one entry for each result, and
+ * "jail", with the sentence about the first one. */
 static void write_result_rows(FILE *out, const struct report *r)
 {
     char verdict[REPORT_VERDICT_MAX];
@@ -28,6 +37,7 @@ static void write_result_rows(FILE *out, const struct report *r)
     for (uint32_t i = 0; i < r->row_count; i++) {
         struct result row = r->rows[i];
         row.wall_s = -1; /* the same run gives the same page */
+        row.basis = NULL;
         fputs(i ? "," : "", out);
         report_json(out, &row);
     }
@@ -36,7 +46,17 @@ static void write_result_rows(FILE *out, const struct report *r)
         fputs(i ? "," : "", out);
         report_json_string(out, report_verdict(&r->rows[i], verdict));
     }
-    fputs("],", out);
+    fputs("],\"halts_s\":[", out);
+    for (uint32_t i = 0; i < r->row_count; i++) {
+        fputs(i ? "," : "", out);
+        write_seconds(out, report_get_shown_halt_s(&r->rows[i]));
+    }
+    struct sheet jail = {.count = 0};
+    jail_describe(&r->rows[0].jail, &jail);
+    fputs("],\"jail\":", out);
+    sheet_write_json(out, &jail);
+    sheet_clear(&jail);
+    fputc(',', out);
 }
 
 /* Writes the JSON members "names" and "powers". A validator outside the set has the power 0. */
@@ -57,7 +77,7 @@ static void write_validators(FILE *out, const struct report *r)
 }
 
 /* Writes the history as JSON members. A point's height and time are differences from the previous
- * point, a bar's times count from begin_ms, and stages are written unchanged. */
+ * point, the times of bars and halts count from begin_ms, and stages are written unchanged. */
 static void write_history(FILE *out, const struct report_history *h)
 {
     int64_t begin_ms = h->point_count ? h->points[0].time_ms : 0, before_ms = begin_ms;
@@ -81,6 +101,10 @@ static void write_history(FILE *out, const struct report_history *h)
         else
             fprintf(out, "%" PRId64 "]", b->to_ms - begin_ms);
     }
+    fputs("],\"halts\":[", out);
+    for (uint32_t i = 0; i < h->halt_count; i++)
+        fprintf(out, "%s[%" PRId64 ",%" PRId64 ",%d]", i ? "," : "", h->halts[i].from_ms - begin_ms,
+                h->halts[i].to_ms - begin_ms, h->halts[i].lasts);
     fputs("],\"stages\":[", out);
     for (uint32_t i = 0; i < h->stage_count; i++) {
         const struct report_stage *s = &h->stages[i];
@@ -92,14 +116,70 @@ static void write_history(FILE *out, const struct report_history *h)
     fputs("]", out);
 }
 
-/* Writes all the data of the page as one JSON object: each run, and the summary. */
+/* Writes `,"key":` and the sheet as JSON. */
+static void write_sheet_member(FILE *out, const char *key, const struct sheet *sheet)
+{
+    fprintf(out, ",\"%s\":", key);
+    sheet_write_json(out, sheet);
+}
+
+/* Writes the JSON member "basis". */
+static void write_basis(FILE *out, const struct basis *basis)
+{
+    fputs("\"basis\":{\"command\":", out);
+    report_json_string(out, basis->command);
+    basis_write_json(out, basis, true);
+    write_sheet_member(out, "notes", &basis->notes);
+    fputs("},", out);
+}
+
+/* Writes the JSON member "answer": its texts, and the percentiles for a chart. */
+static void write_answer(FILE *out, const struct answer *answer)
+{
+    fprintf(out, "\"answer\":{\"good\":%s,\"labels\":%" PRIu32, answer->good ? "true" : "false",
+            answer->labels);
+    report_json_member(out, "headline", answer->headline);
+    write_sheet_member(out, "findings", &answer->findings);
+    write_sheet_member(out, "figures", &answer->figures);
+    write_sheet_member(out, "compared", &answer->compared);
+    write_sheet_member(out, "remarks", &answer->remarks);
+    fputs(",\"percentiles\":[", out);
+    for (int i = 0; i < PERCENTILES; i++) {
+        fputs(i ? "," : "", out);
+        write_seconds(out, answer->summaries[0].percentiles[i]);
+    }
+    fputs("]},", out);
+}
+
+/* Writes the JSON member "summaries", without what the page does not show. */
+static void write_summaries(FILE *out, const struct answer *answer)
+{
+    fputs("\"summaries\":[", out);
+    for (uint32_t i = 0; answer && i < answer->count; i++) {
+        struct summary summary = answer->summaries[i];
+        summary.spreads[SPREAD_WALL] = (struct report_spread){-1, -1, -1, -1, -1, -1, 0};
+        summary.missed = NULL;
+        summary.basis = NULL;
+        fputs(i ? "," : "", out);
+        report_json_summary(out, &summary);
+    }
+    fputc(']', out);
+}
+
+/* Writes all the data of the page as one JSON object: each run, and the summaries. */
 static void write_report_json(FILE *out, const struct report *report)
 {
     fputc('{', out);
+    if (report->basis)
+        write_basis(out, report->basis);
+    if (report->answer)
+        write_answer(out, report->answer);
+    fprintf(out, "\"real_names\":%s,", report->real_names ? "true" : "false");
+    write_string_member(out, "chain_id", report->chain_id);
     write_string_member(out, "ran", report->ran);
     write_string_member(out, "real", report->real);
     fputs("\"runs\":[", out);
-    for (const struct report *r = report; r; r = r->then) {
+    for (const struct report *r = report; r && r->row_count; r = r->then) {
         fputs(r == report ? "{" : ",{", out);
         write_string_member(out, "chain_id", r->chain_id);
         write_string_member(out, "source", r->source);
@@ -112,14 +192,8 @@ static void write_report_json(FILE *out, const struct report *report)
         write_history(out, &r->history);
         fputc('}', out);
     }
-    fputs("],\"summary\":", out);
-    if (report->summary) {
-        struct summary summary = *report->summary;
-        summary.spreads[SPREAD_WALL] = (struct report_spread){-1, -1, -1, -1, 0};
-        report_json_summary(out, &summary);
-    } else {
-        fputs("null", out);
-    }
+    fputs("],", out);
+    write_summaries(out, report->answer);
     fputs("}\n", out);
 }
 
@@ -172,7 +246,7 @@ static void write_security_policy(FILE *out)
 
 void report_html(FILE *out, const struct report *report)
 {
-    assert(report->row_count > 0);
+    assert(report->row_count > 0 || report->answer);
     for (const char *const *line = report_page; *line; line++) {
         if (strcmp(*line, "<!-- policy -->\n") == 0)
             write_security_policy(out);

@@ -6,6 +6,7 @@
  *     result --+--> report_json()    one object a line, keys in the order of the results file
  *              +--> report_table()   a terminal of 100 columns, the verdict in words
  *              +--> report_html()    with the first run's points and bars too: page.html, whose script draws
+ *              +--> summary.h        of many runs
  *
  * Everything is written to a FILE of the caller's, who checks ferror() and fclose(). The same values
  * give the same bytes on every machine, whatever the locale; the page leaves out wall_s for that
@@ -21,10 +22,15 @@
 #include <stdio.h>
 
 #include "sim/model/model.h"
+#include "sim/report/basis.h"
 #include "sim/report/words.h"
 
 #define VIOLATIONS_KEPT 20
 #define REPORT_VERDICT_MAX 512
+#define JAILED_NAMED_MAX 24
+#define VARIED_MAX 160
+#define REPORT_NEVER 1e18            /* seconds of what did not end; null in JSON */
+#define REPORT_CUT_SHORT "after end" /* instead of "never", if the simulation ended first */
 
 struct violation {
     char invariant[32];
@@ -58,7 +64,7 @@ struct report_upgrade {
     /* begun; ready at the halt; on the latest chain at the end; for a block */
     uint32_t attempts, ready, came, needed;
     uint32_t signed_twice; /* signatures that a validator should not have made */
-    double standstill_s;   /* from the halt to the first block that stays */
+    double standstill_s;   /* from the halt to the first block that stays; < 0: none came */
     double refused_s; /* from its first block until the last of its nodes took transactions again */
     bool too_late;    /* it stands behind the middle of a trial, where no agent may give up */
     uint32_t missing[WHY_COUNT];
@@ -66,13 +72,30 @@ struct report_upgrade {
     double reboots_s;           /* until the last of them was back; < 0: none was */
 };
 
+struct report_jail { /* who would be jailed: jail.h */
+    bool known;      /* the chain's rule is */
+    uint32_t count, by_chance;
+    uint32_t power; /* thousandths */
+    uint32_t named_count;
+    struct report_name {
+        uint32_t validator;
+        char moniker[GENESIS_MONIKER_MAX];
+    } named[JAILED_NAMED_MAX];
+};
+
+struct report_halt {        /* a time without a block that slow rounds do not explain */
+    int64_t from_ms, to_ms; /* on the clock of the points */
+    uint64_t height;        /* of a real chain: the last block before it */
+    bool lasts;             /* it had not ended at to_ms */
+};
+
 struct result { /* keys and units as in the results file, one row a run */
     const char *strategy;
     uint64_t seed;
     uint32_t validators, members, agents;
-    char chain[8];    /* "kira" */
-    char vary[2][80]; /* what --vary made of this run: "no-agent=20%" */
-    double wait_s;    /* median of what agents waited for their turn; 0: not known */
+    char chain[8];            /* "kira" */
+    char vary[2][VARIED_MAX]; /* what --vary made of this run: "no-agent=20%" */
+    double wait_s;            /* median of what agents waited for their turn; 0: not known */
     /* powers differ: floor, min_live and what a block needs are thousandths of the voting power */
     bool by_power;
     uint64_t floor, min_live, blocks, blocks_below_floor;
@@ -81,7 +104,7 @@ struct result { /* keys and units as in the results file, one row a run */
     char stopped_why[200];
     uint32_t done, failed, left_paused;
     uint64_t missed_blocks_in_set, joins, permits, permits_unused, pauses;
-    double makespan_s, lower_bound_s; /* makespan < 0: nobody came back */
+    double makespan_s, lower_bound_s; /* makespan < 0: it did not finish, or nobody restarted */
     uint64_t messages, bytes, steps, events;
     double wall_s;
     char trace_sha256[65];    /* empty: none */
@@ -93,6 +116,12 @@ struct result { /* keys and units as in the results file, one row a run */
     char undone_why[200];
     /* instead of what follows from the numbers; empty: that */
     char verdict[REPORT_VERDICT_MAX / 2];
+    bool cut_short; /* the simulation ended while more could still happen */
+    struct report_jail jail;
+    const struct report_halt *real_halts; /* of a real chain; borrowed */
+    uint32_t real_halt_count;
+    const struct basis *basis; /* borrowed; NULL: not known */
+    bool summarised;           /* a summary follows, which has the assumptions */
 };
 
 struct report_point { /* one a block, ascending by time */
@@ -125,23 +154,26 @@ struct report_history { /* what the page draws of a run; its lists are owned */
     struct report_point *points;
     struct report_bar *bars;
     struct report_stage *stages;
-    uint32_t point_count, bar_count, stage_count;
-    uint32_t point_room, bar_room, stage_room;
+    struct report_halt *halts;
+    uint32_t point_count, bar_count, stage_count, halt_count;
+    uint32_t point_room, bar_room, stage_room, halt_room;
 };
 void history_point(struct report_history *history, struct report_point point);
 /* Returns its number, from 1. */
 uint32_t history_bar(struct report_history *history, struct report_bar bar);
 void history_stage(struct report_history *history, struct report_stage stage);
+void history_halt(struct report_history *history, struct report_halt halt);
 void history_clear(struct report_history *history);
 
+struct answer;
 struct report { /* everything borrowed */
     const char *chain_id;
     const char *source;  /* the genesis file's name, or what synthetic network it was */
-    const char *command; /* that repeats the run */
+    const char *command; /* that repeats the run, if there is no basis */
     const char *charter; /* in one line */
     const struct genesis_record *records;
     uint32_t record_count;
-    const struct result *rows; /* the first is the run that is drawn; at least one */
+    const struct result *rows; /* the first is the run that is drawn; none for a grid */
     uint32_t row_count;
     struct report_history
         history; /* of an upgrade the points and bars are of the reboots that followed */
@@ -150,47 +182,10 @@ struct report { /* everything borrowed */
     const struct report *then; /* another upgrade of the same network, drawn below; NULL */
     const char *
         real; /* what real blocks say, in a sentence; then the rows behind the first are simulated; NULL */
-    const struct summary *summary; /* of many seeds, of which the first is drawn; NULL */
-};
-
-struct report_spread {
-    double min, median, most /* in 95 of 100 runs no more */, max; /* all -1: there are none */
-    uint64_t count;
-};
-
-/* Times are seconds. */
-enum report_figure {
-    SPREAD_MAKESPAN,
-    SPREAD_LIVE,
-    SPREAD_WALL,
-    SPREAD_HALTED,
-    SPREAD_STANDSTILL,
-    SPREAD_WAIT,
-    SPREAD_COUNT,
-};
-
-struct report_missed { /* blocks without the signature of this validator */
-    uint32_t validator, median, most;
-};
-
-struct summary { /* of many seeds */
-    const char *strategy;
-    uint64_t runs, violations;
-    uint64_t
-        halts; /* runs in which the chain halted; of an upgrade, those that did not end on the new version */
-    struct report_spread spreads[SPREAD_COUNT];
-    const struct report_missed *missed; /* who misses most comes first; borrowed, NULL: not known */
-    uint32_t missed_count;
-    char vary[2][80];
-    const struct genesis_record *records;
-    bool by_power;
-    bool enrolment;        /* standstills say how long an enrolment has to be */
-    struct summary_shard { /* what --merge wants to know; shards 0: all seeds are there */
-        uint32_t shard, shards;
-        uint64_t seed_first, seed_last; /* of all shards together */
-        int status;                     /* the exit status */
-        char world[17];                 /* names the world, all but its seeds */
-    } part;
+    const struct answer
+        *answer; /* about many runs, of which the one that is drawn is typical; NULL */
+    const struct basis *basis; /* NULL: none */
+    bool real_names;           /* its validators exist, so chance must not seem to rank them */
 };
 
 /* One JSON object and a newline: the keys of the results file in its order, then violation_count,
@@ -204,25 +199,35 @@ double report_value(const struct result *row, const char *key);
 
 /* The same as a line of a table, with the titles above it when `first`; lists stay JSON. */
 void report_csv(FILE *out, const struct result *row, bool first);
-void report_json_summary(FILE *out, const struct summary *summary);
 
-/* What a summary needs of a run. */
-struct report_sample {
-    double values[SPREAD_COUNT]; /* below 0: none */
-    uint32_t violations;
-    bool halts;
-};
-struct report_sample report_sample(const struct result *row);
+/* Sets a key of the row from its value in a results file. Each does nothing if the key is unknown or of another type. */
+void report_set_number(struct result *row, const char *key, double value);
+void report_set_text(struct result *row, const char *key, const char *text);
 
-/* The median is the mean of the middle two. */
-struct summary report_summarise(const struct report_sample *samples, uint64_t count);
+/* Whether the chain runs, and everybody is back who was to restart and is not lost. */
+bool report_is_finished(const struct result *row);
 
-/* missed: [runs][count]; ranked: [count], out. */
-void report_missed_rank(const uint32_t *missed, uint64_t runs, uint32_t count,
-                        struct report_missed *ranked);
+/* Why it is not, in words that go on after "since"; NULL: it is. Runs that fail alike get the same words. */
+const char *report_explain_unfinished(const struct result *row);
 
-/* What max_enrolment_duration has to be at least, in seconds; below 0: no run tells. */
-double report_enrolment_s(const struct summary *summary);
+/* Takes away the durations of what did not end, which only say when the simulation did. */
+void report_drop_open_durations(struct result *row);
+
+bool report_is_on_new_version(const struct result *row);
+
+/* The time without blocks as people are told it: whole halts where they are known, otherwise halted_s; or REPORT_NEVER. */
+double report_get_shown_halt_s(const struct result *row);
+
+/* A duration, "-" for one below 0, and a word for REPORT_NEVER. */
+const char *report_write_time(char text[WORDS_MAX], double seconds, bool cut_short);
+
+/* A part of the voting power in thousandths, rounded up, but 667 only if it is enough for a block. */
+static inline uint32_t report_share(int64_t power, int64_t total)
+{
+    double share = (double)power * 1000 / (double)total;
+    uint32_t up = (uint32_t)share + (share > (uint32_t)share);
+    return up == 667 && 3 * power <= 2 * total ? 666 : up;
+}
 
 /* A number of validators, or where powers differ a part of the power: "90.2 %". */
 const char *report_weight(char text[WORDS_MAX], bool by_power, uint64_t weight);
@@ -248,14 +253,13 @@ const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MA
  * each row, at most VIOLATIONS_KEPT of them. The ratio is the makespan's to the first row's. */
 void report_table(FILE *out, const struct result *rows, uint32_t count);
 
-/* The summary of many seeds in a few lines for people. */
-void report_table_summary(FILE *out, const struct summary *summary);
-
 /* One HTML page for every kind of run, with its data and the script that draws them; it fetches nothing. */
 void report_html(FILE *out, const struct report *report);
 extern const char *const report_page[]; /* lines of page.html; NULL behind the last */
 
 /* Writes text as a JSON string with its quotes; bytes that are no UTF-8 become U+FFFD. */
 void report_json_string(FILE *out, const char *text);
+/* Writes a comma and a member of an object; null if the text is NULL or empty. */
+void report_json_member(FILE *out, const char *key, const char *text);
 
 #endif

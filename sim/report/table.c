@@ -2,11 +2,9 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "proto/base/shown.h"
 #include "sim/report/report.h"
 #include "sim/report/words.h"
 
-#define TABLE_COLUMNS 100
 #define NAME_MAX_SHOWN 40
 
 /* --- the verdict --- */
@@ -21,25 +19,22 @@ __attribute__((format(printf, 2, 3))) static void append(char text[REPORT_VERDIC
     va_end(arguments);
 }
 
-static const char *plural(uint64_t n)
-{
-    return n == 1 ? "" : "s";
-}
-
 static void append_floor(char text[REPORT_VERDICT_MAX], const struct result *row)
 {
     char count[WORDS_MAX];
-    if (row->chain_stopped_for_good) {
+    if (row->chain_stopped_for_good && row->cut_short) {
+        append(text, "the chain was halted when the simulation ended");
+    } else if (row->chain_stopped_for_good) {
         append(text, "chain stopped for good: %s",
                row->stopped_why[0] == '\0' ? "no reason given" : row->stopped_why);
     }
     if (row->blocks_below_floor > 0) {
         append(text, "%sbroke the floor in %s block%s", text[0] == '\0' ? "" : "; ",
-               words_number(count, row->blocks_below_floor), plural(row->blocks_below_floor));
+               words_number(count, row->blocks_below_floor), words_plural(row->blocks_below_floor));
     } else if (!row->chain_stopped_for_good && row->halted_s == 0) {
         append(text, "floor held"); /* while the chain is halted, no block shows that it is not */
     }
-    if (row->halted_s > 0) {
+    if (row->halted_s > 0 && !row->chain_stopped_for_good) {
         append(text, "%sno block for %s", text[0] == '\0' ? "" : "; ",
                words_duration(count, words_ms(row->halted_s)));
     }
@@ -47,11 +42,9 @@ static void append_floor(char text[REPORT_VERDICT_MAX], const struct result *row
 
 const char *report_obstacle(const struct result *row)
 {
-    if (row->done > 0 || row->failed >= row->agents || row->chain_stopped_for_good) {
+    if (row->done > 0 || row->failed >= row->agents || row->chain_stopped_for_good ||
+        row->cut_short || strcmp(row->chain, "cosmos") == 0) {
         return NULL;
-    }
-    if (strcmp(row->chain, "cosmos") == 0) {
-        return "a turn and one more loss would be a third of the voting power";
     }
     if (row->pauses > 0) {
         return "validators that left the set did not return";
@@ -67,6 +60,69 @@ const char *report_obstacle(const struct result *row)
                                   : "no block included a request for a turn";
 }
 
+/* The reason that most of the missing validators have, other than being lost or liars. */
+static const char *explain_missing(const struct report_upgrade *u)
+{
+    static const char *const reasons[WHY_COUNT] = {
+        [WHY_BY_HAND] = "operators are still working by hand",
+        [WHY_DOWNLOAD] = "some cannot download the new binary",
+        [WHY_CHECKSUM] = "some downloads do not match the plan's checksum",
+        [WHY_DISK] = "some disks are full",
+        [WHY_GENESIS] = "some created a different genesis",
+        [WHY_START] = "the new version exits on some hosts",
+        [WHY_BLOCKS] = "the new version does not sign on some hosts",
+        [WHY_SPLIT] = "some compute a different state",
+        [WHY_BARRED] = "some have signed these heights before",
+        [WHY_UNHEARD] = "some receive no gossip",
+        [WHY_WAITS] = "some are waiting for the others"};
+    int most = WHY_BY_HAND;
+    for (int why = most; why < WHY_COUNT; why++)
+        most = reasons[why] && u->missing[why] > u->missing[most] ? why : most;
+    return u->missing[most] ? reasons[most] : "some validators are not back in the set";
+}
+
+const char *report_explain_unfinished(const struct result *row)
+{
+    const struct report_upgrade *u = &row->upgrade;
+    if (report_is_finished(row))
+        return NULL;
+    if (row->cut_short)
+        return strcmp(row->strategy, "real") == 0 ? "the blocks that were read end first"
+                                                  : "the simulation ended first";
+    if (row->chain_stopped_for_good)
+        return u->kind[0] ? "no version gets blocks from more than two thirds of the voting power"
+                          : "the chain stops for good";
+    if (u->kind[0] && u->rebooted + row->failed < u->reboots)
+        return "not all can restart in turns afterwards";
+    if (u->kind[0])
+        return explain_missing(u);
+    if (row->failed >= row->agents)
+        return "every host that was to restart is lost";
+    if (report_obstacle(row))
+        return report_obstacle(row);
+    return row->undone_why[0] ? row->undone_why : "some validators do not return";
+}
+
+double report_get_shown_halt_s(const struct result *row)
+{
+    int64_t real_ms = 0;
+    for (uint32_t i = 0; i < row->real_halt_count; i++)
+        real_ms += row->real_halts[i].to_ms - row->real_halts[i].from_ms;
+    if (row->chain_stopped_for_good)
+        return REPORT_NEVER;
+    if (real_ms > 0)
+        return (double)real_ms / 1000;
+    return row->upgrade.standstill_s > 0 ? row->upgrade.standstill_s : row->halted_s;
+}
+
+const char *report_write_time(char text[WORDS_MAX], double seconds, bool cut_short)
+{
+    if (seconds < REPORT_NEVER)
+        return words_duration(text, seconds < 0 ? -1 : words_ms(seconds));
+    snprintf(text, WORDS_MAX, "%s", cut_short ? REPORT_CUT_SHORT : "never");
+    return text;
+}
+
 static void append_reboots(char text[REPORT_VERDICT_MAX], const struct result *row)
 {
     char a[WORDS_MAX], b[WORDS_MAX], length[WORDS_MAX];
@@ -77,11 +133,13 @@ static void append_reboots(char text[REPORT_VERDICT_MAX], const struct result *r
         append(text, "; until more validators are back, no one can restart in turns");
         return;
     }
-    append(text, "; then %s of %s restarted in turns within %s", words_number(a, u->rebooted),
-           words_number(b, u->reboots), words_duration(length, words_ms(u->reboots_s)));
+    append(text, "; then %s of %s restarted in turns", words_number(a, u->rebooted),
+           words_number(b, u->reboots));
+    if (u->reboots_s >= 0)
+        append(text, " within %s", words_duration(length, words_ms(u->reboots_s)));
     if (row->blocks_below_floor > 0)
         append(text, ", with %s block%s below the floor", words_number(a, row->blocks_below_floor),
-               plural(row->blocks_below_floor));
+               words_plural(row->blocks_below_floor));
 }
 
 static const char *verdict_of_upgrade(const struct result *row, char text[REPORT_VERDICT_MAX])
@@ -89,11 +147,13 @@ static const char *verdict_of_upgrade(const struct result *row, char text[REPORT
     char length[WORDS_MAX], missing[REPORT_MISSING_MAX];
     const struct report_upgrade *u = &row->upgrade;
     words_duration(length, words_ms(u->standstill_s));
-    if (row->chain_stopped_for_good)
+    if (row->chain_stopped_for_good && row->cut_short)
+        append(text, "the network was not back when the simulation ended: %s", row->stopped_why);
+    else if (row->chain_stopped_for_good)
         append(text, "the network did not come back: %s", row->stopped_why);
     else
         append(text, "runs on the %s version after %s without a block",
-               u->attempt > 0 ? "old" : "new", length);
+               report_is_on_new_version(row) ? "new" : "old", length);
     if (u->refused_s > 0)
         append(text, "; all accept transactions again %s later",
                words_duration(length, words_ms(u->refused_s)));
@@ -124,6 +184,8 @@ const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MA
     }
     if (report_obstacle(row) != NULL) {
         append(text, ", since %s", report_obstacle(row));
+    } else if (settled < row->agents && row->cut_short) {
+        append(text, " when the simulation ended");
     } else if (settled < row->agents && row->undone_why[0]) {
         append(text, ": %s", row->undone_why);
     }
@@ -132,7 +194,7 @@ const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MA
     }
     if (row->violation_count > 0) {
         append(text, "; %s violation%s of invariants", words_number(a, row->violation_count),
-               plural(row->violation_count));
+               words_plural(row->violation_count));
     }
     return text;
 }
@@ -188,11 +250,17 @@ static void row_cells(const struct result *row, const struct result *first,
                   {COLUMN_PAUSED, row->left_paused}};
     for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
         snprintf(cells[counts[i].column], NAME_MAX_SHOWN, "%" PRIu64, counts[i].count);
+    if (row->upgrade.kind[0] && !row->upgrade.reboots) /* only restarts count them */
+        snprintf(cells[COLUMN_MISSED], NAME_MAX_SHOWN, "-");
     snprintf(cells[COLUMN_STRATEGY], NAME_MAX_SHOWN, "%.39s", row->strategy);
     snprintf(cells[COLUMN_DONE], NAME_MAX_SHOWN, "%" PRIu32 "/%" PRIu32, row->done, row->agents);
     share_text(cells[COLUMN_FLOOR], row, row->floor);
     share_text(cells[COLUMN_LEAST], row, row->min_live);
-    words_duration(cells[COLUMN_HALTED], row->halted_s > 0 ? words_ms(row->halted_s) : -1);
+    double halt_s = report_get_shown_halt_s(row);
+    if (halt_s >= REPORT_NEVER)
+        snprintf(cells[COLUMN_HALTED], NAME_MAX_SHOWN, row->cut_short ? "at end" : "for good");
+    else
+        words_duration(cells[COLUMN_HALTED], halt_s > 0 ? words_ms(halt_s) : -1);
     words_duration(cells[COLUMN_MAKESPAN], row->makespan_s < 0 ? -1 : words_ms(row->makespan_s));
     bool both = row->makespan_s >= 0 && first->makespan_s > 0;
     if (!both || !words_fixed(cells[COLUMN_RATIO], row->makespan_s / first->makespan_s, 2))
@@ -243,27 +311,6 @@ static void put_numbers(FILE *out, const struct table *table)
 
 /* --- sentences below the table --- */
 
-/* Writes text from column `at` on, breaks lines between words and indents the next ones. */
-static void put_wrapped(FILE *out, const char *text, int at, int indent)
-{
-    char shown[REPORT_VERDICT_MAX], word[REPORT_VERDICT_MAX], *rest;
-    text_shown(text, shown, sizeof shown);
-    for (char *next = strtok_r(shown, " ", &rest); next; next = strtok_r(NULL, " ", &rest)) {
-        int width = (int)text_columns(next, REPORT_VERDICT_MAX, word, sizeof word);
-        bool first = next == shown;
-        if (at > indent && at + !first + width > TABLE_COLUMNS) {
-            fprintf(out, "\n%*s", indent, "");
-            at = indent;
-        } else if (!first) {
-            fputc(' ', out);
-            at++;
-        }
-        fputs(next, out);
-        at += width;
-    }
-    fputc('\n', out);
-}
-
 static int put_name(FILE *out, const struct table *table, const struct result *row)
 {
     int at = fprintf(out, "%-*.39s", table->width[COLUMN_STRATEGY], row->strategy);
@@ -283,7 +330,7 @@ static void put_violations(FILE *out, const struct table *table, const struct re
         fprintf(out, ", seed %" PRIu64, row->seed);
     }
     fprintf(out, ": %" PRIu32 " violation%s of invariants\n", row->violation_count,
-            plural(row->violation_count));
+            words_plural(row->violation_count));
     uint32_t kept = row->violation_count < VIOLATIONS_KEPT ? row->violation_count : VIOLATIONS_KEPT;
     for (uint32_t i = 0; i < kept; i++) {
         const struct violation *v = &row->violations[i];
@@ -312,7 +359,7 @@ void report_table(FILE *out, const struct result *rows, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         char verdict[REPORT_VERDICT_MAX];
         int at = put_name(out, &table, &rows[i]);
-        put_wrapped(out, report_verdict(&rows[i], verdict), at, at);
+        words_wrap(out, report_verdict(&rows[i], verdict), at, at);
     }
     for (uint32_t i = 0; i < count; i++) {
         put_violations(out, &table, &rows[i]);
@@ -326,77 +373,4 @@ const char *report_weight(char text[WORDS_MAX], bool by_power, uint64_t weight)
     else
         words_number(text, weight);
     return text;
-}
-
-double report_enrolment_s(const struct summary *s)
-{
-    const double step = 300; /* people write whole minutes */
-    double most = s->spreads[SPREAD_STANDSTILL].most;
-    return most < 0 || 20 * s->halts > s->runs ? -1 : ((double)(int64_t)(most / step) + 1) * step;
-}
-
-static const char *live_text(char text[WORDS_MAX], const struct summary *s, double live)
-{
-    bool half = live >= 0 && live < 1e12 && live > (double)(int64_t)live;
-    if (live >= 0 && s->by_power)
-        return report_weight(text, true, (uint64_t)live);
-    return live < 0 ? "-" : words_fixed(text, live, half ? 1 : 0);
-}
-
-static void put_times(FILE *out, const char *name, const struct report_spread *s)
-{
-    char text[4][WORDS_MAX];
-    const double values[] = {s->min, s->median, s->max, s->most};
-    for (int i = 0; i < 4; i++)
-        words_duration(text[i], values[i] < 0 ? -1 : words_ms(values[i]));
-    fprintf(out, "%-8s %8s  %8s  %8s  %10s\n", name, text[0], text[1], text[2], text[3]);
-}
-
-/* Those who lose most; half of the runs cost them the first number or more. */
-static void put_most_missed(FILE *out, const struct summary *s)
-{
-    const uint32_t shown = s->missed_count < 5 ? s->missed_count : 5;
-    if (!shown || !s->missed[0].most)
-        return;
-    fputs("Blocks missed, median and 95 of 100:", out);
-    for (uint32_t i = 0; i < shown && s->missed[i].most; i++) {
-        const struct report_missed *m = &s->missed[i];
-        fputs(i ? "; " : " ", out);
-        words_plain(out, s->records[m->validator].moniker);
-        fprintf(out, " %" PRIu32 ", %" PRIu32, m->median, m->most);
-    }
-    fputc('\n', out);
-}
-
-void report_table_summary(FILE *out, const struct summary *s)
-{
-    char a[WORDS_MAX], b[WORDS_MAX], c[WORDS_MAX], share[WORDS_MAX];
-    fprintf(out,
-            "%" PRIu64 " run%s, %" PRIu64 " with a makespan, %" PRIu64
-            " violation%s of invariants\n",
-            s->runs, plural(s->runs), s->spreads[SPREAD_MAKESPAN].count, s->violations,
-            plural(s->violations));
-    words_fixed(share, s->runs ? 100 * (double)s->halts / (double)s->runs : 0, 1);
-    fprintf(out, "%s in %" PRIu64 " of %" PRIu64 " run%s (%s %%)\n",
-            s->spreads[SPREAD_STANDSTILL].count ? "The new version does not come up"
-                                                : "The chain halts",
-            s->halts, s->runs, plural(s->runs), share);
-    fprintf(out, "              min    median       max   95 of 100\n");
-    put_times(out, "makespan", &s->spreads[SPREAD_MAKESPAN]);
-    if (s->spreads[SPREAD_WAIT].count)
-        put_times(out, "a wait", &s->spreads[SPREAD_WAIT]);
-    if (s->spreads[SPREAD_STANDSTILL].count)
-        put_times(out, "no block", &s->spreads[SPREAD_STANDSTILL]);
-    else if (s->spreads[SPREAD_HALTED].max > 0)
-        put_times(out, "halted", &s->spreads[SPREAD_HALTED]);
-    fprintf(out, "min live %8s  %8s  %8s\n", live_text(a, s, s->spreads[SPREAD_LIVE].min),
-            live_text(b, s, s->spreads[SPREAD_LIVE].median),
-            live_text(c, s, s->spreads[SPREAD_LIVE].max));
-    put_most_missed(out, s);
-    if (s->enrolment && report_enrolment_s(s) < 0)
-        fputs("No max_enrolment_duration helps: the new version does not come up too often.\n",
-              out);
-    else if (s->enrolment)
-        fprintf(out, "Recommended max_enrolment_duration: %s\n",
-                words_duration(a, words_ms(report_enrolment_s(s))));
 }

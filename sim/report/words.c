@@ -93,6 +93,34 @@ const char *words_fixed(char text[WORDS_MAX], double value, unsigned decimals)
     return text;
 }
 
+const char *words_plural(uint64_t n)
+{
+    return n == 1 ? "" : "s";
+}
+
+void words_wrap(FILE *out, const char *text, int at, int indent)
+{
+    char word[PLAIN_MAX], shown[PLAIN_MAX];
+    for (bool first = true; *text; first = false) {
+        size_t length = strcspn(text, " ");
+        if (strncmp(text + length, " %", 2) == 0) /* it stays with its number */
+            length += 1 + strcspn(text + length + 1, " ");
+        snprintf(word, sizeof word, "%.*s", (int)length, text);
+        int width = (int)text_columns(word, PLAIN_MAX, shown, sizeof shown);
+        if (at > indent && at + !first + width > WORDS_COLUMNS) {
+            fprintf(out, "\n%*s", indent, "");
+            at = indent;
+        } else if (!first) {
+            fputc(' ', out);
+            at++;
+        }
+        fputs(shown, out);
+        at += width;
+        text += length + strspn(text + length, " ");
+    }
+    fputc('\n', out);
+}
+
 void words_plain(FILE *out, const char *text)
 {
     char shown[PLAIN_MAX];

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #define WORDS_MAX 32
+#define WORDS_COLUMNS 100 /* of a terminal */
 
 /* Seconds as milliseconds, rounded; clamped to +-9e12 s, 0 for what is no number. */
 int64_t words_ms(double seconds);
@@ -24,6 +25,12 @@ const char *words_number(char text[WORDS_MAX], uint64_t n);
 /* A fixed number of decimals, 0 to 6, rounded half away from zero; NULL when the value is no number
  * or beyond +-9e12. */
 const char *words_fixed(char text[WORDS_MAX], double value, unsigned decimals);
+
+/* Returns the "s" of a plural, or "". */
+const char *words_plural(uint64_t n);
+
+/* Prints a safe text and a line end from column `at`. Breaks lines between words, and indents the next ones. */
+void words_wrap(FILE *out, const char *text, int at, int indent);
 
 /* Text that people wrote, as proto/base/shown.h has it for a terminal. */
 void words_plain(FILE *out, const char *text);

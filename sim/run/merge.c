@@ -6,7 +6,6 @@
 
 #include "proto/base/input.h"
 #include "sim/run/merge_read.h"
-#include "sim/run/sweep.h"
 
 struct merge {
     const struct sim_config *config;
@@ -102,38 +101,74 @@ static bool check_seeds(const struct merge *m, const struct merge_row *list, uin
 
 /* --- what comes out --- */
 
-static bool summarise(struct merge *m, const struct merge_row *list, uint64_t count,
-                      struct summary *summary)
+/* Files of plain ranges have no name for their world, but they have its assumptions. */
+static void note_other_assumptions(const struct merge *m, struct sheet *notes)
 {
-    struct report_sample *samples = calloc(count, sizeof *samples);
-    if (!samples)
-        return input_fail(m->error, "--merge: not enough memory for %" PRIu64 " rows; merge less",
-                          count);
-    for (uint64_t i = 0; i < count; i++)
-        samples[i] = list[i].sample;
-    *summary = report_summarise(samples, count);
-    summary->by_power = m->rows.by_power;
-    free(samples);
-    return true;
+    const struct sheet *first = &m->files[0].basis.assumed;
+    for (uint32_t i = 1; !m->files[0].shard.shards && i < m->config->merge_count; i++) {
+        const struct sheet *other = &m->files[i].basis.assumed;
+        bool same = first->count == other->count;
+        for (uint32_t k = 0; same && k < first->count; k++)
+            same = strcmp(first->cells[k], other->cells[k]) == 0;
+        if (!same && first->count && other->count)
+            sheet_add(notes,
+                      "%s has different assumptions than %s; only those of the latter are shown",
+                      m->files[i].name, m->files[0].name);
+    }
 }
 
-static bool put_together(struct merge *m, FILE *json, FILE *people)
+/* Takes the first file's basis, with a command for all seeds. Files of earlier versions have none. */
+static void take_basis(struct merge *m, uint64_t first, uint64_t last, struct basis *basis)
 {
-    struct summary summaries[STRATEGY_COUNT];
+    char more[4096];
+    struct basis *ours = &m->files[0].basis;
+    sheet_append(&basis->network, &ours->network);
+    sheet_append(&basis->assumed, &ours->assumed);
+    if (!ours->command) {
+        size_t used = 0;
+        for (uint32_t i = 0; i < m->config->merge_count && used < sizeof more; i++)
+            used += words_shell(more + used, sizeof more - used, m->files[i].name);
+        basis_set_command(basis, "stagger sim --merge", more);
+        sheet_add(&basis->notes, "%s does not state its assumptions", m->files[0].name);
+        return;
+    }
+    const char *option = m->files[0].shard.shards ? " --shard " : " --seed";
+    char *cut = NULL;
+    for (char *at = ours->command; (at = strstr(at, option)); at++)
+        cut = at;
+    if (cut)
+        *cut = '\0';
+    snprintf(more, sizeof more, " --seeds %" PRIu64 "..%" PRIu64, first, last);
+    basis_set_command(basis, ours->command, m->files[0].shard.shards ? "" : more);
+}
+
+static bool put_together(struct merge *m, struct job *job)
+{
+    FILE *json = job->files.json;
     uint64_t from = 0;
     for (uint32_t i = 0; i < m->rows.strategy_count; i++) {
         const struct merge_row *list = m->rows.list + from;
         uint64_t count = sort_rows(m, m->rows.strategies[i], from);
-        if (!check_seeds(m, list, count) || !summarise(m, list, count, &summaries[i]))
+        if (!check_seeds(m, list, count))
             return false;
-        summaries[i].strategy = strategy_name(m->rows.strategies[i]);
+        if (i == 0)
+            take_basis(m, list[0].seed, list[count - 1].seed, &job->basis);
+        struct summary *summary = &job->summaries[job->summary_count++];
+        *summary = tally_summarise(&m->rows.tallies[m->rows.strategies[i]]);
+        summary->strategy = strategy_name(m->rows.strategies[i]);
+        summary->basis = &job->basis;
+        summary->enrolment = m->files[0].enrolment;
         from += count;
     }
     for (uint64_t i = 0; json && i < m->rows.count; i++) {
         fwrite(m->rows.list[i].text, 1, m->rows.list[i].length, json);
         fputc('\n', json);
     }
-    sweep_tell(json, people, summaries, m->rows.strategy_count);
+    if (json)
+        report_json_summary(json, &job->summaries[0]);
+    answer_describe_runs(&job->answer, job->summaries, job->summary_count);
+    note_other_assumptions(m, &job->basis.notes);
+    sim_job_print_opening(job);
     return true;
 }
 
@@ -147,9 +182,10 @@ static int worst(const struct merge *m)
     return status;
 }
 
-bool merge_run(const struct sim_config *config, FILE *json, FILE *people, int *status,
-               char error[CONFIG_ERROR_MAX])
+bool merge_run(struct job *job)
 {
+    const struct sim_config *config = &job->config;
+    char *error = job->error;
     struct merge m = {.config = config, .error = error};
     bool good = true;
     m.files = array_new(config->merge_count, sizeof *m.files);
@@ -158,11 +194,15 @@ bool merge_run(const struct sim_config *config, FILE *json, FILE *people, int *s
     if (good && m.rows.count == 0)
         good = input_fail(error, "--merge: %.300s: no rows; name files that --seeds wrote",
                           config->merge[0]);
-    good = good && check_files(&m) && put_together(&m, json, people);
+    good = good && check_files(&m) && put_together(&m, job);
     if (good)
-        *status = worst(&m);
+        job->status = worst(&m);
     for (uint32_t i = 0; i < config->merge_count; i++)
         merge_close(&m.files[i]);
+    for (int i = 0; i < STRATEGY_COUNT; i++) { /* what a refusal has left */
+        struct summary unused = tally_summarise(&m.rows.tallies[i]);
+        summary_clear(&unused);
+    }
     free(m.files);
     free(m.rows.list);
     return good;

@@ -14,8 +14,10 @@
 #include "proto/base/text.h"
 #include "proto/base/input.h"
 
-#define LINE_ROOM 65536 /* a row with all its violations has less */
-#define NAME_SHOWN 160  /* of a file's name in error lines */
+#define LINE_ROOM                                                                                  \
+    65536 /* a row with all its violations has less; a summary lists every validator */
+#define SUMMARY_START "{\"summary\":"
+#define NAME_SHOWN 160 /* of a file's name in error lines */
 #define SHARD_REMEDY "run that shard again"
 
 struct reader {
@@ -27,7 +29,6 @@ struct reader {
     bool ended; /* by its summary */
     yajl_val value;
     char *error;
-    char text[LINE_ROOM];
 };
 
 static const char *name_end(const char *name)
@@ -116,7 +117,6 @@ static bool check_world(struct reader *r)
     if (r->rows->count == 1) {
         r->rows->validators = validators;
         r->rows->members = members;
-        r->rows->by_power = value_of(r, "by_power", yajl_t_true) != NULL;
     }
     if (validators == r->rows->validators && members == r->rows->members)
         return true;
@@ -128,35 +128,68 @@ static bool check_world(struct reader *r)
                       r->rows->members);
 }
 
-/* What an upgrade came to; rows of reboots have null there, or nothing. */
-static bool take_upgrade(struct reader *r, struct report_upgrade *upgrade)
+static const char *text_in(yajl_val object, const char *key)
 {
-    yajl_val kind = value_of(r, "upgrade", yajl_t_string),
-             attempt = value_of(r, "attempt", yajl_t_number);
-    if (!kind || !attempt)
-        return true;
-    snprintf(upgrade->kind, sizeof upgrade->kind, "%s", kind->u.string);
-    upgrade->attempt = (int32_t)strtol(YAJL_GET_NUMBER(attempt), NULL, 10);
-    return take_seconds(r, "standstill_s", &upgrade->standstill_s);
+    yajl_val v = yajl_tree_get(object, (const char *[]){key, NULL}, yajl_t_string);
+    return v ? v->u.string : "";
 }
 
-/* As run_status() judges the run. */
+static uint32_t count_in(yajl_val object, const char *key)
+{
+    yajl_val v = yajl_tree_get(object, (const char *[]){key, NULL}, yajl_t_number);
+    return YAJL_IS_INTEGER(v) ? (uint32_t)YAJL_GET_INTEGER(v) : 0;
+}
+
+/* Every key that the line has, whichever version wrote it. */
+static void take_fields(const struct reader *r, struct result *result)
+{
+    for (size_t i = 0; i < r->value->u.object.len; i++) {
+        const char *key = r->value->u.object.keys[i];
+        yajl_val v = r->value->u.object.values[i];
+        if (YAJL_IS_STRING(v))
+            report_set_text(result, key, v->u.string);
+        else if (YAJL_IS_DOUBLE(v))
+            report_set_number(result, key, YAJL_GET_DOUBLE(v));
+        else if (YAJL_IS_TRUE(v))
+            report_set_number(result, key, 1);
+    }
+}
+
+/* Who is missing after an upgrade, and who would be jailed. */
+static void take_lists(struct reader *r, struct result *result)
+{
+    yajl_val missing = value_of(r, "missing", yajl_t_array);
+    yajl_val named = value_of(r, "jailed_named", yajl_t_array);
+    struct report_jail *jail = &result->jail;
+    for (size_t i = 0; missing && i < missing->u.array.len; i++)
+        for (int why = 0; why < WHY_COUNT; why++)
+            if (strcmp(text_in(missing->u.array.values[i], "why"), report_reasons[why].why) == 0)
+                result->upgrade.missing[why] = count_in(missing->u.array.values[i], "validators");
+    jail->known = named != NULL;
+    for (size_t i = 0; named && i < named->u.array.len && i < JAILED_NAMED_MAX; i++) {
+        struct report_name *name = &jail->named[jail->named_count++];
+        name->validator = count_in(named->u.array.values[i], "validator");
+        snprintf(name->moniker, sizeof name->moniker, "%s",
+                 text_in(named->u.array.values[i], "moniker"));
+    }
+}
+
+/* As run_status() judges the run, and as the summary counts it. */
 static bool take_status(struct reader *r, struct merge_row *row)
 {
     struct result result = {.strategy = strategy_name(row->strategy)};
-    uint64_t violations, min_live;
-    if (!take_whole(r, "violation_count", &violations) || !take_bool(r, "undone", &result.undone) ||
+    uint64_t whole;
+    take_fields(r, &result);
+    take_lists(r, &result);
+    result.seed = row->seed;
+    if (!take_whole(r, "violation_count", &whole) || !take_bool(r, "undone", &result.undone) ||
         !take_bool(r, "chain_stopped_for_good", &result.chain_stopped_for_good))
         return false;
-    if (!take_whole(r, "min_live", &min_live) ||
-        !take_seconds(r, "makespan_s", &result.makespan_s) ||
+    if (!take_whole(r, "min_live", &whole) || !take_seconds(r, "makespan_s", &result.makespan_s) ||
         !take_seconds(r, "wall_s", &result.wall_s) ||
-        !take_seconds(r, "halted_s", &result.halted_s) || !take_upgrade(r, &result.upgrade) ||
-        (value_of(r, "wait_s", yajl_t_number) && !take_seconds(r, "wait_s", &result.wait_s)))
+        !take_seconds(r, "halted_s", &result.halted_s))
         return false;
-    result.min_live = min_live;
-    result.violation_count = violations < UINT32_MAX ? (uint32_t)violations : UINT32_MAX;
-    row->sample = report_sample(&result);
+    tally_add(&r->rows->tallies[row->strategy], &result);
     row->status = run_status(&result);
     return true;
 }
@@ -212,6 +245,26 @@ static bool take_shard(struct reader *r)
     return true;
 }
 
+static void take_basis(struct reader *r)
+{
+    struct basis *basis = &r->file->basis;
+    yajl_val network = value_of(r, "network", yajl_t_array);
+    yajl_val list = value_of(r, "assumptions", yajl_t_array);
+    if (*text_in(r->value, "command"))
+        basis_set_command(basis, text_in(r->value, "command"), "");
+    for (size_t i = 0; network && i < network->u.array.len; i++)
+        if (YAJL_IS_STRING(network->u.array.values[i]))
+            sheet_add(&basis->network, "%s", network->u.array.values[i]->u.string);
+    for (size_t i = 0; list && i < list->u.array.len; i++) {
+        yajl_val one = list->u.array.values[i];
+        for (int origin = 0; origin < ORIGIN_COUNT; origin++)
+            if (strcmp(text_in(one, "origin"), origin_names[origin]) == 0)
+                basis_assume(basis, (struct assumption){text_in(one, "key"), text_in(one, "value"),
+                                                        (enum origin)origin, text_in(one, "remark"),
+                                                        NULL});
+    }
+}
+
 static bool take_summary(struct reader *r)
 {
     uint64_t runs;
@@ -226,6 +279,8 @@ static bool take_summary(struct reader *r)
                               name_end(r->file->name), r->counts[i],
                               strategy_name((enum strategy)i), runs);
     r->file->rows = runs;
+    r->file->enrolment = value_of(r, "max_enrolment_duration_s", yajl_t_any) != NULL;
+    take_basis(r);
     return true;
 }
 
@@ -241,11 +296,11 @@ static bool take_line(struct reader *r, const char *text, size_t length)
         return true;
     if (r->ended)
         return wrong(r, "a line after the summary, which ends a file", NULL);
-    if (length >= LINE_ROOM)
+    if (length >= LINE_ROOM && memcmp(text, SUMMARY_START, strlen(SUMMARY_START)) != 0)
         return wrong(r, "the line is too long", NULL);
-    memcpy(r->text, text, length);
-    r->text[length] = '\0';
-    r->value = strlen(r->text) == length ? yajl_tree_parse(r->text, reason, sizeof reason) : NULL;
+    char *line = memcpy(array_new(length, 1), text, length);
+    r->value = strlen(line) == length ? yajl_tree_parse(line, reason, sizeof reason) : NULL;
+    free(line);
     if (!r->value || !YAJL_IS_OBJECT(r->value))
         return wrong(r, "the line is not a valid JSON object, or was cut off", NULL);
     return value_of(r, "summary", yajl_t_true) ? take_summary(r) : take_row(r, text, length);
@@ -329,4 +384,5 @@ void merge_close(struct merge_file *file)
     if (file->map)
         munmap(file->map, file->size);
     file->map = NULL;
+    basis_clear(&file->basis);
 }

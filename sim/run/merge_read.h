@@ -2,6 +2,7 @@
 #ifndef STAGGER_SIM_MERGE_READ_H
 #define STAGGER_SIM_MERGE_READ_H
 
+#include "sim/report/summary.h"
 #include "sim/run/run.h"
 
 struct merge_row {
@@ -11,7 +12,6 @@ struct merge_row {
     enum strategy strategy;
     int status;
     uint64_t seed;
-    struct report_sample sample;
 };
 
 struct merge_file {
@@ -20,6 +20,8 @@ struct merge_file {
     size_t size;
     uint64_t rows; /* of the first strategy in it */
     struct summary_shard shard;
+    struct basis basis; /* empty in the files of earlier versions */
+    bool enrolment;     /* its summary advises one */
 };
 
 struct merge_rows { /* of all files */
@@ -27,8 +29,8 @@ struct merge_rows { /* of all files */
     uint64_t count, room;
     enum strategy strategies[STRATEGY_COUNT]; /* in their order in the files */
     uint32_t strategy_count;
-    uint64_t validators, members; /* of the first row; the same in all of one world */
-    bool by_power;
+    uint64_t validators, members;         /* of the first row; the same in all of one world */
+    struct tally tallies[STRATEGY_COUNT]; /* by strategy */
 };
 
 /* Appends the rows of the file `name`, number `number`. Returns false with one line in `error`; in

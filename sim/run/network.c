@@ -1,8 +1,6 @@
-/* Creates or reads the network for a run, checks the options against it, and turns --late and
- * validators that are down into faults. */
+/* Creates or reads the network for a run, and checks the options against it. */
 #include "sim/run/network.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,8 +11,8 @@
 #include "proto/chain/chain.h"
 #include "sim/base/common.h"
 #include "sim/cosmos/cosmos.h"
-#include "sim/genesis/network_file.h"
 #include "sim/genesis/synthetic.h"
+#include "sim/run/operators.h"
 #include "sim/world/world.h"
 
 #define SYNTHETIC "synthetic"
@@ -41,8 +39,16 @@ static bool create_cosmos_network(struct sim_config *config, struct genesis *gen
     for (uint32_t v = 0; v < n.validators; v++)
         genesis->records[v].power = powers[v];
     free(powers);
+    genesis->slashing.window = n.window;
+    genesis->slashing.must = n.must;
+    config->chain_is_overruled = config->chain != CHAIN_OPEN;
     genesis->kind = config->chain = CHAIN_OPEN;
     return true;
+}
+
+bool network_is_real(const struct sim_config *config)
+{
+    return config->node[0] || (config->genesis[0] && strcmp(config->genesis, SYNTHETIC) != 0);
 }
 
 /* Returns whether the configuration has neither a file nor a node to read the network from. */
@@ -72,13 +78,14 @@ static const char *get_chain_title(enum chain_kind kind)
 }
 
 /* Checks that the options fit a network that was read: the kind of chain, min_validators and the
- * numbers of validators. */
+ * numbers of validators. CometBFT's own list in a genesis can be played by any rules. */
 static bool check_options_fit_network(const struct sim_config *config,
-                                      const struct genesis *genesis, char error[CONFIG_ERROR_MAX])
+                                      const struct genesis *genesis, bool is_plain_genesis,
+                                      char error[CONFIG_ERROR_MAX])
 {
     uint32_t active = world_members(genesis);
     const char *name = config->node[0] ? config->node : config->genesis;
-    if (genesis->told && config->chain != genesis->kind)
+    if (genesis->told && config->chain != genesis->kind && !is_plain_genesis)
         return input_fail(error, "--chain: %.300s is a %s genesis; say %s or nothing", name,
                           get_chain_title(genesis->kind), chain_driver_ruled(genesis->kind)->name);
     if (config->chain != CHAIN_OPEN && !config->min_validators &&
@@ -91,111 +98,64 @@ static bool check_options_fit_network(const struct sim_config *config,
     return config_check_network(config, genesis->record_count, active, error);
 }
 
-/* Loads the network from --genesis or --node, fills in the options that follow from it, and checks
- * the others against it. */
-static bool load_network(struct sim_config *config, history_reader *reader, struct genesis *genesis,
-                         char error[CONFIG_ERROR_MAX])
+void network_clear_source(struct network_source *source)
 {
-    int64_t block_ms = 0;
-    if (strcmp(config->genesis, SYNTHETIC) == 0)
-        genesis_synthetic(genesis, "testnet-synthetic", 263, 119, 12, 6, 1);
-    else if (config->node[0] ? !network_from_node(config->node, reader, genesis, &block_ms, error)
-                             : !network_from_file(config->genesis, genesis, error))
-        return false;
-    if (block_ms && !config_given(config, "block-time"))
-        config->block_time_ms = block_ms;
+    genesis_clear(&source->genesis);
+    reading_clear(&source->reading);
+    source->name[0] = '\0';
+}
+
+/* Reads the network of --genesis or --node into the source, unless it is there already. */
+static bool read_source(const struct sim_config *config, struct network_source *source,
+                        char error[CONFIG_ERROR_MAX])
+{
+    char name[sizeof source->name];
+    const struct table_hints hints = {config->power_column, "\0.,"[config->decimal_mark]};
+    (void)snprintf(name, sizeof name, "%s\n%s\n%s\n%" PRIu32, config->genesis, config->node,
+                   config->power_column, config->decimal_mark);
+    if (strcmp(name, source->name) == 0)
+        return true;
+    network_clear_source(source);
+    bool good = true;
+    if (!network_is_real(config))
+        genesis_synthetic(&source->genesis, "testnet-synthetic", 263, 119, 12, 6, 1);
+    else if (config->node[0])
+        good = network_from_node(config->node, source->reader, &source->genesis, &source->reading,
+                                 error);
+    else
+        good =
+            network_from_file(config->genesis, &hints, &source->genesis, &source->reading, error);
+    if (good)
+        memcpy(source->name, name, sizeof name);
+    return good;
+}
+
+/* Copies the source's network, and fills in the options that follow from it. */
+static void take_network(struct sim_config *config, const struct network_source *source,
+                         struct genesis *genesis)
+{
+    size_t size = source->genesis.record_count * sizeof *genesis->records;
+    *genesis = source->genesis;
+    genesis->records = memcpy(array_new(size, 1), source->genesis.records, size);
+    config->from_table = source->reading.is_table;
+    config->table_has_marks = source->reading.decimal_mark != 0;
+    if (source->reading.block_ms && !config_given(config, "block-time"))
+        config->block_time_ms = source->reading.block_ms;
     if (!config_given(config, "chain"))
         config->chain = genesis->kind;
     if (genesis->plain && !config->min_validators)
         genesis->properties.min_validators = 2 * (uint64_t)genesis->record_count / 3 + 1;
-    return check_options_fit_network(config, genesis, error);
-}
-
-/* --- the targets of faults --- */
-
-struct weight {
-    int64_t power;
-    uint32_t validator;
-};
-
-static int compare_heaviest_first(const void *a, const void *b)
-{
-    const struct weight *x = a, *y = b;
-    if (x->power != y->power)
-        return x->power > y->power ? -1 : 1;
-    return x->validator < y->validator ? -1 : 1;
-}
-
-/* Replaces a fault's target such as "top2" or "2nd" with the validators' numbers. `weights` is
- * sorted, the heaviest first. */
-static void resolve_ranked_target(const struct weight *weights, uint32_t count,
-                                  struct sim_fault *fault)
-{
-    size_t digits = strspn(fault->who, "0123456789"), used = 0;
-    bool top = strncmp(fault->who, "top", 3) == 0;
-    if (!top && (!digits || !fault->who[digits] || !strchr("snrt", fault->who[digits])))
-        return;
-    uint32_t number = (uint32_t)strtoul(fault->who + (top ? 3 : 0), NULL, 10);
-    number = number < count ? number : count;
-    for (uint32_t i = top ? 0 : number - 1; i < number; i++)
-        used += (size_t)snprintf(fault->who + used, sizeof fault->who - used, "%s%" PRIu32,
-                                 used ? "," : "", weights[i].validator);
-}
-
-/* Resolves the targets of all faults that name active validators by their rank in voting power. */
-static void resolve_ranked_targets(struct sim_config *config, const struct genesis *genesis)
-{
-    struct weight *weights = array_new(genesis->record_count, sizeof *weights);
-    uint32_t count = 0;
-    for (uint32_t v = 0; v < genesis->record_count; v++)
-        if (genesis->records[v].status == STATUS_ACTIVE)
-            weights[count++] = (struct weight){genesis->records[v].power, v};
-    qsort(weights, count, sizeof *weights, compare_heaviest_first);
-    for (uint32_t i = 0; count && i < config->fault_count; i++)
-        resolve_ranked_target(weights, count, &config->faults[i]);
-    free(weights);
-}
-
-/* Inserts a fault at the start of the configuration's list. */
-static void prepend_fault(struct sim_config *config, const struct sim_fault *fault)
-{
-    config->faults =
-        realloc(config->faults, (config->fault_count + (size_t)1) * sizeof *config->faults);
-    assert(config->faults);
-    memmove(config->faults + 1, config->faults, config->fault_count * sizeof *config->faults);
-    config->faults[0] = *fault;
-    config->fault_count++;
-}
-
-/* Turns --late into faults. A late operator keeps the agent from taking a turn. In an upgrade the
- * operator does nothing until then: on a Cosmos chain the new version is not started, even by an
- * agent, and on other chains the agent tries in vain. */
-static void add_late_operator_faults(struct sim_config *config)
-{
-    struct sim_fault fault = {.kind = FAULT_HOLD, .for_ms = config->late.ms};
-    if (!config->late.who[0])
-        return;
-    if (config->upgrade.kind) {
-        fault.kind = FAULT_ASLEEP;
-        fault.for_ms += config->upgrade.halt_ms;
-    }
-    memcpy(fault.who, config->late.who, sizeof fault.who);
-    config->late.who[0] = '\0';
-    prepend_fault(config, &fault);
-    fault.kind = FAULT_NO_START;
-    if (config->upgrade.kind && config->chain != CHAIN_OPEN)
-        prepend_fault(config, &fault);
-}
-
-/* Adds a lost host for each validator that was down when the network was read. */
-static void add_faults_for_down_nodes(struct sim_config *config, const struct genesis *genesis)
-{
-    struct sim_fault fault = {.kind = FAULT_LOSE_HOST};
-    for (uint32_t v = 0; v < genesis->record_count; v++)
-        if (genesis->records[v].down) {
-            snprintf(fault.who, sizeof fault.who, "%" PRIu32, v);
-            prepend_fault(config, &fault);
-        }
+    const struct {
+        const char *key;
+        bool shown;
+    } facts[] = {{"validators", true},
+                 {"block-time", source->reading.block_ms > 0},
+                 {"chain", genesis->told},
+                 {"min-validators", !genesis->plain},
+                 {"slashing", genesis->slashing.window > 0}};
+    for (size_t i = 0; network_is_real(config) && i < sizeof facts / sizeof *facts; i++)
+        if (facts[i].shown)
+            config_mark_measured(config, facts[i].key);
 }
 
 /* --- a chain without pauses --- */
@@ -233,7 +193,15 @@ static bool check_cosmos_options(const struct sim_config *config, const struct g
         return input_fail(
             error, "--block-time: with blocks rarer than one a minute no turns can be drawn on a "
                    "Cosmos chain; give 60s or less");
-    if (config->lost >= (genesis->record_count + 2) / 3)
+    return true;
+}
+
+/* Refuses restarts on a Cosmos chain with so many validators lost that it hardly runs. */
+static bool check_lost_on_cosmos(const struct sim_config *config, const struct genesis *genesis,
+                                 char error[CONFIG_ERROR_MAX])
+{
+    if (config->chain == CHAIN_OPEN && !config->upgrade.kind &&
+        config->lost >= (genesis->record_count + 2) / 3)
         return input_fail(error,
                           "--lost: with %" PRIu32 " of %" PRIu32
                           " lost there may be no blocks; give fewer",
@@ -241,17 +209,46 @@ static bool check_cosmos_options(const struct sim_config *config, const struct g
     return true;
 }
 
-bool network_choose(struct sim_config *config, history_reader *reader, struct genesis *genesis,
-                    char error[CONFIG_ERROR_MAX])
+/* Checks the options against a network that was read. A genesis that looks like a Cosmos chain's is
+ * played by KIRA's rules if only those fit the options, as it was before there were others. */
+static bool fit_options_to_network(struct sim_config *config, const struct genesis *genesis,
+                                   bool is_plain_genesis, char error[CONFIG_ERROR_MAX])
 {
-    bool good = wants_synthetic_network(config) ? create_synthetic_network(config, genesis, error)
-                                                : load_network(config, reader, genesis, error);
-    if (!good || !check_cosmos_options(config, genesis, error) ||
-        !config_check_late(config, genesis->record_count, error))
+    char ignored[CONFIG_ERROR_MAX];
+    if (check_options_fit_network(config, genesis, is_plain_genesis, error) &&
+        check_cosmos_options(config, genesis, error))
+        return true;
+    if (!is_plain_genesis || config->chain != CHAIN_OPEN || config_given(config, "chain"))
         return false;
-    genesis_seat(genesis, config->seats);
-    add_late_operator_faults(config);
-    add_faults_for_down_nodes(config, genesis);
-    resolve_ranked_targets(config, genesis);
-    return true;
+    size_t used = strlen(config->command);
+    (void)snprintf(config->command + used, sizeof config->command - used, " --chain kira");
+    config->takes_pauses = true;
+    return config_set(config, "--chain", "chain", "kira", ignored) &&
+           check_options_fit_network(config, genesis, true, error);
+}
+
+bool network_choose(struct sim_config *config, struct network_source *source,
+                    struct genesis *genesis, char error[CONFIG_ERROR_MAX])
+{
+    if (wants_synthetic_network(config)) {
+        if (!create_synthetic_network(config, genesis, error) ||
+            !check_cosmos_options(config, genesis, error))
+            return false;
+    } else {
+        if (!read_source(config, source, error))
+            return false;
+        take_network(config, source, genesis);
+        if (!fit_options_to_network(config, genesis, source->reading.is_genesis && genesis->plain,
+                                    error))
+            return false;
+    }
+    if (!config_given(config, "slashing")) {
+        config->slashing.window = genesis->slashing.window;
+        config->slashing.must = genesis->slashing.must;
+    }
+    config->members = world_members(genesis);
+    if (config->chain == CHAIN_KIRA)
+        genesis_seat(genesis, config->seats);
+    return check_lost_on_cosmos(config, genesis, error) &&
+           operators_settle(config, genesis, &source->reading, error);
 }

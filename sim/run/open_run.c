@@ -9,8 +9,6 @@
 #include "sim/config/people.h"
 #include "sim/cosmos/cosmos.h"
 
-#define ROUND_MS 4000 /* what a proposer that is down costs */
-#define SPREAD 0.4    /* the sigma of restart times if only one time is given */
 #define WHOLE COSMOS_WHOLE
 
 /* The labels of this file's random streams. */
@@ -33,7 +31,7 @@ static int64_t draw_restart_ms(const struct sim_config *c, uint64_t seed, uint32
 {
     struct random random = random_stream(seed, CHANCE_REBOOT, v);
     return c->reboot.kind == DURATION_CONSTANT
-               ? random_lognormal_ms(&random, c->reboot.median_ms, SPREAD)
+               ? random_lognormal_ms(&random, c->reboot.median_ms, COSMOS_RESTART_SIGMA)
                : duration_draw_ms(&c->reboot, v, &random);
 }
 
@@ -66,7 +64,7 @@ static void create_plans(struct open_simulation *simulation, uint32_t *order)
         struct random random = random_stream(seed, CHANCE_PEOPLE, v);
         bool by_hand = i >= with;
         int64_t wait_ms = by_hand && config_given(c, "people")
-                              ? people_wait_ms(&c->people, seed, v, 0, &random)
+                              ? people_wait_ms(c, seed, v, 0, &random)
                               : PEOPLE_NEVER_MS;
         simulation->plans[v] = (struct cosmos_plan){
             .power = simulation->run->genesis->records[v].power,
@@ -110,6 +108,8 @@ static void add_faults_to_plans(struct open_simulation *simulation)
                 continue;
             if (f->kind == FAULT_HOLD) {
                 plan->from = end_ms;
+                if (plan->by_hand >= 0 && plan->by_hand < plan->from)
+                    plan->by_hand = plan->from;
             } else {
                 plan->down = f->at_ms;
                 plan->up = f->kind == FAULT_LOSE_HOST ? INT64_MAX : end_ms;
@@ -194,8 +194,9 @@ static void record_node_change(struct open_simulation *simulation, const struct 
     }
     enum report_bar_kind kind = world->v[v].back ? BAR_DOWN : BAR_FAULT;
     trace_host(simulation->trace, world->time, v, up, kind == BAR_FAULT);
+    int64_t from_ms = world->time < world->last ? world->time : world->halt_from;
     simulation->open_bar[v] =
-        history_bar(simulation->history, (struct report_bar){v, kind, world->time, INT64_MAX});
+        history_bar(simulation->history, (struct report_bar){v, kind, from_ms, INT64_MAX});
 }
 
 /* Updates the progress bar, the trace, the missed blocks and the history after each block. */
@@ -213,12 +214,14 @@ static void on_block_simulated(void *owner, const struct cosmos_world *world)
             simulation->run->missed[v] = world->v[v].missed + !world->v[v].signs;
         record_node_change(simulation, world, v);
     }
-    if (simulation->run->history)
-        history_point(
-            simulation->history,
-            (struct report_point){world->height - world->first, world->time,
-                                  (uint32_t)((double)signing * WHOLE / (double)world->total),
-                                  2 * WHOLE / 3 + 1, WHOLE});
+    if (!simulation->run->history)
+        return;
+    cosmos_record_halt(world, simulation->history);
+    if (3 * signing > 2 * world->total || world->halt_to == world->halt_from)
+        history_point(simulation->history,
+                      (struct report_point){world->height - world->first, world->time,
+                                            report_share(signing, world->total), 2 * WHOLE / 3 + 1,
+                                            WHOLE});
 }
 
 /* --- the result --- */
@@ -230,7 +233,8 @@ static double compute_lower_bound_s(const struct open_simulation *simulation)
     double longest = 0, sum = 0, total = 0;
     for (uint32_t v = 0; v < simulation->count; v++) {
         const struct cosmos_plan *plan = &simulation->plans[v];
-        double ms = plan->reboot == COSMOS_FOREVER_MS ? 0 : (double)plan->reboot;
+        bool lost = plan->reboot == COSMOS_FOREVER_MS || plan->up == INT64_MAX;
+        double ms = lost ? 0 : (double)plan->reboot;
         total += (double)plan->power;
         sum += ms * (double)plan->power;
         longest = ms > longest ? ms : longest;
@@ -265,7 +269,7 @@ void open_run(struct run *run, struct trace *trace)
     struct cosmos_config config = {.name = run->genesis->chain_id,
                                    .validators = simulation.count,
                                    .block_ms = c->block_time_ms,
-                                   .round_ms = ROUND_MS,
+                                   .round_ms = COSMOS_ROUND_MS,
                                    .strategy = c->strategy,
                                    .records =
                                        c->genesis[0] || c->node[0] ? run->genesis->records : NULL,
@@ -273,6 +277,7 @@ void open_run(struct run *run, struct trace *trace)
                                    .until = c->until_ms,
                                    .missing = c->missing,
                                    .seed = run->seed,
+                                   .jail = run->jail,
                                    .watch = on_block_simulated,
                                    .owner = &simulation};
     cosmos_simulate(&config, &run->result);

@@ -51,17 +51,42 @@ static void epoch_settle(struct sim_config *c)
         c->epoch_blocks = blocks < EPOCH_MOST ? (uint32_t)blocks : EPOCH_MOST;
 }
 
-/* Without a word on that, a network that is made up after a Cosmos chain is played by every strategy, ten times. */
+/* `--utc-hour best` is a grid of all hours. */
+static bool hours_settle(struct sim_config *config, char error[CONFIG_ERROR_MAX])
+{
+    char values[200] = "utc-hour=0:00";
+    if (config->utc_minute != UTC_HOUR_BEST)
+        return true;
+    for (int hour = 1; hour < 24; hour++)
+        snprintf(values + strlen(values), sizeof values - strlen(values), ",%d:00", hour);
+    if (config->vary[1].key[0])
+        return input_fail(error,
+                          "--utc-hour: best varies the hour, so --vary can be given once only");
+    return config_set(config, "--utc-hour", "vary", values, error);
+}
+
+/* Without a word on that, a network that is made up after a Cosmos chain is played by every strategy, ten times, and a
+ * grid as often as it needs. The page of one upgrade compares the strategies. */
 static void runs_settle(struct sim_config *config)
 {
+    bool varies = config->vary[0].key[0], any_strategy = !config_given(config, "strategy");
     bool shown = (config->chain == CHAIN_OPEN || config_given(config, "network")) &&
-                 !config->genesis[0] && !config->node[0] && !config->upgrade.kind &&
-                 !config_given(config, "strategy") && !config->scenario[0] &&
-                 !config->vary[0].key[0];
-    config->compare |= shown;
-    if (shown && !config->runs && !config->many_seeds && !config_given(config, "validators") &&
-        !config->trace[0])
+                 !config->genesis[0] && !config->node[0] && !config->upgrade.kind && any_strategy &&
+                 !config->scenario[0];
+    bool open = !config->runs && !config->many_seeds;
+    config->compare |= shown && !varies;
+    config->runs_by_default = shown && !config_given(config, "validators");
+    config->runs_as_needed = open && varies;
+    if (config->runs_as_needed)
+        config->runs = RUNS_ENOUGH;
+    else if (open && config->runs_by_default && !config->trace[0])
         config->runs = 10;
+    if (open && !varies && config->upgrade.kind && config->html[0] && any_strategy &&
+        !config->compare) {
+        size_t used = strlen(config->command);
+        snprintf(config->command + used, sizeof config->command - used, " --compare");
+        config->compare = true;
+    }
     if (!config->runs)
         return;
     config->seed_last = config->seed_first + config->runs - 1;
@@ -131,10 +156,11 @@ static bool words_read(struct sim_config *config, const struct options *options,
     return good;
 }
 
-/* Leaves out what is about many seeds, or would write over their results. */
+/* Leaves out the seeds, and what would write over results. */
 static void command_keep(struct sim_config *c)
 {
-    static const char out[] = " mpi seeds runs vary shard shrink jobs json csv quiet ";
+    static const char out[] =
+        " mpi seed seeds runs vary shard shrink jobs json csv trace html save quiet ";
     size_t used = (size_t)snprintf(c->command, sizeof c->command, "stagger sim");
     const struct config_key *key;
     char name[48];
@@ -170,8 +196,9 @@ static bool replay_check(const struct sim_config *config, char error[CONFIG_ERRO
         return input_fail(error, "--reboot: with --replay one duration, for example '--reboot 2m'");
     if (config->save[0] && !strchr(config->replay, ':'))
         return input_fail(error, "--save: these answers are saved already; copy the file");
-    return only_check(config, "replay",
-                      "--from --to --save --reboot --seed --json --trace --html --quiet ", error);
+    return only_check(
+        config, "replay",
+        "--from --to --save --reboot --slashing --seed --json --trace --html --quiet ", error);
 }
 
 /* A contradiction may lie between the command line and the scenario: names both. */
@@ -210,6 +237,8 @@ bool options_read(struct sim_config *config, int argc, char **argv, enum options
                                        : "save");
     memcpy(scenario, config->scenario, sizeof scenario);
     if (scenario[0] && !scenario_read(config, scenario, error))
+        return false;
+    if (!hours_settle(config, error))
         return false;
     runs_settle(config);
     epoch_settle(config);

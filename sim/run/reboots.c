@@ -60,6 +60,7 @@ static void simulate_restarts(struct run *run, struct trace *trace, const struct
     config.fault_count = 0;
     config.fault_set = 0;
     config.until_ms = 0;
+    config.clock_origin_ms += run->genesis->genesis_time_ms; /* an upgrade counts from 0 */
     struct world *world = world_create(&config, next, run->seed, trace, &result, ignored);
     if (!world)
         return;

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/chain/chain.h"
@@ -29,6 +30,7 @@ static void run_upgrade(struct run *run, struct trace *trace)
     network->history = run->history;
     network->missed = run->missed;
     network->progress = run->progress;
+    network->jail = run->jail;
     network_run(network);
     if (run->config->upgrade.then_reboot && run->config->strategy == STRATEGY_DRAW)
         reboots_run(run, network, trace);
@@ -41,6 +43,21 @@ static void note_kind(struct run *run)
     struct result *r = &run->result;
     snprintf(r->chain, sizeof r->chain, "%s", chain_driver_ruled(run->config->chain)->name);
     memcpy(r->vary, run->config->varied, sizeof r->vary);
+    report_drop_open_durations(r);
+}
+
+/* Adds to the result who would be jailed, and frees the watch. */
+static void note_jailed(struct run *run)
+{
+    const struct config_operator *operators = run->config->operators;
+    if (!run->jail)
+        return;
+    bool *singled_out = array_new(run->genesis->record_count, sizeof *singled_out);
+    for (uint32_t v = 0; operators && v < run->genesis->record_count; v++)
+        singled_out[v] = operators[v].singled_out;
+    jail_fill_result(run->jail, run->genesis->records, singled_out, &run->result.jail);
+    free(singled_out);
+    jail_destroy(&run->jail);
 }
 
 bool run_one(struct run *run)
@@ -50,6 +67,9 @@ bool run_one(struct run *run)
     struct trace *trace = traced ? trace_create(run->trace) : NULL;
     run->error[0] = '\0';
     int64_t begin_ns = clock_ns();
+    if (run->config->chain == CHAIN_OPEN)
+        run->jail = jail_create(run->config->slashing.window, run->config->slashing.must,
+                                run->genesis->record_count);
     if (run->config->upgrade.kind)
         run_upgrade(run, trace);
     else if (run->config->chain == CHAIN_OPEN)
@@ -58,6 +78,7 @@ bool run_one(struct run *run)
         run_world(run, trace);
     run->result.wall_s = (double)(clock_ns() - begin_ns - trace_spent_ns(trace)) / 1e9;
     note_kind(run);
+    note_jailed(run);
     bool written = trace_destroy(&trace, hash);
     memcpy(run->result.trace_sha256, hash, sizeof hash);
     if (run->error[0] == '\0' && !written)
@@ -165,10 +186,13 @@ uint32_t run_judge(const struct sim_config *config, const struct result *r, int 
             continue;
         failed++;
         bool ours = e->strategy == STRATEGY_DRAW;
+        char found[WORDS_MAX] = "never";
+        if (is < REPORT_NEVER)
+            snprintf(found, sizeof found, "%g", is);
         fprintf(stderr,
-                "stagger sim: %s:%" PRIu32 ": expected %s%s%s %s %g, it is %g (seed %" PRIu64 ")\n",
+                "stagger sim: %s:%" PRIu32 ": expected %s%s%s %s %g, it is %s (seed %" PRIu64 ")\n",
                 config->scenario, e->line, ours ? "" : r->strategy, ours ? "" : " ", e->key,
-                operators[e->op], want, is, r->seed);
+                operators[e->op], want, found, r->seed);
     }
     return failed;
 }

@@ -26,6 +26,7 @@ struct run {
     struct progress *progress;      /* NULL: none; of 1000 */
     struct report_history *history; /* out: for the page; NULL: not asked for */
     uint32_t *missed; /* out: blocks without the signature of each record; NULL: not asked for */
+    struct jail_watch *jail;      /* run_one() has one while it runs, if the chain jails */
     struct result result;         /* out */
     char error[CONFIG_ERROR_MAX]; /* out: empty if all went well */
 };

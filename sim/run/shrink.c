@@ -96,6 +96,10 @@ static bool try_text(struct shrink *s, char *text)
     config.chain = s->config->chain; /* as the network and the latency have settled them */
     config.block_time_ms = s->config->block_time_ms;
     config.epoch_blocks = s->config->epoch_blocks;
+    config.operators = s->config->operators; /* borrowed */
+    config.has_own_zones = s->config->has_own_zones;
+    config.clock_origin_ms = s->config->clock_origin_ms;
+    memcpy(config.sleep, s->config->sleep, sizeof config.sleep);
     fails = fails && config_check(&config, error);
     if (fails) {
         s->runs++;
@@ -106,6 +110,7 @@ static bool try_text(struct shrink *s, char *text)
         free(s->text);
         s->text = text_of(s, &config);
     }
+    config.operators = NULL;
     config_clear(&config);
     return fails;
 }

@@ -6,12 +6,13 @@
 #include <unistd.h>
 
 #include "sim/config/scenario_write.h"
+#include "sim/run/describe.h"
 #include "sim/run/shrink.h"
 
 #define RUNS_PER_JOB 16 /* seeds between two writes of rows */
 #define THREADS_MAX 64
 #define COMMANDS_SHOWN 20 /* of runs that failed */
-#define COMMAND_ROOM 2100
+#define COMMAND_ROOM (CONFIG_COMMAND_MAX + 100)
 #define MISSED_MAX ((uint64_t)64 << 20) /* numbers that are kept of who missed how many blocks */
 
 static const enum strategy compared[] = {
@@ -63,18 +64,19 @@ static void note_failed(struct sweep *sweep, const struct result *row, int statu
         sweep->first_failed = *row;
     if (++sweep->failed_count <= COMMANDS_SHOWN)
         fprintf(stderr, "seed %" PRIu64 ": exit status %d; repeat it with: %s --seed %" PRIu64 "\n",
-                row->seed, status, sweep->command, row->seed);
+                row->seed, status, sweep->basis->run_command, row->seed);
 }
 
 /* Rows of one batch of seeds: written, judged, and reduced to what the summary needs. */
-static void take_rows(struct sweep *sweep, const struct result *rows, uint64_t count,
-                      struct report_sample *samples)
+static void take_rows(struct sweep *sweep, struct result *rows, uint64_t count, struct tally *tally)
 {
     for (uint64_t i = 0; i < count; i++) {
+        rows[i].basis = sweep->basis;
+        rows[i].summarised = true;
         int status = sweep_judge(sweep->config, &rows[i], sweep->rows);
         status = sweep->asks && status != RUN_VIOLATED ? RUN_WELL : status;
         sweep->status = run_worse(sweep->status, status);
-        samples[i] = report_sample(&rows[i]);
+        tally_add(tally, &rows[i]);
         if (status != RUN_WELL)
             note_failed(sweep, &rows[i], status);
     }
@@ -127,7 +129,7 @@ static bool run_part(struct sweep *sweep, struct batch *b, uint64_t *count)
     return ok;
 }
 
-static bool run_batches(struct sweep *sweep, struct batch *b, struct report_sample *samples)
+static bool run_batches(struct sweep *sweep, struct batch *b, struct tally *tally)
 {
     bool quiet = sweep->config->quiet, ok = true;
     const char *name = sweep->label[0]          ? sweep->label
@@ -137,10 +139,15 @@ static bool run_batches(struct sweep *sweep, struct batch *b, struct report_samp
     b->progress = quiet ? NULL : progress_create(name, b->seeds.count);
     while (ok && b->done < b->seeds.count && !run_interrupted) {
         uint64_t count = b->seeds.count - b->done < room ? b->seeds.count - b->done : room;
+        uint64_t to_step = RUNS_STEP - b->done % RUNS_STEP;
+        bool as_needed = sweep->config->runs_as_needed;
+        count = as_needed && to_step < count ? to_step : count;
         ok = run_part(sweep, b, &count);
         if (ok && sweep->group->rank == 0)
-            take_rows(sweep, b->all, count, samples + b->done);
+            take_rows(sweep, b->all, count, tally);
         b->done += count;
+        if (as_needed && b->done % RUNS_STEP == 0 && tally_is_precise(tally))
+            break;
     }
     progress_end(&b->progress);
     return ok;
@@ -157,13 +164,9 @@ static void missed_begin(const struct sweep *sweep, struct batch *b)
 
 static void missed_end(struct sweep *sweep, const struct batch *b, struct summary *summary)
 {
-    uint32_t count = sweep->genesis->record_count;
-    struct report_missed *ranked = b->missed ? calloc(count, sizeof *ranked) : NULL;
     uint64_t runs = b->done < b->runs_known ? b->done : b->runs_known;
-    if (ranked)
-        report_missed_rank(b->missed, runs, count, ranked);
-    summary->missed = ranked;
-    summary->missed_count = ranked ? count : 0;
+    if (b->missed)
+        summary_add_missed(summary, b->missed, runs, sweep->genesis->record_count);
     summary->records = sweep->genesis->records;
 }
 
@@ -178,24 +181,21 @@ static bool run_strategy(struct sweep *sweep, enum strategy strategy, struct sum
     b.all = b.own;
     if (sweep->group->begun)
         b.all = calloc(first ? (size_t)b.room * (size_t)sweep->group->size : 1, sizeof *b.all);
-    struct report_sample *samples = calloc(first ? b.seeds.count : 1, sizeof *samples);
-    bool ok = b.own && b.all && samples;
+    struct tally tally = {.room = 0};
+    bool ok = b.own && b.all;
     if (!ok)
         snprintf(sweep->error, sizeof sweep->error,
                  "--seeds: not enough memory for %" PRIu64 " rows; give a shorter range, or a part "
                  "of it with --shard",
                  b.seeds.count);
     missed_begin(sweep, &b);
-    ok = mpi_group_agree(sweep->group, ok, sweep->error) && run_batches(sweep, &b, samples);
-    if (ok && first) {
-        *summary = report_summarise(samples, b.done);
-        summary->strategy = strategy_name(strategy);
-        missed_end(sweep, &b, summary);
-        memcpy(summary->vary, sweep->config->varied, sizeof summary->vary);
-        summary->by_power = b.all[0].by_power;
-        summary->enrolment = sweep->config->upgrade.enrolment_ms == ENROLMENT_ADVISE;
-    }
-    free(samples);
+    ok = mpi_group_agree(sweep->group, ok, sweep->error) && run_batches(sweep, &b, &tally);
+    *summary = tally_summarise(&tally);
+    summary->strategy = strategy_name(strategy);
+    summary->basis = sweep->basis;
+    missed_end(sweep, &b, summary);
+    memcpy(summary->vary, sweep->config->varied, sizeof summary->vary);
+    summary->enrolment = sweep->config->upgrade.enrolment_ms == ENROLMENT_ADVISE;
     free(b.missed);
     if (b.all != b.own)
         free(b.all);
@@ -234,7 +234,8 @@ static void tell_failed(struct sweep *sweep)
                 sweep->failed_count - COMMANDS_SHOWN, sweep->failed_count);
     if (!shrink_wants(failed))
         return;
-    snprintf(command, sizeof command, "%s --seed %" PRIu64, sweep->command, failed->seed);
+    snprintf(command, sizeof command, "%s --seed %" PRIu64, sweep->basis->run_command,
+             failed->seed);
     sweep->told = sweep->shrunk != NULL;
     if (sweep->told)
         shrink_run(c, sweep->genesis, failed, command, sweep->shrunk);
@@ -242,39 +243,25 @@ static void tell_failed(struct sweep *sweep)
         shrink_run(c, sweep->genesis, failed, command, stderr);
 }
 
-void sweep_tell(FILE *json, FILE *people, const struct summary *summaries, size_t count)
-{
-    if (json)
-        report_json_summary(json, &summaries[0]);
-    for (size_t i = 0; people && i < count; i++) {
-        if (count > 1)
-            fprintf(people, "%s%s: ", i ? "\n" : "", summaries[i].strategy);
-        report_table_summary(people, &summaries[i]);
-    }
-}
-
 /* The last object of the results is the first strategy's summary: ours, where more are compared. */
 bool sweep_run(struct sweep *sweep)
 {
-    struct summary summaries[STRATEGY_COUNT];
+    struct summary *summaries = sweep->summaries;
     enum strategy strategy;
-    size_t count = 0;
     sweep->first_failed.strategy = "";
-    for (; sweep_strategy(sweep->config, count, &strategy); count++) {
-        if (!run_strategy(sweep, strategy, &summaries[count]))
-            return false;
-        if (run_interrupted)
+    describe_commands(sweep->config, run_seeds(sweep->config).count, sweep->basis);
+    do {
+        if (!sweep_strategy(sweep->config, sweep->summary_count, &strategy))
             break;
-    }
-    count += run_interrupted && count < STRATEGY_COUNT;
+        if (!run_strategy(sweep, strategy, &summaries[sweep->summary_count++]))
+            return false;
+    } while (!run_interrupted);
     if (sweep->group->rank > 0)
         return true;
     mark_shard(sweep, &summaries[0]);
-    if (sweep->first)
-        *sweep->first = summaries[0];
-    sweep_tell(sweep->rows->json, sweep->config->quiet ? NULL : sweep->people, summaries, count);
-    for (size_t i = sweep->first ? 1 : 0; i < count; i++)
-        free((void *)(uintptr_t)summaries[i].missed);
+    describe_commands(sweep->config, summaries[0].runs, sweep->basis);
+    if (sweep->rows->json)
+        report_json_summary(sweep->rows->json, &summaries[0]);
     if (!sweep->asks || sweep->status != RUN_WELL)
         tell_failed(sweep);
     return true;

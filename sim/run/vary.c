@@ -1,14 +1,43 @@
-/* Parses the values of --vary, and prints the grids of results. */
+/* Plays a grid: checks every cell first, so that a wrong value is refused at once, and then runs
+ * them one after another. */
 #include "sim/run/vary.h"
 
+#include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "proto/base/input.h"
+#include "sim/run/describe.h"
+#include "sim/run/options.h"
 
-bool vary_read(const struct config_vary *vary, struct vary_axis *axis, char error[CONFIG_ERROR_MAX])
+#define VARY_MAX 32 /* values of one key */
+#define VALUES_MAX sizeof((struct config_vary *)0)->values
+
+struct axis {
+    const char *key; /* empty: it does not vary, and has one empty value */
+    char text[VALUES_MAX];
+    const char *values[VARY_MAX]; /* in `text` */
+    uint32_t count;
+};
+
+struct grid {
+    struct job *job;
+    int argc;
+    char **argv;
+    struct axis axes[2];
+    uint32_t count;
+    struct summary *cells;         /* row after row */
+    const char *idle[KEYS_MAX];    /* why an option has no effect in any cell */
+    const char *refused[KEYS_MAX]; /* those of them that are for a different kind of run */
+    struct basis seen;             /* each assumption, as the first cell that has it */
+    bool differs[2 * KEYS_MAX];    /* its value is a different one in another cell */
+};
+
+/* Splits the values of one --vary: at semicolons if there is one, otherwise at commas. */
+static bool read_axis(const struct config_vary *vary, struct axis *axis,
+                      char error[CONFIG_ERROR_MAX])
 {
     const char *between = strchr(vary->values, ';') ? ";" : ",";
-    *axis = (struct vary_axis){.key = vary->key, .values = {""}, .count = 1};
+    *axis = (struct axis){.key = vary->key, .values = {""}, .count = 1};
     if (!vary->key[0])
         return true;
     memcpy(axis->text, vary->values, sizeof axis->text);
@@ -18,7 +47,7 @@ bool vary_read(const struct config_vary *vary, struct vary_axis *axis, char erro
         if (axis->count == VARY_MAX || !*at || end == at)
             return input_fail(error, "--vary: %s: 1 to %d values between commas expected",
                               vary->key, VARY_MAX);
-        axis->values[axis->count] = at;
+        axis->values[axis->count] = at + strspn(at, " ");
         if (end)
             *end++ = '\0';
         at = end;
@@ -26,74 +55,226 @@ bool vary_read(const struct config_vary *vary, struct vary_axis *axis, char erro
     return true;
 }
 
-enum figure { FIGURE_HALTS, FIGURE_MAKESPAN, FIGURE_STANDSTILL, FIGURE_HALTED, FIGURES };
-
-/* Formats one figure of a summary for a grid cell: the share of runs that halt, or the duration
- * that 95 of 100 runs stay within. */
-static const char *format_figure(char text[WORDS_MAX], enum figure figure, const struct summary *s)
+static bool check_options(const struct sim_config *c, char error[CONFIG_ERROR_MAX])
 {
-    char share[WORDS_MAX];
-    if (s->runs == 0) { /* interrupted before this cell */
-        snprintf(text, WORDS_MAX, "-");
-        return text;
-    }
-    const double seconds[] = {0, s->spreads[SPREAD_MAKESPAN].most,
-                              s->spreads[SPREAD_STANDSTILL].most, s->spreads[SPREAD_HALTED].most};
-    if (figure == FIGURE_MAKESPAN && 100 * s->spreads[SPREAD_MAKESPAN].count < 95 * s->runs) {
-        snprintf(text, WORDS_MAX, "never");
-        return text;
-    }
-    if (figure != FIGURE_HALTS)
-        return words_duration(text, seconds[figure] < 0 ? -1 : words_ms(seconds[figure]));
-    words_fixed(share, 100 * (double)s->halts / (double)s->runs, 1);
-    snprintf(text, WORDS_MAX, "%.20s %%", share);
-    return text;
+    if (strcmp(c->vary[0].key, c->vary[1].key) == 0)
+        return input_fail(error, "--vary: %s is there twice; write all of its values in one list",
+                          c->vary[0].key);
+    bool of_one = c->trace[0] || c->shrink[0] || c->shards || c->compare || c->mpi;
+    return !of_one ||
+           input_fail(error, "--vary: --trace, --shrink, --shard, --mpi and --compare do "
+                             "not work with it; leave them out");
 }
 
-/* Returns the larger of a column's width and a text's length. */
-static int widen_column(int width, size_t length)
+/* --- one cell --- */
+
+/* Reads the options of cell number i into a new job, and chooses its network. Returns NULL with the
+ * error in the grid's job. */
+static struct job *create_cell(struct grid *grid, uint32_t i)
 {
-    return width > (int)length ? width : (int)length;
+    const struct sim_config *whole = &grid->job->config;
+    const uint32_t at[2] = {i / grid->axes[1].count, i % grid->axes[1].count};
+    char options[2][VALUES_MAX + 40], *more[2] = {options[0], options[1]};
+    int count = grid->axes[1].key[0] ? 2 : 1;
+    struct job *cell = sim_job_create(NULL);
+    struct sim_config *c = &cell->config;
+    enum options_action action;
+    for (int a = 0; a < count; a++)
+        (void)snprintf(options[a], sizeof options[a], "--%s=%s", grid->axes[a].key,
+                       grid->axes[a].values[at[a]]);
+    char **words = sim_job_extend_arguments(grid->argc, grid->argv, more, count);
+    bool good = options_read(c, grid->argc + count, words, &action, grid->job->error);
+    free(words);
+    for (int a = 0; a < count; a++)
+        (void)snprintf(c->varied[a], sizeof c->varied[a], "%.*s", VARIED_MAX - 1, options[a] + 2);
+    c->compare = false;
+    c->many_seeds = true;
+    c->runs = whole->runs;
+    c->runs_as_needed = whole->runs_as_needed;
+    c->seed_last = c->seed_first + (whole->seed_last - whole->seed_first);
+    if (good && network_choose(c, &grid->job->source, &cell->genesis, grid->job->error)) {
+        describe_network(c, &cell->genesis, &grid->job->source.reading, &cell->basis);
+        describe_assumptions(c, &cell->genesis, &grid->job->source.reading, &cell->basis);
+        return cell;
+    }
+    sim_job_destroy(cell);
+    return NULL;
 }
 
-/* Prints one figure for all cells, with the values of `a` as rows and those of `b` as columns. */
-static void print_grid(FILE *out, const struct vary_axis *a, const struct vary_axis *b,
-                       const struct summary *cells, enum figure figure)
+/* Plays the runs of cell number i, and keeps their summary. */
+static bool play_cell(struct grid *grid, uint32_t i)
 {
-    char text[WORDS_MAX];
-    int first = (int)strlen(a->key);
-    for (uint32_t i = 0; i < a->count; i++)
-        first = widen_column(first, strlen(a->values[i]));
-    fprintf(out, "%-*s", first, b->key[0] ? "" : a->key);
-    for (uint32_t j = 0; b->key[0] && j < b->count; j++)
-        fprintf(out, "  %*s", widen_column(10, strlen(b->values[j])), b->values[j]);
-    fputc('\n', out);
-    for (uint32_t i = 0; i < a->count; i++) {
-        fprintf(out, "%-*s", first, a->values[i]);
-        for (uint32_t j = 0; j < b->count; j++)
-            fprintf(out, "  %*s", widen_column(10, strlen(b->values[j])),
-                    format_figure(text, figure, &cells[i * b->count + j]));
-        fputc('\n', out);
+    struct job *job = grid->job, *cell = create_cell(grid, i);
+    if (!cell)
+        return false;
+    struct sweep sweep = {.config = &cell->config,
+                          .genesis = &cell->genesis,
+                          .group = &cell->group,
+                          .basis = &cell->basis,
+                          .rows = &job->files,
+                          .summaries = &grid->cells[i],
+                          .asks = true};
+    (void)snprintf(sweep.label, sizeof sweep.label, "%" PRIu32 " of %" PRIu32, i + 1, grid->count);
+    bool ran = sweep_run(&sweep);
+    if (!ran)
+        memcpy(job->error, sweep.error, sizeof job->error);
+    job->status = run_worse(job->status, sweep.status);
+    /* these are the cell's, and only its line of the results needs them */
+    free(grid->cells[i].missed);
+    grid->cells[i].missed = NULL;
+    grid->cells[i].records = NULL;
+    grid->cells[i].basis = NULL;
+    sim_job_destroy(cell);
+    return ran;
+}
+
+/* --- the basis of the whole grid --- */
+
+/* Adds the cell's assumptions to those that were seen, and notes which of them differ. */
+static void merge_assumptions(struct grid *grid, const struct basis *basis)
+{
+    struct assumption one, known;
+    for (uint32_t i = 0; basis_get_assumption(basis, i, &one); i++) {
+        uint32_t k = 0;
+        while (basis_get_assumption(&grid->seen, k, &known) && strcmp(known.key, one.key) != 0)
+            k++;
+        if (basis_get_assumption(&grid->seen, k, &known))
+            grid->differs[k] |=
+                strcmp(known.value, one.value) != 0 || strcmp(known.remark, one.remark) != 0;
+        else
+            basis_assume(&grid->seen, one);
     }
 }
 
-void vary_tell(FILE *out, const struct vary_axis *a, const struct vary_axis *b,
-               const struct summary *cells)
+/* Checks cell number i, and adds what it shows to what is known about the grid. */
+static bool survey_cell(struct grid *grid, uint32_t i)
 {
-    bool upgrade = cells[0].spreads[SPREAD_STANDSTILL].count > 0;
-    bool one = cells[0].runs == 1;
-    const char *const titles[] = {upgrade ? "The new version does not come up" : "The chain halts",
-                                  one ? "All are back after"
-                                      : "All are back, in 95 of 100 runs after",
-                                  one ? "No block for" : "No block, in 95 of 100 runs for",
-                                  one ? "No block for" : "No block, in 95 of 100 runs for"};
-    for (int f = 0; f < FIGURES; f++) {
-        if (f == (upgrade ? FIGURE_HALTED : FIGURE_STANDSTILL))
+    const char *idle[KEYS_MAX];
+    struct job *job = grid->job, *cell = create_cell(grid, i);
+    if (!cell)
+        return false;
+    describe_find_idle_options(&cell->config, idle);
+    for (uint32_t k = 0; config_key(k); k++) {
+        const char *wrong = config_explain_wrong_kind(&cell->config, config_key(k));
+        grid->idle[k] = i == 0 || grid->idle[k] ? idle[k] : NULL;
+        grid->refused[k] = i == 0 || grid->refused[k] ? wrong : NULL;
+    }
+    if (i == 0) {
+        sheet_append(&job->basis.network, &cell->basis.network);
+        sheet_append(&job->basis.notes, &cell->basis.notes);
+        memcpy(job->genesis.chain_id, cell->genesis.chain_id, sizeof job->genesis.chain_id);
+    }
+    merge_assumptions(grid, &cell->basis);
+    memcpy(grid->cells[i].vary, cell->config.varied, sizeof grid->cells[i].vary);
+    sim_job_destroy(cell);
+    return true;
+}
+
+static const struct config_vary *find_vary(const struct sim_config *c, const char *key)
+{
+    for (int a = 0; a < 2; a++)
+        if (strcmp(c->vary[a].key, key) == 0)
+            return &c->vary[a];
+    return NULL;
+}
+
+/* Fails if a key is varied that is for a different kind of run, or an hour that cannot matter. Any
+ * other option without an effect gets a note. */
+static bool check_keys_matter(const struct grid *grid)
+{
+    const struct config_key *key;
+    const struct sim_config *c = &grid->job->config;
+    for (uint32_t k = 0; (key = config_key(k)); k++) {
+        const char *why = strcmp(key->name, "utc-hour") == 0 ? grid->idle[k] : grid->refused[k];
+        if (why && find_vary(c, key->name))
+            return input_fail(grid->job->error, "--%s: %s changes nothing %s",
+                              c->utc_minute == UTC_HOUR_BEST ? "utc-hour best" : "vary", key->name,
+                              why);
+    }
+    return true;
+}
+
+/* Sets the command that repeats the grid. */
+static void describe_grid_command(struct job *job)
+{
+    const struct sim_config *c = &job->config;
+    char more[2 * (4 * VALUES_MAX + 200)], word[VALUES_MAX + 40];
+    size_t used = 0;
+    for (int a = 0; a < 2 && c->vary[a].key[0]; a++) {
+        if (c->utc_minute == UTC_HOUR_BEST && strcmp(c->vary[a].key, "utc-hour") == 0)
             continue;
-        fprintf(out, "%s%s", f ? "\n" : "", titles[f]);
-        if (b->key[0])
-            fprintf(out, " (%s downwards, %s to the right)", a->key, b->key);
-        fputs(":\n", out);
-        print_grid(out, a, b, cells, (enum figure)f);
+        (void)snprintf(word, sizeof word, "%s=%s", c->vary[a].key, c->vary[a].values);
+        used += (size_t)snprintf(more + used, sizeof more - used, " --vary");
+        used += words_shell(more + used, sizeof more - used, word);
     }
+    if (!c->runs)
+        used += (size_t)snprintf(more + used, sizeof more - used, " --seeds %" PRIu64 "..%" PRIu64,
+                                 c->seed_first, c->seed_last);
+    else
+        used +=
+            (size_t)snprintf(more + used, sizeof more - used, " --seed %" PRIu64, c->seed_first);
+    if (c->runs && !c->runs_as_needed)
+        (void)snprintf(more + used, sizeof more - used, " --runs %" PRIu64, c->runs);
+    basis_set_command(&job->basis, c->command, more);
+}
+
+/* Completes the job's basis from what the cells have shown. */
+static void describe_grid(const struct grid *grid)
+{
+    struct job *job = grid->job;
+    struct assumption one;
+    for (uint32_t i = 0; basis_get_assumption(&grid->seen, i, &one); i++) {
+        const struct config_vary *vary = find_vary(&job->config, one.key);
+        if (vary) {
+            one.value = vary->values;
+            one.remark = "varied";
+        } else if (grid->differs[i]) {
+            one.remark = "with the first value; it changes with what is varied";
+        }
+        basis_assume(&job->basis, one);
+    }
+    describe_idle_options(grid->idle, &job->basis);
+    describe_grid_command(job);
+}
+
+/* --- the whole --- */
+
+static bool play_cells(struct grid *grid)
+{
+    struct job *job = grid->job;
+    for (uint32_t i = 0; i < grid->count; i++)
+        if (!survey_cell(grid, i))
+            return false;
+    if (!check_keys_matter(grid) || !sim_job_open_outputs(job))
+        return false;
+    describe_grid(grid);
+    sim_job_print_opening(job);
+    for (uint32_t i = 0; i < grid->count && !run_interrupted; i++)
+        if (!play_cell(grid, i))
+            return false;
+    answer_describe_grid(&job->answer, grid->cells, grid->count);
+    sim_job_write_page(job);
+    return true;
+}
+
+int vary_play_grid(struct job *job, int argc, char **argv)
+{
+    const struct sim_config *c = &job->config;
+    struct grid grid = {.job = job, .argc = argc, .argv = argv};
+    if (!check_options(c, job->error) || !read_axis(&c->vary[0], &grid.axes[0], job->error) ||
+        !read_axis(&c->vary[1], &grid.axes[1], job->error))
+        return sim_job_fail(job);
+    grid.count = grid.axes[0].count * grid.axes[1].count;
+    grid.cells = array_new(grid.count, sizeof *grid.cells);
+    bool ran = play_cells(&grid);
+    bool good = outputs_close(job->outputs, OUTPUT_COUNT, ran, job->error) && ran;
+    if (good)
+        sim_job_print_result(job);
+    for (uint32_t i = 0; i < grid.count; i++)
+        summary_clear(&grid.cells[i]);
+    free(grid.cells);
+    basis_clear(&grid.seen);
+    if (!good)
+        return sim_job_fail(job);
+    return run_interrupted ? RUN_INTERRUPTED : job->status;
 }

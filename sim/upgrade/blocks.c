@@ -11,9 +11,10 @@
 
 #include "sim/upgrade/upgrade.h"
 
-#define SIGN_MS 500       /* to commit a block that all are waiting for */
-#define ROUND_MS 3000     /* the timeout for a missing proposal */
-#define ROUND_MORE_MS 500 /* added to the timeout for each earlier round */
+#define SIGN_MS 500        /* to commit a block that all are waiting for */
+#define ROUND_MS 3000      /* the timeout for a missing proposal */
+#define ROUND_MORE_MS 500  /* added to the timeout for each earlier round */
+#define SLOW_ROUNDS_MAX 12 /* absent proposers hardly ever cost more; beyond, it is a halt */
 #define PREVOTE 2
 #define PRECOMMIT 3
 
@@ -201,11 +202,13 @@ static void move_to_own_branch(struct network *net, uint32_t host_id,
     trace_node(net->trace, net->now_ms, host->validator, true, host->data_attempt, host->branch);
 }
 
-/* Returns by how much the time since since_ms exceeds three block times, or 0. */
-static int64_t measure_stall_ms(const struct network *net, int64_t since_ms)
+int64_t network_measure_stall_ms(const struct network *net, const struct network_chain *chain,
+                                 int64_t since_ms)
 {
-    int64_t ms = net->now_ms - since_ms - 3 * net->config->block_time_ms;
-    return ms > 0 ? ms : 0;
+    int64_t ms = net->now_ms - since_ms - 3 * net->config->block_time_ms, rounds = chain->round;
+    int64_t rounds_ms = rounds * (ROUND_MS + SIGN_MS) + ROUND_MORE_MS * rounds * (rounds + 1) / 2;
+    bool only_slow = chain->first_ms && rounds <= SLOW_ROUNDS_MAX && ms <= rounds_ms;
+    return ms > 0 && !only_slow ? ms : 0;
 }
 
 /* Commits the chain's next block: updates the statistics, checks the invariants, delivers the block
@@ -215,10 +218,10 @@ static void commit_block(struct network *net, struct network_chain *chain)
     struct trace_place place = make_trace_place(chain, get_next_height(chain));
     trace_made(net->trace, net->now_ms, &place, chain->liars);
     chain->head = get_next_height(chain);
+    net->result->halted_s += (double)network_measure_stall_ms(net, chain, net->block_ms) / 1000;
+    chain->gaps_ms += chain->first_ms ? network_measure_stall_ms(net, chain, chain->block_ms) : 0;
     chain->round = 0;
     chain->locked = 0;
-    net->result->halted_s += (double)measure_stall_ms(net, net->block_ms) / 1000;
-    chain->gaps_ms += chain->first_ms ? measure_stall_ms(net, chain->block_ms) : 0;
     net->block_ms = chain->block_ms = net->now_ms;
     chain->first_ms = chain->first_ms ? chain->first_ms : net->now_ms;
     net->result->blocks++;
@@ -231,8 +234,10 @@ static void commit_block(struct network *net, struct network_chain *chain)
         bool is_on = network_is_on_chain(host, chain);
         if (net->missed)
             net->missed[host->validator] += !is_on;
-        if (!is_on)
+        if (!is_on) {
+            jail_note_miss(net->jail, host->validator, net->result->blocks);
             continue;
+        }
         struct ladder_signed *sign_state = &host->sign_state[chain->rung.new_id];
         sign_state->step = sign_state->height.n == chain->head.n ? PRECOMMIT : sign_state->step;
         host->head = chain->head;

@@ -36,10 +36,11 @@ static const struct network_chain *find_leading_chain(const struct network *net)
     return best;
 }
 
-/* Returns whether the chain is NULL or has produced no block for QUIET_MS. */
+/* Returns whether the chain is NULL or has produced no block yet, or none for QUIET_MS. */
 static bool has_stopped(const struct network *net, const struct network_chain *chain)
 {
-    return !chain || chain->block_ms + QUIET_MS + net->config->block_time_ms < net->now_ms;
+    return !chain || !chain->first_ms ||
+           chain->block_ms + QUIET_MS + net->config->block_time_ms < net->now_ms;
 }
 
 /* Records that the paused validator of host `who` is in the set again. */
@@ -67,7 +68,7 @@ static struct report_stage measure_stage(const struct network *net)
     if (chain) {
         s.attempt = chain->attempt;
         s.proven = (int32_t)chain->attempt == net->proven;
-        s.blocks = chain->block_ms + 3 * net->config->block_time_ms > net->now_ms;
+        s.blocks = chain->first_ms && network_measure_stall_ms(net, chain, chain->block_ms) == 0;
     }
     int64_t ready = 0, halted = 0, launched = 0, enrolled = 0;
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
@@ -214,6 +215,12 @@ static enum report_why explain_missing_host(const struct network *net, uint32_t 
     return hears ? WHY_WAITS : WHY_UNHEARD;
 }
 
+/* Returns whether the host is lost, or its operator never does anything. */
+static bool is_gone_for_good(const struct network_host *host)
+{
+    return host->lost || host->trouble_until_ms[TROUBLE_ASLEEP] == NEVER_MS;
+}
+
 /* Counts in the result the hosts that have finished, are lost or are missing, with the reasons. The
  * run is `undone` if agents without a lasting problem of their own have not finished, although the
  * agents hold a quorum. */
@@ -236,12 +243,29 @@ static void count_host_outcomes(struct network *net, const struct network_chain 
         if (finished)
             continue;
         enum report_why why = explain_missing_host(net, host_id, chain);
+        if (!has_stopped(net, chain) && is_gone_for_good(host))
+            jail_note_lost(net->jail, host->validator);
         r->upgrade.missing[why]++;
         late += host->role == HOST_AGENT && (why == WHY_WAITS || why == WHY_BARRED);
     }
     r->upgrade.came = network_power_for_report(net, came);
     late += !network_is_reopening_done(net, chain);
     r->undone = late > 0 && network_has_quorum(net, honest);
+}
+
+/* Returns whether the run has ended while its outcome was still open: at --until, or with operators
+ * on their way. */
+static bool is_cut_short(const struct network *net, bool makes_blocks)
+{
+    const struct result *r = net->result;
+    for (const struct network_host *host = net->hosts; host < net->hosts + net->host_count; host++)
+        if (!is_gone_for_good(host) &&
+            host->reaction_ms > net->now_ms - net->config->upgrade.halt_ms && net->halted)
+            return true;
+    if (!net->config->until_ms || is_run_complete(net))
+        return false;
+    return !makes_blocks || r->upgrade.missing[WHY_BY_HAND] > 0 ||
+           r->done + r->failed < r->agents || (net->proven < 0 && !network_is_cosmos_chain(net));
 }
 
 static double ms_to_seconds(int64_t ms)
@@ -273,7 +297,8 @@ void network_finish_result(struct network *net)
     bool proves = !network_is_cosmos_chain(net); /* a Cosmos chain has no trial to wait for */
     int64_t finished_ms =
         proves && net->finished_ms < net->proven_ms ? net->proven_ms : net->finished_ms;
-    r->makespan_s = r->done && good ? ms_to_seconds(finished_ms - halt_ms) : -1;
+    r->makespan_s = good && finished_ms >= halt_ms ? ms_to_seconds(finished_ms - halt_ms) : -1;
+    r->cut_short = is_cut_short(net, good);
     r->min_live = r->min_live == UINT64_MAX ? 0 : r->min_live;
     r->chain_stopped_for_good = !good;
     r->upgrade.too_late =

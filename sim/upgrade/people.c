@@ -12,6 +12,9 @@
 
 #include "sim/upgrade/upgrade.h"
 
+#define HOUR_MS INT64_C(3600000)
+#define WAITED_MAX_MS (30 * 24 * HOUR_MS) /* a run waits so long for an operator */
+
 /* Returns whether the host follows the current request without waiting for a person: a supervisor
  * or an agent switches its binary, or the operator is omniscient. */
 static bool reacts_immediately(const struct network *net, const struct network_host *host)
@@ -25,22 +28,45 @@ static bool reacts_immediately(const struct network *net, const struct network_h
            (changes && is_switch && net->call.number == 1);
 }
 
+/* Lets the host's operator take the next step in_ms from now, unless that is never. */
+static void schedule_operator(struct network *net, uint32_t host_id, int64_t in_ms)
+{
+    if (in_ms != PEOPLE_NEVER_MS)
+        network_schedule(net, in_ms, network_on_operator_ready, host_id, net->call.number);
+}
+
 /* Draws how long the host's operator takes to react. */
 static int64_t draw_reaction_ms(struct network *net, uint32_t host_id)
 {
-    return people_wait_ms(&net->config->people, net->seed, host_id, net->now_ms, &net->reaction);
+    return people_wait_ms(net->config, net->seed, host_id, net->now_ms, &net->reaction);
+}
+
+/* Moves the run's time limit to an hour after an operator's reaction, so that a slow one is not
+ * taken for one who never comes. */
+static void wait_for_operator(struct network *net, int64_t in_ms)
+{
+    if (net->config->until_ms || in_ms == PEOPLE_NEVER_MS)
+        return;
+    int64_t end_ms = net->now_ms + (in_ms < WAITED_MAX_MS ? in_ms : WAITED_MAX_MS) + HOUR_MS;
+    net->end_ms = end_ms > net->end_ms ? end_ms : net->end_ms;
 }
 
 void network_call_operators(struct network *net, uint32_t attempt)
 {
     net->call.attempt = attempt;
     net->call.number++;
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
-        if (net->hosts[host_id].role == HOST_BY_HAND)
-            network_schedule(
-                net,
-                reacts_immediately(net, &net->hosts[host_id]) ? 0 : draw_reaction_ms(net, host_id),
-                network_on_operator_ready, host_id, net->call.number);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        struct network_host *host = &net->hosts[host_id];
+        if (host->role != HOST_BY_HAND)
+            continue;
+        int64_t in_ms = reacts_immediately(net, host) ? 0 : draw_reaction_ms(net, host_id);
+        if (net->call.number == 1)
+            host->reaction_ms = in_ms;
+        if (in_ms == PEOPLE_NEVER_MS)
+            host->trouble_until_ms[TROUBLE_ASLEEP] = NEVER_MS;
+        wait_for_operator(net, in_ms);
+        schedule_operator(net, host_id, in_ms);
+    }
 }
 
 void network_on_operator_ready(struct network *net, const struct happening *happening)
@@ -73,8 +99,7 @@ void network_continue_by_hand(struct network *net, uint32_t host_id, bool ok)
     if (ok && host->node_up)
         network_finish_host(net, host_id);
     else if (!ok)
-        network_schedule(net, draw_reaction_ms(net, host_id), network_on_operator_ready, host_id,
-                         net->call.number);
+        schedule_operator(net, host_id, draw_reaction_ms(net, host_id));
     else
         network_start_task(net, host_id, &launch);
 }
@@ -139,8 +164,9 @@ int64_t network_shortest_halt_ms(const struct network *net)
         all[i].ms = STOP_MS + network_build_ms(&fresh, &rung) + fresh.start_ms;
         if (fresh.role == HOST_LIAR)
             all[i].ms = 0;
-        else if (!fresh.wants_agent)
-            all[i].ms += net->config->people.median_ms;
+        else if (!fresh.wants_agent && net->call.number == 1 &&
+                 fresh.reaction_ms != PEOPLE_NEVER_MS)
+            all[i].ms += fresh.reaction_ms;
     }
     qsort(all, net->members, sizeof *all, by_number);
     for (uint32_t i = 0; i < net->members && !network_has_quorum(net, power); i++) {

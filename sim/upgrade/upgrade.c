@@ -12,13 +12,13 @@
 /* --- who takes part --- */
 
 /* Draws which hosts lie, which have an agent and which work by hand. Then draws, among all but the
- * liars, those that are paused for not voting; the rest become the members. `order` holds the host
+ * liars, those that are paused for not voting, as only KIRA does; the rest become the members. `order` holds the host
  * ids and is shuffled. */
 static void assign_roles(struct network *net, uint32_t *order)
 {
     const struct sim_config *c = net->config;
     struct random random = random_stream(net->seed, NETWORK_ROLES, 0);
-    uint32_t paused = config_part(c->upgrade.no_vote, net->host_count);
+    uint32_t paused = c->chain == CHAIN_KIRA ? config_part(c->upgrade.no_vote, net->host_count) : 0;
     paused = paused < net->host_count ? paused : net->host_count - 1;
     uint32_t liars = config_part(c->hostile, net->host_count),
              most = (net->host_count - paused - 1) / 3;

@@ -43,6 +43,7 @@
 #include "sim/base/queue.h"
 #include "sim/base/random.h"
 #include "sim/config/people.h"
+#include "sim/report/jail.h"
 #include "sim/report/progress.h"
 #include "sim/report/report.h"
 #include "sim/report/trace.h"
@@ -96,6 +97,7 @@ struct network_host {
     uint32_t trouble_after_blocks[TROUBLE_COUNT];       /* blocks until the trouble shows */
     int64_t prepare_ms, backup_ms, export_ms, start_ms; /* how long each step takes here */
     int64_t skew_ms, lag_until_ms;
+    int64_t reaction_ms; /* how long its operator took to react to the halt; 0: not needed */
 
     /* The agent. */
     bool agent_up, has_journal, has_news;
@@ -219,6 +221,7 @@ struct network {
 
     struct report_history *history; /* collects the stages for the page; NULL: not wanted */
     struct progress *progress;      /* in thousandths; NULL: not shown */
+    struct jail_watch *jail;        /* NULL: the chain's rule is not known */
     uint32_t *missed;               /* [records] each validator's missed blocks; NULL: not wanted */
 };
 
@@ -267,12 +270,10 @@ static inline bool network_is_on_chain(const struct network_host *host,
 }
 
 /* Converts voting power to the unit of reports: a number of members if all powers are equal,
- * otherwise thousandths of the total, rounded up. */
+ * otherwise thousandths of the total. */
 static inline uint32_t network_power_for_report(const struct network *net, int64_t power)
 {
-    double share = (double)power * 1000 / (double)net->power;
-    uint32_t down = (uint32_t)share;
-    return net->power == (int64_t)net->members ? (uint32_t)power : down + (share > down);
+    return net->power == (int64_t)net->members ? (uint32_t)power : report_share(power, net->power);
 }
 
 /* Returns whether this is a plain Cosmos chain. Such a chain halts for the upgrade and continues
@@ -340,6 +341,11 @@ network_event network_on_host_booted;
 /* Puts a node that has just started on the chain of its data: it catches up, and signs the pending
  * block if it can. */
 void network_join_chain(struct network *net, uint32_t host_id);
+
+/* Returns how long the chain has been halted since since_ms: by how much that exceeds three block
+ * times, or 0 if a few failed rounds explain it. */
+int64_t network_measure_stall_ms(const struct network *net, const struct network_chain *chain,
+                                 int64_t since_ms);
 
 /* Collects signatures again on each chain that is overdue for a block and lacks a quorum, because
  * more validators might be able to sign by now. */

@@ -94,6 +94,7 @@ void blocks_poke(struct world *w)
     if (!w->stalled || side_with_quorum(w) < 0)
         return;
     w->stalled = false;
+    w->resumed = true;
     propose_in(w, PROPOSE_TIMEOUT_MS +
                       VOTE_NIL_MS); /* the votes of the broken round are sent again first */
 }
@@ -344,13 +345,19 @@ static void tell_authors(struct world *w, const struct view_block *b)
     }
 }
 
+/* Rounds that wait for an absent proposer are slow, and no halt. */
 static void count_halt(struct world *w)
 {
     int64_t usual_ms =
         w->config->empty_block_ms ? w->config->empty_block_ms : w->config->block_time_ms;
     int64_t gap_ms = w->now_ms - w->committed_ms;
-    if (gap_ms > 3 * usual_ms)
+    if (w->resumed && gap_ms > 3 * usual_ms) {
         w->result->halted_s += (double)(gap_ms - 3 * usual_ms) / 1000;
+        if (w->history)
+            history_halt(w->history, (struct report_halt){.from_ms = w->committed_ms + 3 * usual_ms,
+                                                          .to_ms = w->now_ms});
+    }
+    w->resumed = false;
     w->committed_ms = w->now_ms;
 }
 

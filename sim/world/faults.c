@@ -89,13 +89,13 @@ static void add_fault_set(struct world *w, const struct fault_set *set)
 /* Those without an agent restart their nodes when they find the time, without a pause. */
 static void add_by_hand(struct world *w)
 {
-    const struct duration *people = &w->config->people;
+    int64_t open_ms = w->config->open_ms;
     for (uint32_t v = 0; v < w->count; v++) {
         struct random random = random_stream(w->seed, STREAM_PEOPLE, v);
         if (w->roles[v] != ROLE_BYSTANDER)
             continue;
         struct sim_fault f = {.kind = FAULT_CRASH_HOST, .for_ms = w->hosts[v].reboot_ms};
-        f.at_ms = w->config->open_ms + people_wait_ms(people, w->seed, v, w->start_ms, &random);
+        f.at_ms = open_ms + people_wait_ms(w->config, w->seed, v, w->start_ms + open_ms, &random);
         snprintf(f.who, sizeof f.who, "%u", v);
         add(w, &f);
     }
@@ -176,6 +176,14 @@ static bool is_hit(const struct world *w, uint32_t number, uint32_t v)
 static void resolve(struct world *w, uint32_t number)
 {
     struct hit *hit = &w->hits[number];
+    const char *who = w->faults[number].who;
+    /* each operator who works by hand is such a fault, so it must not cost a look at everybody */
+    if (*who && !who[strspn(who, "0123456789")]) {
+        hit->who = memory_take(&w->memory, 1, sizeof *hit->who);
+        hit->who[0] = (uint32_t)strtoul(who, NULL, 10);
+        hit->count = hit->who[0] < w->count;
+        return;
+    }
     hit->who = world_array(w, sizeof *hit->who);
     for (uint32_t v = 0; v < w->count; v++)
         if (is_hit(w, number, v))

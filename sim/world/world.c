@@ -498,6 +498,25 @@ static void tell_undone(const struct world *w)
                  coord_reason_sentence((enum coord_reason)most));
 }
 
+/* A chain without a quorum at the end has been halted since its latest block: for good, unless --until has ended the run. */
+static void note_open_halt(struct world *w, int64_t until_ms)
+{
+    struct result *r = w->result;
+    r->cut_short = w->config->until_ms && !w->over && (w->undone > 0 || w->stalled);
+    int64_t from_ms = w->committed_ms + 3 * w->config->block_time_ms;
+    int64_t to_ms = r->cut_short ? until_ms : w->now_ms;
+    if (!w->stalled || r->chain_stopped_for_good)
+        return;
+    if (r->cut_short && to_ms > from_ms) {
+        r->halted_s += (double)(to_ms - from_ms) / 1000;
+        if (w->history)
+            history_halt(w->history, (struct report_halt){.from_ms = from_ms, .to_ms = to_ms});
+    }
+    r->chain_stopped_for_good = !r->cut_short;
+    if (r->chain_stopped_for_good)
+        snprintf(r->stopped_why, sizeof r->stopped_why, "a third of the set does not sign");
+}
+
 void world_run(struct world *w)
 {
     struct happening next;
@@ -518,6 +537,7 @@ void world_run(struct world *w)
         w->over |= nothing_can_happen(w);
     }
     checks_end(w);
+    note_open_halt(w, until_ms);
     w->result->undone = anybody_undone(w);
     tell_undone(w);
 }

@@ -159,6 +159,7 @@ struct world {
     uint64_t propose_token;
     int64_t proposed_ms, header_ms, committed_ms, first_block_ms;
     bool stalled; /* no quorum */
+    bool resumed; /* it was so since the latest block */
     bool moved;   /* a block is due at the usual pace, though the chain may make no empty ones */
     uint32_t *missing, missing_count, *missing_next, missing_next_count; /* [count] */
     struct view_tx *block_txs;

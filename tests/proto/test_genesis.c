@@ -462,7 +462,7 @@ static void test_neither_kind(void **state)
         text_add(&text, "%s", CASES[i]);
         read_badly(&text,
                    (const char *const[]){"no validators", "app_state.customstaking.validators",
-                                         "sekaid export", NULL});
+                                         "export a running network", NULL});
         text_clear(&text);
     }
     (void)state;

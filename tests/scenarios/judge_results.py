@@ -16,6 +16,7 @@ import sys
 
 MEMBERSHIP = ("pause", "unpause", "activate")
 DCL_JOIN_RESULTS = ((4, "staking"), (601, "validator"))
+SLOW_ROUNDS_MS = 90_000  # a shorter gap can be the rounds of absent proposers, which are no halt
 SECONDS_OFF = 0.0015  # rows are rounded to milliseconds
 
 
@@ -163,7 +164,7 @@ def judge_halts(run, block_time_ms):
     times = [b["time_ms"] for b in run.blocks]
     gaps = [b - a for a, b in zip(times[1:], times[2:])]
     usual = block_time_ms or (statistics.median(gaps) if gaps else 0)
-    return sum(gap - 3 * usual for gap in gaps if gap > 3 * usual) / 1000
+    return sum(gap - 3 * usual for gap in gaps if gap > 3 * usual + SLOW_ROUNDS_MS) / 1000
 
 
 def recompute(run, draws):
@@ -191,7 +192,8 @@ def compare(run, row, options):
     for key, mine in recompute(run, draws).items():
         if row[key] != mine:
             yield f"{key}: the row says {row[key]}, the trace {mine}"
-    blocks = len(run.blocks) + row["chain_stopped_for_good"]  # the fatal block is stored only
+    killed = row["chain_stopped_for_good"] and "does not sign" not in row["stopped_why"]
+    blocks = len(run.blocks) + killed  # the fatal block is stored only
     if row["blocks"] != blocks:
         yield f"blocks: the row says {row['blocks']}, the trace {blocks}"
     missed = judge_missed(run)
@@ -210,7 +212,9 @@ def compare_turns(run, row, options):
         yield f"done: the row says {row['done']}, the trace {len(seen)}"
     if row["failed"] > sum(not run.hosts.up_in_the_end(v) for v in run.agents()):
         yield f"failed: the row says {row['failed']}, but fewer hosts are down in the end"
-    if not seen:
+    if not seen or not row["finished"]:
+        if row["makespan_s"] is not None:
+            yield "makespan_s: a run that did not finish has one"
         return
     opens = run.blocks[0]["time_ms"] + options.open_ms
     begin = next((b["time_ms"] for b in run.blocks if b["time_ms"] >= opens), opens)

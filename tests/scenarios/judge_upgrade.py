@@ -88,10 +88,14 @@ class Upgrade:
         return found[0] if found else None
 
     def standstill_ms(self, end: Line) -> int:
-        """Returns the time from the halt to the first block of the final chain, plus what later gaps exceed three block times."""
+        """Returns the time from the halt to the first block of the final chain, plus what later gaps exceed three block times.
+
+        A gap that up to twelve failed rounds explain is no halt. Round r costs 3.5 s, and half a second for each round so far.
+        """
         chain = [b for b in self.blocks if b["attempt"] == end["attempt"] and b["state"] & end["state"] == b["state"]]
         times: list[int] = [b["time_ms"] for b in chain]
-        gaps = [max(0, b - a - 3 * self.plan["block_ms"]) for a, b in itertools.pairwise(times)]
+        over = [(b["time_ms"] - a["time_ms"] - 3 * self.plan["block_ms"], b["round"]) for a, b in itertools.pairwise(chain)]
+        gaps: list[int] = [ms for ms, rounds in over if ms > (sum(3500 + 500 * r for r in range(1, rounds + 1)) if rounds <= 12 else 0)]
         return times[0] - int(self.plan["halt_ms"]) + sum(gaps)
 
     def compare(self, row: Line) -> Iterator[str]:
@@ -102,6 +106,7 @@ class Upgrade:
         if end:
             said["came"] = sum(n["up"] and v in self.members and (n["attempt"], n["state"]) == (end["attempt"], end["state"])
                                for v, n in self.nodes.items())
+        if end and not row["chain_stopped_for_good"]:
             said["standstill_s"] = self.standstill_ms(end) / 1000
         for key, value in said.items():
             if abs(row[key] - value) > 0.0015:

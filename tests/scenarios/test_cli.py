@@ -211,7 +211,7 @@ class Options(Case):
         self.assertEqual(self.accepted("--valid 10 --seed 3").out, self.accepted("--validators 10 --seed 3").out)
 
     def test_absurd_values(self):
-        names = [name for name in self.names() if name not in (*OUTPUTS, "csv", "shrink")]
+        names = [name for name in self.names() if name not in (*OUTPUTS, "csv", "shrink", "power-column")]
         self.assertGreater(len(names), 30)
         for i, name in enumerate(names):
             for value in NUMBERS[i % 3::3]:
@@ -553,8 +553,7 @@ class Results(Case):
         self.assertEqual((rows[-1]["summary"], rows[-1]["runs"]), (True, 2))
         with open("h'1.html", encoding="utf-8") as file:
             page = file.read()
-        self.assertIn("--seed 1", page)
-        self.assertNotIn("--seeds", page)
+        self.assertIn("--compare --seeds 1..2", page)
 
     def test_jobs_change_nothing(self):
         def rows(jobs):

@@ -139,9 +139,8 @@ class Merge(Case):
         for i in (1, 2):
             self.good(*words, f"s{i}.json", "--shard", f"{i}/2", "--quiet")
         merged = self.good("--merge", "s2.json", "s1.json", "--json", "all.json")
-        share = one.stdout.splitlines()[-1]
-        self.assertEqual(share.split(), ["min", "live"] + 3 * ["90.0", "%"])
-        self.assertEqual(merged.stdout.splitlines()[-1], share)
+        self.assertRegex(one.stdout, r"min live( +90\.0 %){3}\n")
+        self.assertEqual(merged.stdout, one.stdout)
 
     def test_ranges_without_shards(self):
         self.good(*WORLD, *SEEDS, "--json", "one.json", "--quiet")

@@ -69,7 +69,14 @@ class Answers(unittest.TestCase):
             self.assertEqual(simulate_rows("--genesis", write_file(name, text))[0]["chain"], chain, name)
         self.assertIn("Cosmos", run_simulator("--genesis", "p.json").stdout)
         self.assertEqual(simulate_rows("--genesis", "p.json", "--chain", "kira")[0]["chain"], "kira")
-        self.assertIn("say cosmos or nothing", run_simulator("--genesis", "s.json", "--chain", "kira", status=1).stderr)
+        self.assertIn("a different kind of chain", run_simulator("--genesis", "s.json", "--chain", "kira").stderr)
+
+    def test_options_of_kira_still_work_with_any_genesis(self):
+        write_file("p.json", make_genesis_text([10, 11, 12] * 7, staking={}))
+        for words in (("--min-validators", "14"), ("--upgrade", "fork")):
+            self.assertIn("played by KIRA's rules", run_simulator("--genesis", "p.json", *words).stderr)
+            self.assertEqual(simulate_rows("--genesis", "p.json", *words)[0]["chain"], "kira")
+            run_simulator("--genesis", "p.json", "--chain", "cosmos", *words, status=1)
 
     def test_a_node_tells_its_network(self):
         """Validator 3 of 150 is not signing. KIRA's rules apply if the node reports that it is KIRA's."""
@@ -195,8 +202,8 @@ class Answers(unittest.TestCase):
         self.assertIn("no validator 999 among 180", run_simulator(*words, "--late", "999:24h", status=1).stderr)
         varied = run_simulator("--scenario", "kip-65", "--vary", "no-agent=0,20%", "--json", "o", status=1)
         self.assertIn("leads through several versions", varied.stderr)
-        never = run_simulator(*words, "--no-agent", "40%", "--vary", "people=within:1h,never").stdout
-        self.assertRegex(never, r"All are back after:\npeople *\nwithin:1h +1h\d+m\d+s\nnever +never\n")
+        never = run_simulator(*words, "--no-agent", "40%", "--vary", "people=within:1h,never", "--runs", "1").stdout
+        self.assertRegex(never, r"\nwithin:1h +0.0 % .* 1h\d+m\d+s\nnever +100.0 % .* never\n")
 
     def test_tables_that_mean_something_else(self):
         write_file("cells.csv", "name,power\na,1,234\nb,1,100\n")

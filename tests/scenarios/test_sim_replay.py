@@ -29,10 +29,10 @@ def make_halted_chain():
 
 
 def run_replay(source, *words, status=0):
-    """Runs `stagger sim --replay`, asserts its exit status, and returns its JSON rows and its text for people."""
+    """Runs `stagger sim --replay`, asserts its exit status, and returns its JSON rows, without what names the source, and its text for people."""
     done = subprocess.run([STAGGER, "sim", "--replay", source, "--json", "-", *map(str, words)], capture_output=True, text=True, check=False)
     assert done.returncode == status, done.stderr
-    return [json.loads(line) for line in done.stdout.splitlines()], done.stderr
+    return [json.loads(line) | {"command": "", "assumptions": []} for line in done.stdout.splitlines()], done.stderr
 
 
 class Halted(unittest.TestCase):
@@ -130,7 +130,10 @@ class Halted(unittest.TestCase):
     def test_pruned(self):
         self.chain.earliest = HIGH + 30
         self.assertEqual(run_replay(self.server.url)[0][0]["blocks"], 50)
-        for words, remedy in ((("--from", HIGH), f"use --from {HIGH + 30}"), (("--to", HIGH + 99), f"use --to {HIGH + 79}"),
+        rows, said = run_replay(self.server.url, "--from", HIGH)
+        self.assertEqual(rows[0]["blocks"], 50)
+        self.assertIn(f"has pruned the blocks from {HIGH} to {HIGH + 29}", said)
+        for words, remedy in ((("--from", 5), f"use --from {HIGH + 30}"), (("--to", HIGH + 99), f"use --to {HIGH + 79}"),
                               (("--from", HIGH + 60, "--to", HIGH + 50), f"use --from {HIGH + 50} --to {HIGH + 60}")):
             said = run_replay(self.server.url, *words, status=1)[1]
             self.assertIn(remedy, said)

@@ -23,7 +23,8 @@
     "\"\n" more
 
 static const struct {
-    const char *text, *expected; /* "kind: name=power ...", or a part of the error */
+    const char *text,
+        *expected; /* "kind: name=power ... [name: why it is left out] ...", or a part of the error */
 } cases[] = {
     {PAGE(ONE("AA", "30") "," ONE("AB", "20"), "2"), "2: validator 0=30 validator 1=20"},
     {PAGE(ONE("AA", "1") "," ONE("AB", "1"), "2"), "0: validator 0=1 validator 1=1"},
@@ -36,7 +37,7 @@ static const struct {
     {"validators:\n" STAKED("a", "5000000", "  status: BOND_STATUS_BONDED\n")
          STAKED("b", "4000000", "  jailed: true\n") STAKED("\"c: d\"", "3000000", "")
              STAKED("e", "2000000", "  status: BOND_STATUS_UNBONDED\n"),
-     "2: a=5000000 c: d=3000000"},
+     "2: a=5000000 c: d=3000000 [b: jailed] [e: not bonded]"},
     {"pagination:\n  next_key: AAA=\nvalidators:\n" STAKED("a", "5000000", ""),
      "first 1 validators only"},
     {"- &a {tokens: 1}\n- *a\n- voting_power: 7\n", "alias"},
@@ -45,12 +46,12 @@ static const struct {
      "2: a=500000000000000 b=250000000000000"},
     {"Hub, 3 March,,\nRank,Validator,Voting Power,Cumulative Share\n1,\"A, \"\"x\"\"\",\"1,234,567 "
      "ATOM\n6.02%\",6%\n2,B,900,7%\n,Total,99,\n",
-     "2: A, \"x\"=1234567 B=900"},
+     "2: A, \"x\"=1234567 B=900 [Hub: above the titles] [Total: a total]"},
     {"Rang;Name;Stake;%\r\n1;A;1.234.567;6,02\r\n2;Power;900.000;5\r\n",
      "2: A=1234567 Power=900000"},
     {"name\tshare (%)\na\t60,5%\nb\t39,5%\n", "2: a=60500000 b=39500000"},
     {"| name | power |\n| --- | --- |\n| a | 3 |\n| b | 1.5e3 |\n", "2: a=3 b=1500"},
-    {"name,power\na,3\nb,-\nc,\n", "2: a=3"},
+    {"name,power\na,3\nb,-\nc,\n", "2: a=3 [b: without a power] [c: without a power]"},
     {"name,power\na,3\nb,#REF!\n", "the power of b is not a number"},
     {"name,power\na,3\nb,-5\n", "the power of b is not a number, or is below 0"},
     {"name,power\na,1'234\nb,1\xc2\xa0"
@@ -62,16 +63,40 @@ static const struct {
     {"1,alpha,300\n2,beta,200\n", "2: alpha=300 beta=200"},
     {"300\n200\n", "2: validator 0=300 validator 1=200"},
     {"Region,Name,Power,24h Change\nall,a,5,1\nall,b,4,2\nEU,All,3,3\n,Grand Total,12,\n",
-     "2: a=5 b=4 All=3"},
-    {"name;power\na;1.234\nb;900\n", "2: a=1234 b=900"},
+     "2: a=5 b=4 All=3 [Grand Total: a total]"},
+    {"name;power\na;1.234\nb;900\n",
+     "'1.234' in line 2 can be read in two ways: pass --decimal-mark"},
+    {"name,stake\na,1200\nb,950.125\n", "'950.125' in line 3 can be read in two ways"},
+    {"name,stake\na,1200\nb,950.125\nc,0.5\n", "2: a=1200000000 b=950125000 c=500000"},
+    {"name;stake\na;1 200\nb;1 950,125\n", "2: a=1200000000 b=1950125000"},
+    {"name,stake\na,\"950,125 (6.02%)\"\nb,\"1,200,000 (7%)\"\n", "2: a=950125 b=1200000"},
+    {"name;stake\na;1.5\nb;2,5\n", "has a point for decimals, and '2,5' in line 3 a comma"},
+    {"name,stake\na,5%\nb,300\n", "'5%' in line 2 is a percentage"},
+    {"name,Stakers,Staked ATOM\na,9,5\nb,1,3\n", "2: a=5 b=3"},
+    {"name,Delegations,VP\na,9,5\nb,1,3\n", "2: a=5 b=3"},
+    {"name,Stake Type,Stake Amount\na,own,5\nb,own,3\n", "2: a=5 b=3"},
+    {"name,Stake 2025,Stake 2026\na,9,5\nb,1,3\n",
+     "2 ('Stake 2025'), 3 ('Stake 2026') could each be"},
+    {"name,Tokens,Stake\na,5000,5\nb,3000,3\n", "2: a=5000 b=3000"},
+    {"Voting power in March,,\nRank,Name,Power\n1,a,5\n2,b,3\n",
+     "2: a=5 b=3 [Voting power in March: above the titles]"},
+    {"name,power\na,5\n\nname,power\nb,3\n,\n", "2: a=5 b=3 [name: the titles again]"},
+    {"name,power\na,5\n\"b,3\nc,2\n", "line 3: a quotation mark is not closed"},
+    {"name,power\n\"a,5\nb,3\n\"c\",2\n", "line 2: a quotation mark is not closed"},
+    {"name,power,status\na,5,Not jailed\nb,4,Unjailed\nc,3,Jailed\nd,2,Not active\n",
+     "2: a=5 b=4 [c: jailed] [d: inactive]"},
+    {"name,power,jailed\nTotal,12,\na,5,0\nb,4,0\nc,3,1\n",
+     "2: a=5 b=4 [Total: a total] [c: jailed]"},
+    {"name,power\na,5\nb,2024-01-05\n", "the power of b is not a number"},
+    {"{\"chain_id\":\"x-1\",\"validators\":[{\"moniker\":\"a\",\"tokens\":\"7\"}]}", "2: a=7"},
     {"name,power\na,.3\nb,.25\n", "2: a=300000 b=250000"},
     {"{\"validators\":[" ONE("AA", "10") "],\"pagination\":{\"next_key\":null,\"total\":\"2\"}}",
      "first 1 of 2"},
     {"name,power\nK\xf6ln,3\nb,4\n", "2: K\xc3\xb6ln=3 b=4"},
-    {"a,b,1,2\nc,d,3,5\n", "no column is named as a voting power, and 2 could"},
+    {"a,b,1,2\nc,d,3,5\n", "the columns 3, 4 could each be the voting power"},
     {"validators:\n- val_key: k1\n  moniker: a\n  status: ACTIVE\n- val_key: k2\n  status: "
      "PAUSED\n",
-     "0: a=1"},
+     "0: a=1 [: paused]"},
     {"The power of two\nis 4.\nMore follows.\n", "no validator with a voting power"},
     {"{\"chain_id\":\"new-1\",\"app_state\":{\"genutil\":{\"gen_txs\":[{\"body\":{\"messages\":[{"
      "\"description\":{\"moniker\":\"a\"},"
@@ -89,19 +114,24 @@ static void assert_network_read_as(const char *text, const char *expected)
 {
     char path[] = "/tmp/stagger-network-XXXXXX", error[INPUT_ERROR_MAX] = "", actual[1024];
     struct genesis genesis;
+    struct network_reading reading = {.column = 0};
     int file = mkstemp(path);
     assert_int_equal(write(file, text, strlen(text)), strlen(text));
     assert_int_equal(close(file), 0);
-    if (network_from_file(path, &genesis, error)) {
+    if (network_from_file(path, &(struct table_hints){NULL, 0}, &genesis, &reading, error)) {
         int used = snprintf(actual, sizeof actual, "%d:", (int)genesis.kind);
         for (uint32_t i = 0; i < genesis.record_count; i++)
             used += snprintf(actual + used, sizeof actual - (size_t)used, " %s=%lld",
                              genesis.records[i].moniker, (long long)genesis.records[i].power);
+        for (uint32_t i = 0; i < reading.left_out_count; i++)
+            used += snprintf(actual + used, sizeof actual - (size_t)used, " [%s: %s]",
+                             reading.left_out[i].name, reading.left_out[i].why);
         assert_string_equal(actual, expected);
         genesis_clear(&genesis);
     } else if (!strstr(error, expected)) {
         fail_msg("%s\nrefused: %s", text, error);
     }
+    reading_clear(&reading);
     assert_int_equal(unlink(path), 0);
 }
 

@@ -15,6 +15,8 @@
 #include <cmocka.h>
 #include <yajl/yajl_tree.h>
 
+#include "sim/report/answer.h"
+#include "sim/report/jail.h"
 #include "sim/report/progress.h"
 #include "sim/report/words.h"
 #include "tests/sim/report_text.h"
@@ -41,11 +43,18 @@ static struct text table_of(const struct result *rows, uint32_t count)
 
 static struct summary summarise(const struct result *rows, uint32_t count)
 {
-    struct report_sample samples[8];
-    assert_true(count <= 8);
+    struct tally tally = {.room = 0};
     for (uint32_t i = 0; i < count; i++)
-        samples[i] = report_sample(&rows[i]);
-    return report_summarise(samples, count);
+        tally_add(&tally, &rows[i]);
+    return tally_summarise(&tally);
+}
+
+static void print_summary(FILE *out, const struct summary *summary)
+{
+    struct answer answer;
+    answer_describe_runs(&answer, summary, 1);
+    answer_print(out, &answer);
+    answer_clear(&answer);
 }
 
 /* --- words --- */
@@ -131,7 +140,9 @@ static void test_json_row(void **state)
         "\"upgrade\":null,\"attempt\":null,\"attempts\":null,\"ready\":null,\"came\":null,\"needed\":null,"
         "\"signed_twice\":null,\"standstill_s\":null,\"refused_s\":null,\"too_late\":null,\"reboots\":null,"
         "\"rebooted\":null,\"reboots_s\":null,\"missing\":null,\"chain\":null,\"by_power\":false,\"wait_s\":null,"
-        "\"vary_1\":null,\"vary_2\":null}\n");
+        "\"vary_1\":null,\"vary_2\":null,\"cut_short\":false,\"jailed\":null,\"jailed_power\":null,"
+        "\"jailed_by_chance\":null,\"jailed_named\":null,\"finished\":true,\"unfinished_why\":null,"
+        "\"real_halts\":null,\"command\":null,\"network\":null,\"assumptions\":null}\n");
     free(text.bytes);
 }
 
@@ -212,15 +223,17 @@ static void test_summary(void **state)
     struct text text;
     FILE *out = text_open(&text);
     report_json_summary(out, &s);
-    report_table_summary(out, &s);
+    print_summary(out, &s);
     text_close(out);
     text_has(&text, "{\"summary\":true,\"runs\":5,\"violations\":25,"
-                    "\"makespan_s\":{\"min\":1200.000,\"median\":1350.000,\"max\":1500.000},"
+                    "\"makespan_s\":{\"min\":1200.000,\"median\":1400.000,\"max\":null},"
                     "\"min_live\":{\"min\":200,\"median\":202,\"max\":204},"
                     "\"wall_s\":{\"min\":0.500000,\"median\":0.500000,\"max\":0.500000},"
                     "\"finished\":4,");
-    text_has(&text, "5 runs, 4 with a makespan, 25 violations of invariants\n");
-    text_has(&text, "makespan   20m00s    22m30s    25m00s      25m00s\n");
+    text_has(&text, "do not finish in 1 of 5 runs (20.0 %; 95 % interval 3.6 to 62.4 %).\n");
+    text_has(&text, "25 violations of invariants");
+    text_has(&text, "makespan  20m00s  23m20s  never      never\n");
+    summary_clear(&s);
     free(text.bytes);
 }
 
@@ -230,19 +243,45 @@ static void test_summary_of_nothing(void **state)
     struct result row = report_good_row();
     row.makespan_s = -1;
     struct summary s = summarise(&row, 1);
-    assert_int_equal(s.spreads[SPREAD_MAKESPAN].count, 0);
+    assert_int_equal(s.finished, 0);
     struct text text;
     FILE *out = text_open(&text);
     report_json_summary(out, &s);
-    report_table_summary(out, &s);
+    print_summary(out, &s);
     text_close(out);
     text_has(&text, "\"makespan_s\":{\"min\":null,\"median\":null,\"max\":null}");
     text_has(&text, "\"min_live\":{\"min\":204,\"median\":204,\"max\":204}");
-    text_has(&text, "1 run, 0 with a makespan, 0 violations");
+    text_has(&text, "do not finish in 1 of 1 run (");
+    summary_clear(&s);
     free(text.bytes);
     s = summarise(NULL, 0);
     assert_int_equal(s.runs, 0);
     assert_true(s.spreads[SPREAD_LIVE].median < 0);
+}
+
+/* Returns whether a validator is jailed that misses the blocks marked with x, where 7 of 10 must be
+ * signed. */
+static bool is_jailed_after(const char *blocks)
+{
+    struct jail_watch *watch = jail_create(10, 7, 1);
+    struct report_jail jail;
+    for (uint64_t block = 0; blocks[block]; block++)
+        if (blocks[block] == 'x')
+            jail_note_miss(watch, 0, block);
+    jail_fill_result(watch, &(struct genesis_record){.power = 1}, &(bool){true}, &jail);
+    jail_destroy(&watch);
+    return jail.count == 1;
+}
+
+static void test_jail_window(void **state)
+{
+    (void)state;
+    assert_false(is_jailed_after("xxx"));
+    assert_true(is_jailed_after("xxxx"));
+    assert_true(is_jailed_after("xxx......x"));
+    assert_false(is_jailed_after("xxx.......xxx.......xxx"));
+    assert_true(is_jailed_after("x.........x..x..x..x"));
+    assert_false(is_jailed_after("x.........x..x..x...x"));
 }
 
 /* --- the table --- */
@@ -325,16 +364,16 @@ static void test_table(void **state)
     struct text text = table_of(rows, 3);
     text_has(
         &text,
-        "strategy       agents  floor   live   below  halted  makespan  ratio  blocks  paused\n");
+        "strategy       agents  floor   live   below    halted  makespan  ratio  blocks  paused\n");
     text_has(
         &text,
-        "draw          260/260    200    204       0       -    22m48s   1.00       0       0\n");
+        "draw          260/260    200    204       0         -    22m48s   1.00       0       0\n");
     text_has(
         &text,
-        "all-at-once     0/260    200    204       0   6m52s         -      -       0       0\n");
+        "all-at-once     0/260    200    204       0  for good         -      -       0       0\n");
     text_has(
         &text,
-        "random-delay  260/260    200    204      31       -    11m24s   0.50       0       0\n");
+        "random-delay  260/260    200    204      31         -    11m24s   0.50       0       0\n");
     text_has(&text, "\ndraw          floor held\n");
     text_has(&text, "\nall-at-once   chain stopped for good: validator 12 was still paused");
     text_has(&text, "\nrandom-delay  broke the floor in 31 blocks\n");
@@ -483,6 +522,7 @@ int main(void)
         cmocka_unit_test(test_json_string),
         cmocka_unit_test(test_summary),
         cmocka_unit_test(test_summary_of_nothing),
+        cmocka_unit_test(test_jail_window),
         cmocka_unit_test(test_verdict),
         cmocka_unit_test(test_table),
         cmocka_unit_test(test_table_of_seeds),

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "sim/report/answer.h"
 #include "tests/sim/report_text.h"
 
 #define COUNT 5
@@ -80,7 +81,7 @@ static void test_numbers(void **state)
     text_has(&text, "[4,1,24000,null]]");
     text_has(&text, "\"seed\":\"18446744073709551615\"");
     text_has(&text, "\"verdicts\":[\"floor held\"]");
-    text_has(&text, "\"summary\":null}");
+    text_has(&text, "\"summaries\":[]}");
     text_lacks(&text, "0.0123"); /* wall_s differs from run to run */
     struct text again = page_of(&w);
     assert_string_equal(text.bytes, again.bytes);
@@ -92,14 +93,15 @@ static void test_one_run_after_another(void **state)
 {
     (void)state;
     struct page_world w = world_make(), second = world_make();
-    const struct summary summary = {.runs = 3, .spreads = {[SPREAD_WALL] = {1, 2, 3, 3, 3}}};
+    const struct summary summary = {.runs = 3,
+                                    .spreads = {[SPREAD_WALL] = {.min = 1, .median = 2, .max = 3}}};
     second.report.source = "the second";
     free(page_of(&second).bytes); /* its parts are in place now */
     w.report.then = &second.report;
-    w.report.summary = &summary;
+    w.report.answer = &(struct answer){.summaries = &summary, .count = 1};
     struct text text = page_of(&w);
     text_has(&text, "\"source\":\"the second\"");
-    text_has(&text, "\"summary\":{\"summary\":true,\"runs\":3,");
+    text_has(&text, "\"summaries\":[{\"summary\":true,\"runs\":3,");
     text_has(&text, "\"wall_s\":{\"min\":null,\"median\":null,\"max\":null}");
     assert_int_equal(text_count(&text, "\"begin_ms\""), 2);
     free(text.bytes);

@@ -18,7 +18,8 @@ from tests.support.protobuf import field
 from tests.support.rpc_server import RpcError, whole
 
 Answer = dict[str, Any]
-EPOCH = datetime.datetime(2026, 3, 1, 12)
+# The first block is tomorrow, so however slow a test is, the chain never looks halted after its last one.
+EPOCH = datetime.datetime.now(datetime.timezone.utc).replace(tzinfo=None, microsecond=0) + datetime.timedelta(days=1)
 ABSENT, SIGNED, NIL = 1, 2, 3
 
 
@@ -41,7 +42,9 @@ class PastChain:
         self.gap = {height: block_s for height in range(first, self.last + 1)}
         self.votes: dict[tuple[int, int], int] = {}  # (height, validator): flag
         self.members: dict[int, set[int]] = {}  # height: the validator set, if it is not all validators
-        self.earliest, self.program = first, "GaiaApp"
+        self.earliest, self.program, self.epoch = first, "GaiaApp", EPOCH
+        self.provisional: set[int] = set()  # heights whose commit is not the canonical one
+        self.slashing: tuple[int, float] | None = None  # the window, and the share that must be signed
 
     def away(self, validator: int, begin: int, end: int, flag: int = ABSENT) -> None:
         """Makes a validator miss the blocks from `begin` up to but excluding `end`, counted from the first block."""
@@ -53,6 +56,11 @@ class PastChain:
         self.gap[self.first + after + 1] = seconds
         for validator, blocks in (late or {}).items():
             self.away(validator, after + 1, after + 1 + blocks)
+
+    def stand_still(self, seconds: float) -> None:
+        """Moves all blocks into the past, so that the last one was made so long ago."""
+        now = datetime.datetime.now(datetime.timezone.utc).replace(tzinfo=None)
+        self.epoch += now - datetime.timedelta(seconds=seconds) - self.made(self.last)
 
     def leave(self, validator: int, begin: int, end: int | None = None) -> None:
         """Takes a validator out of the set from block `begin` until block `end`, or permanently."""
@@ -67,7 +75,7 @@ class PastChain:
 
     def made(self, height: int) -> datetime.datetime:
         """Returns when the votes for this block were cast."""
-        return EPOCH + datetime.timedelta(seconds=sum(self.gap[h] for h in range(self.first, height + 1)) if height >= self.first else 0)
+        return self.epoch + datetime.timedelta(seconds=sum(self.gap[h] for h in range(self.first, height + 1)) if height >= self.first else 0)
 
     @staticmethod
     def text(time: datetime.datetime) -> str:
@@ -106,7 +114,7 @@ class PastChain:
 
     def commit(self, params: Answer) -> Answer:
         height = self.known(whole(params, "height", self.last))
-        return {"signed_header": {"header": self.header(height), "commit": self.commit_of(height)}, "canonical": True}
+        return {"signed_header": {"header": self.header(height), "commit": self.commit_of(height)}, "canonical": height not in self.provisional}
 
     def block(self, params: Answer) -> Answer:
         height = self.known(whole(params, "height", self.last))
@@ -130,12 +138,15 @@ class PastChain:
                                    "pub_key": {"type": "tendermint/PubKeyEd25519", "value": base64.b64encode(make_public_key(0)).decode()}}}
 
     def staking(self, params: Answer) -> Answer:
-        """Answers the ABCI query cosmos.staking.v1beta1.Query/Validators; every other path is unknown."""
+        """Answers the ABCI query cosmos.staking.v1beta1.Query/Validators, and that for the slashing window; every other path is unknown."""
         response = {"code": 6, "log": "unknown query path", "info": "", "index": "0", "key": None, "value": None, "proofOps": None,
                     "height": "0", "codespace": "sdk"}
         if params.get("path") == "/cosmos.staking.v1beta1.Query/Validators":
             value = b"".join(field(1, field(1, f"cosmosvaloper1{i}") + field(2, field(1, "/cosmos.crypto.ed25519.PubKey")
                                    + field(2, field(1, make_public_key(i)))) + field(7, field(1, name))) for i, name in enumerate(self.names))
+            response |= {"code": 0, "log": "", "codespace": "", "value": base64.b64encode(value).decode(), "height": str(self.last)}
+        if params.get("path") == "/cosmos.slashing.v1beta1.Query/Params" and self.slashing:
+            value = field(1, field(1, self.slashing[0]) + field(2, str(round(self.slashing[1] * 1000) * 10**15)))
             response |= {"code": 0, "log": "", "codespace": "", "value": base64.b64encode(value).decode(), "height": str(self.last)}
         return {"response": response}
 

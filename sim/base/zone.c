@@ -1,0 +1,98 @@
+/* Parses time zones: offsets, abbreviations, and names from the system's database. */
+#include "sim/base/zone.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define DIGITS "0123456789"
+#define UNICODE_MINUS "\xe2\x88\x92"
+#define OFFSET_MAX_MINUTES (14 * 60)
+#define DATABASE "/usr/share/zoneinfo/"
+#define RULE_MAX 96 /* bytes at the end of a zone's file, which hold its last line */
+
+/* Parses "5", "5:30", "0530" or "5.5" as minutes. Returns the rest of the text, or NULL. */
+static const char *parse_hours(const char *text, int32_t *minutes)
+{
+    size_t length = strspn(text, DIGITS);
+    if (length == 0 || length == 3 || length > 4)
+        return NULL;
+    int32_t number = (int32_t)strtol(text, NULL, 10);
+    *minutes = length == 4 ? number / 100 * 60 + number % 100 : number * 60;
+    text += length;
+    size_t more = *text && strchr(":.,", *text) ? strspn(text + 1, DIGITS) : 0;
+    if (more == 0 || more > 2)
+        return text;
+    int32_t part = (int32_t)strtol(text + 1, NULL, 10);
+    int32_t hundredths = more == 1 ? part * 10 : part;
+    *minutes += *text == ':' ? part : hundredths * 60 / 100;
+    return *text == ':' && part >= 60 ? NULL : text + 1 + more;
+}
+
+/* Parses hours with an optional sign. Returns the rest of the text, or NULL. */
+static const char *parse_signed_hours(const char *text, int32_t *minutes)
+{
+    bool unicode = strncmp(text, UNICODE_MINUS, strlen(UNICODE_MINUS)) == 0;
+    bool minus = unicode || *text == '-';
+    text += unicode ? strlen(UNICODE_MINUS) : (size_t)(minus || *text == '+');
+    text = parse_hours(text + strspn(text, " "), minutes);
+    if (text && minus)
+        *minutes = -*minutes;
+    return text;
+}
+
+static bool find_abbreviation(const char *text, int32_t *minutes)
+{
+    static const struct {
+        const char *name;
+        int32_t hours;
+    } known[] = {{"UTC", 0},  {"GMT", 0},  {"WET", 0},  {"CET", 1},   {"CEST", 2}, {"EET", 2},
+                 {"EEST", 3}, {"MSK", 3},  {"ICT", 7},  {"SGT", 8},   {"HKT", 8},  {"JST", 9},
+                 {"KST", 9},  {"BRT", -3}, {"EDT", -4}, {"AEST", 10}, {"EST", -5}, {"MDT", -6},
+                 {"MST", -7}, {"PDT", -7}, {"PST", -8}};
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+        if (strcasecmp(text, known[i].name) == 0) {
+            *minutes = 60 * known[i].hours;
+            return true;
+        }
+    return false;
+}
+
+/* Reads the standard offset of a zone such as Europe/Berlin. Its file ends with a rule such as
+ * "CET-1CEST,M3.5.0,M10.5.0/3" or "<+03>-3", which counts hours to the west. */
+static bool read_from_database(const char *name, int32_t *minutes)
+{
+    char path[128], tail[RULE_MAX + 1] = "";
+    for (const char *at = name; *at; at++)
+        if (!isalnum((unsigned char)*at) && !strchr("/_+-", *at))
+            return false;
+    bool fits = (size_t)snprintf(path, sizeof path, DATABASE "%s", name) < sizeof path;
+    FILE *file = fits ? fopen(path, "re") : NULL;
+    if (!file)
+        return false;
+    size_t size = fseek(file, -RULE_MAX, SEEK_END) == 0 ? fread(tail, 1, RULE_MAX, file) : 0;
+    (void)fclose(file);
+    size_t begin = size ? size - 1 : 0;
+    while (begin > 0 && tail[begin - 1] != '\n')
+        begin--;
+    const char *rule = tail + begin, *quoted = *rule == '<' ? strchr(rule, '>') : NULL;
+    const char *offset = quoted ? quoted + 1 : rule + strcspn(rule, "+-" DIGITS);
+    if (!parse_signed_hours(offset, minutes))
+        return false;
+    *minutes = -*minutes;
+    return true;
+}
+
+bool zone_parse(const char *text, int32_t *minutes)
+{
+    if (find_abbreviation(text, minutes))
+        return true;
+    if (isalpha((unsigned char)*text) && strchr(text, '/'))
+        return read_from_database(text, minutes);
+    if (strncasecmp(text, "UTC", 3) == 0 || strncasecmp(text, "GMT", 3) == 0)
+        text += 3 + strspn(text + 3, " ");
+    text = parse_signed_hours(text, minutes);
+    return text && !*text && abs(*minutes) <= OFFSET_MAX_MINUTES;
+}

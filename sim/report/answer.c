@@ -1,0 +1,306 @@
+/* Puts the summary of many runs into words: the headline, the probabilities and the tables. */
+#include "sim/report/answer.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "proto/base/shown.h"
+
+#define CHANCE_TEXT_MAX 200
+#define REASONS_SHOWN 3
+
+/* --- figures as text --- */
+
+/* Writes a share in percent, with enough decimals that one of the runs shows. */
+static const char *write_percent(char text[WORDS_MAX], double share, uint64_t runs)
+{
+    unsigned decimals = 1;
+    for (uint64_t shown = 1000; shown < runs && decimals < 6; shown *= 10)
+        decimals++;
+    return words_fixed(text, 100 * share, decimals);
+}
+
+/* Writes "16 of 100 runs (16.0 %; 95 % interval 10.1 to 24.4 %)". */
+static const char *write_chance(char text[CHANCE_TEXT_MAX], uint64_t count, uint64_t runs)
+{
+    char n[2][WORDS_MAX], p[3][WORDS_MAX];
+    struct report_chance c = summary_estimate_chance(count, runs);
+    (void)snprintf(text, CHANCE_TEXT_MAX, "%s of %s run%s (%s %%; 95 %% interval %s to %s %%)",
+                   words_number(n[0], count), words_number(n[1], runs), words_plural(runs),
+                   write_percent(p[0], c.share, runs), write_percent(p[1], c.low, runs),
+                   write_percent(p[2], c.high, runs));
+    return text;
+}
+
+const char *answer_write_time(char text[WORDS_MAX], const struct summary *s, double seconds)
+{
+    return report_write_time(text, seconds, s->cut_short > 0);
+}
+
+/* Writes a number of validators, which as a median can end in a half, or a share of the power. */
+static const char *write_amount(char text[WORDS_MAX], bool by_power, double amount)
+{
+    if (amount < 0)
+        return "-";
+    if (by_power)
+        return report_weight(text, true, (uint64_t)amount);
+    return amount > (double)(uint64_t)amount ? words_fixed(text, amount, 1)
+                                             : words_number(text, (uint64_t)amount);
+}
+
+/* --- one summary --- */
+
+void answer_headline(struct answer *answer, const char *format, ...)
+{
+    size_t used = strlen(answer->headline);
+    va_list arguments;
+    if (used && used + 1 < sizeof answer->headline)
+        answer->headline[used++] = ' ';
+    va_start(arguments, format);
+    (void)vsnprintf(answer->headline + used, sizeof answer->headline - used, format, arguments);
+    va_end(arguments);
+    (void)text_shown(answer->headline, answer->headline, sizeof answer->headline);
+}
+
+static void write_headline(struct answer *answer, const struct summary *s)
+{
+    char runs[WORDS_MAX], count[WORDS_MAX], time[WORDS_MAX];
+    double median = s->spreads[summary_get_main_figure(s)].median;
+    words_number(runs, s->runs);
+    if (s->halts)
+        answer_headline(answer, "%s in %s of %s run%s.",
+                        s->upgrade ? "The new version does not come up" : "The chain halts",
+                        words_number(count, s->halts), runs, words_plural(s->runs));
+    else
+        answer_headline(answer, "%s in %s of %s run%s.",
+                        s->upgrade ? "The new version comes up" : "The chain continues", runs, runs,
+                        words_plural(s->runs));
+    if (median >= 0 && median < REPORT_NEVER)
+        answer_headline(answer, "In half of all runs, %s %s.",
+                        s->upgrade ? "the chain halts for at most" : "the restarts are done within",
+                        answer_write_time(time, s, median));
+    if (s->finished < s->runs && (!s->upgrade || s->runs - s->finished > s->halts))
+        answer_headline(answer, "%s in %s run%s.",
+                        s->upgrade ? "The upgrade does not finish" : "The restarts do not finish",
+                        words_number(count, s->runs - s->finished),
+                        words_plural(s->runs - s->finished));
+    if (s->jails)
+        answer_headline(answer, "Validators would be jailed in %s run%s.",
+                        words_number(count, s->jails), words_plural(s->jails));
+    if (s->violations)
+        answer_headline(answer, "Invariants are violated.");
+    answer->good = s->runs && !s->halts && s->finished == s->runs && !s->jails && !s->violations;
+}
+
+static void add_jail_findings(struct sheet *findings, const struct summary *s)
+{
+    char chance[CHANCE_TEXT_MAX];
+    if (!s->spreads[SPREAD_JAILED].count)
+        return;
+    sheet_add(findings, "A validator would be jailed in %s.",
+              write_chance(chance, s->jails, s->runs));
+    for (uint32_t i = 0; i < s->jailed.count; i++)
+        sheet_add(findings, "Jailed in %s: %s",
+                  write_chance(chance, s->jailed.list[i].runs, s->runs), s->jailed.list[i].text);
+}
+
+static void add_findings(struct sheet *findings, const struct summary *s)
+{
+    char chance[CHANCE_TEXT_MAX], count[WORDS_MAX];
+    sheet_add(findings, "%s in %s.",
+              s->upgrade ? "The new version does not come up" : "The chain halts",
+              write_chance(chance, s->halts, s->runs));
+    sheet_add(findings, "%s in %s.",
+              s->upgrade ? "The upgrade does not finish" : "The restarts do not finish",
+              write_chance(chance, s->runs - s->finished, s->runs));
+    for (uint32_t i = 0; i < s->reasons.count && i < REASONS_SHOWN; i++)
+        sheet_add(findings, "Why, in %s run%s: %s.", words_number(count, s->reasons.list[i].runs),
+                  words_plural(s->reasons.list[i].runs), s->reasons.list[i].text);
+    add_jail_findings(findings, s);
+    if (s->violations)
+        sheet_add(findings, "%s violation%s of invariants.", words_number(count, s->violations),
+                  words_plural(s->violations));
+    if (s->enrolment && summary_advise_enrolment_s(s) < 0)
+        sheet_add(findings,
+                  "No max_enrolment_duration helps: the new version does not come up too often.");
+    else if (s->enrolment)
+        sheet_add(findings, "Recommended max_enrolment_duration: %s",
+                  words_duration(count, words_ms(summary_advise_enrolment_s(s))));
+}
+
+/* Adds a row with the spread of one figure, if any run has it. */
+static void add_spread(struct sheet *sheet, const char *name, const struct summary *s,
+                       enum report_figure figure)
+{
+    char text[WORDS_MAX];
+    const struct report_spread *spread = &s->spreads[figure];
+    const double values[] = {spread->min, spread->median, spread->max, spread->most};
+    if (!spread->count)
+        return;
+    sheet_add(sheet, "%s", name);
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        if (figure == SPREAD_LIVE) /* less is worse there, so its upper percentile says nothing */
+            sheet_add(sheet, "%s", i == 3 ? "" : write_amount(text, s->by_power, values[i]));
+        else if (figure == SPREAD_JAILED)
+            sheet_add(sheet, "%s", write_amount(text, false, values[i]));
+        else
+            sheet_add(sheet, "%s", answer_write_time(text, s, values[i]));
+    }
+}
+
+static void add_spreads(struct sheet *sheet, const struct summary *s)
+{
+    static const char *const titles[] = {"", "min", "median", "max", "95 of 100"};
+    for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
+        sheet_add_column(sheet, "", titles[i]);
+    add_spread(sheet, "no block", s, SPREAD_STANDSTILL);
+    add_spread(sheet, "makespan", s, SPREAD_MAKESPAN);
+    add_spread(sheet, "a wait", s, SPREAD_WAIT);
+    if (!s->upgrade && s->halts)
+        add_spread(sheet, "halted", s, SPREAD_HALTED);
+    if (s->jails)
+        add_spread(sheet, "jailed", s, SPREAD_JAILED);
+    if (!s->upgrade)
+        add_spread(sheet, "min live", s, SPREAD_LIVE);
+}
+
+/* --- several summaries next to each other --- */
+
+/* What decides the columns of a comparison. */
+struct comparison {
+    bool upgrades, restarts, unfinished, jails, enrolment;
+};
+
+static struct comparison survey_summaries(const struct answer *answer)
+{
+    struct comparison has = {.upgrades = false};
+    for (uint32_t i = 0; i < answer->count; i++) {
+        const struct summary *s = &answer->summaries[i];
+        has.upgrades |= s->upgrade;
+        has.restarts |= s->runs && !s->upgrade;
+        has.unfinished |= s->finished < s->runs;
+        has.jails |= s->jails > 0;
+        has.enrolment |= s->enrolment;
+    }
+    return has;
+}
+
+void answer_add_columns(struct answer *answer)
+{
+    struct sheet *sheet = &answer->compared;
+    struct comparison has = survey_summaries(answer);
+    answer->labels = sheet->columns;
+    if (has.upgrades)
+        sheet_add_column(sheet, has.restarts ? "halts, or does" : "does not",
+                         has.restarts ? "not come up" : "come up");
+    else
+        sheet_add_column(sheet, "chain", "halts");
+    sheet_add_column(sheet, "95 %", "interval");
+    sheet_add_column(sheet, "", "runs");
+    if (has.unfinished)
+        sheet_add_column(sheet, "runs not", "finished");
+    sheet_add_column(sheet, "no block,", "median");
+    sheet_add_column(sheet, "no block,", "95 of 100");
+    sheet_add_column(sheet, "makespan,", "median");
+    sheet_add_column(sheet, "makespan,", "95 of 100");
+    if (has.restarts)
+        sheet_add_column(sheet, "min live,", "median");
+    if (has.jails)
+        sheet_add_column(sheet, "jailed,", "95 of 100");
+    if (has.enrolment)
+        sheet_add_column(sheet, "advised", "enrolment");
+}
+
+void answer_add_figures(struct answer *answer, const struct summary *s)
+{
+    char a[WORDS_MAX], b[WORDS_MAX];
+    struct sheet *sheet = &answer->compared;
+    struct comparison has = survey_summaries(answer);
+    struct report_chance c = summary_estimate_chance(s->halts, s->runs);
+    const struct report_spread *halt = &s->spreads[s->upgrade ? SPREAD_STANDSTILL : SPREAD_HALTED];
+    const double times[] = {halt->median, halt->most, s->spreads[SPREAD_MAKESPAN].median,
+                            s->spreads[SPREAD_MAKESPAN].most};
+    if (s->runs == 0) { /* interrupted before it */
+        sheet_add(sheet, "-");
+        while (sheet->count % sheet->columns)
+            sheet_add(sheet, "%s", "");
+        return;
+    }
+    sheet_add(sheet, "%s %%", write_percent(a, c.share, s->runs));
+    sheet_add(sheet, "%s to %s %%", write_percent(a, c.low, s->runs),
+              write_percent(b, c.high, s->runs));
+    sheet_add(sheet, "%s", words_number(a, s->runs));
+    if (has.unfinished)
+        sheet_add(sheet, "%s", words_number(a, s->runs - s->finished));
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++)
+        sheet_add(sheet, "%s", answer_write_time(a, s, times[i]));
+    if (has.restarts)
+        sheet_add(sheet, "%s", write_amount(a, s->by_power, s->spreads[SPREAD_LIVE].median));
+    if (has.jails)
+        sheet_add(sheet, "%s", write_amount(a, false, s->spreads[SPREAD_JAILED].most));
+    if (has.enrolment)
+        sheet_add(sheet, "%s",
+                  answer_write_time(a, s, s->enrolment ? summary_advise_enrolment_s(s) : -1));
+}
+
+void answer_explain_words(struct answer *answer)
+{
+    bool cut_short = false, never = false;
+    for (uint32_t i = 0; i < answer->count; i++) {
+        const struct summary *s = &answer->summaries[i];
+        cut_short |= s->cut_short > 0;
+        never |= !s->cut_short && s->finished < s->runs;
+    }
+    if (never)
+        sheet_add(&answer->remarks,
+                  "A run that does not finish has no duration, and counts as \"never\".");
+    if (cut_short)
+        sheet_add(&answer->remarks, "\"" REPORT_CUT_SHORT "\" means not before the simulation "
+                                    "ended; a later --until shows more.");
+}
+
+void answer_describe_runs(struct answer *answer, const struct summary *summaries, uint32_t count)
+{
+    *answer = (struct answer){.summaries = summaries, .count = count};
+    if (summaries[0].runs == 0) {
+        answer_headline(answer, "No run was completed.");
+        return;
+    }
+    write_headline(answer, &summaries[0]);
+    add_findings(&answer->findings, &summaries[0]);
+    add_spreads(&answer->figures, &summaries[0]);
+    answer_explain_words(answer);
+    if (count == 1)
+        return;
+    sheet_add_column(&answer->compared, "", "strategy");
+    answer_add_columns(answer);
+    for (uint32_t i = 0; i < count; i++) {
+        sheet_add(&answer->compared, "%s", summaries[i].strategy);
+        answer_add_figures(answer, &summaries[i]);
+    }
+}
+
+void answer_print(FILE *out, const struct answer *answer)
+{
+    words_wrap(out, answer->headline, 0, 0);
+    fputs(answer->findings.count ? "\n" : "", out);
+    sheet_print_lines(out, &answer->findings);
+    if (answer->figures.count) {
+        fputc('\n', out);
+        sheet_print(out, &answer->figures, 1);
+    }
+    if (answer->compared.count) {
+        fputc('\n', out);
+        sheet_print(out, &answer->compared, answer->labels);
+    }
+    sheet_print_lines(out, &answer->remarks);
+}
+
+void answer_clear(struct answer *answer)
+{
+    sheet_clear(&answer->findings);
+    sheet_clear(&answer->figures);
+    sheet_clear(&answer->compared);
+    sheet_clear(&answer->remarks);
+}

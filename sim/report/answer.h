@@ -1,0 +1,48 @@
+/* The answer to a planner's question, in words: what summaries say, as the terminal and the page
+ * show it. No other code turns a summary into text. */
+#ifndef STAGGER_SIM_REPORT_ANSWER_H
+#define STAGGER_SIM_REPORT_ANSWER_H
+
+#include "sim/report/summary.h"
+
+#define ANSWER_HEADLINE_MAX 1200
+
+struct answer {                         /* starts as zeros */
+    char headline[ANSWER_HEADLINE_MAX]; /* about all runs */
+    bool good;                          /* nothing went wrong in any of them */
+    struct sheet findings;              /* sentences, with the probabilities */
+    struct sheet figures;               /* the spreads of one summary; empty for a grid */
+    struct sheet compared;           /* a row for each strategy or cell of a grid; can be empty */
+    uint32_t labels;                 /* the columns of `compared` that name its rows */
+    struct sheet remarks;            /* sentences below the tables */
+    const struct summary *summaries; /* borrowed, for the charts */
+    uint32_t count;
+};
+
+/* Describes the runs of the first summary. Any others are strategies to compare it with. */
+void answer_describe_runs(struct answer *answer, const struct summary *summaries, uint32_t count);
+
+/* Describes the cells of a grid. Each has its `vary`, and no runs if it was not played. */
+void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count);
+
+void answer_print(FILE *out, const struct answer *answer);
+void answer_clear(struct answer *answer);
+
+/* --- for the files that word an answer --- */
+
+/* Appends a sentence to the headline. */
+__attribute__((format(printf, 2, 3))) void answer_headline(struct answer *answer,
+                                                           const char *format, ...);
+
+/* Writes one of the summary's durations, or the word for one that did not end. */
+const char *answer_write_time(char text[WORDS_MAX], const struct summary *summary, double seconds);
+
+/* Adds the columns of figures to `compared`, after those that name the rows, and then the figures
+ * of one summary, after its labels. */
+void answer_add_columns(struct answer *answer);
+void answer_add_figures(struct answer *answer, const struct summary *summary);
+
+/* Adds the remarks that explain the words in the tables. */
+void answer_explain_words(struct answer *answer);
+
+#endif

@@ -1,0 +1,238 @@
+/* Puts the summaries of a grid into words. A value is called better or worse than another only if
+ * their 95 % intervals do not overlap, so that neither an hour nor a validator is ranked by luck. */
+#include <string.h>
+
+#include "sim/report/answer.h"
+
+#define HOUR_KEY "utc-hour="
+#define LABEL_MAX (2 * VARIED_MAX + 8)
+#define EQUALS_MAX 600 /* characters of a list of hours */
+
+static const struct report_spread *get_main_spread(const struct summary *s)
+{
+    return &s->spreads[summary_get_main_figure(s)];
+}
+
+static struct report_chance estimate_halts(const struct summary *s)
+{
+    return summary_estimate_chance(s->halts, s->runs);
+}
+
+static bool halts_clearly_less(const struct summary *a, const struct summary *b)
+{
+    return estimate_halts(a).high < estimate_halts(b).low;
+}
+
+static bool is_clearly_faster(const struct summary *a, const struct summary *b)
+{
+    return get_main_spread(a)->median >= 0 && a->upgrade == b->upgrade &&
+           get_main_spread(a)->median_high < get_main_spread(b)->median_low;
+}
+
+/* The cells at both ends, by their probability of a halt and by their median. */
+struct extremes {
+    const struct summary *safest, *riskiest, *fastest, *slowest;
+    uint64_t runs, halts, unfinished, jails, violations;
+};
+
+/* Finds the extremes among the cells that were played. They are NULL if there is none. */
+static struct extremes find_extremes(const struct summary *cells, uint32_t count)
+{
+    struct extremes e = {.runs = 0};
+    for (const struct summary *s = cells; s < cells + count; s++) {
+        if (s->runs == 0)
+            continue;
+        if (!e.safest)
+            e.safest = e.riskiest = e.fastest = e.slowest = s;
+        if (estimate_halts(s).share < estimate_halts(e.safest).share)
+            e.safest = s;
+        if (estimate_halts(s).share > estimate_halts(e.riskiest).share)
+            e.riskiest = s;
+        if (get_main_spread(s)->median < get_main_spread(e.fastest)->median)
+            e.fastest = s;
+        if (get_main_spread(s)->median > get_main_spread(e.slowest)->median)
+            e.slowest = s;
+        e.runs += s->runs;
+        e.halts += s->halts;
+        e.unfinished += s->runs - s->finished;
+        e.jails += s->jails;
+        e.violations += s->violations;
+    }
+    return e;
+}
+
+/* Writes a cell's values: "lost=18 and reboot=5m". */
+static const char *write_label(char text[LABEL_MAX], const struct summary *s)
+{
+    (void)snprintf(text, LABEL_MAX, "%s%s%s", s->vary[0], s->vary[1][0] ? " and " : "", s->vary[1]);
+    return text;
+}
+
+static void describe_halts(struct answer *answer, const struct extremes *e)
+{
+    char n[4][WORDS_MAX], low[LABEL_MAX], high[LABEL_MAX];
+    bool upgrade = e->riskiest->upgrade;
+    const char *what = upgrade ? "The new version does not come up" : "The chain halts";
+    if (e->halts == 0)
+        answer_headline(answer, "%s in all %s runs.",
+                        upgrade ? "The new version comes up" : "The chain continues",
+                        words_number(n[0], e->runs));
+    else if (halts_clearly_less(e->safest, e->riskiest))
+        answer_headline(answer, "%s in %s of %s runs with %s, and in %s of %s with %s.", what,
+                        words_number(n[0], e->safest->halts), words_number(n[1], e->safest->runs),
+                        write_label(low, e->safest), words_number(n[2], e->riskiest->halts),
+                        words_number(n[3], e->riskiest->runs), write_label(high, e->riskiest));
+    else
+        answer_headline(answer, "%s in %s of %s runs, with no clear difference between the values.",
+                        what, words_number(n[0], e->halts), words_number(n[1], e->runs));
+}
+
+static void describe_durations(struct answer *answer, const struct extremes *e)
+{
+    char least[WORDS_MAX], most[WORDS_MAX], low[LABEL_MAX], high[LABEL_MAX];
+    const char *what = e->fastest->upgrade ? "halt" : "makespan";
+    double fastest = get_main_spread(e->fastest)->median;
+    double slowest = get_main_spread(e->slowest)->median;
+    if (fastest < 0 || fastest >= REPORT_NEVER || e->fastest->upgrade != e->slowest->upgrade)
+        return;
+    answer_write_time(least, e->fastest, fastest);
+    answer_write_time(most, e->slowest, slowest);
+    if (!is_clearly_faster(e->fastest, e->slowest))
+        answer_headline(answer,
+                        "The median %s is %s%s%s; the values make no clear difference to it.", what,
+                        least, strcmp(least, most) ? " to " : "", strcmp(least, most) ? most : "");
+    else
+        answer_headline(answer, "The median %s is %s with %s, and %s with %s.", what, least,
+                        write_label(low, e->fastest),
+                        slowest < REPORT_NEVER ? most : "without an end",
+                        write_label(high, e->slowest));
+}
+
+/* --- the best hour --- */
+
+/* Returns whether two cells differ in nothing but the hour, which is on axis `axis`. */
+static bool differs_only_in_hour(const struct summary *a, const struct summary *b, int axis)
+{
+    return b->runs > 0 && strcmp(a->vary[!axis], b->vary[!axis]) == 0;
+}
+
+/* Returns the fastest of the cells like `first` that halt not clearly more often than any other. */
+static const struct summary *find_best_hour(const struct answer *answer,
+                                            const struct summary *first, int axis)
+{
+    const struct summary *end = answer->summaries + answer->count, *safest = first, *best = NULL;
+    for (const struct summary *s = first; s < end; s++)
+        if (differs_only_in_hour(first, s, axis) &&
+            estimate_halts(s).share < estimate_halts(safest).share)
+            safest = s;
+    for (const struct summary *s = first; s < end; s++)
+        if (differs_only_in_hour(first, s, axis) && !halts_clearly_less(safest, s) &&
+            (!best || get_main_spread(s)->median < get_main_spread(best)->median))
+            best = s;
+    return best;
+}
+
+/* Adds a finding about the best hour among the cells like `first`. With one axis it is the start of
+ * the headline. */
+static void describe_best_hour(struct answer *answer, const struct summary *first, int axis)
+{
+    char equals[EQUALS_MAX] = "";
+    size_t used = 0, skip = strlen(HOUR_KEY);
+    const struct summary *best = find_best_hour(answer, first, axis);
+    const char *with = first->vary[!axis], *opening = *with ? "With " : "";
+    bool any_worse = false;
+    for (const struct summary *s = first; s < answer->summaries + answer->count; s++) {
+        if (s == best || !differs_only_in_hour(first, s, axis))
+            continue;
+        if (halts_clearly_less(best, s) || is_clearly_faster(best, s))
+            any_worse = true;
+        else if (used < sizeof equals)
+            used += (size_t)snprintf(equals + used, sizeof equals - used, "%s%s", used ? ", " : "",
+                                     s->vary[axis] + skip);
+    }
+    if (!any_worse) {
+        sheet_add(&answer->findings, "%s%s%so hour is clearly better than another.", opening, with,
+                  *with ? ", n" : "N");
+        return;
+    }
+    if (!*with)
+        answer_headline(answer, "The best hour is %s UTC.", best->vary[axis] + skip);
+    sheet_add(&answer->findings, "%s%s%she best hour is %s UTC. %s%s.", opening, with,
+              *with ? ", t" : "T", best->vary[axis] + skip,
+              used ? "As good, within chance: " : "All others are clearly worse", equals);
+}
+
+/* Describes the best hour for each value of the other axis, if the hour is varied. */
+static void describe_best_hours(struct answer *answer)
+{
+    const struct summary *cells = answer->summaries;
+    for (int axis = 0; axis < 2; axis++) {
+        if (strncmp(cells[0].vary[axis], HOUR_KEY, strlen(HOUR_KEY)) != 0)
+            continue;
+        for (uint32_t i = 0; i < answer->count; i++)
+            if (cells[i].runs && strcmp(cells[i].vary[axis], cells[0].vary[axis]) == 0)
+                describe_best_hour(answer, &cells[i], axis);
+    }
+}
+
+/* --- the whole --- */
+
+/* Adds a finding for each cell in which runs did not finish or a named validator was jailed. */
+static void describe_cells(struct answer *answer)
+{
+    char label[LABEL_MAX], count[WORDS_MAX], runs[WORDS_MAX];
+    for (uint32_t i = 0; i < answer->count; i++) {
+        const struct summary *s = &answer->summaries[i];
+        write_label(label, s);
+        words_number(runs, s->runs);
+        if (s->reasons.count)
+            sheet_add(&answer->remarks, "With %s, %s of %s runs do not finish, since %s.", label,
+                      words_number(count, s->reasons.list[0].runs), runs, s->reasons.list[0].text);
+        for (uint32_t k = 0; k < s->jailed.count; k++)
+            sheet_add(&answer->remarks, "With %s, %s would be jailed in %s of %s runs.", label,
+                      s->jailed.list[k].text, words_number(count, s->jailed.list[k].runs), runs);
+    }
+}
+
+static void tabulate_cells(struct answer *answer)
+{
+    char key[VARIED_MAX];
+    const struct summary *cells = answer->summaries;
+    int axes = cells[0].vary[1][0] ? 2 : 1;
+    for (int axis = 0; axis < axes; axis++) {
+        const char *first = cells[0].vary[axis];
+        (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(first, "="), first);
+        sheet_add_column(&answer->compared, "", key);
+    }
+    answer_add_columns(answer);
+    for (uint32_t i = 0; i < answer->count; i++) {
+        for (int axis = 0; axis < axes; axis++)
+            sheet_add(&answer->compared, "%s", strchr(cells[i].vary[axis], '=') + 1);
+        answer_add_figures(answer, &cells[i]);
+    }
+}
+
+void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count)
+{
+    char number[WORDS_MAX];
+    struct extremes e = find_extremes(cells, count);
+    *answer = (struct answer){.summaries = cells, .count = count};
+    tabulate_cells(answer);
+    if (e.runs == 0) {
+        answer_headline(answer, "No run was completed.");
+        return;
+    }
+    describe_best_hours(answer);
+    describe_halts(answer, &e);
+    describe_durations(answer, &e);
+    if (e.unfinished > (e.riskiest->upgrade ? e.halts : 0))
+        answer_headline(answer, "Runs that do not finish: %s.", words_number(number, e.unfinished));
+    if (e.jails)
+        answer_headline(answer, "Validators would be jailed in %s run%s.",
+                        words_number(number, e.jails), words_plural(e.jails));
+    if (e.violations)
+        answer_headline(answer, "Invariants are violated.");
+    answer->good = !e.halts && !e.unfinished && !e.jails && !e.violations;
+    answer_explain_words(answer);
+    describe_cells(answer);
+}

@@ -1,0 +1,131 @@
+/* Counts missed blocks in a sliding window, as the Cosmos SDK's slashing module does. */
+#include "sim/report/jail.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "sim/base/common.h"
+
+struct missed_span {
+    uint64_t first, count;
+};
+
+/* One validator's missed blocks. The spans before `oldest` have left the window. */
+struct missed_blocks {
+    struct missed_span *spans;
+    uint32_t oldest, span_count, room;
+    uint64_t in_window;
+    bool jailed;
+};
+
+struct jail_watch {
+    uint64_t window, allowed;
+    uint32_t count;
+    struct missed_blocks *validators;
+};
+
+struct jail_watch *jail_create(uint64_t window, uint64_t must, uint32_t count)
+{
+    if (window == 0)
+        return NULL;
+    struct jail_watch *watch = array_new(1, sizeof *watch);
+    *watch = (struct jail_watch){window, window - must, count,
+                                 array_new(count, sizeof *watch->validators)};
+    return watch;
+}
+
+void jail_destroy(struct jail_watch **watch)
+{
+    if (!*watch)
+        return;
+    for (uint32_t v = 0; v < (*watch)->count; v++)
+        free((*watch)->validators[v].spans);
+    free((*watch)->validators);
+    free(*watch);
+    *watch = NULL;
+}
+
+/* Forgets the missed blocks before `first`. The latest one is never among them. */
+static void forget_blocks_before(struct missed_blocks *missed, uint64_t first)
+{
+    while (missed->spans[missed->oldest].first < first) {
+        struct missed_span *span = &missed->spans[missed->oldest];
+        uint64_t gone = first - span->first < span->count ? first - span->first : span->count;
+        span->first += gone;
+        span->count -= gone;
+        missed->in_window -= gone;
+        missed->oldest += span->count == 0;
+    }
+}
+
+void jail_note_miss(struct jail_watch *watch, uint32_t validator, uint64_t block)
+{
+    if (!watch || watch->validators[validator].jailed)
+        return;
+    struct missed_blocks *missed = &watch->validators[validator];
+    const struct missed_span *last =
+        missed->span_count ? &missed->spans[missed->span_count - 1] : NULL;
+    if (!last || last->first + last->count != block) {
+        missed->spans =
+            list_room(missed->spans, missed->span_count, &missed->room, sizeof *missed->spans);
+        missed->spans[missed->span_count++] = (struct missed_span){block, 0};
+    }
+    missed->spans[missed->span_count - 1].count++;
+    missed->in_window++;
+    if (block >= watch->window)
+        forget_blocks_before(missed, block - watch->window + 1);
+    missed->jailed = missed->in_window > watch->allowed;
+}
+
+void jail_note_lost(struct jail_watch *watch, uint32_t validator)
+{
+    if (watch && watch->allowed < watch->window)
+        watch->validators[validator].jailed = true;
+}
+
+void jail_fill_result(const struct jail_watch *watch, const struct genesis_record *records,
+                      const bool *singled_out, struct report_jail *jail)
+{
+    double total = 0, jailed = 0;
+    if (!watch)
+        return;
+    *jail = (struct report_jail){.known = true};
+    for (uint32_t v = 0; v < watch->count; v++) {
+        total += (double)records[v].power;
+        if (!watch->validators[v].jailed)
+            continue;
+        jailed += (double)records[v].power;
+        jail->count++;
+        jail->by_chance += !singled_out[v];
+        if (!singled_out[v] || jail->named_count == JAILED_NAMED_MAX)
+            continue;
+        struct report_name *name = &jail->named[jail->named_count++];
+        name->validator = v;
+        memcpy(name->moniker, records[v].moniker, sizeof name->moniker);
+    }
+    jail->power = (uint32_t)(1000 * jailed / total + 0.5);
+}
+
+void jail_describe(const struct report_jail *jail, struct sheet *sentences)
+{
+    char names[JAILED_NAMED_MAX * (GENESIS_MONIKER_MAX + 2) + 100] = "", share[WORDS_MAX];
+    size_t used = 0;
+    uint32_t unlisted = jail->count - jail->by_chance - jail->named_count;
+    if (!jail->known)
+        return;
+    if (jail->count == 0) {
+        sheet_add(sentences, "No validator would be jailed.");
+        return;
+    }
+    for (uint32_t i = 0; i < jail->named_count; i++)
+        used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", i ? ", " : "",
+                                 jail->named[i].moniker);
+    if (unlisted)
+        used += (size_t)snprintf(names + used, sizeof names - used, ", %" PRIu32 " more", unlisted);
+    if (jail->by_chance)
+        (void)snprintf(names + used, sizeof names - used, "%s%" PRIu32 " drawn by chance",
+                       used ? ", and " : "", jail->by_chance);
+    sheet_add(sentences, "Would be jailed, with %s of the voting power: %s.",
+              report_weight(share, true, jail->power), names);
+}

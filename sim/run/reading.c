@@ -1,0 +1,143 @@
+/* Reads a network aloud: its validators, the largest share, the column that was taken, and every row
+ * that was left out, so that a table that was misread does not go unnoticed. */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "sim/base/common.h"
+#include "sim/run/describe.h"
+
+/* Returns why the network is taken for its kind of chain, as the end of a sentence. */
+static const char *explain_guess(const struct sim_config *c, const struct genesis *g)
+{
+    bool equal = true;
+    for (uint32_t v = 1; v < g->record_count; v++)
+        equal &= g->records[v].power == g->records[0].power;
+    if (g->told || config_given(c, "chain"))
+        return "";
+    if (c->chain != CHAIN_OPEN)
+        return ", since all have the power it gives (otherwise pass --chain)";
+    return equal ? ", since their power is neither KIRA's 1 nor DCL's 10 (otherwise pass --chain)"
+                 : ", since their powers differ (otherwise pass --chain)";
+}
+
+static void describe_validators(const struct sim_config *c, const struct genesis *g,
+                                struct sheet *sentences)
+{
+    static const char *const rules[] = {
+        [CHAIN_KIRA] = "KIRA's rules",
+        [CHAIN_DCL] = "DCL's rules",
+        [CHAIN_OPEN] = "the open draw, as on Cosmos chains, which cannot pause validators"};
+    char down_text[40] = "", share[WORDS_MAX],
+         largest[GENESIS_MONIKER_MAX + 32] = "each in the set";
+    uint32_t down = 0;
+    int64_t most = 0, least = INT64_MAX;
+    double total = 0;
+    const char *heaviest = "";
+    for (const struct genesis_record *r = g->records; r < g->records + g->record_count; r++) {
+        if (r->status != STATUS_ACTIVE && r->status != STATUS_NONE)
+            continue;
+        down += r->down;
+        total += (double)r->power;
+        heaviest = r->power > most ? r->moniker : heaviest;
+        most = r->power > most ? r->power : most;
+        least = r->power < least ? r->power : least;
+    }
+    if (down)
+        (void)snprintf(down_text, sizeof down_text, ", %" PRIu32 " of them down", down);
+    if (most != least)
+        (void)snprintf(largest, sizeof largest, "the heaviest %s", heaviest);
+    sheet_add(sentences, "%s: %" PRIu32 " validator%s%s, %s with %s %%, by %s%s", g->chain_id,
+              g->record_count, words_plural(g->record_count), down_text, largest,
+              words_fixed(share, 100 * (double)most / total, 1), rules[c->chain],
+              explain_guess(c, g));
+}
+
+static void describe_column(const struct network_reading *reading, struct sheet *sentences)
+{
+    const char *title = reading->title;
+    if (reading->is_table)
+        sheet_add(sentences, "The voting power is in column %" PRIu32 "%s%s%s.%s", reading->column,
+                  *title ? ", '" : "", title, *title ? "'" : "",
+                  reading->mark_is_open ? " Its shares are the same with either decimal mark."
+                                        : "");
+    else if (*title)
+        sheet_add(sentences, "The voting power is '%s'.", title);
+}
+
+/* Adds one sentence with all rows that were left out for the same reason as row `first`, and marks
+ * them as listed. */
+static void describe_rows_like(const struct network_reading *reading, uint32_t first, bool *listed,
+                               struct sheet *sentences)
+{
+    char *text = NULL;
+    size_t size = 0;
+    uint32_t count = 0;
+    FILE *out = open_memstream(&text, &size);
+    assert(out);
+    for (uint32_t i = first; i < reading->left_out_count; i++) {
+        const struct left_out_row *row = &reading->left_out[i];
+        if (strcmp(row->why, reading->left_out[first].why) != 0)
+            continue;
+        listed[i] = true;
+        fprintf(out, "%s%s", count++ ? "; " : "", *row->name ? row->name : "no name");
+        if (row->line)
+            fprintf(out, " (line %" PRIu32 ")", row->line);
+    }
+    (void)fclose(out);
+    sheet_add(sentences, "%" PRIu32 " row%s left out, %s: %s.", count, count == 1 ? " is" : "s are",
+              reading->left_out[first].why, text);
+    free(text);
+}
+
+/* Adds the notes on what might be wrong with the source, or with the rules that it is played by. */
+static void add_doubts(const struct sim_config *c, const struct genesis *g,
+                       const struct network_reading *reading, struct sheet *notes)
+{
+    char time[WORDS_MAX];
+    if (reading->halted_ms)
+        sheet_add(notes,
+                  "the chain is halted now, or this node is cut off: it has had no block for %s. "
+                  "This simulates the network as it was before, and does not show who is down now",
+                  words_duration(time, reading->halted_ms));
+    if (reading->possible_total)
+        sheet_add(notes,
+                  "line %" PRIu32 " has as much power as all others together, and counts as a "
+                  "validator; if it is a total, name it Total",
+                  reading->possible_total);
+    if (reading->repeats)
+        sheet_add(notes,
+                  "rows with the name and the power of an earlier one: %" PRIu32
+                  "; each counts as a validator",
+                  reading->repeats);
+    if (reading->unknown_zones)
+        sheet_add(notes,
+                  "time zones that are not understood, and are drawn by chance: %" PRIu32
+                  ", such as '%s'; write them like UTC+1",
+                  reading->unknown_zones, reading->unknown_zone);
+    if (c->quiet && reading->left_out_count)
+        sheet_add(notes, "rows that are left out: %" PRIu32 "; without --quiet they are listed",
+                  reading->left_out_count);
+    if (c->takes_pauses)
+        sheet_add(notes, "this looks like a Cosmos chain, but is played by KIRA's rules, since the "
+                         "options need a chain that can pause validators; --chain cosmos shows "
+                         "which one does");
+    else if (g->told && c->chain != g->kind)
+        sheet_add(notes, "--chain: the genesis is of a different kind of chain");
+}
+
+void describe_network(const struct sim_config *c, const struct genesis *g,
+                      const struct network_reading *reading, struct basis *basis)
+{
+    if (!c->genesis[0] && !c->node[0])
+        return;
+    bool *listed = array_new(reading->left_out_count, sizeof *listed);
+    describe_validators(c, g, &basis->network);
+    describe_column(reading, &basis->network);
+    for (uint32_t i = 0; i < reading->left_out_count; i++)
+        if (!listed[i])
+            describe_rows_like(reading, i, listed, &basis->network);
+    free(listed);
+    add_doubts(c, g, reading, &basis->notes);
+}

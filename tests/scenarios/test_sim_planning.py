@@ -1,0 +1,172 @@
+"""Tests the questions that planners ask `stagger sim`, and what it says about its own result.
+
+    pytest tests/scenarios/test_sim_planning.py
+"""
+import json
+import os
+import random
+import re
+import shlex
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.support.past_chain import PastChain
+from tests.support.rpc_server import RpcServer
+
+STAGGER = os.environ.get("STAGGER", "")
+NAMES = ["Alpha", "Beta, Inc.", "Gamma: one", *(f"v{i}" for i in range(3, 12))]
+UPGRADE = "--genesis net.csv --upgrade switch"
+Row = dict[str, Any]
+
+
+def simulate(words: str, status: int = 0, given: str | None = None) -> tuple[list[Row], str]:
+    """Runs `stagger sim`, asserts its exit status, and returns its rows and its text for people, in one line."""
+    done = subprocess.run([STAGGER, "sim", *shlex.split(words), "--json", "-"], input=given, capture_output=True, text=True, check=False)
+    assert done.returncode == status, (words, done.stderr)
+    return [json.loads(line) for line in done.stdout.splitlines()], " ".join(done.stderr.split())
+
+
+def replay(chain: PastChain, words: str = "") -> tuple[list[Row], str]:
+    with RpcServer(chain.routes()) as server:
+        return simulate(f"--replay {server.url} {words}")
+
+
+def list_assumptions(row: Row) -> dict[str, tuple[str, str]]:
+    return {one["key"]: (one["value"], one["origin"]) for one in row["assumptions"]}
+
+
+def setUpModule() -> None:
+    folder = tempfile.TemporaryDirectory(prefix="stagger-planning-")
+    unittest.addModuleCleanup(folder.cleanup)
+    unittest.addModuleCleanup(os.chdir, os.getcwd())
+    os.chdir(folder.name)
+    Path("net.csv").write_text("name,power\n" + "".join(f'"{name}",{100 - i}\n' for i, name in enumerate(NAMES)))
+
+
+class Questions(unittest.TestCase):
+    def test_who_is_late_by_name(self) -> None:
+        by_number = simulate(f"{UPGRADE} --digest --late 0,2:1h")[0][0]["trace_sha256"]
+        self.assertEqual(simulate(f"{UPGRADE} --digest --late 'alpha, Gamma: one:1h'")[0][0]["trace_sha256"], by_number)
+        self.assertIn("(Beta, Inc., 8.7 % of the voting power)", simulate(f"{UPGRADE} --late 'Beta, Inc.:1h'")[1])
+        self.assertIn("did you mean 'Beta, Inc.'?", simulate(f"{UPGRADE} --late beta:1h", 1)[1])
+
+    def test_who_is_jailed(self) -> None:
+        """500 of 1,000 blocks may be missed, which with the rounds that Alpha misses are 53 minutes."""
+        for late, named in (("45m", []), ("70m", [{"validator": 0, "moniker": "Alpha"}])):
+            self.assertEqual(simulate(f"{UPGRADE} --slashing 1000,50% --late Alpha:{late}")[0][0]["jailed_named"], named)
+        self.assertEqual(simulate(f"{UPGRADE} --slashing 1000,50% --late top5:9h")[0][0]["jailed"], 0)  # a halt has no blocks to miss
+        rows, said = simulate(f"{UPGRADE} --slashing 1000,50% --lost 2")
+        self.assertEqual((rows[0]["jailed"], rows[0]["jailed_named"]), (2, []))
+        self.assertIn("2 drawn by chance", said)
+        self.assertEqual(simulate("--genesis net.csv --slashing 100,50% --reboot list:1m,10m,1m")[0][0]["jailed"], 4)
+
+    def test_the_window_comes_from_the_chain(self) -> None:
+        chain = PastChain([100] * 8, blocks=30)
+        chain.slashing = (200, 0.05)
+        chain.away(3, 0, 30)
+        with RpcServer(chain.routes()) as server:
+            row = simulate(f"--node {server.url} --upgrade switch")[0][0]
+        self.assertEqual((list_assumptions(row)["slashing"], [one["moniker"] for one in row["jailed_named"]]), (("200,5%", "measured"), ["val-3"]))
+        params = {"signed_blocks_window": "100", "min_signed_per_window": "0.500000000000000000"}
+        Path("g.json").write_text(json.dumps({"chain_id": "a-1", "app_state": {"slashing": {"params": params}},
+                                              "validators": [{"address": f"{i:040x}", "power": "5"} for i in range(8)]}))
+        self.assertEqual(list_assumptions(simulate("--genesis g.json --upgrade switch")[0][0])["slashing"], ("100,50%", "measured"))
+
+    def test_which_hour_is_best(self) -> None:
+        """Operators at UTC+9 sleep from 14:00 to 22:00 UTC."""
+        words = f"{UPGRADE} --no-agent 100% --people 10m --start 1s --backup 1s"
+        for hour, minutes in ((3, 10), (13, 10), (14, 490), (21, 70)):
+            self.assertAlmostEqual(simulate(f"{words} --zones JST --utc-hour {hour}")[0][0]["standstill_s"] / 60, minutes, delta=1)
+        said = simulate(f"{words} --zones UTC+9 --utc-hour best --runs 8")[1]
+        good = re.search(r"best hour is (\d+):00 UTC\. As good, within chance: (.*?)\.", said)
+        assert good, said
+        self.assertEqual({int(good[1]), *map(int, re.findall(r"(\d+):00", good[2]))}, {22, 23, *range(14)})
+        self.assertIn("pass --zones", simulate(f"{words} --utc-hour best", 1)[1])
+
+    def test_time_zones_from_a_table(self) -> None:
+        table = "name,power,Time zone\n" + "".join(f"v{i},{100 + i},UTC-05:30\n" for i in range(4))
+        words = "--genesis - --upgrade switch --no-agent 100% --people 10m --start 1s --backup 1s --utc-hour 12"
+        self.assertAlmostEqual(simulate(words, given=table)[0][0]["standstill_s"] / 60, 40, delta=1)
+        self.assertAlmostEqual(simulate(words + " --zones v1@CET,v2@CET,v3@CET", given=table)[0][0]["standstill_s"] / 60, 10, delta=1)
+
+    def test_a_grid_runs_enough(self) -> None:
+        """It reads its pipe once, and plays more runs where the result is less certain."""
+        rows, said = simulate("--genesis - --upgrade switch --until 70m --vary lost=0,4", given=Path("net.csv").read_text())
+        self.assertEqual([row["runs"] for row in rows if "summary" in row], [100, 400])
+        self.assertIn("0.0 % 0.0 to 3.7 % 100", said)
+
+    def test_no_ranking_by_luck(self) -> None:
+        said = simulate("--genesis net.csv --reboot 1m --lost 1 --runs 10")[1]
+        self.assertNotRegex(said, r"Beta|Gamma|\bv\d")
+        self.assertIn("no clear difference", simulate(f"{UPGRADE} --vary late=v5:1m,v6:1m,v7:1m --runs 10")[1])
+
+
+class Ends(unittest.TestCase):
+    def test_a_slow_operator_is_not_one_who_never_comes(self) -> None:
+        row = simulate(f"{UPGRADE} --no-agent 100% --people 30h")[0][0]
+        self.assertEqual((row["finished"], round(row["makespan_s"] / 3600)), (True, 30))
+
+    def test_the_end_of_the_simulation_is_no_result(self) -> None:
+        rows, said = simulate(f"{UPGRADE} --until 61m", 5)
+        self.assertEqual((rows[0]["standstill_s"], rows[0]["cut_short"]), (None, True))
+        self.assertIn("when the simulation ended", said)
+        rows, said = simulate("--validators 12 --lost 5 --runs 2")
+        self.assertEqual((rows[-1]["halts"], rows[-1]["halted_s"]["min"]), (2, None))
+
+    def test_slow_rounds_are_no_halt(self) -> None:
+        self.assertEqual(simulate("--validators 12 --lost 1 --block-time 1s --reboot 20s")[0][0]["halted_s"], 0)
+        self.assertLess(simulate(f"{UPGRADE} --block-time 1s --late top3:10m")[0][0]["standstill_s"], 240)
+
+
+class Tables(unittest.TestCase):
+    def test_a_table_is_read_aloud(self) -> None:
+        table = "March\nName,Stakers,Staked ATOM,Status\nA,1,500,\nB,2,300,Jailed\nC,3,,\nD,4,300,\nE,5,200,\nTotal,15,1300,\n"
+        said = simulate("--genesis - --upgrade switch", given=table)[1]
+        for part in ("3 validators, the heaviest A with 50.0 %", "column 3, 'Staked ATOM'", "above the titles: March (line 1)", "jailed: B (line 4)",
+                     "without a power: C (line 5)", "a total: Total (line 8)"):
+            self.assertIn(part, said)
+
+    def test_the_option_that_a_refusal_names_decides(self) -> None:
+        for table, option, answers in (("name,stake\nA,1200\nB,950.125\n", "--decimal-mark", {"point": "A with 55.8", "comma": "B with 99.9"}),
+                                       ("name,Stake old,Stake new\nA,1,4\nB,3,1\n", "--power-column", {"2": "B with 75.0", "'stake new'": "A with 80.0"})):
+            self.assertIn(option, simulate("--genesis - --upgrade switch", 1, table)[1])
+            for value, heaviest in answers.items():
+                self.assertIn(heaviest, simulate(f"--genesis - --upgrade switch {option} {value}", given=table)[1])
+
+
+class Replays(unittest.TestCase):
+    def test_a_provisional_commit_misses_nothing(self) -> None:
+        chain = PastChain([40, 30, 20, 10], blocks=20)
+        chain.away(1, 19, 20)
+        chain.provisional.add(chain.last)
+        real = replay(chain)[0][0]
+        self.assertEqual((real["blocks"], real["missed_blocks_in_set"], real["min_live"]), (20, 0, 1000))
+
+    def test_every_halt(self) -> None:
+        chain = PastChain([10] * 4, blocks=40)
+        chain.halt(10, 1200)
+        chain.halt(20, 900)
+        chain.stand_still(3600)
+        rows, said = replay(chain, "--save halted.json")
+        self.assertEqual([(one["after"], one["seconds"] // 300, one["lasts"]) for one in rows[0]["real_halts"]],
+                         [(1010, 4, False), (1020, 3, False), (1039, 12, True)])
+        self.assertIn("the chain is halted", said)
+        self.assertEqual(simulate("--replay halted.json")[0][0]["real_halts"], rows[0]["real_halts"])
+        self.assertEqual(len(replay(chain, "--to 1030")[0][0]["real_halts"]), 2)
+        with RpcServer(chain.routes()) as server:
+            self.assertIn("the chain is halted now", simulate(f"--node {server.url} --upgrade switch")[1])
+
+    def test_late_votes_are_no_restarts(self) -> None:
+        """One vote in twenty is late, and of one validator one in three. Only validator 5 restarts."""
+        chain, chance = PastChain([10] * 12, blocks=150), random.Random(1)
+        for block in range(150):
+            for validator in range(12):
+                if chance.random() < (0.33 if validator == 0 else 0.05):
+                    chain.away(validator, block, block + 1)
+        chain.away(5, 50, 65)
+        rows, said = replay(chain)
+        self.assertEqual(rows[0]["agents"], 1)
+        self.assertRegex(said, r"longest first: val-5 ")
