@@ -9,6 +9,10 @@
 #include "node/status/status.h"
 #include "node/backup/swap.h"
 
+/* A node that works can need this long, and so many blocks, for its first signature. */
+#define FIRST_SIGNATURE_MS 30000
+#define FIRST_SIGNATURE_BLOCKS 3
+
 bool advice_is_safe(const struct agent *agent, const struct shell_line *remedy)
 {
     if (!shell_has_command(remedy))
@@ -82,6 +86,28 @@ struct advice advise_undo_or_restart(const struct agent *agent)
 {
     const struct advice undo = advise_undo(agent);
     return *undo.text ? undo : advise_restart(agent);
+}
+
+/* Returns whether the node was started, or a version on trial has got in sync, too recently to be
+ * judged by its signatures. A restart or a return would only cost more blocks then. */
+static bool is_just_started(const struct agent *agent)
+{
+    int64_t started_ms = agent->queries.node_started_ms;
+    int64_t in_sync_ms = guard_is_on_trial(agent) ? agent->guard.trial.evidence.counting.ms : 0;
+    int64_t latest_ms = in_sync_ms > started_ms ? in_sync_ms : started_ms;
+    return latest_ms > 0 && zclock_mono() - latest_ms < FIRST_SIGNATURE_MS;
+}
+
+struct advice advise_on_no_signature(const struct agent *agent)
+{
+    if (agent->core.memory.step == STEP_RESTORE)
+        return (struct advice){.text = "the previous version is being restored"};
+    if (is_just_started(agent))
+        return (struct advice){.text = "it was started a moment ago; wait for its first signature"};
+    if (guard_is_on_trial(agent) && agent->guard.trial.evidence.run < FIRST_SIGNATURE_BLOCKS)
+        return (struct advice){
+            .text = "its new version has had too few blocks to sign; wait for its first signature"};
+    return advise_undo_or_restart(agent);
 }
 
 struct advice advise_start(const struct agent *agent)

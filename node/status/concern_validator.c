@@ -34,26 +34,6 @@ static bool is_turn_in_progress(const struct agent *agent)
 
 /* --- membership in the set --- */
 
-/* Returns whether the node was started, or a version on trial has got in sync, too recently to be
- * judged by its signatures. A restart or a return would only cost more blocks then. */
-static bool is_just_started(const struct agent *agent)
-{
-    int64_t started_ms = agent->queries.node_started_ms;
-    int64_t in_sync_ms = guard_is_on_trial(agent) ? agent->guard.trial.evidence.counting.ms : 0;
-    int64_t latest_ms = in_sync_ms > started_ms ? in_sync_ms : started_ms;
-    return latest_ms > 0 && zclock_mono() - latest_ms < SETTLE_MS;
-}
-
-/* Advises on a validator that signs nothing: wait, undo the change, or restart. */
-static struct advice advise_on_no_signature(const struct agent *agent)
-{
-    if (agent->core.memory.step == STEP_RESTORE)
-        return (struct advice){.text = "the previous version is being restored"};
-    if (is_just_started(agent))
-        return (struct advice){.text = "it was started a moment ago; wait for its first signature"};
-    return advise_undo_or_restart(agent);
-}
-
 /* Advises undoing a version on trial if it misses blocks. Those before its first signature do
  * not count. */
 static struct advice advise_on_missed_blocks(const struct agent *agent)

@@ -120,6 +120,8 @@ struct advice advise_restart(const struct agent *agent);
 struct advice advise_undo(const struct agent *agent);
 /* Advises a rollback if there is a change to undo, and otherwise a restart. */
 struct advice advise_undo_or_restart(const struct agent *agent);
+/* Advises on a validator that signs nothing: wait, undo the change, or restart. */
+struct advice advise_on_no_signature(const struct agent *agent);
 /* Advises installing the only unused version, for a node that has stopped at its halt-height. */
 struct advice advise_next_version(const struct agent *agent);
 
