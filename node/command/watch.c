@@ -300,7 +300,8 @@ static bool open_rollcall(struct watch *watch, struct fault *fault)
 /* Runs the roll call while no block comes. It does not need the chain's other answers. */
 static void poll_rollcall(struct watch *watch)
 {
-    struct rollcall_hints hints = {.may_idle = !settings_chain(watch->settings)->empty_blocks};
+    struct rollcall_hints hints = {.may_idle = !settings_chain(watch->settings)->empty_blocks,
+                                   .block_seen_ms = watch->block_ms};
     if (watch->chain) {
         const struct chain_facts *facts = chain_facts(watch->chain);
         rollcall_learn_names(watch->rollcall, facts);
