@@ -68,14 +68,15 @@ def measure_standstill(host: DriverHost, name: str, by_agent: bool) -> float:
 
 
 def measure_driver(kind: type[DriverHost], supervisors: Supervisors, rounds: int, size: int) -> tuple[list[float], list[float]]:
-    """Returns the halts without and with the agent."""
+    """Returns the halts without and with the agent. This simd has handlers of its own for names such as v6."""
     alone, with_agent = [], []
     with start_hosts(QuickNet("cosmos", 1, "--external-nodes"), [kind], supervisors) as (host,):
         fill(host.home / "data/old", size)
         host.set_up()
         for number in range(rounds):
-            alone.append(measure_standstill(host, f"v{2 * number + 2}", by_agent=False))
-            with_agent.append(measure_standstill(host, f"v{2 * number + 3}", by_agent=True))
+            alone.append(measure_standstill(host, f"alone-{number}", by_agent=False))
+            with_agent.append(measure_standstill(host, f"agent-{number}", by_agent=True))
+            print(f"{kind.__name__}: alone {alone[-1]:.2f} s, stagger {with_agent[-1]:.2f} s", file=sys.stderr, flush=True)
     return alone, with_agent
 
 

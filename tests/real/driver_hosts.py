@@ -393,7 +393,8 @@ class CommandHost(ScriptedHost):
         self.write_scripts()
         write_script(self.folder / "start", f'#!/bin/sh\ncd {self.folder} && exec 9>>running && flock -n 9 || exit 0\n'
                                             f'setsid {self.format_start()} >>node.log 2>&1 </dev/null &\necho $! >pid\n')
-        write_script(self.folder / "stop", f'#!/bin/sh\ncd {self.folder} || exit\nflock -n running true || kill "$(cat pid)"\nexec flock running true\n')
+        write_script(self.folder / "stop", f'#!/bin/sh\ncd {self.folder} || exit\nflock -n running true || kill "$(cat pid)"\n'
+                                           'flock -w 30 running true || kill -9 "$(cat pid)"\nexec flock running true\n')
         self.run(str(self.folder / "start"))
 
     def list_setup_options(self) -> list[str]:
