@@ -148,6 +148,10 @@ bool devnet_lock_wait(int descriptor);
 
 /* The process id of who holds the lock, 0 when nobody does. */
 pid_t devnet_lock_holder(const struct devnet_dir *dir, uint32_t process);
+/* Returns at once whether the process runs, even in a container whose process ids mean nothing here. */
+bool devnet_lock_is_held(const struct devnet_dir *dir, uint32_t process);
+/* The process id of who had the lock last, alive or not; 0 when nobody had it. */
+pid_t devnet_lock_last(const struct devnet_dir *dir, uint32_t process);
 
 /* A line in the log of this process, with the time. */
 __attribute__((format(printf, 2, 0))) void devnet_say(const char *who, const char *format,

@@ -120,9 +120,6 @@ const char *devnet_process_name(uint32_t process, char text[DEVNET_TEXT_MAX]); /
 const char *devnet_process_file(const struct devnet_dir *dir, uint32_t process, const char *name,
                                 char path[DEVNET_PATH_MAX]);
 
-/* The process id of who had the lock last, alive or not; 0 when nobody had it. */
-pid_t devnet_lock_last(const struct devnet_dir *dir, uint32_t process);
-
 /* Sends the signal to who holds the lock and waits until it is gone; false when nobody holds it, or it is still
  * there after that time. */
 bool devnet_process_end(const struct devnet_dir *dir, uint32_t process, int signal,

@@ -119,6 +119,17 @@ bool devnet_lock_wait(int descriptor)
     return lock_try(descriptor, &held);
 }
 
+bool devnet_lock_is_held(const struct devnet_dir *dir, uint32_t process)
+{
+    char path[DEVNET_PATH_MAX];
+    int descriptor = open(devnet_process_file(dir, process, "lock", path), O_RDONLY | O_CLOEXEC);
+    if (descriptor < 0)
+        return false;
+    bool is_held = flock(descriptor, LOCK_SH | LOCK_NB) != 0;
+    close(descriptor);
+    return is_held;
+}
+
 pid_t devnet_lock_holder(const struct devnet_dir *dir, uint32_t process)
 {
     char path[DEVNET_PATH_MAX];

@@ -79,7 +79,7 @@ json_t *rpc_net_info(struct rpc_call *call)
     const struct devnet_rpc *rpc = call->rpc;
     json_t *peers = json_array();
     for (uint32_t node = 0; node < devnet_count_nodes(rpc->dir) && peers; node++)
-        if (node != rpc->node && devnet_lock_holder(rpc->dir, node) != 0)
+        if (node != rpc->node && devnet_lock_is_held(rpc->dir, node))
             json_array_append_new(peers, json_peer(rpc, node));
     return json_pack("{s:b,s:[s],s:o,s:o}", "listening", 1, "listeners", "Listener(@)", "n_peers",
                      rpc_json_number((int64_t)json_array_size(peers)), "peers", peers);
@@ -242,7 +242,8 @@ json_t *rpc_dump_consensus_state(struct rpc_call *call)
     int64_t height = (int64_t)model_height(app_model(rpc->ledger->app)).n + 1;
     json_t *peers = json_array();
     for (uint32_t node = 0; node < devnet_count_nodes(rpc->dir) && peers; node++) {
-        pid_t process = node == rpc->node ? 0 : devnet_lock_holder(rpc->dir, node);
+        bool is_peer = node != rpc->node && devnet_lock_is_held(rpc->dir, node);
+        pid_t process = is_peer ? devnet_lock_last(rpc->dir, node) : 0;
         if (process != 0)
             json_array_append_new(peers, json_peer_state(rpc->dir, node, process));
     }
