@@ -90,8 +90,8 @@ bool agent_role_starts_as_follower(const struct agent *agent)
         return agent_is_follower(agent);
     if (!settings_watches_only(agent->settings))
         return !agent->self.signer;
-    if (settings_role(agent->settings) == ROLE_FOLLOWER)
-        return true;
+    if (settings_role(agent->settings) != ROLE_AUTO)
+        return settings_role(agent->settings) == ROLE_FOLLOWER;
     /* A validator that is jailed or outranked is in no set, so the staking module has to be asked
      * for this very key. */
     bool was_searched = memcmp(agent->role.searched, facts->status.address, ADDRESS_SIZE) == 0;
@@ -105,8 +105,10 @@ static bool can_act_for_key(const struct agent *agent, const uint8_t address[ADD
     const struct chain_facts *facts = agent_facts(agent);
     if (settings_role(agent->settings) == ROLE_FOLLOWER)
         return false;
+    /* A key that was in any set that has been read counts too: without a staking module, nothing
+     * else shows a validator that has dropped out. */
     if (settings_watches_only(agent->settings))
-        return role_is_node_in_set(agent) ||
+        return view_find(agent_view(agent), address) != VALIDATOR_NONE ||
                (facts->patience.who.found && agent->role.ticket == 0 &&
                 memcmp(agent->role.searched, address, ADDRESS_SIZE) == 0);
     const struct query_record *record = chain_record_at(facts, address);

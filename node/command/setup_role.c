@@ -21,8 +21,10 @@ bool setup_expects_no_key(const struct setup *setup, const char *key)
         .directory = setup->keys, .directory_host = setup->host, .name = key};
     if (setup->import)
         return false;
-    if (setup->role.kind == FOUND_ROLE_UNKNOWN) /* then it stays what it was */
-        return setup->same_node && !settings_need_account(setup->before);
+    /* If the node does not say, it stays what an earlier setup found, which also wrote chain.id. */
+    if (setup->role.kind == FOUND_ROLE_UNKNOWN)
+        return setup->same_node && settings_given(setup->before, SETTING_CHAIN_ID) &&
+               !settings_need_account(setup->before);
     return setup->role.kind == FOUND_FOLLOWER && !key_is_in_store(&stored);
 }
 

@@ -8,6 +8,7 @@ from tests.runbook.world import PACE, World
 from tests.support.agent_case import CLEAN, Agent
 from tests.support.net import STAGGER, fetch, need_stagger
 from tests.support.gossip_net import free_ports
+from tests.support.wire import Account, disable
 
 VALIDATORS = 4
 SENTRY = VALIDATORS
@@ -208,6 +209,14 @@ class Roles(Case):
         agent = self.make_agent(0).start()
         self.await_critical(agent, "the chain has jailed this validator")
         self.assertTrue(agent.status()["validator"])
+
+    def test_a_validator_that_has_left_a_chain_without_staking(self):
+        self.start_devnet("dcl")
+        account = Account(self.net, 1)
+        account.run(disable(account))
+        self.net.next_blocks(4)
+        agent = self.world.agent(1, {"chain.kind": "cosmos", "charter.block_time": None, "account.key_file": None}).start()
+        self.await_critical(agent, "signs for no validator")
 
     def test_a_validator_that_claims_its_seat_later(self):
         self.start_devnet("kira", *PACE["kira"], "--seats", "3")

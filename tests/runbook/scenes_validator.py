@@ -304,7 +304,8 @@ def no_validator(world: World) -> Acts:
     account = Account(net, 1)
     account.run(disable(account))
     net.next_blocks(4)
-    world.agent(0, {"chain.kind": "cosmos", "charter.block_time": None, "account.key_file": None, "chain.node": net.urls[1]}).start()
+    world.agent(0, {"chain.kind": "cosmos", "charter.block_time": None, "account.key_file": None, "chain.node": net.urls[1],
+                    "chain.validator": "yes"}).start()
     return {"set chain.node to the validator's own node": lambda: world.change(chain__node=net.urls[0])}
 
 
