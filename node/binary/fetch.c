@@ -199,12 +199,24 @@ bool fetch_has_changeable_list(const struct fetch *fetch)
     return kind == PLAN_INFO_INDIRECT || (kind == PLAN_INFO_BINARY && *source.list);
 }
 
+/* Returns whether the binary was written after its note, as when the operator has copied a build
+ * of their own into the folder. */
+static bool is_newer_than_note(const char *binary, const char *note)
+{
+    struct stat of_binary, of_note;
+    if (lstat(binary, &of_binary) != 0 || lstat(note, &of_note) != 0)
+        return false;
+    if (of_binary.st_mtim.tv_sec != of_note.st_mtim.tv_sec)
+        return of_binary.st_mtim.tv_sec > of_note.st_mtim.tv_sec;
+    return of_binary.st_mtim.tv_nsec > of_note.st_mtim.tv_nsec;
+}
+
 /* The note is read after the list, which can take a while: the binary might run by then, or be the
  * operator's. */
 enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *fault)
 {
     struct plan_info_source source;
-    char known[KEY_MAX], listed[KEY_MAX], path[COSMOVISOR_PATH_MAX];
+    char known[KEY_MAX], listed[KEY_MAX], path[COSMOVISOR_PATH_MAX], note[COSMOVISOR_PATH_MAX];
     bool lists_none = false;
     if (!fetch_has_changeable_list(fetch))
         return FETCH_LISTED;
@@ -213,8 +225,14 @@ enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *f
     if (!fetch_has_changeable_list(fetch) || !read_listed_key(fetch, known) ||
         (!lists_none && strcmp(known, format_listed_key(&source, listed)) == 0))
         return FETCH_LISTED;
-    if (cosmovisor_binary(fetch->tree, fetch->name, path, fault) && unlink(path) == 0)
+    bool is_found = find_plan_note(fetch->tree, fetch->name, note) &&
+                    cosmovisor_binary(fetch->tree, fetch->name, path, fault);
+    if (is_found && is_newer_than_note(path, note))
+        return FETCH_LISTED;
+    if (is_found && unlink(path) == 0) {
+        (void)unlink(note); /* or the next binary in that folder would count as the plan's */
         return FETCH_WITHDRAWN;
+    }
     (void)disk_fault("the binary is withdrawn, and cannot be removed", fault);
     return FETCH_LIST_UNREAD;
 }

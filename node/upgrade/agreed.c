@@ -15,12 +15,14 @@
 #define TURN_AGAIN_MS 60000 /* after a turn that has failed, or that the operator has cancelled */
 #define TURN_TRIES 8        /* that should still fit before the height */
 #define WANTED_MS 30000     /* for which the node is watched before a plan is taken */
+#define BEYOND_BLOCKS 3     /* that a node with its halt height does not reach, even if restarted */
 
 /* --- the record --- */
 
 /* Returns why the plan is not needed any more, or NULL. */
 static const char *find_reason_to_drop(const struct agent *agent,
-                                       const struct agreed_record *record)
+                                       const struct agreed_record *record,
+                                       const struct agreed_sight *sight)
 {
     const struct query_plan *voted = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
     bool is_open = record->stage == AGREED_PLANNED || record->stage == AGREED_MISSED;
@@ -28,6 +30,10 @@ static const char *find_reason_to_drop(const struct agent *agent,
         return "its version has been installed in a different way";
     if (record->stage == AGREED_PLANNED && voted && (uint64_t)voted->height == record->plan.height)
         return "the chain has scheduled a plan for that height, which halts the node by itself";
+    if (record->stage == AGREED_HALTED && !versions_is_current(agent, &record->plan) &&
+        !switch_record_is_unfinished(&agent->upgrade->at_height.record) && sight->answers &&
+        sight->applied > record->plan.height + BEYOND_BLOCKS)
+        return "someone else has taken the node beyond that height";
     return NULL;
 }
 
@@ -37,7 +43,7 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
     struct agreed *agreed = agent->upgrade->agreed;
     struct agreed_record next = agreed->record;
     const struct agreed_sight sight = agreed_node_get_sight(agent, ours, is_starting);
-    const char *reason = find_reason_to_drop(agent, &next);
+    const char *reason = find_reason_to_drop(agent, &next, &sight);
     if (reason) {
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 " is dropped: %s",
                   next.plan.name, next.plan.height, reason);

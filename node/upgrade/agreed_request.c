@@ -41,6 +41,15 @@ static json_t *refuse_if_passed(const struct agent *agent, const struct height_p
                         plan->height, head);
 }
 
+/* Returns whether the node has halted for the plan, and its switch has begun. */
+static bool is_switching(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    return agent->upgrade->agreed->record.stage == AGREED_HALTED &&
+           (height_is_switching(&at_height->machine) ||
+            switch_record_is_unfinished(&at_height->record));
+}
+
 /* Returns the refusal for a plan that collides with the chain's, or with what is installed or set,
  * or NULL. */
 static json_t *refuse_if_colliding(const struct agent *agent, const struct height_plan *plan)
@@ -56,7 +65,7 @@ static json_t *refuse_if_colliding(const struct agent *agent, const struct heigh
                             ", and halts the node for it by itself: leave out --height, or give "
                             "your upgrade a different name and height",
                             voted->name, voted->height);
-    if (record->stage == AGREED_INSTALLED)
+    if (record->stage == AGREED_INSTALLED || (is_switching(agent) && !agreed_is_plan(record, plan)))
         return json_refusal(COMMAND_REFUSED, "busy",
                             "upgrade %.60s is not complete yet: see `stagger upgrade status`",
                             record->plan.name);
@@ -150,15 +159,11 @@ json_t *agreed_confirm_halt(struct agent *agent)
 json_t *agreed_refuse_cancel(const struct agent *agent)
 {
     const struct agreed *agreed = agent->upgrade->agreed;
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    bool is_switching =
-        agreed->record.stage == AGREED_HALTED && (height_is_switching(&at_height->machine) ||
-                                                  switch_record_is_unfinished(&at_height->record));
     if (agreed->record.stage == AGREED_NONE && !*agreed->damage.text)
         return json_refusal(COMMAND_REFUSED, "no-upgrade",
                             "this host has no plan from `stagger upgrade prepare --height`; one of "
                             "the chain is cancelled by a vote");
-    if (agreed->record.stage == AGREED_INSTALLED || is_switching)
+    if (agreed->record.stage == AGREED_INSTALLED || is_switching(agent))
         return json_refusal(COMMAND_REFUSED, "too-late",
                             "upgrade %.60s %s installed, and nothing returns to the old version "
                             "after its height; `stagger backup list` shows the data from before",

@@ -145,6 +145,11 @@ void supervised_add_facts(struct agent *agent)
     facts->was_polled = agent->upgrade->node.is_silent ||
                         zclock_mono() - agent->upgrade->node.answered_ms < NODE_FRESH_MS;
     facts->might_be_past = might_be_past(agent);
+    /* Without a tree nothing shows that an old plan was installed, so a halt-height long after it
+     * must not make it due. */
+    uint64_t last = facts->shown > facts->signed_to ? facts->shown : facts->signed_to;
+    if (agent->upgrade->program.kind != VERSIONS_IN_TREE && facts->asked.height + 1 < last)
+        facts->halted = false;
 }
 
 /* --- steps --- */

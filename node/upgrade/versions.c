@@ -70,8 +70,12 @@ struct height_plan versions_read_pending(const struct agent *agent, bool is_need
         return upgrade_info_read_pending(tree);
     const struct height_plan plan = upgrade_info_read_plan(tree);
     bool is_repeated = is_needed && record->stage == SWITCH_DONE;
-    return versions_is_current(agent, &plan) && !is_repeated ? (struct height_plan){.height = 0}
-                                                             : plan;
+    /* The file still names the last voted plan while a later, agreed one is being installed. */
+    bool is_overtaken = record->stage != SWITCH_NONE && record->stage != SWITCH_DONE &&
+                        plan.height < record->plan.height && !is_needed;
+    if (is_overtaken || (versions_is_current(agent, &plan) && !is_repeated))
+        return (struct height_plan){.height = 0};
+    return plan;
 }
 
 bool versions_is_current(const struct agent *agent, const struct height_plan *plan)
