@@ -179,15 +179,23 @@ static bool is_assumption(const struct sim_config *c, const struct config_key *k
     return !key->command_line && strcmp(key->name, "seed") != 0;
 }
 
-/* Copies the key's text of --help, up to what it says about the default. */
+/* Copies what the key means, for readers who do not type it: its text of --help, up to where that
+ * lists values or the default. */
 static void copy_explanation(const struct config_key *key, char about[ABOUT_MAX])
 {
+    static const char *const shorter[][2] = {
+        {"genesis", "the file with the validators and their voting powers"},
+        {"validators", "validators in the set"},
+        {"strategy", "who decides when a node stops; draw is the agents"},
+        {"upgrade", "switch continues the chain with a new version; fork needs a new genesis"}};
     const char *end = strstr(key->about, " (default");
-    int length = end ? (int)(end - key->about) : (int)strlen(key->about);
-    if (strcmp(key->name, "validators") == 0)
-        (void)snprintf(about, ABOUT_MAX, "validators in the set");
-    else
-        (void)snprintf(about, ABOUT_MAX, "%.*s", length, key->about);
+    size_t length = strcspn(key->about, ";");
+    if (end && (size_t)(end - key->about) < length)
+        length = (size_t)(end - key->about);
+    (void)snprintf(about, ABOUT_MAX, "%.*s", (int)length, key->about);
+    for (size_t i = 0; i < sizeof shorter / sizeof *shorter; i++)
+        if (strcmp(key->name, shorter[i][0]) == 0)
+            (void)snprintf(about, ABOUT_MAX, "%s", shorter[i][1]);
 }
 
 /* Adds what the model of a Cosmos chain assumes, and no option changes. */

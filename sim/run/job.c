@@ -153,7 +153,7 @@ void sim_job_write_page(struct job *job)
         (void)charter_text(&rules, charter);
     const struct report report = {
         .chain_id = job->genesis.chain_id,
-        .source = network_is_real(c) ? "A real network" : "An invented network",
+        .source = network_is_real(c) ? "The given network" : "An invented network",
         .charter = charter,
         .records = job->genesis.records,
         .record_count = job->genesis.record_count,
