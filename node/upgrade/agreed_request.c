@@ -167,7 +167,7 @@ json_t *agreed_refuse_cancel(const struct agent *agent)
         return json_refusal(COMMAND_REFUSED, "too-late",
                             "upgrade %.60s %s installed, and nothing returns to the old version "
                             "after its height; `stagger backup list` shows the data from before",
-                            agreed->record.plan.name, is_switching ? "is being" : "is");
+                            agreed->record.plan.name, is_switching(agent) ? "is being" : "is");
     return NULL;
 }
 
