@@ -4,6 +4,7 @@ from enum import Enum, auto
 from typing import Any
 
 FOREVER = float("inf")
+HALTING_NODES = (4, 5, 6)  # the other validators that are killed to halt the chain
 SigningState = tuple[int, int, int]  # height, round, step
 MISSING_STATE: SigningState = (-1, 0, 0)
 

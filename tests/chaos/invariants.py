@@ -13,6 +13,7 @@ from typing import Any
 from .group_invariant import list_broken_promises
 from .history import (
     FOREVER,
+    HALTING_NODES,
     MISSING_STATE,
     Actor,
     Block,
@@ -333,6 +334,24 @@ def find_false_restore(history: History, status: Status, _: list[Block]) -> str:
     return '"restored" while the version that has failed still runs' if said and is_last_change else ""
 
 
+def find_false_roll_call(history: History, status: Status, blocks: list[Block]) -> str:
+    """Judges only a story's first halt, from a minute after its start. Around an upgrade, or after nodes have come and gone at one height,
+    the history does not tell who has voted."""
+    call = status.answer.get("roll_call") or {}
+    if call.get("state") != "counted":
+        return ""
+    if call["back"] + sum(who["power"] for who in call["missing"]) != call["total"]:
+        return "the roll call does not add up"
+    is_first_halt = history.count_events(0, status.at - 60, Event.CHAIN_HALTED) == 1 == history.count_events(0, status.at, Event.CHAIN_HALTED)
+    if not is_first_halt or history.count_events(0, status.at, Event.CHAIN_CONTINUED, Event.UPGRADE_HEIGHT_REACHED) or \
+            not blocks or call["last_block"] != blocks[-1].height:
+        return ""
+    missing = {who["moniker"] for who in call["missing"] if not who["me"]} - {"validator-0"}
+    if missing - {f"validator-{node}" for node in HALTING_NODES}:
+        return "the roll call misses a validator that is there"
+    return "" if call["lacking"] > 0 else "the roll call lacks nothing while a third is down"  # one that has voted before its end counts
+
+
 def read_time(text: str) -> float:
     return calendar.timegm(time.strptime(text[:19], "%Y-%m-%dT%H:%M:%S")) - EPOCH_S
 
@@ -356,7 +375,7 @@ def list_false_all_clears(history: History) -> Violations:
 
 def check_true_status(history: History) -> Violations:
     """The agent needs a moment to notice things, so a status counts as wrong if three in a row are, over half a minute."""
-    for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore):
+    for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore, find_false_roll_call):
         wrong: list[Status] = []
         for status in history.statuses:
             kind = find(history, status, history.find_blocks(0, status.at))

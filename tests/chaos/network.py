@@ -11,7 +11,7 @@ import signal
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from .history import Block, Event
+from .history import HALTING_NODES, Block, Event
 from .host.node_user import NodeUser
 from .machine.clock import now
 from .machine.processes import Output, Process, Processes
@@ -27,7 +27,6 @@ BLOCK_S = 6  # one second of the devnet, whose clock is slower: native/clock.h
 JAIL_WINDOW = 240  # a validator that signs nothing is jailed after 12 minutes
 JAIL_S = 60
 UPGRADE_NAME = "v1.6.0"
-HALTING_NODES = (4, 5, 6)
 
 
 @dataclass(frozen=True)
