@@ -110,7 +110,9 @@ static bool give_same_shares(const struct table *table, uint32_t a, uint32_t b, 
                 continue;
             most[0] = x > most[0] ? x : most[0];
             most[1] = y > most[1] ? y : most[1];
-            double off = pass ? x / most[0] - (y > 0 ? y / most[1] : 0) : 0;
+            if (pass == 0)
+                continue;
+            double off = x / most[0] - (y > 0 ? y / most[1] : 0);
             if (off > SHARE_SLACK || off < -SHARE_SLACK)
                 return false;
         }

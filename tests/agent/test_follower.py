@@ -6,8 +6,8 @@ import unittest
 
 from tests.runbook.world import PACE, World
 from tests.support.agent_case import CLEAN, Agent
-from tests.support.net import STAGGER, fetch, need_stagger
 from tests.support.gossip_net import free_ports
+from tests.support.net import STAGGER, fetch, need_stagger
 from tests.support.wire import Account, disable
 
 VALIDATORS = 4

@@ -12,7 +12,16 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from tests.cli.test_upgrade_fetch import PROGRAM, QUIET, STAGGER, Server, make_deb, make_zip, sha256, tar
+from tests.cli.test_upgrade_fetch import (
+    PROGRAM,
+    QUIET,
+    STAGGER,
+    Server,
+    make_deb,
+    make_zip,
+    sha256,
+    tar,
+)
 from tests.support.rpc_server import self_signed
 
 FIXED = b"#!/bin/sh\necho 1.6.1\n"

@@ -42,7 +42,7 @@ class Member:
         self.net.node("stop", self.number)
         with self.log.open("ab") as log:
             agent = subprocess.Popen([STAGGER, "run", "--config", self.config], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=CLEAN,
-                                     preexec_fn=dies_with_me)
+                                     preexec_fn=dies_with_me)  # noqa: PLW1509
         stack.callback(agent.wait)
         stack.callback(agent.terminate)
 

@@ -11,7 +11,13 @@ from contextlib import ExitStack
 from typing import Any
 
 from tests.fleet.fleet import Host
-from tests.fleet.fork import TRIAL, ForkFleet, ForkHost, wait_for_agents_on_chain, wait_for_attempt
+from tests.fleet.fork import (
+    TRIAL,
+    ForkFleet,
+    ForkHost,
+    wait_for_agents_on_chain,
+    wait_for_attempt,
+)
 from tests.fleet.place import Place, own_world
 from tests.support.net import need_stagger, poll
 

@@ -13,7 +13,13 @@ from tests.real.driver_hosts import GOVERNANCE, VotingNet
 from tests.real.peers import peer
 from tests.support.agent_case import Agent
 from tests.support.net import need_stagger, poll
-from tests.support.roll_call import Onlooker, Status, get_state, list_missing, run_status
+from tests.support.roll_call import (
+    Onlooker,
+    Status,
+    get_state,
+    list_missing,
+    run_status,
+)
 
 UPGRADE = "v2"
 POWERS = (1000, 3500, 500, 2000, 3000)  # by node

@@ -13,7 +13,13 @@ import sys
 import time
 
 from tests.fleet.place import INSIDE, own_world, run
-from tests.runbook import scenes_care, scenes_follower, scenes_network, scenes_upgrade, scenes_validator  # noqa: F401 (they fill SCENES)
+from tests.runbook import (  # noqa: F401 (they fill SCENES)
+    scenes_care,
+    scenes_follower,
+    scenes_network,
+    scenes_upgrade,
+    scenes_validator,
+)
 from tests.runbook.world import SCENES, BadAdvice, Scene, World, format_repeat_command
 from tests.support.net import SKIP, need_stagger
 

@@ -19,7 +19,7 @@ from tests.support.rpc_server import RpcError, whole
 
 Answer = dict[str, Any]
 # The first block is tomorrow, so however slow a test is, the chain never looks halted after its last one.
-EPOCH = datetime.datetime.now(datetime.timezone.utc).replace(tzinfo=None, microsecond=0) + datetime.timedelta(days=1)
+EPOCH = datetime.datetime.now(datetime.UTC).replace(tzinfo=None, microsecond=0) + datetime.timedelta(days=1)
 ABSENT, SIGNED, NIL = 1, 2, 3
 
 
@@ -59,7 +59,7 @@ class PastChain:
 
     def stand_still(self, seconds: float) -> None:
         """Moves all blocks into the past, so that the last one was made so long ago."""
-        now = datetime.datetime.now(datetime.timezone.utc).replace(tzinfo=None)
+        now = datetime.datetime.now(datetime.UTC).replace(tzinfo=None)
         self.epoch += now - datetime.timedelta(seconds=seconds) - self.made(self.last)
 
     def leave(self, validator: int, begin: int, end: int | None = None) -> None:
