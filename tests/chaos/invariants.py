@@ -419,7 +419,7 @@ def find_armed_height(history: History, at: float) -> int:
     """Returns the height for which the agent had last called the node armed; 0 if the operator has changed the plan since."""
     statuses = [status for status in history.statuses if status.at <= at and status.answer.get("ok")]
     plans = [(status.at, (status.answer.get("upgrade") or {}).get("agreed") or {}) for status in statuses]
-    said_at, plan = next(((when, plan) for when, plan in reversed(plans) if plan.get("state") == "armed"), (0, {}))
+    said_at, plan = next(((when, plan) for when, plan in reversed(plans) if plan.get("state") == "armed"), (0.0, dict[str, Any]()))
     changes = [command for command in history.find_commands(0, at, "upgrade prepare", "upgrade cancel")
                if command.ended_at >= said_at and ("--height" in command.line or command.is_a("upgrade cancel"))]
     return 0 if changes else int(plan.get("height", 0))
