@@ -11,6 +11,7 @@
 
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
@@ -65,6 +66,20 @@ json_t *upgrade_json(const struct agent *a)
 json_t *upgrade_refusal(const struct agent *agent, const char *word)
 {
     return upgrade_command((struct agent *)agent, word);
+}
+
+struct agreed_summary agreed_summarize(const struct agent *agent)
+{
+    static const struct agreed_record no_plan = {.stage = AGREED_NONE};
+    (void)agent;
+    return (struct agreed_summary){.record = &no_plan, .trouble = "", .refusal = ""};
+}
+
+json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height, bool stays_down,
+                         bool only_checks)
+{
+    (void)agent, (void)height, (void)stays_down, (void)only_checks;
+    return json_refusal(COMMAND_REFUSED, "no-upgrade", "%s", name);
 }
 
 const char *at_height_get_failing_name(const struct agent *agent);
