@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
+#include "node/group/group.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/upgrade/target.h"
@@ -225,6 +226,8 @@ static void on_checked(void *owner, bool ok, const char *text)
         return; /* nobody waits for it any more */
     json_t *object =
         ok ? aim_reboot(agent, &desk->reboot) : json_refusal(COMMAND_REFUSED, "target", "%s", text);
+    if (!own && in_bool(object, "ok"))
+        group_note_reboot(agent);
     if (own)
         say_refusal(agent, object);
     else

@@ -49,18 +49,24 @@ static struct group_request describe_request(const struct agent *agent)
     bool signs_alone = is_validator && !shares_signer;
     bool is_asked_in_halt = has_halted_for_upgrade(agent) &&
                             (wanted.ms == 0 || agent->turn.asked_ms > agent->follow.block_seen_ms);
-    return (struct group_request){
-        .now = now,
-        .clock = agent_now(),
-        .since = since,
-        .repeated = {agent->turn.asked_ms > since.ms ? agent->turn.asked_ms : since.ms},
-        .looked_after = group->stop.hooks_ended,
-        .installs = installs_version(agent),
-        .is_validator = is_validator,
-        .shares_signer = shares_signer,
-        .needs_permit = signs_alone && is_timed_by_chain,
-        .is_mute = signs_alone && is_validator_mute(agent),
-        .is_for_halt = group->stop.overrules || is_asked_in_halt};
+    return (struct group_request){.now = now,
+                                  .clock = agent_now(),
+                                  .since = since,
+                                  .repeated =
+                                      group->repeated.ms > since.ms ? group->repeated : since,
+                                  .looked_after = group->stop.hooks_ended,
+                                  .installs = installs_version(agent),
+                                  .is_validator = is_validator,
+                                  .shares_signer = shares_signer,
+                                  .needs_permit = signs_alone && is_timed_by_chain,
+                                  .is_mute = signs_alone && is_validator_mute(agent),
+                                  .is_for_halt = group->stop.overrules || is_asked_in_halt};
+}
+
+void group_note_reboot(struct agent *agent)
+{
+    if (agent->group)
+        agent->group->repeated = group_now();
 }
 
 struct group_answer group_ask_rule(const struct agent *agent)
@@ -114,7 +120,9 @@ bool group_withholds_turn(struct agent *agent)
     }
     if (group->wanted.ms == 0)
         group->wanted = group_now();
-    if (!coord_between_turns(m->state) || m->step != STEP_NONE)
+    /* A rollback that keeps failing must not hold back the turn that would replace it. */
+    bool is_step_running = m->step != STEP_NONE && agent->node.step != STEP_NONE;
+    if (!coord_between_turns(m->state) || is_step_running)
         return true;
     const struct group_answer answer = group_ask_rule(agent);
     bool waits = group_is_waited_for(agent, answer.reason);
@@ -161,6 +169,16 @@ static bool is_stop_called_off(const struct agent *agent)
            (m->errand == ERRAND_NONE || m->state != COORD_OFFLINE);
 }
 
+/* Returns whether a validator that should wait for its slot while paused is in the set instead.
+ * What let it begin without a pause might be over by then. A turn can wait while the chain stands
+ * still; the restart of an upgrade was due at certain heights only. */
+static bool is_needed_by_chain(const struct agent *agent)
+{
+    bool is_stalled = agent->core.node.known && agent->core.node.halted;
+    return group_get_paused_wait_ms(agent) > 0 && agent_is_ready(agent) && agent_in_set(agent) &&
+           (agent->node.holder == HELD_BY_UPGRADE || !is_stalled);
+}
+
 /* Returns what group_check_stop() does. A turn waits here only for its slot. With its hook done,
  * and perhaps out of the set, it must not wait for another member: that can take any time. */
 static int64_t judge_stop(const struct agent *agent, const struct group_answer *answer)
@@ -173,6 +191,8 @@ static int64_t judge_stop(const struct agent *agent, const struct group_answer *
     if (group->rule.members[GROUP_OWN].look.asked.ms < group->stop.hooks_ended.ms)
         return LOOK_AGAIN_MS; /* the node might be down already */
     if (!group_is_ready(answer->reason) || has_halted_for_upgrade(agent))
+        return GROUP_STOP_WITHDRAWN;
+    if (answer->reason == GROUP_WAIT_SLOT && is_needed_by_chain(agent))
         return GROUP_STOP_WITHDRAWN;
     if (answer->reason == GROUP_WAIT_SLOT)
         return answer->wait_ms < SLOT_AGAIN_MS ? answer->wait_ms : SLOT_AGAIN_MS;

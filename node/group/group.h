@@ -31,6 +31,9 @@ void group_close(struct agent *agent);
 /* Takes note of whether a turn is requested, and returns whether the core must not begin one now. */
 bool group_withholds_turn(struct agent *agent);
 
+/* Takes note that the operator's reboot was accepted, which forgives the losses up to now. */
+void group_note_reboot(struct agent *agent);
+
 /* Takes note that an upgrade wants a restart without a halt, at a moment that the chain has chosen.
  * Returns whether it can begin now. */
 bool group_allows_restart(struct agent *agent);

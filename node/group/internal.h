@@ -47,6 +47,7 @@ struct agent_group {
     struct wake *tick;
     struct instant wanted;         /* since when a turn is requested; 0: none is */
     struct instant restart_wanted; /* likewise by an upgrade, without a turn and without a halt */
+    struct instant repeated;       /* when a reboot of the operator was last accepted */
     struct group_stop stop;
     bool has_ended_stop;      /* since the agent's start */
     struct group_answer told; /* the latest obstacle in the log */

@@ -190,7 +190,10 @@ struct agent_reason group_explain_refusal(const struct agent *agent, enum group_
                              "node itself: set a driver");
     if (answer.reason == GROUP_TOO_SMALL)
         return why;
-    if (demand == GROUP_DEMAND_FORCE && !group_is_ready(answer.reason))
+    /* Without a pause on the chain, what the force was checked against is outdated by the slot. */
+    bool would_stop_late = answer.reason == GROUP_WAIT_SLOT &&
+                           settings_watches_only(agent->settings) && !agent_is_follower(agent);
+    if (demand == GROUP_DEMAND_FORCE && (!group_is_ready(answer.reason) || would_stop_late))
         return reason_format(why.code, true, "--force does not overrule the group: %s",
                              why.sentence);
     bool is_in_sync = agent->group->rule.members[GROUP_OWN].health == GROUP_IN_SYNC;
