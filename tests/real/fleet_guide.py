@@ -56,7 +56,7 @@ class Operator:
 
     def play(self) -> None:
         blocks = list_blocks("## The same with Ansible")
-        (self.hosts.desk / "fleet.yml").write_text(textwrap.dedent(next(block for block in blocks if block.startswith("# fleet.yml"))))
+        (self.hosts.desk / "fleet.yml").write_text(textwrap.dedent(next(block for block in blocks if block.startswith("- hosts:"))))
         (self.hosts.desk / "ansible.cfg").write_text("[ssh_connection]\npipelining = true\ntransfer_method = piped\n")
         command = next(block for block in blocks if "ansible-playbook" in block)
         said = self.hosts.type(f"dpkg-deb -x {self.hosts.deb.name} package\n" + command.replace("=/usr/", "=package/usr/"))
