@@ -21,6 +21,7 @@
 #include "node/agent/peers.h"
 #include "node/runtime/services.h"
 #include "node/upgrade/target.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/upgrade.h"
 #include "tests/coord/member_world.h"
 #include "tests/node/journal_sim.h"
@@ -186,6 +187,16 @@ bool runtime_has_backup(const struct runtime *r)
 {
     (void)r;
     return false;
+}
+
+void agreed_add_start_facts(struct agent *a, struct start_facts *facts)
+{
+    (void)a, (void)facts;
+}
+
+void agreed_take_start_answer(struct agent *a, enum start_answer answer, struct fault *why)
+{
+    (void)a, (void)answer, (void)why;
 }
 
 void upgrade_on_step_ended(struct agent *a, enum coord_step_kind step, bool ok, bool late,
