@@ -11,18 +11,35 @@
 #include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
+#include "node/home/upgrade_info.h"
 
 #define SAVE_MS 5000
 #define LAG_MAX 2 /* as the core has it */
 
 /* --- facts about the trial --- */
 
+/* Returns the height of a plan that the node has run into while the agent saw no blocks, or 0. That
+ * happens if it catches up and exits at once. People also write upgrade-info.json ahead of time, so
+ * the file counts only if the chain can have come that far, at twice its usual pace. */
+static uint64_t find_unseen_upgrade(const struct agent *agent)
+{
+    uint64_t unseen = agent->guard.trial.unseen, seen = guard_chain_height(agent);
+    const char *home = place_home(agent->settings);
+    if (!home || unseen == 0 || seen == 0 || agent->guard.trial.record.stage == TRIAL_NONE)
+        return 0;
+    struct cosmovisor tree = {.home = ""};
+    snprintf(tree.home, sizeof tree.home, "%s", home);
+    uint64_t height = upgrade_info_read_plan(&tree).height;
+    return height > seen && height <= seen + 2 * unseen + 1 ? height : 0;
+}
+
 /* Returns whether the chain has reached the height of an upgrade, after which no version can be
  * rolled back. */
 static bool has_reached_upgrade(const struct agent *agent)
 {
     uint64_t height = agent->guard.trial.record.last_height;
-    return height > 0 && (guard_chain_height(agent) + 1 >= height || agent->node.halted);
+    return height > 0 && (guard_chain_height(agent) + 1 >= height || agent->node.halted ||
+                          find_unseen_upgrade(agent) == height);
 }
 
 /* Returns whether the change installs a different version, and is not only a restart. Where the
@@ -245,6 +262,9 @@ static void track_upgrade_height(struct agent *agent)
     uint64_t agreed = agent->node.agreed.height;
     if (agreed > 0 && (planned == 0 || agreed < planned))
         planned = agreed;
+    uint64_t unseen = find_unseen_upgrade(agent);
+    if (unseen > 0)
+        planned = unseen;
     if (record->stage == TRIAL_NONE && own > height + 1)
         height = 0;
     if (agent->node.halted && (height == 0 || height > own + 1))
