@@ -104,7 +104,9 @@ struct advice advise_on_no_signature(const struct agent *agent)
         return (struct advice){.text = "the previous version is being restored"};
     if (is_just_started(agent))
         return (struct advice){.text = "it was started a moment ago; wait for its first signature"};
-    if (guard_is_on_trial(agent) && agent->guard.trial.evidence.run < FIRST_SIGNATURE_BLOCKS)
+    const struct verdict_evidence *evidence = &agent->guard.trial.evidence;
+    if (guard_is_on_trial(agent) && evidence->counting.ms != 0 &&
+        evidence->run < FIRST_SIGNATURE_BLOCKS)
         return (struct advice){
             .text = "its new version has had too few blocks to sign; wait for its first signature"};
     return advise_undo_or_restart(agent);

@@ -41,9 +41,11 @@ void halt_follow_rollback(struct halt *halt)
 {
     struct halt_follow *follow = &halt->follow;
     const struct ladder_memory *m = &halt->core.memory;
-    uint32_t others = rpc_endpoint_count(halt->agent->rpc) - 1;
-    if (others == 0 || follow->ticket != 0 || zclock_mono() - follow->asked_ms < ASK_MS ||
+    if (follow->ticket != 0 || zclock_mono() - follow->asked_ms < ASK_MS ||
         !is_attempt_in_doubt(halt))
+        return;
+    uint32_t others = rpc_endpoint_count(halt->agent->rpc) - 1;
+    if (others == 0)
         return;
     uint32_t question = follow->questions++;
     follow->asked_ms = zclock_mono();

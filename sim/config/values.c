@@ -234,7 +234,7 @@ bool config_set_zones(struct sim_config *config, const char *value, char error[C
     uint32_t without = 0;
     double sum = 0;
     /* a number alone, as in a table, is more likely a mistake here */
-    if (!value[strspn(value, "+-0123456789 ")])
+    if (!value[strspn(value, "+-0123456789 ,./")])
         return false;
     while (*value) {
         if (zones.count == ZONES_MAX || !config_read_zone_item(&value, &item))

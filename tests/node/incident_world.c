@@ -21,6 +21,7 @@
 #include "node/notify/sender.h"
 #include "node/notify/queue.h"
 #include "node/guard/guard.h"
+#include "node/upgrade/agreed_internal.h"
 
 #define TICK_MS 3000
 #define MEMBERS 10
@@ -468,6 +469,8 @@ static void create_upgrade_state(struct agent *agent)
     struct halt *halt = &upgrade->halt;
     assert_non_null(upgrade);
     upgrade->timed = true;
+    upgrade->agreed = calloc(1, sizeof *upgrade->agreed);
+    assert_non_null(upgrade->agreed);
     halt->agent = agent;
     halt->program = &upgrade->program;
     upgrade->program.ready = (struct ready *)placeholder;
@@ -576,6 +579,7 @@ static void stop_agent(struct agent *agent)
     rpc_destroy(&agent->rpc);
     free(voices->voices);
     free(voices->voters);
+    free(agent->upgrade->agreed);
     free(agent->upgrade);
     free(agent);
 }
