@@ -9,5 +9,5 @@ endforeach()
 
 stagger_script(chaos_few run 600)
 stagger_script(chaos_calm long 300)
-stagger_script(chaos_all long 7200)
+stagger_script(chaos_all long 10800)
 stagger_script(chaos_released long 1800)
