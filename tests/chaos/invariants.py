@@ -126,7 +126,8 @@ def find_return(history: History, run: Run, writer: str) -> tuple[Run, Run] | No
     own = [other for other in list_earlier_runs(history, newer) if other.version == run.version]
     if not own or any(command.target == run.version.name for command in history.find_commands(own[-1].at, run.at, "reboot")):
         return None
-    return own[-1], next(other for other in earlier if other.at > own[-1].at and other.version != run.version)
+    following = earlier[len(list_earlier_runs(history, own[-1])):]  # by their order, since two can start at the same instant
+    return own[-1], next(other for other in following if other.version != run.version)
 
 
 def is_return_covered(history: History, run: Run, left: Run, successor: Run) -> bool:
