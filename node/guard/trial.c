@@ -238,8 +238,13 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
     bool returns = record->stage == TRIAL_RETURNING;
     if (step != STEP_START) /* that is asked for again and again while a node is silent */
         reset_evidence(agent);
-    if (ok && returns &&
-        (step == STEP_RESTORE || (step == STEP_REINIT && is_target_previous_version(agent)))) {
+    if (!ok && returns && step == STEP_RESTORE) {
+        /* A version that the operator installs next must not be given up for one that has failed to return. */
+        record->account.budget = VERDICT_NO_BUDGET;
+        guard_save_trial(agent);
+    } else if (ok && returns &&
+               (step == STEP_RESTORE ||
+                (step == STEP_REINIT && is_target_previous_version(agent)))) {
         set_trial_stage(agent, TRIAL_NONE);
     } else if (ok && returns && step == STEP_REINIT) {
         snprintf(record->version, sizeof record->version, "%s", runtime_target(agent->runtime));
