@@ -159,6 +159,7 @@ class History:
     switches_at_height: bool = True  # otherwise the operator does
     sdk: str = ""  # of a story with an agreed height: what the node does at its halt-height
     makes_backups: bool = True
+    refuses_backups: bool = False  # the signing state lies in data/ under a name of its own, so nothing is installed
     has_other_rpcs: bool = False
     has_little_room: bool = False
     runs_as_root: list[tuple[float, str]] = field(default_factory=list)  # of binaries that the node's user can replace

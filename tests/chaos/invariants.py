@@ -481,12 +481,12 @@ def check_no_more_rights(history: History) -> Violations:
 
 def has_missed_upgrade(history: History) -> bool:
     """Returns whether the node has signed up to the height of a prepared upgrade, and its version was not started before the operator came
-    back. It does not apply if he has worked on the node or stopped the agent, or if there was no room for the backup."""
+    back. It does not apply if he has worked on the node or stopped the agent, or if there could be no backup."""
     times = {event: at for at, event in history.events}
     if not {Event.UPGRADE_PREPARED, Event.UPGRADE_HEIGHT_REACHED, Event.ENDING_BEGAN} <= set(times):
         return False
     reached, ending = times[Event.UPGRADE_HEIGHT_REACHED], times[Event.ENDING_BEGAN]
-    hindered = history.has_little_room or history.count_events(0, ending, *WORK_BY_HAND, Event.DISK_FULL) or \
+    hindered = history.has_little_room or history.refuses_backups or history.count_events(0, ending, *WORK_BY_HAND, Event.DISK_FULL) or \
         history.find_commands(0, ending, "pause") or \
         history.count_events(ending - SWITCH_S, ending, Event.UPGRADE_HEIGHT_REACHED, Event.AGENT_KILLED, Event.AGENT_KEPT_DOWN, Event.HOST_BOOTED)
     was_signing = all(block.signed for block in history.find_blocks(0, reached)[-2:])

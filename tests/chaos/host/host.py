@@ -165,6 +165,7 @@ class Host:
         history.knows_home = bool(re.search(r"(?m)^home *=", CONFIG.read_text()))
         history.switches_at_height = self.driver.agent_runs_node or (history.knows_home and "\nat_height = yes" in CONFIG.read_text())
         history.makes_backups = history.knows_home and self.drawn["backups"] != "off"
+        history.refuses_backups = history.makes_backups and self.drawn["state_file"] == "data/signed.json"
         history.has_other_rpcs = self.drawn["others"] == "yes"
         history.has_little_room = self.drawn["room"] in ROOM_SHARES
 
