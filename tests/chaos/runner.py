@@ -80,7 +80,10 @@ class Runner:
         if not folder.exists():
             self.templates.mkdir(exist_ok=True)
             with tempfile.TemporaryDirectory(dir=self.templates) as new:
-                failure = Sandbox(partial(make_template, chain), self.files, self.processors[-1], Path(new)).collect()
+                make = partial(Sandbox, partial(make_template, chain), self.files, self.processors[-1], Path(new))
+                failure = make().collect()
+                if isinstance(failure, Failure):  # a rare race of the clock with the devnet's end says nothing about the program
+                    failure = make().collect()
                 if isinstance(failure, Failure):
                     raise RuntimeError(f"no devnet for {chain_name}: {failure.text}")  # noqa: TRY004
                 if not folder.exists():

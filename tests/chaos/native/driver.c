@@ -29,7 +29,7 @@ struct thread {
 
 static struct clock_shared *shared;
 static struct thread threads[LIVE_THREADS_MAX];
-static int thread_count, last_id = 1, loadavg_file;
+static int thread_count, last_id = 1, settled_id = 1, loadavg_file;
 static int64_t patience_ns, lag_ns;
 
 int driver_open(int64_t now_ns, int64_t real_patience_ns);
@@ -78,20 +78,28 @@ static int open_thread_file(int id, const char *name)
     return open(path, O_RDONLY | O_CLOEXEC);
 }
 
-/* The last field of /proc/loadavg is the latest id that the namespace has given out. */
+static bool is_thread_known(int id)
+{
+    for (int i = 0; i < thread_count; i++)
+        if (threads[i].id == id)
+            return true;
+    return false;
+}
+
+/* Adds the threads that have begun since all were last seen waiting. The last field of /proc/loadavg is the latest id that the namespace
+ * has given out. A thread gets its id before /proc shows it, so an id that is missing there is tried again. */
 static void find_new_threads(void)
 {
     char text[128] = "";
     if (pread(loadavg_file, text, sizeof text - 1, 0) <= 0)
         abort();
-    for (int latest = atoi(strrchr(text, ' ')); last_id < latest;) {
-        last_id++;
-        int file = open_thread_file(last_id, "stat");
-        if (thread_count == LIVE_THREADS_MAX || last_id >= CLOCK_THREADS_MAX)
+    last_id = atoi(strrchr(text, ' '));
+    for (int id = settled_id + 1; id <= last_id; id++) {
+        if (thread_count == LIVE_THREADS_MAX || id >= CLOCK_THREADS_MAX)
             abort();
+        int file = is_thread_known(id) ? -1 : open_thread_file(id, "stat");
         if (file >= 0)
-            threads[thread_count++] =
-                (struct thread){last_id, file, open_thread_file(last_id, "wchan")};
+            threads[thread_count++] = (struct thread){id, file, open_thread_file(id, "wchan")};
     }
 }
 
@@ -131,7 +139,10 @@ static bool all_threads_wait(void)
             return false;
         }
     }
-    return count_interruptions() == interruptions;
+    if (count_interruptions() != interruptions)
+        return false;
+    settled_id = last_id;
+    return true;
 }
 
 /* Returns false if the patience has run out. It counts the naps and not the time, which also passes while a busy machine keeps the whole
