@@ -40,7 +40,7 @@ struct errand {
     pid_t pid;
     int process, output, news; /* news: inotify, -1 without */
     int news_watch;
-    bool waiting;              /* for the errand that was left behind */
+    bool waiting; /* for the errand that was left behind */
     bool late;
     bool cancelled; /* it is late by errand_end(), not by its time */
     int spared;     /* how often its end was put off */

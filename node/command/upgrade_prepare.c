@@ -41,7 +41,7 @@
 struct arguments {
     const char *name, *file, *image, *checksum, *info, *url, *version; /* NULL: not given */
     bool recheck;
-    uint64_t height;                                                   /* 0: not given */
+    uint64_t height; /* 0: not given */
     bool stays_down;
     struct query_plan plan;
     char latest[128]; /* the name of the last upgrade that the chain has applied */
