@@ -448,9 +448,11 @@ static int64_t parse_time_span_ms(const char *text)
     } units[] = {{"ms", 1},      {"us", 0.001},   {"s", 1000},      {"m", 60000},
                  {"h", 3600000}, {"d", 86400000}, {"w", 604800000}, {"", 1000}};
     double sum_ms = 0;
-    for (char *end; *text; text += strspn(text, "abcdefghijklmnopqrstuvwxyz" BLANKS)) {
-        double number = isdigit((unsigned char)*text) ? strtod(text, &end) : -1;
-        if (number < 0 || number > INT32_MAX)
+    for (char *end = NULL; *text; text += strspn(text, "abcdefghijklmnopqrstuvwxyz" BLANKS)) {
+        if (!isdigit((unsigned char)*text))
+            return -1;
+        double number = strtod(text, &end);
+        if (number > INT32_MAX)
             return -1;
         text = end + strspn(end, BLANKS);
         size_t unit = 0;

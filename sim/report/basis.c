@@ -31,7 +31,8 @@ bool basis_get_assumption(const struct basis *basis, uint32_t i, struct assumpti
     char *const *cells = basis->assumed.cells + (size_t)i * CELL_COUNT;
     *assumption = (struct assumption){cells[CELL_KEY], cells[CELL_VALUE], ORIGIN_GIVEN,
                                       cells[CELL_REMARK], cells[CELL_ABOUT]};
-    while (strcmp(origin_names[assumption->origin], cells[CELL_ORIGIN]) != 0)
+    while (assumption->origin + 1 < ORIGIN_COUNT &&
+           strcmp(origin_names[assumption->origin], cells[CELL_ORIGIN]) != 0)
         assumption->origin++;
     return true;
 }
