@@ -78,6 +78,12 @@ void jail_note_miss(struct jail_watch *watch, uint32_t validator, uint64_t block
     missed->jailed = missed->in_window > watch->allowed;
 }
 
+void jail_note_first_misses(struct jail_watch *watch, uint32_t validator, uint64_t count)
+{
+    if (watch && count > watch->allowed)
+        jail_note_lost(watch, validator);
+}
+
 void jail_note_lost(struct jail_watch *watch, uint32_t validator)
 {
     if (watch && watch->allowed < watch->window)

@@ -17,6 +17,9 @@ void jail_destroy(struct jail_watch **watch);
 /* Records that the validator has missed this block. Its blocks must come in ascending order. */
 void jail_note_miss(struct jail_watch *watch, uint32_t validator, uint64_t block);
 
+/* Records that the validator has missed the first `count` blocks, and will miss no later one. */
+void jail_note_first_misses(struct jail_watch *watch, uint32_t validator, uint64_t count);
+
 /* Records that the validator never signs again while the chain continues. */
 void jail_note_lost(struct jail_watch *watch, uint32_t validator);
 

@@ -18,6 +18,25 @@
 #define PREVOTE 2
 #define PRECOMMIT 3
 
+bool network_can_run_steadily(const struct network *net)
+{
+    for (const struct sim_fault *f = net->faults; f < net->faults + net->fault_count; f++)
+        if (f->kind != FAULT_ASLEEP &&
+            (f->kind != FAULT_LOSE_HOST || f->at_ms >= net->config->upgrade.halt_ms))
+            return false;
+    return network_is_cosmos_chain(net) && !net->liars && !net->trace && !net->history;
+}
+
+void network_note_absence(struct network *net, uint32_t host_id)
+{
+    if (!net->steady)
+        return;
+    uint32_t validator = net->hosts[host_id].validator;
+    if (net->missed)
+        net->missed[validator] += (uint32_t)net->result->blocks;
+    jail_note_first_misses(net->jail, validator, net->result->blocks);
+}
+
 /* Returns the chain with this attempt and branch, or NULL if no node has started it. */
 static struct network_chain *find_chain(struct network *net, uint32_t attempt, uint32_t branch)
 {
@@ -149,9 +168,9 @@ static void collect_signatures(struct network *net, struct network_chain *chain)
 {
     chain->timer_serial++;
     chain->liars = net->liars_sign ? net->liars : 0;
-    chain->power = sum_signing_liars(net);
+    chain->power = net->steady ? chain->joined : sum_signing_liars(net);
     chain->other_power = 0;
-    for (uint32_t i = 0; i < net->members; i++) {
+    for (uint32_t i = 0; !net->steady && i < net->members; i++) {
         enum vote vote = find_vote(net, chain, net->member_hosts[i]);
         int64_t power = net->hosts[net->member_hosts[i]].power;
         bool here = vote == VOTE_HERE ||
@@ -211,23 +230,9 @@ int64_t network_measure_stall_ms(const struct network *net, const struct network
     return ms > 0 && !only_slow ? ms : 0;
 }
 
-/* Commits the chain's next block: updates the statistics, checks the invariants, delivers the block
- * to every node on the chain and schedules the next round. */
-static void commit_block(struct network *net, struct network_chain *chain)
+/* Gives the chain's latest block to every node on it, and records a miss for the others. */
+static void deliver_block(struct network *net, const struct network_chain *chain)
 {
-    struct trace_place place = make_trace_place(chain, get_next_height(chain));
-    trace_made(net->trace, net->now_ms, &place, chain->liars);
-    chain->head = get_next_height(chain);
-    net->result->halted_s += (double)network_measure_stall_ms(net, chain, net->block_ms) / 1000;
-    chain->gaps_ms += chain->first_ms ? network_measure_stall_ms(net, chain, chain->block_ms) : 0;
-    chain->round = 0;
-    chain->locked = 0;
-    net->block_ms = chain->block_ms = net->now_ms;
-    chain->first_ms = chain->first_ms ? chain->first_ms : net->now_ms;
-    net->result->blocks++;
-    if (network_power_for_report(net, chain->power) < net->result->min_live)
-        net->result->min_live = network_power_for_report(net, chain->power);
-    check_block(net, chain);
     struct ladder_event event = {.kind = LADDER_BLOCK, .block = {chain->attempt, chain->head}};
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
         struct network_host *host = &net->hosts[host_id];
@@ -247,8 +252,43 @@ static void commit_block(struct network *net, struct network_chain *chain)
     }
     if ((int32_t)chain->attempt == net->proven)
         network_reopen_due_nodes(net, chain);
+}
+
+/* Commits the chain's next block: updates the statistics, checks the invariants, delivers the block
+ * to every node on the chain and schedules the next round. */
+static void commit_block(struct network *net, struct network_chain *chain)
+{
+    struct trace_place place = make_trace_place(chain, get_next_height(chain));
+    trace_made(net->trace, net->now_ms, &place, chain->liars);
+    chain->head = get_next_height(chain);
+    net->result->halted_s += (double)network_measure_stall_ms(net, chain, net->block_ms) / 1000;
+    chain->gaps_ms += chain->first_ms ? network_measure_stall_ms(net, chain, chain->block_ms) : 0;
+    chain->round = 0;
+    chain->locked = 0;
+    net->block_ms = chain->block_ms = net->now_ms;
+    chain->first_ms = chain->first_ms ? chain->first_ms : net->now_ms;
+    net->result->blocks++;
+    if (network_power_for_report(net, chain->power) < net->result->min_live)
+        net->result->min_live = network_power_for_report(net, chain->power);
+    check_block(net, chain);
+    if (!net->steady)
+        deliver_block(net, chain);
     chain->power = chain->other_power = 0;
     schedule_round_end(net, chain, net->config->block_time_ms - SIGN_MS);
+}
+
+/* Returns the position of the member that holds this unit of the total power, counted from 0. */
+static uint32_t find_power_holder(const struct network *net, int64_t unit)
+{
+    uint32_t low = 0, high = net->members - 1;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (net->power_through[middle] > unit)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
 }
 
 /* Draws the round's proposer by voting power. Returns whether it is running on this chain and
@@ -256,9 +296,7 @@ static void commit_block(struct network *net, struct network_chain *chain)
 static bool draw_proposal(struct network *net, struct network_chain *chain)
 {
     int64_t drawn = (int64_t)random_below(&net->rounds, (uint64_t)net->power);
-    uint32_t place = 0;
-    while ((drawn -= net->hosts[net->member_hosts[place]].power) >= 0)
-        place++;
+    uint32_t place = find_power_holder(net, drawn);
     bool knows = chain->locked == 0 ||
                  random_below(&net->rounds, (uint64_t)net->power) < (uint64_t)chain->locked;
     return network_is_on_chain(&net->hosts[net->member_hosts[place]], chain) &&
@@ -309,6 +347,8 @@ void network_join_chain(struct network *net, uint32_t host_id)
         chain->power = sum_signing_liars(net);
     }
     host->head = chain->head;
+    chain->joined += net->steady ? host->power : 0;
+    network_note_absence(net, host_id);
     if (host->head.n >= host->rung.first.n && predict_branch(net, host_id) != host->branch) {
         move_to_own_branch(net, host_id,
                            chain); /* it replays the blocks, and diverges where it would have */

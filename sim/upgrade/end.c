@@ -89,22 +89,30 @@ static struct report_stage measure_stage(const struct network *net)
     return s;
 }
 
+/* Returns whether the host has not finished, and still can. */
+static bool is_awaited(const struct network_host *host, const struct network_chain *chain)
+{
+    if (host->lost || host->role == HOST_LIAR)
+        return false;
+    if (host->role == HOST_AGENT)
+        return !has_finished_upgrade(host);
+    return !network_is_on_chain(host, chain) && host->trouble_until_ms[TROUBLE_ASLEEP] != NEVER_MS;
+}
+
 /* Returns whether the run can end: an attempt is proven, the faults are over, every host that can
- * finish has finished, and the nodes accept transactions again. */
-static bool is_run_complete(const struct network *net)
+ * finish has finished, and the nodes accept transactions again. The search begins at the host that
+ * was awaited last time, because a slow operator is awaited for hours. */
+static bool is_run_complete(struct network *net)
 {
     if (net->proven < 0 || net->now_ms < net->faults_end_ms || net->block_ms < net->faults_end_ms)
         return false;
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
-        const struct network_host *host = &net->hosts[host_id];
-        if (host->role == HOST_AGENT && !host->lost && !has_finished_upgrade(host))
+    const struct network_chain *chain = find_leading_chain(net);
+    for (uint32_t i = 0; i < net->host_count; i++) {
+        if (is_awaited(&net->hosts[net->awaited_host], chain))
             return false;
-        if (host->role == HOST_BY_HAND && !host->lost &&
-            !network_is_on_chain(host, find_leading_chain(net)) &&
-            host->trouble_until_ms[TROUBLE_ASLEEP] != NEVER_MS)
-            return false;
+        net->awaited_host = (net->awaited_host + 1) % net->host_count;
     }
-    return network_is_reopening_done(net, find_leading_chain(net));
+    return network_is_reopening_done(net, chain);
 }
 
 /* Simulates the operator's `upgrade trust` on each host whose agent has waited TRUST_MS for lost
@@ -159,7 +167,7 @@ static void update_progress_bar(const struct network *net)
 void network_on_progress_timer(struct network *net, const struct happening *happening)
 {
     (void)happening;
-    if (net->proven >= 0) {
+    if (net->proven >= 0 && !network_is_cosmos_chain(net)) {
         confirm_waiting_genesis(net);
         report_plan_done(net);
     }
@@ -243,6 +251,7 @@ static void count_host_outcomes(struct network *net, const struct network_chain 
         if (finished)
             continue;
         enum report_why why = explain_missing_host(net, host_id, chain);
+        network_note_absence(net, host_id);
         if (!has_stopped(net, chain) && is_gone_for_good(host))
             jail_note_lost(net->jail, host->validator);
         r->upgrade.missing[why]++;
@@ -255,7 +264,7 @@ static void count_host_outcomes(struct network *net, const struct network_chain 
 
 /* Returns whether the run has ended while its outcome was still open: at --until, or with operators
  * on their way. */
-static bool is_cut_short(const struct network *net, bool makes_blocks)
+static bool is_cut_short(struct network *net, bool makes_blocks)
 {
     const struct result *r = net->result;
     for (const struct network_host *host = net->hosts; host < net->hosts + net->host_count; host++)
@@ -273,8 +282,30 @@ static double ms_to_seconds(int64_t ms)
     return (double)ms / 1000;
 }
 
+/* Completes the result of a run that ended while the old chain still made its blocks. */
+static void finish_before_halt(struct network *net)
+{
+    struct result *r = net->result;
+    int64_t live = 0;
+    for (uint32_t i = 0; i < net->members; i++) {
+        const struct network_host *host = &net->hosts[net->member_hosts[i]];
+        live += host->node_up ? host->power : 0;
+    }
+    r->min_live = network_power_for_report(net, live);
+    r->cut_short = true;
+    r->upgrade.attempt = -1;
+    r->makespan_s = r->upgrade.standstill_s = r->upgrade.reboots_s = -1;
+    r->lower_bound_s = ms_to_seconds(network_shortest_halt_ms(net));
+    snprintf(r->verdict, sizeof r->verdict,
+             "the simulation ended before the halt; pass an --until that is later than --halt");
+}
+
 void network_finish_result(struct network *net)
 {
+    if (!net->halted) {
+        finish_before_halt(net);
+        return;
+    }
     struct result *r = net->result;
     const struct network_chain *chain = find_leading_chain(net);
     bool good = !has_stopped(net, chain);

@@ -52,6 +52,7 @@ static void assign_roles(struct network *net, uint32_t *order)
             continue;
         net->member_hosts[host->position] = order[i];
         net->power += host->power;
+        net->power_through[host->position] = net->power;
         net->liars += host->role == HOST_LIAR;
     }
 }
@@ -72,6 +73,7 @@ static void create_hosts(struct network *net)
     const struct genesis *g = net->genesis;
     net->hosts = memory_take(&net->memory, g->record_count, sizeof *net->hosts);
     net->member_hosts = memory_take(&net->memory, g->record_count, sizeof *net->member_hosts);
+    net->power_through = memory_take(&net->memory, g->record_count, sizeof *net->power_through);
     uint32_t *order = array_new(g->record_count, sizeof *order);
     for (uint32_t host_id = 0; host_id < g->record_count; host_id++) {
         if (g->records[host_id].status != STATUS_ACTIVE)
@@ -253,6 +255,7 @@ static void lose_random_hosts(struct network *net)
 void network_run(struct network *net)
 {
     struct happening next;
+    net->steady = network_can_run_steadily(net);
     write_trace_header(net);
     network_schedule(net, net->config->upgrade.halt_ms, on_halt_reached, 0, 0);
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {

@@ -164,6 +164,7 @@ struct network_chain {
     uint32_t liars;             /* how many liars have signed the next block */
     int64_t power;              /* the power that has signed the next block in this round */
     int64_t other_power;        /* the power that has signed a different block in this round */
+    int64_t joined;             /* in a steady run: the power of the nodes on this chain */
     int64_t locked;             /* the power that is locked on a block of this height */
     uint64_t timer_serial;      /* incrementing it cancels the pending end of the round */
     int64_t first_ms, block_ms; /* when its first and its latest block came */
@@ -191,6 +192,8 @@ struct network {
     int64_t gossip_ms, block_ms; /* the times of the latest gossip round and the latest block */
     int64_t open_ms;             /* when a node last began to accept transactions again; 0: never */
     bool halted, over, gossip_scheduled;
+    bool steady;             /* see network_can_run_steadily() */
+    uint32_t awaited_host;   /* the host that last kept the run from ending */
     int32_t proven;          /* the attempt that has completed its trial; -1: none */
     uint32_t viable_attempt; /* the first attempt that could succeed, as judged at the halt */
 
@@ -198,6 +201,7 @@ struct network {
     uint32_t host_count, members;
     uint32_t *member_hosts; /* [members] the host_id at each position */
     int64_t power;          /* the members' total; each has 1 if all powers are equal */
+    int64_t *power_through; /* [members] the total up to and including each position */
     uint32_t liars;         /* how many members lie; they hold less than a third of the power */
     bool liars_sign;
     struct gossip_group *groups;
@@ -337,6 +341,15 @@ void network_crash_host(struct network *net, uint32_t host_id);
 network_event network_on_host_booted;
 
 /* --- blocks.c --- */
+
+/* Returns whether the run is steady: a node that has joined the chain signs every later round, and
+ * nothing looks at single signatures. Its blocks then visit no host, so a host's head and signing
+ * state stay as they were when it joined. The result is the same either way. */
+bool network_can_run_steadily(const struct network *net);
+
+/* In a steady run, records that the host has missed all blocks so far. Called once for each host:
+ * when it joins, or else at the end. */
+void network_note_absence(struct network *net, uint32_t host_id);
 
 /* Puts a node that has just started on the chain of its data: it catches up, and signs the pending
  * block if it can. */
