@@ -131,8 +131,8 @@ static const char *explain_missing_option(const struct sim_config *c, const stru
 {
     uint32_t scope = config_get_scope(key);
     const struct fault_set *set = &fault_sets[c->fault_set];
-    if ((scope & OF_FORKS) && !can_fork(c))
-        return "in an upgrade that needs no new genesis";
+    if ((scope & OF_FORKS) && !can_fork(c) && !has_faults_to_repair(c))
+        return "in an upgrade that needs no new genesis, unless it is rolled back";
     if ((scope & OF_HOSTILE) && config_part(c->hostile, c->members) == 0)
         return "without --hostile";
     if ((scope & OF_TABLES) && !c->from_table)

@@ -103,7 +103,8 @@ char numbers_infer_mark(const char *text)
         return *last == ',' ? '.' : ',';
     bool can_group = marks[*last != ','] == 0 && gaps == 0 && end - last == 4 && last > start &&
                      last - start <= 3 && *start != '0';
-    if (can_group && !numbers_is_percent(text) && !parse_exponent(end) && parse_suffix(end) < 2)
+    if (can_group && !numbers_is_percent(text) && !parse_exponent(end) &&
+        (*last == ',' || parse_suffix(end) < 2))
         return MARK_OPEN;
     return *last;
 }

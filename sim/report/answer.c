@@ -63,6 +63,22 @@ void answer_headline(struct answer *answer, const char *format, ...)
     (void)text_shown(answer->headline, answer->headline, sizeof answer->headline);
 }
 
+/* Returns whether a new version that is not up might have come up in a longer simulation. */
+static bool may_come_up_later(const struct summary *summaries, uint32_t count)
+{
+    for (const struct summary *s = summaries; s < summaries + count; s++)
+        if (s->upgrade && s->halts && s->cut_short)
+            return true;
+    return false;
+}
+
+const char *answer_name_failed_upgrade(const struct summary *summaries, uint32_t count)
+{
+    return may_come_up_later(summaries, count)
+               ? "The new version is not up when the simulation ends"
+               : "The new version does not come up";
+}
+
 static void write_headline(struct answer *answer, const struct summary *s)
 {
     char runs[WORDS_MAX], count[WORDS_MAX], time[WORDS_MAX];
@@ -70,7 +86,7 @@ static void write_headline(struct answer *answer, const struct summary *s)
     words_number(runs, s->runs);
     if (s->halts)
         answer_headline(answer, "%s in %s of %s run%s.",
-                        s->upgrade ? "The new version does not come up" : "The chain halts",
+                        s->upgrade ? answer_name_failed_upgrade(s, 1) : "The chain halts",
                         words_number(count, s->halts), runs, words_plural(s->runs));
     else
         answer_headline(answer, "%s in %s of %s run%s.",
@@ -109,7 +125,7 @@ static void add_findings(struct sheet *findings, const struct summary *s)
 {
     char chance[CHANCE_TEXT_MAX], count[WORDS_MAX];
     sheet_add(findings, "%s in %s.",
-              s->upgrade ? "The new version does not come up" : "The chain halts",
+              s->upgrade ? answer_name_failed_upgrade(s, 1) : "The chain halts",
               write_chance(chance, s->halts, s->runs));
     sheet_add(findings, "%s in %s.",
               s->upgrade ? "The upgrade does not finish" : "The restarts do not finish",
@@ -191,7 +207,9 @@ void answer_add_columns(struct answer *answer)
     struct sheet *sheet = &answer->compared;
     struct comparison has = survey_summaries(answer);
     answer->labels = sheet->columns;
-    if (has.upgrades)
+    if (!has.restarts && may_come_up_later(answer->summaries, answer->count))
+        sheet_add_column(sheet, "not up at", "the end");
+    else if (has.upgrades)
         sheet_add_column(sheet, has.restarts ? "halts, or does" : "does not",
                          has.restarts ? "not come up" : "come up");
     else
@@ -246,12 +264,18 @@ void answer_add_figures(struct answer *answer, const struct summary *s)
 
 void answer_explain_words(struct answer *answer)
 {
-    bool cut_short = false, never = false;
+    bool cut_short = false, never = false, lists_cut = false;
     for (uint32_t i = 0; i < answer->count; i++) {
         const struct summary *s = &answer->summaries[i];
         cut_short |= s->cut_short > 0;
+        lists_cut |= s->jail_lists_cut > 0;
         never |= !s->cut_short && s->finished < s->runs;
     }
+    if (lists_cut)
+        sheet_add(&answer->remarks,
+                  "A run names at most %d jailed validators, so the list of names is cut and its "
+                  "counts are lower bounds.",
+                  JAILED_NAMED_MAX);
     if (never)
         sheet_add(&answer->remarks,
                   "A run that does not finish has no duration, and counts as \"never\".");

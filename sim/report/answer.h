@@ -37,6 +37,9 @@ __attribute__((format(printf, 2, 3))) void answer_headline(struct answer *answer
 /* Writes one of the summary's durations, or the word for one that did not end. */
 const char *answer_write_time(char text[WORDS_MAX], const struct summary *summary, double seconds);
 
+/* Returns the start of a sentence about the runs that did not end on the new version. */
+const char *answer_name_failed_upgrade(const struct summary *summaries, uint32_t count);
+
 /* Adds the columns of figures to `compared`, after those that name the rows, and then the figures
  * of one summary, after its labels. */
 void answer_add_columns(struct answer *answer);

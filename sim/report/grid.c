@@ -6,6 +6,7 @@
 
 #define HOUR_KEY "utc-hour="
 #define LABEL_MAX (2 * VARIED_MAX + 8)
+#define COMPARED_MIN 8 /* the fewest runs that give a median a 95 % interval */
 #define EQUALS_MAX 600 /* characters of a list of hours */
 
 static const struct report_spread *get_main_spread(const struct summary *s)
@@ -27,6 +28,15 @@ static bool is_clearly_faster(const struct summary *a, const struct summary *b)
 {
     return get_main_spread(a)->median >= 0 && a->upgrade == b->upgrade &&
            get_main_spread(a)->median_high < get_main_spread(b)->median_low;
+}
+
+/* Returns whether a cell has so few runs that it could not show a difference, whatever they are. */
+static bool has_too_few_runs(const struct answer *answer)
+{
+    for (const struct summary *s = answer->summaries; s < answer->summaries + answer->count; s++)
+        if (s->runs > 0 && s->runs < COMPARED_MIN)
+            return true;
+    return false;
 }
 
 /* The cells at both ends, by their probability of a halt and by their median. */
@@ -72,7 +82,8 @@ static void describe_halts(struct answer *answer, const struct extremes *e)
 {
     char n[4][WORDS_MAX], low[LABEL_MAX], high[LABEL_MAX];
     bool upgrade = e->riskiest->upgrade;
-    const char *what = upgrade ? "The new version does not come up" : "The chain halts";
+    const char *what =
+        upgrade ? answer_name_failed_upgrade(answer->summaries, answer->count) : "The chain halts";
     if (e->halts == 0)
         answer_headline(answer, "%s in all %s runs.",
                         upgrade ? "The new version comes up" : "The chain continues",
@@ -83,8 +94,10 @@ static void describe_halts(struct answer *answer, const struct extremes *e)
                         write_label(low, e->safest), words_number(n[2], e->riskiest->halts),
                         words_number(n[3], e->riskiest->runs), write_label(high, e->riskiest));
     else
-        answer_headline(answer, "%s in %s of %s runs, with no clear difference between the values.",
-                        what, words_number(n[0], e->halts), words_number(n[1], e->runs));
+        answer_headline(answer, "%s in %s of %s runs%s.", what, words_number(n[0], e->halts),
+                        words_number(n[1], e->runs),
+                        has_too_few_runs(answer) ? ""
+                                                 : ", with no clear difference between the values");
 }
 
 static void describe_durations(struct answer *answer, const struct extremes *e)
@@ -98,9 +111,10 @@ static void describe_durations(struct answer *answer, const struct extremes *e)
     answer_write_time(least, e->fastest, fastest);
     answer_write_time(most, e->slowest, slowest);
     if (!is_clearly_faster(e->fastest, e->slowest))
-        answer_headline(answer,
-                        "The median %s is %s%s%s; the values make no clear difference to it.", what,
-                        least, strcmp(least, most) ? " to " : "", strcmp(least, most) ? most : "");
+        answer_headline(answer, "The median %s is %s%s%s%s.", what, least,
+                        strcmp(least, most) ? " to " : "", strcmp(least, most) ? most : "",
+                        has_too_few_runs(answer) ? ""
+                                                 : "; the values make no clear difference to it");
     else
         answer_headline(answer, "The median %s is %s with %s, and %s with %s.", what, least,
                         write_label(low, e->fastest),
@@ -185,9 +199,9 @@ static void describe_cells(struct answer *answer)
         const struct summary *s = &answer->summaries[i];
         write_label(label, s);
         words_number(runs, s->runs);
-        if (s->reasons.count)
+        for (uint32_t k = 0; k < s->reasons.count; k++)
             sheet_add(&answer->remarks, "With %s, %s of %s runs do not finish, since %s.", label,
-                      words_number(count, s->reasons.list[0].runs), runs, s->reasons.list[0].text);
+                      words_number(count, s->reasons.list[k].runs), runs, s->reasons.list[k].text);
         for (uint32_t k = 0; k < s->jailed.count; k++)
             sheet_add(&answer->remarks, "With %s, %s would be jailed in %s of %s runs.", label,
                       s->jailed.list[k].text, words_number(count, s->jailed.list[k].runs), runs);
@@ -222,9 +236,15 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
         answer_headline(answer, "No run was completed.");
         return;
     }
-    describe_best_hours(answer);
+    if (!has_too_few_runs(answer))
+        describe_best_hours(answer);
     describe_halts(answer, &e);
     describe_durations(answer, &e);
+    if (has_too_few_runs(answer))
+        answer_headline(
+            answer,
+            "The runs are too few to compare the medians; leave out --runs, or pass at least %d.",
+            COMPARED_MIN);
     if (e.unfinished > (e.riskiest->upgrade ? e.halts : 0))
         answer_headline(answer, "Runs that do not finish: %s.", words_number(number, e.unfinished));
     if (e.jails)

@@ -98,6 +98,7 @@ void tally_add(struct tally *tally, const struct result *row)
     s->halts += s->upgrade ? !report_is_on_new_version(row)
                            : row->chain_stopped_for_good || row->halted_s > 0;
     s->jails += row->jail.count > 0;
+    s->jail_lists_cut += row->jail.count > row->jail.by_chance + row->jail.named_count;
     for (uint32_t i = 0; i < row->jail.named_count; i++)
         count_run_for(&s->jailed, row->jail.named[i].validator, row->jail.named[i].moniker);
     if (reason)

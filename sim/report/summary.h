@@ -58,7 +58,8 @@ struct summary { /* summary_clear() frees what it owns */
     uint64_t finished, cut_short;
     /* runs in which the chain halted; of an upgrade, those that did not end on the new version */
     uint64_t halts;
-    uint64_t jails; /* runs in which a validator would be jailed */
+    uint64_t jails;          /* runs in which a validator would be jailed */
+    uint64_t jail_lists_cut; /* runs that jail more validators by name than a row lists */
     struct report_spread spreads[SPREAD_COUNT];
     double percentiles[PERCENTILES]; /* 1 to 100 of summary_get_main_figure() */
     uint64_t typical_seed;           /* of a run in which that figure is the median */

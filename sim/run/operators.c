@@ -199,7 +199,8 @@ static void add_faults_for_down_nodes(struct sim_config *config, const struct ge
 
 /* --- what is known about each operator --- */
 
-/* Marks the validators that a fault or a list of restart times singles out. */
+/* Marks the validators that a fault or a list of restart times singles out. A list singles out
+ * nobody if chance also loses hosts or fails restarts. */
 static void mark_singled_out(struct sim_config *config, uint32_t count)
 {
     for (uint32_t i = 0; i < config->fault_count; i++) {
@@ -210,8 +211,10 @@ static void mark_singled_out(struct sim_config *config, uint32_t count)
                 config->operators[v].singled_out = true;
         }
     }
-    for (uint32_t v = 0; config->reboot.kind == DURATION_LIST && !config->upgrade.kind && v < count;
-         v++)
+    if (config->reboot.kind != DURATION_LIST || config->upgrade.kind || config->lost ||
+        config->fail > 0)
+        return;
+    for (uint32_t v = 0; v < count; v++)
         config->operators[v].singled_out = true;
 }
 

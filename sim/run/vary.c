@@ -194,6 +194,19 @@ static bool check_keys_matter(const struct grid *grid)
     return true;
 }
 
+/* Marks each option as idle that the command line both sets and varies. */
+static void mark_overruled_options(struct grid *grid)
+{
+    const struct config_key *key;
+    const struct sim_config *c = &grid->job->config;
+    for (uint32_t k = 0; (key = config_key(k)); k++) {
+        bool makes_grid = c->utc_minute == UTC_HOUR_BEST && strcmp(key->name, "utc-hour") == 0;
+        if (c->given[k] && !c->in_scenario[k] && !makes_grid && !grid->idle[k] &&
+            find_vary(c, key->name))
+            grid->idle[k] = "since --vary gives the values";
+    }
+}
+
 /* Sets the command that repeats the grid. */
 static void describe_grid_command(struct job *job)
 {
@@ -247,6 +260,7 @@ static bool play_cells(struct grid *grid)
             return false;
     if (!check_keys_matter(grid) || !sim_job_open_outputs(job))
         return false;
+    mark_overruled_options(grid);
     describe_grid(grid);
     sim_job_print_opening(job);
     for (uint32_t i = 0; i < grid->count && !run_interrupted; i++)

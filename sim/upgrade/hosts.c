@@ -14,12 +14,16 @@
 void network_draw_host_speeds(struct network *net)
 {
     const struct upgrade_config *c = &net->config->upgrade;
+    bool is_switch = net->plan.kind == LADDER_SWITCH || net->plan.kind == LADDER_SWITCH_SKIP;
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
         struct network_host *host = &net->hosts[host_id];
         struct random random = random_stream(net->seed, NETWORK_PACE, host_id);
         host->prepare_ms = duration_draw_ms(&c->prepare, host_id, &random);
         host->backup_ms = duration_draw_ms(&c->backup, host_id, &random);
         host->export_ms = duration_draw_ms(&c->export, host_id, &random);
+        /* A switch draws as much as with the default, so that --export shifts no start time. */
+        if (is_switch && c->export.kind != DURATION_LOGNORMAL)
+            (void)random_normal(&random);
         host->start_ms = duration_draw_ms(&c->start, host_id, &random);
     }
 }

@@ -103,6 +103,34 @@ class Questions(unittest.TestCase):
         self.assertNotRegex(said, r"Beta|Gamma|\bv\d")
         self.assertIn("no clear difference", simulate(f"{UPGRADE} --vary late=v5:1m,v6:1m,v7:1m --runs 10")[1])
 
+    def test_a_list_of_restart_times_names_nobody_whom_chance_has_hit(self) -> None:
+        for chance in ("--lost 1", "--fail 30%"):
+            said = simulate(f"--genesis net.csv --reboot list:60s,70s --slashing 1000,0.5 --runs 6 {chance}")[1]
+            self.assertRegex(said, "would be jailed in [1-6] of 6")
+            self.assertNotIn("Jailed in", said)
+
+    def test_a_cut_list_of_the_jailed_says_so(self) -> None:
+        for count in (12, 30):
+            said = simulate(f"--chain cosmos --validators {count} --reboot list:300s,310s --slashing 20,0.5 --runs 2 --strategy draw")[1]
+            self.assertEqual("the list of names is cut" in said, count > 24)
+
+    def test_few_runs_compare_nothing(self) -> None:
+        for words in ("--vary strategy=draw,chat", "--no-agent 40% --zones CET --vary utc-hour=3,12"):
+            said = simulate(f"{UPGRADE} {words} --runs 2")[1]
+            self.assertIn("too few to compare", said)
+            self.assertNotRegex(said, "no clear difference|clearly better|best hour")
+
+    def test_an_option_that_is_also_varied_gets_a_note(self) -> None:
+        self.assertIn("--lost: without effect since --vary", simulate(f"{UPGRADE} --lost 1 --vary lost=0,2 --runs 1")[1])
+        for words in ("--vary lost=0,2", "--no-agent 40% --zones CET --utc-hour best"):
+            self.assertNotIn("without effect", simulate(f"{UPGRADE} {words} --runs 1")[1])
+
+    def test_a_grid_gives_every_reason(self) -> None:
+        rows, said = simulate("--validators 7 --upgrade switch --halt 2m --until 20m --vary faults=upgrade --runs 10")
+        counts = re.findall(r"(\d+) of 10 runs do not finish, since", said)
+        self.assertGreater(len(counts), 1)
+        self.assertEqual(sum(map(int, counts)), 10 - rows[-1]["finished"])
+
 
 class Ends(unittest.TestCase):
     def test_a_slow_operator_is_not_one_who_never_comes(self) -> None:
@@ -115,6 +143,25 @@ class Ends(unittest.TestCase):
         self.assertIn("when the simulation ended", said)
         rows, said = simulate("--validators 12 --lost 5 --runs 2")
         self.assertEqual((rows[-1]["halts"], rows[-1]["halted_s"]["min"]), (2, None))
+
+    def test_an_end_before_the_halt(self) -> None:
+        rows, said = simulate(f"{UPGRADE} --until 30m")
+        self.assertEqual([rows[0][key] for key in ("cut_short", "finished", "halted_s", "standstill_s", "min_live")], [True, False, 0, None, 1000])
+        self.assertIn("ended before the halt", said)
+        for words in ("--runs 2", "--runs 2 --vary lost=0,1"):
+            said = simulate(f"{UPGRADE} --until 30m {words}")[1]
+            self.assertIn("is not up when the simulation ends", said)
+            self.assertNotIn("does not", said.replace("does not finish", ""))
+
+    def test_a_steady_run_equals_one_that_follows_every_signature(self) -> None:
+        """A digest needs every signature, so it turns the shortcut off."""
+        for words in ("--no-agent 40% --people within:30m", "--strategy chat --people 5m --lost 1 --loss 20%", "--late top2:20m --until 75m",
+                      "--no-agent 30% --people never --upgrade switch-skip", "--strategy omniscient --no-agent 60% --people 10m"):
+            with self.subTest(words):
+                both = [subprocess.run([STAGGER, "sim", *f"{UPGRADE} --slashing 100,0.5 --runs 8 --json - {words} {digest}".split()],
+                                       capture_output=True, text=True, check=False).stdout for digest in ("", "--digest")]
+                steady, followed = ([json.loads(line) | {"wall_s": 0, "trace_sha256": "", "command": ""} for line in text.splitlines()] for text in both)
+                self.assertEqual((len(steady), steady), (9, followed))
 
     def test_slow_rounds_are_no_halt(self) -> None:
         self.assertEqual(simulate("--validators 12 --lost 1 --block-time 1s --reboot 20s")[0][0]["halted_s"], 0)
@@ -131,6 +178,7 @@ class Tables(unittest.TestCase):
 
     def test_the_option_that_a_refusal_names_decides(self) -> None:
         for table, option, answers in (("name,stake\nA,1200\nB,950.125\n", "--decimal-mark", {"point": "A with 55.8", "comma": "B with 99.9"}),
+                                       ("name;power\nA;1,234M\nB;950M\n", "--decimal-mark", {"point": "A with 56.5", "comma": "B with 99.9"}),
                                        ("name,Stake old,Stake new\nA,1,4\nB,3,1\n", "--power-column", {"2": "B with 75.0", "'stake new'": "A with 80.0"})):
             self.assertIn(option, simulate("--genesis - --upgrade switch", 1, table)[1])
             for value, heaviest in answers.items():
