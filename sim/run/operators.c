@@ -236,7 +236,7 @@ static bool settle_zones(struct sim_config *config, const struct genesis *genesi
     if (config->has_own_zones)
         config_mark_measured(config, "zones");
     while (text && *text && config_read_zone_item(&text, &item)) {
-        uint32_t v;
+        uint32_t v = 0;
         if (item.name[0] && !find_by_name("zones", item.name, genesis, reading, &v, error))
             return false;
         if (item.name[0])
