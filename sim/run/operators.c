@@ -91,7 +91,7 @@ static bool resolve_late_names(struct sim_config *config, const struct genesis *
                                const struct network_reading *reading, char error[CONFIG_ERROR_MAX])
 {
     char names[sizeof config->late.who], *rest = NULL, *numbers = config->late.numbers;
-    uint32_t v, count = 0;
+    uint32_t v = 0, count = 0;
     size_t used = 0, room = sizeof config->late.numbers;
     memcpy(names, config->late.who, sizeof names);
     if (config_who_is_good(names)) {
