@@ -31,7 +31,7 @@ VALUES = {
     "power-column": "Other", "decimal-mark": "comma", "chain": "dcl", "slashing": "10,90%", "min-validators": "11", "seats": "9", "floor-fraction": "9/10",
     "block-time": "2s", "empty-blocks": "60s", "epoch-blocks": "9", "live-blocks": "9", "round-blocks": "100", "joins-max": "3",
     "reference-blocks": "9000", "reserve": "2", "order": "plain", "ramp": "1,0", "guard": "", "agents": "5", "no-agent": "60%", "want": "5",
-    "people": "day", "hours": "9-10", "zones": "UTC-8,UTC,UTC+8", "utc-hour": "21", "sleep": "0-23", "late": "v1:1h", "lost": "2", "reboot": "3m", "forecast": "0.9",
+    "people": "day", "hours": "9-10", "zones": "UTC-8=70%,UTC,UTC+8", "utc-hour": "21", "sleep": "0-23", "late": "v1:1h", "lost": "2", "reboot": "3m", "forecast": "0.9",
     "fail": "50%", "bad-version": "50%", "hostile": "25%", "hostile-kinds": "pause", "other-charter": "50%", "freeze": "1", "max-offline": "1",
     "own-floor": "11", "loss": "50%", "missing": "400", "latency": "5s", "gossip": "2", "faults": "upgrade", "upgrade": "switch-skip", "halt": "9m",
     "enrolment": "1s", "no-vote": "30%", "prepare": "20m", "backup": "9m", "export": "30m", "start": "5m", "then-reboot": "", "seed": "2", "seeds": "1..2",
