@@ -359,7 +359,11 @@ class Distorting(Node):
 
         def route(params):
             told = answer(params)
-            return distorted(json.loads(told), self.rng) if next(calls) == self.place else told
+            if self.method == "block_results":  # these requests arrive in any order, so the height chooses
+                chosen = int(params["height"]) == self.place + 1 and next(calls) == 0
+            else:
+                chosen = next(calls) == self.place
+            return distorted(json.loads(told), self.rng) if chosen else told
 
         return {**routes, self.method: route}
 
