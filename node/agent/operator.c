@@ -103,8 +103,10 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     bool obeyed = refusal == REASON_NONE, forced = command == COMMAND_FORCE;
     json_t *risks = forced && agent_is_ready(agent) ? risks_json(agent) : NULL;
     char note[FAULT_MAX];
-    if (obeyed && reasoned)
+    if (obeyed && reasoned) {
         keep_reason(agent, request->reason);
+        agent->turn.obeyed_ms = agent->turn.asked_ms;
+    }
     if (obeyed && (request->question == ASK_PAUSE || command == COMMAND_UNPAUSE))
         keep_boot(agent, request->until_boot);
     if (reasoned)

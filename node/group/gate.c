@@ -48,7 +48,7 @@ static struct group_request describe_request(const struct agent *agent)
     bool shares_signer = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
     bool signs_alone = is_validator && !shares_signer;
     bool is_asked_in_halt = has_halted_for_upgrade(agent) &&
-                            (wanted.ms == 0 || agent->turn.asked_ms > agent->follow.block_seen_ms);
+                            (wanted.ms == 0 || agent->turn.obeyed_ms > agent->follow.block_seen_ms);
     return (struct group_request){.now = now,
                                   .clock = agent_now(),
                                   .since = since,

@@ -121,6 +121,7 @@ struct agent_turn {
     struct coord_effect unsent;   /* a SEND that waits for the journal; PERSIST: none */
     char reason[200];             /* the operator's reason for the current pause */
     int64_t asked_ms;             /* zclock_mono() of the operator's latest request for work */
+    int64_t obeyed_ms;            /* the same of the latest one that was not refused */
     char until_boot[BOOT_ID_MAX]; /* the boot id whose end finishes the pause; "": none */
 };
 
