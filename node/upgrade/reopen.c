@@ -179,6 +179,11 @@ void reopen_on_step_ended(struct halt *halt, bool ok)
     struct halt_reopen *reopen = &halt->reopen;
     const char *home = place_home(agent->settings);
     struct fault fault;
+    if (reopen->change.step == STEP_STOP && !ok) {
+        reopen->change.step = STEP_START; /* its hooks undo what hooks.pre_stop has done */
+        start_restart_step(halt);
+        return;
+    }
     if (reopen->change.step == STEP_START)
         agent->send.opens = mempool_read_closed_until(home);
     if (change_ended(&reopen->change, ok, CHANGE_NO_WAY_BACK) != CHANGE_STEPS) {
