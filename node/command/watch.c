@@ -194,6 +194,7 @@ static void on_block_read(void *owner, const struct feed *feed, struct height he
     struct watch *watch = owner;
     (void)height;
     watch->block_ms = zclock_mono();
+    rollcall_stop(watch->rollcall);
     page_record_block(&watch->day, feed_view(feed));
 }
 
