@@ -36,7 +36,7 @@ IS_URL(CHAIN_NODE, "chain", "node", "node", "http://127.0.0.1:26657", "RPC of yo
 SETTING(CHAIN_OTHERS, "chain", "others", "others", SETTING_IS_URLS, NULL, 0, SETTINGS_LIST_MAX,
         NULL, "URLS", "RPC of other nodes, for comparison and as a fallback")
 IS_PATH(CHAIN_CA_FILE, "chain", "ca_file", "ca-file", NULL, "FILE",
-        "certificates to trust for https, instead of the system's")
+        "certificates to trust for https; downloads also trust the system's")
 IS_TEXT(CHAIN_PREFIX, "chain", "prefix", "prefix", NULL, 1, 32, "TEXT",
         "prefix of account addresses; by default the chain's")
 IS_TEXT(CHAIN_DENOM, "chain", "denom", "denom", NULL, 3, 128, "TEXT",
